@@ -29,6 +29,16 @@ struct OutputDirectory {
   bool inputs_writable = false;   ///< whether the program can modify input files under `path`
 };
 
+/// Room for files outside the output directory. With it, `/tmp` exists, and a command can change
+/// the whole file system, input files included. These changes are discarded when the call ends.
+struct ScratchSpace {
+  std::filesystem::path storage;  ///< used as in OutputDirectory, if there is no output directory
+  std::uint64_t bytes = 0;        ///< beyond this size, the program gets ENOSPC
+  /// The most that this machine provides. A call that needs more ends as `handed_back`, because an
+  /// early ENOSPC would make the result depend on the machine.
+  std::uint64_t available_bytes = UINT64_MAX;
+};
+
 class StoredFile;
 
 /// The regular files that a command left in its output directory, sorted

@@ -45,6 +45,7 @@ struct Invocation {
   std::vector<Directory> directories = {};                    ///< for commands
   std::span<const InputFile> files = {};                      ///< for commands
   std::optional<OutputDirectory> output_directory = {};       ///< for commands
+  std::optional<ScratchSpace> scratch = {};                   ///< for commands
   std::string_view input = {};             ///< standard input, or the bytes for `run`
   std::array<std::uint8_t, 32> seed = {};  ///< determines all of the program's randomness
   std::uint64_t clock_ns = 0;              ///< initial value of the program's clock

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
@@ -79,6 +80,17 @@ void for_each_file(const TreeNode& from, const Visit& visit) {
   }
 }
 
+/// Moves one name of a file, or all names under a directory, to another area.
+void move_names(const TreeNodePtr& moved, Area from, Area to) {
+  const auto move = [from, to](const std::string&, const TreeNodePtr& node) {
+    if (!node->stored) return;
+    node->stored->add_name(to);
+    node->stored->remove_name(from);
+  };
+  move({}, moved);
+  for_each_file(*moved, move);
+}
+
 /// Returns true if another file in `sorted` needs this file's path to be a directory.
 bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
   const std::string prefix = std::string(file.path) + '/';
@@ -90,24 +102,47 @@ bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
 }  // namespace
 
 FileTree::FileTree(std::span<const InputFile> files, const std::optional<OutputDirectory>& output,
-                   std::shared_ptr<Storage> storage)
-    : storage_(std::move(storage)),
-      max_bytes_(output ? output->bytes : 0),
+                   std::shared_ptr<Storage> storage, std::optional<ScratchSpace> scratch)
+    : space_(std::make_shared<FileSpace>(FileSpace{.storage = std::move(storage)})),
+      max_output_bytes_(output ? output->bytes : 0),
+      scratch_(std::move(scratch)),
       now_(ProgramClock::kRealtimeStartNs) {
   root_ = make_node(FileType::directory, ++inodes_, now_);
-  root_->writable = output && output->path.empty();
+  root_->writable = scratch_ || (output && output->path.empty());
   number_inputs({files.begin(), files.end()});
   root_->below = {.files = inputs_};
   expand(root_);
-  if (!output) return;
+  if (output) add_output(output->path);
+  if (scratch_) add_scratch();
+  max_names_ = names_ + kMaxNewNames;
+}
 
-  output_ = output->path.empty() ? root_ : find_entry(root_, output->path);
+void FileTree::add_output(const std::string& path) {
+  output_ = path.empty() ? root_ : find_entry(root_, path);
   if (output_ == nullptr || !output_->is(FileType::directory)) {
-    root_->entries.erase(output->path);
-    output_ = add(root_, output->path, FileType::directory);
+    root_->entries.erase(path);
+    output_ = add(root_, path, FileType::directory);
   }
   output_->writable = true;
-  max_names_ = names_ + kMaxNewNames;
+}
+
+/// Adds /tmp unless the input has that name, and makes the input files writable. Those in the
+/// output directory are left to make_inputs_writable().
+void FileTree::add_scratch() {
+  if (!root_->entries.contains("tmp")) add(root_, "tmp", FileType::directory)->writable = true;
+  const auto take = [this](const std::string&, const TreeNodePtr& node) {
+    make_writable(*node, Area::scratch);
+  };
+  for (const auto& [name, node] : root_->entries) {
+    if (area_of(node) == Area::output) continue;
+    if (node->is(FileType::regular)) take(name, node);
+    for_each_file(*node, take);
+  }
+}
+
+void FileTree::make_writable(TreeNode& file, Area area) {
+  file.stored = std::make_unique<WritableFile>(space_, area, std::exchange(file.given, {}));
+  file.writable = true;
 }
 
 /// Assigns inode numbers to the input files and their directories in path order, regardless of how
@@ -135,6 +170,9 @@ FileTree::~FileTree() {
     left.pop_back();
     for (auto& [name, child] : std::exchange(node->entries, {})) left.push_back(std::move(child));
   }
+  inputs_.clear();
+  // The output files keep the storage alive until they have been delivered.
+  if (scratch_ && space_->storage.use_count() > 1) space_->storage->discard_free_blocks();
 }
 
 FileTree::Found<FileTree::Place> FileTree::find(const TreeNodePtr& from, std::string_view path,
@@ -189,13 +227,26 @@ TreeNodePtr FileTree::add(const TreeNodePtr& directory, std::string_view name, F
   return node;
 }
 
+Area FileTree::area_of(const TreeNodePtr& directory) const {
+  return !scratch_ || is_within(directory, output_) ? Area::output : Area::scratch;
+}
+
+bool FileTree::is_output_full(const Place& place) const {
+  return !has_room_for_names() && area_of(place.directory) == Area::output;
+}
+
+bool FileTree::is_scratch_overfull() const {
+  return scratch_ && space_->used.scratch > scratch_->bytes;
+}
+
 FileTree::Found<TreeNodePtr> FileTree::make(const Place& place, FileType type) {
   if (place.node) return std::unexpected(Errno::exists);
   if (const Errno error = may_change(place); error != Errno::success) return std::unexpected(error);
   if (place.slash && type != FileType::directory) return std::unexpected(Errno::no_such_file);
+  if (!has_room_for_names()) return std::unexpected(Errno::no_space);
   TreeNodePtr node = add(place.directory, place.name, type);
   node->writable = true;
-  if (type == FileType::regular) node->stored = std::make_shared<StoredFile>(storage_);
+  if (type == FileType::regular) make_writable(*node, area_of(place.directory));
   return node;
 }
 
@@ -205,6 +256,15 @@ Errno FileTree::link(const TreeNodePtr& node, const Place& place) {
   if (place.slash) return Errno::no_such_file;
   if (const Errno error = may_change(place); error != Errno::success) return error;
   if (!node->writable) return Errno::read_only;
+  if (!has_room_for_names()) return Errno::no_space;
+  if (node->stored) {
+    const Area area = area_of(place.directory);
+    node->stored->add_name(area);
+    if (is_scratch_overfull()) {
+      node->stored->remove_name(area);
+      return Errno::no_space;
+    }
+  }
   ++names_;
   ++node->links;
   node->changed = now_;
@@ -222,10 +282,11 @@ Errno FileTree::rename(const Place& from, const Place& to) {
   if (!directory && to.slash) return Errno::not_a_directory;
   if (from.node == to.node) return Errno::success;
   if (directory && is_within(to.directory, from.node)) return Errno::invalid;
-  if (to.node) {
-    const Errno error = remove(to, directory);
-    if (error != Errno::success) return error;
-  }
+  if (from.node == output_) return Errno::busy;
+  Errno error = to.node ? may_remove(to, directory) : Errno::success;
+  if (error == Errno::success) error = move_between_areas(from, to);
+  if (error != Errno::success) return error;
+  if (to.node) unlink(to);
   const TreeNodePtr node = from.node;
   from.directory->entries.erase(from.name);
   to.directory->entries.emplace(to.name, node);
@@ -236,41 +297,94 @@ Errno FileTree::rename(const Place& from, const Place& to) {
   return Errno::success;
 }
 
+/// Makes the files at `from` count in the area of `to`, unless there is no room for them.
+Errno FileTree::move_between_areas(const Place& from, const Place& to) {
+  const Area source = area_of(from.directory);
+  const Area target = area_of(to.directory);
+  if (source == target) return Errno::success;
+  move_names(from.node, source, target);
+  if (!is_scratch_overfull()) return Errno::success;
+  move_names(from.node, target, source);
+  return Errno::no_space;
+}
+
 Errno FileTree::remove(const Place& place, bool directory) {
+  const Errno error = may_remove(place, directory);
+  if (error == Errno::success) unlink(place);
+  return error;
+}
+
+Errno FileTree::may_remove(const Place& place, bool directory) const {
   if (const Errno error = may_change(place); error != Errno::success) return error;
   if (!place.node) return Errno::no_such_file;
   if (place.node->is(FileType::directory) != directory) {
     return directory ? Errno::not_a_directory : Errno::is_a_directory;
   }
-  if (place.node->has_entries()) return Errno::not_empty;
+  if (place.node == output_) return Errno::busy;  // like a mount point
+  return place.node->has_entries() ? Errno::not_empty : Errno::success;
+}
+
+void FileTree::unlink(const Place& place) {
+  if (place.node->stored) place.node->stored->remove_name(area_of(place.directory));
   --place.node->links;
   --names_;
   place.node->changed = now_;
   place.directory->entries.erase(place.name);
   touch(*place.directory);
-  return Errno::success;
 }
 
-/// Checks that resizing `file` to `size` keeps the total size of all files within the limit.
+Result<> FileTree::check_space() const {
+  if (space_->used.output > max_output_bytes_) {
+    return fail(Code::too_large,
+                fmt::format("a move or a link brought the output files to more than {} bytes",
+                            max_output_bytes_));
+  }
+  if (!scratch_ || space_->used.scratch <= scratch_->available_bytes) return {};
+  return fail(Code::unavailable,
+              fmt::format("it needs more scratch space than the {} bytes that this node has for it",
+                          scratch_->available_bytes));
+}
+
+std::uint64_t FileTree::fitting(const TreeNode& file, std::uint64_t offset,
+                                std::uint64_t count) const {
+  if (!scratch_ || !file.stored->counts_in(Area::scratch)) return count;
+  return file.stored->fitting(offset, count, scratch_->bytes - space_->used.scratch);
+}
+
+bool FileTree::fits(const TreeNode& file, std::uint64_t size) const {
+  if (!scratch_ || !file.stored->counts_in(Area::scratch)) return true;
+  return size <= file.size() + (scratch_->bytes - space_->used.scratch);
+}
+
+/// Checks that resizing `file` to `size` keeps the total size of the output files within the limit.
 Result<> FileTree::may_grow(const TreeNode& file, std::uint64_t size) const {
-  const std::uint64_t others = storage_->bytes() - file.size();
-  if (size <= file.size() || (size <= max_bytes_ && others <= max_bytes_ - size)) return {};
+  if (!file.stored->counts_in(Area::output) || size <= file.size()) return {};
+  const std::uint64_t others = space_->used.output - file.size();
+  if (size <= max_output_bytes_ && others <= max_output_bytes_ - size) return {};
+  return too_much_output(file);
+}
+
+Result<> FileTree::too_much_output(const TreeNode& file) const {
   return fail(Code::too_large,
               fmt::format("writing {} would bring the output files to more than {} bytes",
-                          path_of(file), max_bytes_));
+                          path_of(file), max_output_bytes_));
 }
 
 Result<> FileTree::write(TreeNode& file, std::uint64_t offset, std::string_view bytes) {
   if (bytes.empty()) return {};
   VCP_TRY(may_grow(file, offset + bytes.size()));
   touch(file);
-  return file.stored->write(offset, bytes);
+  VCP_TRY(file.stored->write(offset, bytes));
+  VCP_CHECK(!is_scratch_overfull());
+  return check_space();
 }
 
 Result<> FileTree::resize(TreeNode& file, std::uint64_t size) {
+  VCP_CHECK(fits(file, size));
   VCP_TRY(may_grow(file, size));
   touch(file);
-  return file.stored->resize(size);
+  VCP_TRY(file.stored->resize(size));
+  return check_space();
 }
 
 std::string FileTree::path_of(const TreeNode& node) const {
@@ -286,25 +400,25 @@ Result<> FileTree::make_inputs_writable() {
   for_each_file(*output_,
                 [&given](const std::string&, const TreeNodePtr& node) { given.push_back(node); });
   for (const TreeNodePtr& node : given) {
-    const std::string_view content = std::exchange(node->given, {});
-    node->stored = std::make_shared<StoredFile>(storage_);
-    node->writable = true;
-    VCP_TRY(write(*node, 0, content));
+    make_writable(*node, Area::output);
+    if (space_->used.output > max_output_bytes_) return too_much_output(*node);
   }
   return {};
 }
 
-Result<OutputFiles> FileTree::written() const {
-  std::vector<OutputFiles::File> files;
+Result<OutputFiles> FileTree::written() {
   if (output_ == nullptr) return OutputFiles({});
+  std::vector<std::pair<std::string, WritableFile*>> left;
+  std::uint64_t bytes = 0;
   std::size_t count = 0;
   std::string_view flaw;
   for_each_file(*output_, [&](const std::string& path, const TreeNodePtr& node) {
     if (!node->stored) return;
     ++count;
+    bytes += node->size();
     // An overlong path can be megabytes long, so do not copy it.
     if (flaw.empty()) flaw = path_problem(path);
-    if (flaw.empty()) files.push_back({path, node->stored});
+    if (flaw.empty()) left.emplace_back(path, node->stored.get());
   });
   if (count > kMaxTaskFiles) {
     return fail(Code::too_large, fmt::format("the program left {} files; at most {} are allowed",
@@ -312,6 +426,17 @@ Result<OutputFiles> FileTree::written() const {
   }
   if (!flaw.empty())
     return fail(Code::too_large, fmt::format("the program left a file whose path {}", flaw));
+  // A result holds a copy for each name. Runs without scratch space must end as on older nodes.
+  if (scratch_ && bytes > max_output_bytes_) {
+    return fail(
+        Code::too_large,
+        fmt::format("hard links bring the output files to more than {} bytes", max_output_bytes_));
+  }
+  std::vector<OutputFiles::File> files;
+  for (auto& [path, file] : left) {
+    VCP_TRY_ASSIGN(auto content, file->detach());
+    files.push_back({std::move(path), std::move(content)});
+  }
   std::ranges::sort(files, {}, &OutputFiles::File::path);
   return OutputFiles(std::move(files));
 }

@@ -15,18 +15,19 @@
 #include "tree_node.hpp"
 #include "vcp/wasm/files.hpp"
 #include "wasi/types.hpp"
+#include "writable_file.hpp"
 
 namespace vcp::wasm {
 
-/// A command's virtual file system: its input files and one writable directory. Only file contents
-/// are stored on the host's disk. Names, inode numbers, ordering and timestamps are kept here, so
-/// that they are the same on every machine. Not thread-safe.
+/// A command's virtual file system: its input files, its output directory and its scratch space.
+/// Only file contents are stored on the host's disk. Names, inode numbers, ordering and timestamps
+/// are kept here, so that they are the same on every machine. Not thread-safe.
 class FileTree {
  public:
-  /// The data that `files` refer to must outlive the tree. `storage` is required if `output` is
-  /// set.
+  /// The data that `files` refer to must outlive the tree. `storage` is required if `output` or
+  /// `scratch` is set.
   FileTree(std::span<const InputFile> files, const std::optional<OutputDirectory>& output,
-           std::shared_ptr<Storage> storage);
+           std::shared_ptr<Storage> storage, std::optional<ScratchSpace> scratch = std::nullopt);
   ~FileTree();
   FileTree(const FileTree&) = delete;
   FileTree& operator=(const FileTree&) = delete;
@@ -60,10 +61,11 @@ class FileTree {
   [[nodiscard]] static Found<Place> find(const TreeNodePtr& from, std::string_view path,
                                          LastLink last_link);
 
-  // Operations on directory entries. Each requires a writable directory.
+  // Operations on directory entries. Each requires a writable directory. Those that need more
+  // scratch space than there is fail with `no_space` and change nothing.
 
-  /// Returns true if the tree has reached its limit on entries.
-  [[nodiscard]] bool is_full() const { return output_ != nullptr && names_ >= max_names_; }
+  /// Returns true if an entry at `place` would be output, and the tree has no room for entries.
+  [[nodiscard]] bool is_output_full(const Place& place) const;
 
   /// Creates a file, directory or link. Fails if the entry already exists.
   [[nodiscard]] Found<TreeNodePtr> make(const Place& place, wasi::FileType type);
@@ -71,32 +73,54 @@ class FileTree {
   [[nodiscard]] wasi::Errno rename(const Place& from, const Place& to);
   [[nodiscard]] wasi::Errno remove(const Place& place, bool directory);
 
-  // Operations on the contents of a writable file. They fail with `too_large` if the output
-  // directory would exceed its size limit. Any other error comes from the disk.
+  /// Fails with `too_large` if the output directory has exceeded its size limit, as it can after a
+  /// link or a rename, or with `unavailable` if the machine has too little scratch space.
+  [[nodiscard]] Result<> check_space() const;
+
+  /// Returns how many of `count` bytes the scratch space allows to be written at `offset`.
+  [[nodiscard]] std::uint64_t fitting(const TreeNode& file, std::uint64_t offset,
+                                      std::uint64_t count) const;
+
+  /// Returns whether the scratch space allows the file to have this size.
+  [[nodiscard]] bool fits(const TreeNode& file, std::uint64_t size) const;
+
+  // Operations on the contents of a writable file, which must fit the scratch space. They fail like
+  // check_space(). Any other error comes from the disk.
 
   [[nodiscard]] Result<> write(TreeNode& file, std::uint64_t offset, std::string_view bytes);
   [[nodiscard]] Result<> resize(TreeNode& file, std::uint64_t size);
 
-  /// Copies the input files in the output directory to storage, so that the program can modify
-  /// them. Fails like `write`.
+  /// Lets the program modify the input files in the output directory. Fails like `write`.
   [[nodiscard]] Result<> make_inputs_writable();
 
   /// Returns the writable regular files that remain in the output directory. Fails with `too_large`
-  /// if there are too many, or if a path is too long for a result.
-  [[nodiscard]] Result<OutputFiles> written() const;
+  /// if there are too many, or if a path is too long for a result. Any other error comes from the
+  /// disk.
+  [[nodiscard]] Result<OutputFiles> written();
 
  private:
   void number_inputs(std::vector<InputFile> files);
   TreeNodePtr add(const TreeNodePtr& directory, std::string_view name, wasi::FileType type);
+  void add_output(const std::string& path);
+  void add_scratch();
+  void make_writable(TreeNode& file, Area area);
+  [[nodiscard]] Area area_of(const TreeNodePtr& directory) const;
+  [[nodiscard]] bool has_room_for_names() const { return names_ < max_names_; }
+  [[nodiscard]] bool is_scratch_overfull() const;
+  [[nodiscard]] wasi::Errno may_remove(const Place& place, bool directory) const;
+  void unlink(const Place& place);
+  [[nodiscard]] wasi::Errno move_between_areas(const Place& from, const Place& to);
   [[nodiscard]] Result<> may_grow(const TreeNode& file, std::uint64_t size) const;
+  [[nodiscard]] Result<> too_much_output(const TreeNode& file) const;
   [[nodiscard]] std::string path_of(const TreeNode& node) const;
   void touch(TreeNode& node) const { node.modified = node.changed = now_; }
 
-  std::shared_ptr<Storage> storage_;
-  std::uint64_t max_bytes_;
+  std::shared_ptr<FileSpace> space_;
+  std::uint64_t max_output_bytes_;
+  std::optional<ScratchSpace> scratch_;
   std::vector<InputLeaf> inputs_;  // sorted by path; directories hold spans into it
   TreeNodePtr root_;
-  TreeNodePtr output_;  // null if nothing may be written
+  TreeNodePtr output_;  // null without an output directory
   std::uint64_t now_;
   std::uint64_t inodes_ = 0;
   std::size_t names_ = 0;

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "run/storage.hpp"
 #include "wasi/types.hpp"
+#include "writable_file.hpp"
 
 /// The nodes of a FileTree.
 ///
@@ -53,9 +53,9 @@ struct TreeNode {
   std::weak_ptr<TreeNode> parent = {};
   std::uint64_t parent_inode = 0;  ///< replaces `parent` if the parent does not own this node
 
-  std::string target = {};                  ///< the target of a symlink
-  std::string_view given = {};              ///< the contents of a read-only input file
-  std::shared_ptr<StoredFile> stored = {};  ///< the contents of a writable file
+  std::string target = {};                    ///< the target of a symlink
+  std::string_view given = {};                ///< the contents of a read-only input file
+  std::unique_ptr<WritableFile> stored = {};  ///< the contents of a writable file
 
   [[nodiscard]] bool is(wasi::FileType wanted) const { return type == wanted; }
   [[nodiscard]] bool has_entries() const { return !entries.empty() || !below.files.empty(); }

@@ -22,16 +22,18 @@ namespace {
 
 void open_tree(Call& call) {
   const Invocation& invocation = call.invocation;
-  if (invocation.files.empty() && !invocation.output_directory) return;
+  const auto& output = invocation.output_directory;
+  const auto& scratch = invocation.scratch;
+  if (invocation.files.empty() && !output && !scratch) return;
   std::shared_ptr<Storage> storage;
-  if (invocation.output_directory) {
-    auto created = Storage::create(invocation.output_directory->storage);
+  if (output || scratch) {
+    auto created = Storage::create(output ? output->storage : scratch->storage);
     if (!created) return wasi::stop_on_file_error(call, created.error());
     storage = std::move(*created);
   }
   call.wasi.files =
-      std::make_shared<FileTree>(invocation.files, invocation.output_directory, std::move(storage));
-  if (invocation.output_directory && invocation.output_directory->inputs_writable) {
+      std::make_shared<FileTree>(invocation.files, output, std::move(storage), scratch);
+  if (output && output->inputs_writable) {
     const Result<> taken = call.wasi.files->make_inputs_writable();
     if (!taken) return wasi::stop_on_file_error(call, taken.error());
   }

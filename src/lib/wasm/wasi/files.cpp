@@ -69,7 +69,8 @@ std::expected<uint32_t, Errno> read_at(Call& call, const OpenFile& file, uint64_
   return done;
 }
 
-/// Writes the program's buffers at `offset`. Stops the call if that exceeds the size limit.
+/// Writes the program's buffers at `offset`. Writes only as much as fits the scratch space, as a
+/// full disk does, and stops the call if the output exceeds its size limit.
 std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64_t offset,
                                         uint32_t pointer, uint32_t count) {
   std::vector<IoVector> vectors;
@@ -81,11 +82,17 @@ std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64
     const std::string_view bytes(
         reinterpret_cast<const char*>(call.memory_at(vector.pointer, vector.size)), vector.size);
     for (uint32_t at = 0; at < vector.size && !call.stopped(); at += kChunkBytes) {
-      const std::string_view part = bytes.substr(at, kChunkBytes);
+      const std::string_view chunk = bytes.substr(at, kChunkBytes);
+      const std::string_view part =
+          chunk.substr(0, call.wasi.files->fitting(node, offset + done + at, chunk.size()));
       if (!call.charge(part.size())) break;
       const Result<> written = mutable_tree(call).write(node, offset + done + at, part);
       if (!written) stop_on_file_error(call, written.error());
       call.check_time();
+      if (part.size() == chunk.size()) continue;
+      done += at + static_cast<uint32_t>(part.size());
+      if (done == 0) return std::unexpected(Errno::no_space);
+      return done;
     }
     done += vector.size;
   }
@@ -104,7 +111,9 @@ std::expected<OpenFile*, Errno> file_to_change(Call& call, uint32_t fd, Errno st
 
 Errno resize(Call& call, const OpenFile& file, uint64_t size) {
   if (size > kMaxPosition) return Errno::invalid;
-  const Result<> resized = mutable_tree(call).resize(*std::get<TreeNodePtr>(file.location), size);
+  TreeNode& node = *std::get<TreeNodePtr>(file.location);
+  if (!call.wasi.files->fits(node, size)) return Errno::no_space;
+  const Result<> resized = mutable_tree(call).resize(node, size);
   if (!resized) stop_on_file_error(call, resized.error());
   return Errno::success;
 }

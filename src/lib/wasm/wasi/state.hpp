@@ -69,8 +69,10 @@ struct WasiState {
   ProgramClock clock;
   ProgramRandom random;
   std::size_t input_position = 0;
+  /// Null if there is nothing to read or write. It outlives the descriptors, so that it can release
+  /// the disk space of files that were left open.
+  std::shared_ptr<FileTree> files;
   std::vector<ProgramDescriptor> descriptors;  ///< indexed by descriptor number
-  std::shared_ptr<FileTree> files;             ///< null without input files or an output directory
   FileNumbers file_numbers;
   std::int32_t exit_code = 0;
 };

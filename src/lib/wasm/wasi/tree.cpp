@@ -17,12 +17,20 @@ constexpr uint32_t kModifiedNow = 8;
 
 constexpr auto kChange = FileTree::LastLink::change;
 
-/// Returns true if the tree has room for another entry. Otherwise stops the call.
-bool may_add(Call& call) {
-  if (call.wasi.files->is_full()) {
+/// Returns true unless an entry at `place` would be one too many for the output, which stops the
+/// call.
+bool may_add(Call& call, const FileTree::Place& place) {
+  if (call.wasi.files->is_output_full(place)) {
     call.stop(RunStatus::output_too_large, "the program created too many files and directories");
   }
   return !call.stopped();
+}
+
+/// Stops the call if files have moved to an area that cannot hold them.
+void check_space(Call& call) {
+  if (const Result<> fine = call.wasi.files->check_space(); !fine) {
+    stop_on_file_error(call, fine.error());
+  }
 }
 
 Errno set_times(Call& call, TreeNode& node, uint64_t accessed, uint64_t modified, uint32_t which) {
@@ -42,7 +50,7 @@ Errno set_times(Call& call, TreeNode& node, uint64_t accessed, uint64_t modified
 Errno make(Call& call, const std::expected<FileTree::Place, Errno>& place, FileType type,
            std::string target = {}) {
   if (!place) return place.error();
-  if (!may_add(call)) return Errno::success;
+  if (!may_add(call, *place)) return Errno::success;
   const auto made = mutable_tree(call).make(*place, type);
   if (!made) return made.error();
   (*made)->target = std::move(target);
@@ -83,6 +91,7 @@ FileTree& mutable_tree(Call& call) {
 
 void stop_on_file_error(Call& call, const Error& error) {
   if (error.code == Code::too_large) return call.stop(RunStatus::output_too_large, error.message);
+  if (error.code == Code::unavailable) return call.stop(RunStatus::handed_back, error.message);
   call.stop(RunStatus::node_error,
             "this machine cannot store the program's files: " + error.message);
 }
@@ -116,7 +125,7 @@ std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
   if (!place.node) {
     if (!creates) return std::unexpected(Errno::no_such_file);
     if (wants_directory) return std::unexpected(Errno::invalid);
-    if (!may_add(call)) return std::unexpected(Errno::success);
+    if (!may_add(call, place)) return std::unexpected(Errno::success);
     const auto made = mutable_tree(call).make(place, FileType::regular);
     return made ? open_file(call, from, *made, how) : std::unexpected(made.error());
   }
@@ -185,15 +194,22 @@ Errno path_link(Call& call, uint32_t from, uint32_t lookup, uint32_t from_pointe
   if (!place) return place.error();
   if ((lookup & kFollowLinks) != 0) return Errno::invalid;
   if (!source->node) return Errno::no_such_file;
-  return may_add(call) ? mutable_tree(call).link(source->node, *place) : Errno::success;
+  if (!may_add(call, *place)) return Errno::success;
+  const Errno error = mutable_tree(call).link(source->node, *place);
+  if (error == Errno::success) check_space(call);
+  return error;
 }
 
 Errno path_rename(Call& call, uint32_t from, uint32_t from_pointer, uint32_t from_size, uint32_t to,
                   uint32_t to_pointer, uint32_t to_size) {
   const auto source = find_in_tree(call, from, kChange, from_pointer, from_size);
   if (!source) return source.error();
-  const auto place = find_in_tree(call, to, kChange, to_pointer, to_size);
-  return place ? mutable_tree(call).rename(*source, *place) : place.error();
+  auto place = find_in_tree(call, to, kChange, to_pointer, to_size);
+  if (!place) return place.error();
+  const Errno error = mutable_tree(call).rename(*source, *place);
+  place->node.reset();  // A replaced file counts for as long as there is a reference to it.
+  if (error == Errno::success) check_space(call);
+  return error;
 }
 
 Errno path_remove_directory(Call& call, uint32_t fd, uint32_t pointer, uint32_t size) {

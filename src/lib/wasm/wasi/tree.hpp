@@ -48,8 +48,8 @@ struct OpenOptions {
 /// Returns the tree for modification, after setting its time to the program's clock.
 [[nodiscard]] FileTree& mutable_tree(Call& call);
 
-/// Stops the call after a file operation in the tree has failed, because either the size limit was
-/// exceeded or the host's disk failed.
+/// Stops the call after a file operation in the tree has failed, because the output limit was
+/// exceeded, or the host's disk is too small or has failed.
 void stop_on_file_error(Call& call, const Error& error);
 
 }  // namespace vcp::wasm::wasi

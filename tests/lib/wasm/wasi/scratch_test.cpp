@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests what a command can do with scratch space, and how its files count towards the limits.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "lib/wasm/data_directory.hpp"
+#include "lib/wasm/sandbox.hpp"
+
+namespace vcp::wasm {
+namespace {
+
+constexpr int kBusy = 10;
+constexpr int kNoEntry = 44;
+constexpr int kNoSpace = 51;
+
+/// A step is an expression whose value is an error code, or 0. The output of a program of steps
+/// lists those values.
+class Scratch : public DataDirectory {
+ public:
+  using Steps = std::initializer_list<std::string>;
+  using Files = std::map<std::string, std::string>;
+
+  /// Returns an invocation with 1,000 bytes of scratch space and 500 for /out.
+  [[nodiscard]] Invocation limited() const {
+    return {.files = inputs,
+            .output_directory = OutputDirectory{.storage = outside, .bytes = 500},
+            .scratch = ScratchSpace{.storage = outside, .bytes = 1'000}};
+  }
+
+  static Outcome perform(Steps steps, const Invocation& invocation) {
+    std::string body = "(memory.fill (i32.const 8000) (i32.const 120) (i32.const 50000))";
+    for (const std::string& step : steps) body += put(step);
+    return run(command(body), invocation);
+  }
+  [[nodiscard]] Outcome perform(Steps steps) const { return perform(steps, limited()); }
+  [[nodiscard]] Numbers errors(Steps steps) const { return numbers(perform(steps)); }
+
+  static std::string create(std::string_view path) {
+    return open(path, {.flags = 1, .rights = 2 | 1 << 6});
+  }
+  static std::string close() { return on_file("fd_close", ""); }
+  static std::string resize(std::uint64_t size) {
+    return on_file("fd_filestat_set_size", fmt::format("(i64.const {})", size));
+  }
+
+  /// Writes `size` times the letter x to the file opened last. written() then gives the count.
+  static std::string append(int size) {
+    return fmt::format(
+        "(block (result i32) (i32.store (i32.const 16) (i32.const 8000)) "
+        "(i32.store (i32.const 20) (i32.const {})) {})",
+        size, on_file("fd_write", "(i32.const 16) (i32.const 1) (i32.const 20)"));
+  }
+  static std::string written() { return load(20); }
+
+  /// Creates a file of this size and closes it.
+  static std::string file(std::string_view path, std::uint64_t size) {
+    return fmt::format("(block (result i32) {} {} (drop {}))", must(create(path)), resize(size),
+                       close());
+  }
+
+  static std::string mkdir(std::string_view path) { return call("create_directory", path); }
+  static std::string rmdir(std::string_view path) { return call("remove_directory", path); }
+  static std::string unlink(std::string_view path) { return call("unlink_file", path); }
+  static std::string rename(std::string_view from, std::string_view to) {
+    return fmt::format("(call $path_rename (i32.const 3) {} (i32.const 3) {})", text(3'000, from),
+                       text(4'000, to));
+  }
+  static std::string link(std::string_view from, std::string_view to) {
+    return fmt::format("(call $path_link (i32.const 3) (i32.const 0) {} (i32.const 3) {})",
+                       text(3'000, from), text(4'000, to));
+  }
+
+  static Files result(const Outcome& outcome) {
+    EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
+    Files all;
+    for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
+      std::string& bytes = all[outcome.files->path(i)];
+      bytes.resize(outcome.files->size(i));
+      EXPECT_EQ(outcome.files->read(i, 0, bytes), bytes.size());
+    }
+    return all;
+  }
+
+  /// Returns the disk space of the unlinked files that this process holds in the test's directory.
+  [[nodiscard]] std::int64_t disk_bytes() const {
+    std::int64_t bytes = 0;
+    for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+      struct stat status{};
+      if (!read_symlink(entry).string().starts_with(canonical(outside).string())) continue;
+      EXPECT_EQ(::stat(entry.path().c_str(), &status), 0);
+      bytes += status.st_blocks * 512;
+    }
+    return bytes;
+  }
+
+  std::string large = std::string(1 << 20, 'L');
+  std::string small = "12345";
+  std::vector<InputFile> inputs{{"large", large}, {"data/deep/small", small}};
+
+ private:
+  /// Stores a text, and returns its address and size as two arguments.
+  static std::string text(int address, std::string_view characters) {
+    std::string stores;
+    for (int at = address; const char character : characters) {
+      stores += fmt::format("(i32.store8 (i32.const {}) (i32.const {}))", at++, int{character});
+    }
+    return fmt::format("{} (i32.const {}) (i32.const {})", stores, address, characters.size());
+  }
+  static std::string call(std::string_view function, std::string_view path) {
+    return fmt::format("(call $path_{} (i32.const 3) {})", function, text(3'000, path));
+  }
+};
+
+TEST_F(Scratch, MakesEverythingWritableAndKeepsOnlyTheOutput) {
+  const Outcome outcome = perform({file("tmp/a", 1), file("b", 1), mkdir("data/deep/new"),
+                                   unlink("large"), create("out/c"), append(2)});
+  EXPECT_EQ(numbers(outcome), (Numbers{0, 0, 0, 0, 0, 0}));
+  EXPECT_EQ(result(outcome), (Files{{"c", "xx"}}));
+}
+
+TEST_F(Scratch, NeedsNeitherInputNorOutputFiles) {
+  const Outcome outcome = perform({file("tmp/a", 1), open("out")}, {.scratch = limited().scratch});
+  EXPECT_EQ(numbers(outcome), (Numbers{0, kNoEntry}));
+  EXPECT_EQ(outcome.files, nullptr);
+}
+
+TEST_F(Scratch, IsTheOnlySourceOfTmp) {
+  Invocation invocation = limited();
+  invocation.scratch.reset();
+  EXPECT_EQ(numbers(perform({open("tmp")}, invocation)), (Numbers{kNoEntry}));
+}
+
+TEST_F(Scratch, KeepsInputFilesUnderTmp) {
+  inputs.push_back({"tmp/given", small});
+  EXPECT_EQ(errors({open("tmp/given"), file("tmp/new", 1)}), (Numbers{0, 0}));
+}
+
+TEST_F(Scratch, FillsUpLikeADisk) {
+  EXPECT_EQ(errors({file("a", 400), create("tmp/b"), append(700), written(), append(1), resize(601),
+                    resize(std::uint64_t{1} << 62), unlink("a"), append(400), written()}),
+            (Numbers{0, 0, 0, 600, kNoSpace, kNoSpace, kNoSpace, 0, 0, 400}));
+}
+
+TEST_F(Scratch, CountsADeletedFileUntilItIsClosed) {
+  const std::string close_deleted = "(call $fd_close (i32.const 4))";
+  EXPECT_EQ(errors({create("a"), resize(1'000), unlink("a"), file("b", 1), close_deleted,
+                    file("b", 1'000)}),
+            (Numbers{0, 0, 0, kNoSpace, 0, 0}));
+}
+
+TEST_F(Scratch, IsIndependentOfTheOutputLimit) {
+  EXPECT_EQ(errors({file("a", 1'000), file("out/b", 500)}), (Numbers{0, 0}));
+  EXPECT_EQ(perform({file("out/b", 501)}).status, RunStatus::output_too_large);
+}
+
+TEST_F(Scratch, ChargesAChangedInputFileByTheBlock) {
+  Invocation invocation = limited();
+  invocation.scratch->bytes = 65'536;
+  EXPECT_EQ(numbers(perform({create("large"), append(1), append(9), file("a", 1)}, invocation)),
+            (Numbers{0, 0, 0, kNoSpace}));
+  EXPECT_EQ(errors({create("large"), append(1), resize(0), append(1)}),
+            (Numbers{0, kNoSpace, 0, 0}));
+}
+
+TEST_F(Scratch, LetsAnInputFileBecomeOutputThatOutlivesIt) {
+  inputs.push_back({"same", small});
+  const Outcome outcome = perform(
+      {create("data/deep/small"), append(2), rename("data", "out/data"), link("same", "out/same")});
+  EXPECT_EQ(small, "12345");
+  small.assign(5, '!');
+  EXPECT_EQ(result(outcome), (Files{{"data/deep/small", "xx345"}, {"same", "12345"}}));
+}
+
+TEST_F(Scratch, IsFreedByAMoveToTheOutput) {
+  EXPECT_EQ(errors({mkdir("d"), file("d/a", 500), rename("d", "out/d"), file("b", 1'000)}),
+            (Numbers{0, 0, 0, 0}));
+}
+
+TEST_F(Scratch, CannotBringMoreIntoTheOutputThanItsLimit) {
+  for (const std::string& step : {rename("tmp/a", "out/a"), link("tmp/a", "out/a"),
+                                  rename("tmp", "out/d"), rename("large", "out/a")}) {
+    const Outcome outcome = perform({file("out/b", 100), file("tmp/a", 401), step});
+    EXPECT_EQ(outcome.status, RunStatus::output_too_large);
+    EXPECT_THAT(outcome.detail, testing::HasSubstr("a move or a link"));
+  }
+  EXPECT_EQ(perform({create("a"), rename("a", "out/a"), append(501)}).status,
+            RunStatus::output_too_large);
+}
+
+TEST_F(Scratch, CanReplaceAnOutputFileThatFillsTheLimit) {
+  EXPECT_EQ(result(perform({file("out/a", 500), create("new"), append(3), rename("new", "out/a")})),
+            (Files{{"a", "xxx"}}));
+}
+
+TEST_F(Scratch, TakesFilesFromTheOutputOnlyIfTheyFit) {
+  const Outcome outcome =
+      perform({file("a", 999), mkdir("out/d"), create("out/d/b"), append(2), rename("out/d", "d"),
+               rename("out/d/b", "b"), link("out/d/b", "b"), open("b"), file("c", 1)});
+  EXPECT_EQ(numbers(outcome), (Numbers{0, 0, 0, 0, kNoSpace, kNoSpace, kNoSpace, kNoEntry, 0}));
+  EXPECT_EQ(result(outcome), (Files{{"d/b", "xx"}}));
+  EXPECT_EQ(errors({file("out/a", 500), rename("out/a", "a"), file("out/b", 500), file("b", 501)}),
+            (Numbers{0, 0, 0, kNoSpace}));
+}
+
+TEST_F(Scratch, CountsALinkedFileInBothAreas) {
+  EXPECT_EQ(errors({file("a", 500), link("a", "out/a"), link("a", "again"), file("b", 501),
+                    file("b", 500), unlink("a"), file("c", 1), unlink("again"), file("c", 500)}),
+            (Numbers{0, 0, 0, kNoSpace, 0, 0, kNoSpace, 0, 0}));
+}
+
+TEST_F(Scratch, CountsEachNameOfAnOutputFileInTheResult) {
+  EXPECT_EQ(perform({file("out/a", 251), link("out/a", "out/b")}).status,
+            RunStatus::output_too_large);
+}
+
+TEST_F(Scratch, LeavesTheOutputDirectoryInPlace) {
+  EXPECT_EQ(errors({rmdir("out"), rename("out", "moved"), rename("tmp", "out"), rmdir("tmp")}),
+            (Numbers{kBusy, kBusy, kBusy, 0}));
+}
+
+TEST_F(Scratch, RunsOutOfNamesWithoutEndingTheCall) {
+  // Each round appends the four base-16 digits of a counter to "tmp/", as letters.
+  const std::string fill = R"((block (result i32) (loop $next
+      (i32.store (i32.const 100) (i32.add (i32.load (i32.const 100)) (i32.const 1)))
+      (i64.store (i32.const 3000) (i64.const 0x616161612f706d74))
+      (i32.store (i32.const 3004) (i32.add (i32.load (i32.const 3004)) (i32.or
+        (i32.and (i32.load (i32.const 100)) (i32.const 0x0f0f))
+        (i32.shl (i32.and (i32.load (i32.const 100)) (i32.const 0xf0f0)) (i32.const 12)))))
+      (br_if $next (i32.eqz (call $path_create_directory (i32.const 3) (i32.const 3000)
+                                  (i32.const 8)))))
+    (i32.load (i32.const 100))))";
+  EXPECT_EQ(errors({fill, create("a"), link("large", "a"), unlink("large"), create("a")}),
+            (Numbers{20'001, kNoSpace, kNoSpace, 0, 0}));
+}
+
+TEST_F(Scratch, HandsTheCallBackIfTheMachineHasLessThanItUses) {
+  Invocation invocation = limited();
+  invocation.scratch->available_bytes = 100;
+  EXPECT_EQ(numbers(perform({file("a", 100), file("b", 901)}, invocation)), (Numbers{0, kNoSpace}));
+  EXPECT_EQ(perform({create("a"), append(101)}, invocation).status, RunStatus::handed_back);
+  EXPECT_EQ(perform({file("out/a", 101), rename("out/a", "a")}, invocation).status,
+            RunStatus::handed_back);
+}
+
+TEST_F(Scratch, LeavesTheDiskBeforeTheOutputDoes) {
+  Invocation invocation = limited();
+  invocation.scratch->bytes = 1 << 20;
+  const std::string part = append(50'000);
+  const Outcome outcome =
+      perform({create("a"), part, part, create("out/b"), append(1), create("c"), part}, invocation);
+  EXPECT_EQ(result(outcome), (Files{{"b", "x"}}));
+  EXPECT_THAT(disk_bytes(), testing::AllOf(testing::Gt(0), testing::Le(65'536)));
+}
+
+}  // namespace
+}  // namespace vcp::wasm
