@@ -46,7 +46,8 @@ struct Limits {
   std::uint64_t gas = kNoGasLimit;
   std::uint32_t memory_mb = 256;
   std::uint64_t output_bytes = kMaxOutputBytes;
-  std::uint64_t files_bytes = 0;  ///< Total size of the files under /out. 0 disables /out.
+  std::uint64_t files_bytes = 0;    ///< Total size of the files under /out. 0 disables /out.
+  std::uint64_t scratch_bytes = 0;  ///< Room for files elsewhere. 0 leaves the rest read-only.
 
   friend bool operator==(const Limits&, const Limits&) = default;
 };
@@ -64,6 +65,12 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
                                 "become part of its result. By default, there is no `/out`.",
                         .greatest = kMaxFilesBytes,
                         .since = 3});
+  visit(r.scratch_bytes,
+        {.name = "scratch_bytes",
+         .help = "How many bytes the program may write outside `/out`: to `/tmp`, to its working "
+                 "directory and to its input files. They are discarded. By default, none.",
+         .greatest = kMaxFilesBytes,
+         .since = 5});
 }
 
 /// Input files that come from the /out directory of other tasks.
@@ -233,13 +240,17 @@ struct TaskSpec {
   /// Returns whether the files that the program writes are part of its result.
   [[nodiscard]] bool keeps_files() const { return limits.files_bytes > 0; }
 
+  /// Returns whether the program can write files that are not part of its result.
+  [[nodiscard]] bool has_scratch() const { return limits.scratch_bytes > 0; }
+
   /// Returns everything that determines the task's result.
   [[nodiscard]] RunInputsView run_inputs() const {
     const RunLimits run_limits{
         .gas = limits.gas,
         .memory_mb = limits.memory_mb,
         .output_bytes = limits.output_bytes,
-        .files_bytes = keeps_files() ? std::optional(limits.files_bytes) : std::nullopt};
+        .files_bytes = keeps_files() ? std::optional(limits.files_bytes) : std::nullopt,
+        .scratch_bytes = has_scratch() ? std::optional(limits.scratch_bytes) : std::nullopt};
     return {{.module_id = module,
              .function = function,
              .args = is_private() ? verification.proof->call->private_args : args,

@@ -26,8 +26,9 @@ struct Job {
   std::string_view input;
   std::string_view witness_generator = {};  ///< named by lease.proof
   SharedBytes proving_key = {};
-  std::span<const wasm::Directory> directories = {};  ///< directories the module may read
-  std::vector<wasm::InputFile> files = {};            ///< see files_of
+  std::span<const wasm::Directory> directories = {};   ///< directories the module may read
+  std::vector<wasm::InputFile> files = {};             ///< see files_of
+  std::uint64_t available_scratch_bytes = UINT64_MAX;  ///< a run that needs more is handed back
   std::stop_token stop;  ///< a stop request must end the run promptly, as `cancelled`
   /// Called when the node starts and finishes preparing the task, for example
   /// by compiling its module. This time does not count towards the time limit.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <set>
 
 #include "cache_directory.hpp"
@@ -12,6 +13,7 @@
 #include "files/files.hpp"
 #include "files/result_files.hpp"
 #include "output/print.hpp"
+#include "submission.hpp"
 #include "task_files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/kept_log.hpp"
@@ -34,6 +36,7 @@ struct RunArguments {
   std::vector<std::string> files;
   std::string out;              ///< the folder for output files; if empty, there is no /out
   std::uint64_t out_mb = 1024;  ///< the limit on their total size
+  std::optional<std::uint64_t> scratch_mb;
   std::uint64_t seed = 0;
   std::uint64_t gas = UINT64_MAX;
   std::uint64_t memory_mb = 256;
@@ -119,6 +122,10 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.output_directory = {.storage = fs::temp_directory_path(),
                                    .bytes = arguments.out_mb << 20};
   }
+  if (arguments.scratch_mb) {
+    invocation.scratch = {.storage = fs::temp_directory_path(),
+                          .bytes = *arguments.scratch_mb << 20};
+  }
   return deliver_outcome(engine.execute(*module, invocation), arguments.out,
                          sources_of(files, arguments.input));
 }
@@ -150,6 +157,7 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 20))
       ->needs(out)
       ->capture_default_str();
+  declare_scratch(*verb, arguments->scratch_mb);
   add_count(*verb, "--seed", arguments->seed, "seed for the program's random numbers")
       ->capture_default_str();
   add_count(*verb, "--gas", arguments->gas, "instruction limit, such as 1e12 (default: none)")

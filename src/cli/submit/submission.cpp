@@ -136,6 +136,7 @@ Json::object_t limits_of(const Submission& submission) {
   add_if_set(limits, "memory_mb", submission.memory_mb);
   add_if_set(limits, "output_bytes", submission.output_bytes);
   if (submission.out_mb) limits["files_bytes"] = *submission.out_mb << 20;
+  if (submission.scratch_mb) limits["scratch_bytes"] = *submission.scratch_mb << 20;
   return limits;
 }
 
@@ -172,6 +173,13 @@ void declare(CLI::App& app, Submission& task) {
   declare_options(app, task);
 }
 
+void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb) {
+  add_count(app, "--scratch-mb", scratch_mb,
+            "let the program write this many MiB to /tmp, its working directory and its input "
+            "files; they are discarded")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
+}
+
 void declare_options(CLI::App& app, Submission& task) {
   auto* input = app.add_option("--input", task.input,
                                "file to use as the program's input, or - for standard input")
@@ -194,6 +202,7 @@ void declare_options(CLI::App& app, Submission& task) {
   add_count(app, "--out-mb", task.out_mb,
             "keep the files that the program writes under /out, up to this many MiB")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
+  declare_scratch(app, task.scratch_mb);
   add_count(app, "--max-time-sec", task.max_time_sec, "time limit in seconds")
       ->capture_default_str();
   add_count(app, "--nodes", task.nodes, "run on this many nodes in parallel")

@@ -55,6 +55,7 @@ struct Submission {
   std::vector<std::string> files = {};       ///< see map_files
   std::vector<std::string> files_from = {};  ///< [NAME=]TASK/PATH, or NAME=ID
   std::optional<std::uint64_t> out_mb = {};  ///< the size limit of /out; nullopt disables /out
+  std::optional<std::uint64_t> scratch_mb = {};
 
   // Only for tasks in a set.
   std::string set_id = {};
@@ -66,6 +67,9 @@ void declare(CLI::App& app, Submission& submission);
 
 /// Declares the options that `vcp submit` and `vcp sets submit` share.
 void declare_options(CLI::App& app, Submission& submission);
+
+/// Declares `--scratch-mb`.
+void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb);
 
 /// Validates the options that CLI11 cannot. Fails with `invalid`, naming the flag.
 [[nodiscard]] Result<> check(const Submission& submission);

@@ -39,6 +39,7 @@ std::string_view find_proving_conflict(const SubmitArguments& arguments) {
   if (!arguments.prove) return arguments.salt.are_given() ? "a salt needs --prove NAME" : "";
   if (arguments.prove->empty()) return "--prove: the name is empty";
   if (!arguments.submission.files.empty()) return "--file: a proved call cannot read files";
+  if (arguments.submission.scratch_mb) return "--scratch-mb: a proved call writes no files";
   return arguments.submission.out_mb ? "--out: a proved call writes no files" : "";
 }
 

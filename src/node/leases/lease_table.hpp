@@ -55,10 +55,15 @@ class LeaseTable {
     std::uint32_t slots = 1;
     std::uint32_t threads = 1;
     std::uint64_t memory_mb = 0;            ///< limit for all running tasks together
-    std::uint64_t file_bytes = UINT64_MAX;  ///< caps running and unsent output files separately
+    std::uint64_t file_bytes = UINT64_MAX;  ///< caps scratch, output and unsent files separately
   };
 
   explicit LeaseTable(Bounds bounds) : bounds_(bounds) {}
+
+  /// Returns the disk space that one running task may use for output files, and again for scratch.
+  [[nodiscard]] std::uint64_t file_bytes_per_thread() const {
+    return bounds_.file_bytes / bounds_.threads;
+  }
 
   /// Adds a new lease whose content has yet to be fetched. Hands it back and returns null if it can
   /// never run here, exceeds the node's limits, or the table is closed. The coordinator's limits
@@ -141,9 +146,6 @@ class LeaseTable {
   void drop_waiting(const LeaseEntryPtr& held);
   void drop_finished(Epoch epoch);
   [[nodiscard]] bool can_start() const;
-  [[nodiscard]] std::uint64_t file_bytes_per_thread() const {
-    return bounds_.file_bytes / bounds_.threads;
-  }
 
   const Bounds bounds_;
   mutable std::mutex mutex_;

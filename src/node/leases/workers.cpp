@@ -49,6 +49,7 @@ Report attempt(const Execute& execute, const Job& job) {
 Report run(const Execute& execute, const std::function<void()>& on_log, LeaseTable& lease_table,
            LeaseEntry& held) {
   Job job = job_of(held);
+  job.available_scratch_bytes = lease_table.file_bytes_per_thread();
   if (!held.lease.training) {
     job.on_log = [&on_log, &held](std::string_view part) {
       if (held.log.append(part)) on_log();

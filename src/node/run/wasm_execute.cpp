@@ -37,6 +37,11 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
       invocation.clock_ns = *lease.clock_ns;
     }
   }
+  if (lease.limits.scratch_bytes) {
+    invocation.scratch = {.storage = storage,
+                          .bytes = *lease.limits.scratch_bytes,
+                          .available_bytes = job.available_scratch_bytes};
+  }
   if (lease.size > 1) {
     invocation.env.emplace_back("VCP_RANK", std::to_string(lease.rank));
     invocation.env.emplace_back("VCP_SIZE", std::to_string(lease.size));
@@ -153,6 +158,7 @@ Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
     wasm::Outcome outcome = engine.execute(**module, invocation_of(job, storage));
     Report report{
         .status = outcome.status,
+        .unfit = outcome.status == RunStatus::handed_back,
         .detail = std::move(outcome.detail),
         .output = std::move(outcome.output),
         .exit_code = outcome.exit_code,

@@ -209,6 +209,8 @@ void declare(CLI::App& app, Settings& s) {
   option("--max-batch-mb", s.max_batch_mb, "maximum size of a batch request")
       ->check(CLI::Range(1, 1'000'000));
   option("--max-blob-mb", s.max_blob_mb, "maximum size of a blob")->check(CLI::Range(1, 1'000'000));
+  option("--max-scratch-mb", s.max_scratch_mb, "maximum scratch space of a task; 0 allows none")
+      ->check(CLI::Range(0, 16'384));
   option("--max-fl-model-mb", s.max_fl_model_mb, "maximum size of a federated learning model")
       ->check(CLI::Range(1, 1'000'000));
   option("--max-proving-key-mb", s.max_proving_key_mb, "maximum size of a proving key (.zkey)")
@@ -440,6 +442,7 @@ rest::Limits api_limits(const Settings& settings) {
           .module_bytes = settings.max_module_mb << 20,
           .batch_bytes = settings.max_batch_mb << 20,
           .blob_bytes = settings.max_blob_mb << 20,
+          .scratch_bytes = settings.max_scratch_mb << 20,
           .fl_model_bytes = settings.max_fl_model_mb << 20,
           .proving_key_bytes = settings.max_proving_key_mb << 20};
 }

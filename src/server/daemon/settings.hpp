@@ -52,6 +52,7 @@ struct Settings {
   std::uint32_t max_compile_sec = 0;  ///< 0 derives it from module size and machine speed
   std::uint64_t max_batch_mb = 256;
   std::uint64_t max_blob_mb = 1'024;
+  std::uint64_t max_scratch_mb = 1'024;
   std::uint64_t max_fl_model_mb = 4'096;
   std::uint64_t max_proving_key_mb = 4'096;
   std::uint64_t disk_reserve_mb = 1'024;  ///< capped at 5% of the disk

@@ -25,8 +25,16 @@ struct Limits {
   std::uint64_t module_bytes = 64ULL << 20;
   std::uint64_t batch_bytes = 256ULL << 20;
   std::uint64_t blob_bytes = 1ULL << 30;
+  std::uint64_t scratch_bytes = 1ULL << 30;   ///< for one task
   std::uint64_t fl_model_bytes = 4ULL << 30;  ///< for a federated learning model
   std::uint64_t proving_key_bytes = 4ULL << 30;
+
+  /// Returns the reason why a task cannot have this much scratch space, or "" if it can.
+  [[nodiscard]] std::string scratch_problem(std::uint64_t bytes) const {
+    if (bytes <= scratch_bytes) return {};
+    return "this server allows at most " + std::to_string(scratch_bytes) +
+           " bytes of scratch space (max_scratch_mb)";
+  }
 };
 
 /// The parts of the server that routes need.

@@ -176,4 +176,14 @@ Result<> check_files(const State& api, const wasm::ModuleInfo& info, const model
                     "this server keeps at most " + std::to_string(most) + " bytes for a task");
 }
 
+Result<> check_scratch(const State& api, const wasm::ModuleInfo* info,
+                       const model::TaskSpec& spec) {
+  if (!spec.has_scratch()) return {};
+  const bool is_command = info != nullptr && info->abi == wasm::Abi::wasi_command;
+  std::string problem = is_command ? api.services.limits.scratch_problem(spec.limits.scratch_bytes)
+                                   : "only WASI programs can write files";
+  if (problem.empty()) return {};
+  return fail_field("/limits/scratch_bytes", std::move(problem));
+}
+
 }  // namespace vcp::rest

@@ -29,4 +29,9 @@ namespace vcp::rest {
 [[nodiscard]] Result<> check_files(const State& api, const wasm::ModuleInfo& info,
                                    const model::TaskSpec& spec);
 
+/// Checks that the task may have the scratch space that it asks for. `info` is null for a task
+/// without a module.
+[[nodiscard]] Result<> check_scratch(const State& api, const wasm::ModuleInfo* info,
+                                     const model::TaskSpec& spec);
+
 }  // namespace vcp::rest

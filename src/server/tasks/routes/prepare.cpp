@@ -62,6 +62,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   model::TaskSpec& spec = submission.spec;
   if (submission.wasm_module || is_large(spec.input)) return false;
   if (!submission.files.empty() || spec.files || spec.borrowed || spec.keeps_files()) return false;
+  if (spec.has_scratch()) return false;
   if (!has_room_) {
     VCP_TRY(api_.coordinator().has_room());
     has_room_ = true;
@@ -118,6 +119,7 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
   VCP_CO_TRY(info ? check_call(*info, spec) : Result<>());
 
   VCP_CO_TRY(info ? check_files(api, *info, spec) : Result<>());
+  VCP_CO_TRY(check_scratch(api, info.get(), spec));
   if (spec.files) {
     model::TaskFiles files = *spec.files;
     std::move_only_function<Result<std::vector<Contents::Pin>>()> keep = [&api, &files] {

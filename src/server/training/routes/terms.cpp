@@ -32,6 +32,12 @@ void check_strategy(Fields& fields, FlTerms& terms) {
   }
 }
 
+void check_trainer(Fields& fields, const server::FlTrainer& trainer, const Limits& limits) {
+  std::string problem = limits.scratch_problem(trainer.limits.scratch_bytes);
+  if (problem.empty()) return;
+  fields.errors().add(fields.pointer("client") + "/limits/scratch_bytes", std::move(problem));
+}
+
 FlRequest read_job(Fields& fields, const Limits& limits) {
   FlRequest asked;
   FlTerms& terms = asked.terms;
@@ -45,6 +51,7 @@ FlRequest read_job(Fields& fields, const Limits& limits) {
   if (terms.max_update_bytes > limits.fl_model_bytes) {
     fields.fail("max_update_bytes", "must be at most " + std::to_string(limits.fl_model_bytes));
   }
+  if (terms.trainer) check_trainer(fields, *terms.trainer, limits);
   check_strategy(fields, terms);
   if (!terms.privacy || !fields.errors().empty()) return asked;
   auto plan = fl::PrivacyPlan::make(*terms.privacy, terms.strategy, terms.rounds);

@@ -242,6 +242,11 @@ def chain() -> Json:
     return case(head, "unchecked", asked, {}, root, left, right)
 
 
+def scratch() -> Json:
+    head = receipt(21, NONE, limits={**LIMITS, "scratch_bytes": 2000}, version=4)
+    return case(head, "unchecked", {"verification": NONE, "limits": {"scratch_bytes": 2000}}, {})
+
+
 def release_0_1_0() -> Json:
     limits = {"gas": 10**10, "memory_mb": 256, "output_bytes": 1048576}
     head = receipt(18, NONE, limits=limits, version=1)
@@ -266,6 +271,6 @@ BASES = {
     make.__name__: make()
     for make in (
         *(quorum, gang, private, bound, automatic, automatic_recheck, refereed, adaptive),
-        *(reused, run, chain, release_0_1_0, release_0_2_0, training),
+        *(reused, run, chain, release_0_1_0, release_0_2_0, training, scratch),
     )
 }

@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Scratch space: /tmp, a writable working directory, and input files that are copied on write."""
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import ambient_vcp
+from harness import modules, tasks
+from harness.expect import invalid, ok, output_of
+from harness.wait import eventually
+
+MIB = 1 << 20
+SCRATCH = {"scratch_bytes": MIB}
+ENOENT, ENOSPC, EROFS = 44, 51, 69
+Wat = Callable[[str], Path]
+
+
+def overwriting(path: str, size: int = 1, then: str = "") -> str:
+    """Returns a program that prints the first byte of a file, if any, and overwrites it with `size`
+    times "x". It exits with the first error."""
+
+    def must(call: str) -> str:
+        return f"(if (local.tee $error {call}) (then (call $proc_exit (local.get $error))))"
+
+    opens = f"""(call $path_open (i32.const 3) (i32.const 0) (i32.const 64) (i32.const {len(path)})
+        (i32.const 1) (i64.const 66) (i64.const 0) (i32.const 0) (i32.const 12))"""
+    vector = "(i32.load (i32.const 12)) (i32.const 0) (i32.const 1)"
+    body = f"""{must(opens)}
+      (i32.store (i32.const 0) (i32.const 128)) (i32.store (i32.const 4) (i32.const 1))
+      {must(f"(call $fd_pread {vector} (i64.const 0) (i32.const 4))")}
+      {must("(call $fd_write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8))")}
+      (memory.fill (i32.const 4096) (i32.const {ord("x")}) (i32.const {size}))
+      (i32.store (i32.const 0) (i32.const 4096)) (i32.store (i32.const 4) (i32.const {size}))
+      (loop $rest
+        {must(f"(call $fd_write {vector} (i32.const 8))")}
+        (i32.store (i32.const 4) (i32.sub (i32.load (i32.const 4)) (i32.load (i32.const 8))))
+        (br_if $rest (i32.load (i32.const 4))))
+      {then}"""
+    program: str = modules.command(
+        body,
+        ["path_open", "fd_pread", "fd_write", "proc_exit"],
+        memory=str(2 + size // 65536),
+        data=f'(data (i32.const 64) "{path}")',
+        locals_="(local $error i32)",
+    )
+    return program
+
+
+@pytest.mark.usefixtures("real_node")
+@pytest.mark.parametrize("command", ["submit", "run"])
+@pytest.mark.parametrize(("path", "error"), [("tmp/a", ENOENT), ("a", EROFS)])
+def test_the_flag_gives_room_to_write(
+    vcp: Any, wat: Wat, tmp_path: Path, command: str, path: str, error: int
+) -> None:
+    arguments = [command, wat(overwriting(path, MIB)), "--out", tmp_path / "out"]
+    assert vcp(*arguments, "--scratch-mb", "1").returncode == 0
+    assert not list((tmp_path / "out").glob("**/a"))
+    assert str(error).encode() in vcp(*arguments).stderr
+    full = vcp(command, wat(overwriting(path, MIB + 1)), "--scratch-mb", "1")
+    assert full.returncode == 1 and str(ENOSPC).encode() in full.stderr, full
+
+
+@pytest.mark.usefixtures("real_node")
+def test_every_task_of_a_set_gets_the_original_of_a_large_input(
+    vcp: Any, wat: Wat, tmp_path: Path
+) -> None:
+    (tmp_path / "data").write_bytes(b"o" * 9 * MIB)
+    (tmp_path / "sweep.toml").write_text(
+        f'program = "{wat(overwriting("data"))}"\ncount = 6\nfile = ["data"]\nscratch_mb = 1\n'
+    )
+    run = vcp("sets", "submit", "sweep.toml", cwd=tmp_path)
+    assert run.returncode == 0 and run.stdout.replace(b"\n", b"") == b"oooooo", run
+
+
+@pytest.mark.usefixtures("real_node")
+def test_it_does_not_pass_from_one_segment_to_the_next(client: Any) -> None:
+    program = overwriting("tmp/a", then="(call $proc_exit (i32.const 75))")
+    first = tasks.completed(client, program, limits=SCRATCH, segments=3)
+    second = ok(client.get(f"tasks/{first['next_segment']}?wait=30"))
+    assert second["status"] == "completed" and output_of(second) == b""
+
+
+@pytest.mark.usefixtures("real_node")
+def test_a_receipt_states_it_and_can_be_replayed(
+    server: Any, client: Any, vcp: Any, tmp_path: Path
+) -> None:
+    recheck = {"mode": "recheck"}
+    task = tasks.completed(client, overwriting("tmp/a"), limits=SCRATCH, verification=recheck)
+    saved = tmp_path / "receipt.json"
+    saved.write_bytes(vcp("receipts", "get", task["task_id"]).stdout)
+    receipt = json.loads(saved.read_text())["receipt"]
+    assert (receipt["version"], receipt["limits"]["scratch_bytes"]) == (4, MIB)
+    key = server.anonymous.get("/log/key").body.decode().strip()
+    assert vcp("receipts", "verify", saved, "--key", key, "--scratch-mb", "1").returncode == 0
+    assert b"limits" in vcp("receipts", "verify", saved, "--key", key, "--scratch-mb", "2").stderr
+    replayed = vcp("receipts", "replay", task["task_id"])
+    assert replayed.returncode == 0 and b"the same" in replayed.stdout, replayed
+
+
+@pytest.mark.usefixtures("real_node")
+def test_python_asks_for_it_and_checks_the_receipt(server: Any) -> None:
+    with ambient_vcp.Mesh(server.url, server.token("submitter"), ca_file=server.ca_file) as mesh:
+        answer = mesh.run(overwriting("data").encode(), files={"data": b"o"}, limits=SCRATCH)
+        assert answer.bytes == b"o"
+        mesh.receipt(answer).check()
+
+
+@pytest.mark.usefixtures("real_node")
+def test_a_result_is_reused_only_with_the_same_scratch_space(client: Any) -> None:
+    reused = [
+        "reused_from" in tasks.completed(client, modules.echo(), limits=limits, reuse=True)
+        for limits in ({}, SCRATCH, {"scratch_bytes": 1}, SCRATCH, {"scratch_bytes": 0})
+    ]
+    assert reused == [False, False, False, True, True]
+
+
+def test_a_node_without_the_feature_gets_no_such_task(client: Any, make_node: Any) -> None:
+    node = make_node(features=["files", "output_files", "seed", "segments"])
+    task = node.submit(client, limits=SCRATCH)
+    explained = ok(client.get(f"tasks/{task['task_id']}/explain"))
+    assert "too old for tasks with scratch" in explained["explanation"]
+
+
+def test_only_wasi_programs_can_have_it(client: Any) -> None:
+    body = tasks.body(tasks.upload(client, modules.reactor()), limits=SCRATCH)
+    invalid(client.post("tasks", json=body), "/limits/scratch_bytes")
+
+
+def test_the_operator_and_the_node_bound_it(start_daemon: Any, start_node: Any) -> None:
+    daemon = start_daemon(args=["--max-scratch-mb", 8])
+    client = daemon.admin
+    module = tasks.upload(client, overwriting("tmp/a", 4 * MIB + 1))
+    too_much = {"scratch_bytes": 8 * MIB + 1}
+    refused = client.post("tasks", json=tasks.body(module, limits=too_much))
+    invalid(refused, "/limits/scratch_bytes")
+    assert b"max_scratch_mb" in refused.body
+
+    # Each of the two threads gets a quarter of the disk space.
+    small = start_node(daemon, node_id="small", args=["--disk-mb", 16])
+    allowed = {"scratch_bytes": 8 * MIB}
+    tasks.completed(client, overwriting("tmp/a", 4 * MIB), limits=allowed)
+    task = tasks.submit(client, module, limits=allowed)["task_id"]
+    explain = f"tasks/{task}/explain"
+    eventually(lambda: b"more scratch space" in client.get(explain).body, "a hand-back")
+    start_node(daemon, node_id="large")
+    ended = ok(client.get(f"tasks/{task}?wait=30"))
+    assert ended["status"] == "completed" and ended["answers"][-1]["node_id"] != small.node_id
