@@ -274,6 +274,8 @@ def test_a_module_that_nodes_cannot_train_with_is_refused(client):
     scalar = '(module (func (export "f") (result i32) (i32.const 1)))'
     refused("/client/module_id", module_id=tasks.upload(client, scalar))
     refused("/client/datas", module_id=tasks.upload(client, modules.echo()), datas=1)
+    refused("/client/limits/scratch_bytes", module_id=tasks.upload(client, modules.echo()),
+            limits={"scratch_bytes": 2 << 30})
 
 
 def test_a_module_stays_while_a_job_needs_it(client):
