@@ -136,8 +136,10 @@ step_suites() {
   [ -d "$VCP_WASI_SUITE" ] && [ -d "$VCP_WASM_SUITE" ] ||
     die 'cannot get the suites; VCP_WASI_SUITE and VCP_WASM_SUITE may name checkouts of them'
   export VCP_WASI_SUITE VCP_WASM_SUITE
-  build release long_tests
+  build release long_tests vcpd vcp vcp-node
   "$root/build/release/bin/test_wasi_suite" --gtest_brief=1
+  "$python" -B -m pytest -q "$root/tests/e2e/cli/wasi_suite.py" \
+    --bin-dir "$root/build/release/bin"
   "$root/build/release/bin/test_wasm_suite" --gtest_brief=1
 }
 

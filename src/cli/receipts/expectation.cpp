@@ -116,6 +116,8 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
   add_count(verb, "--output-bytes", asked.output_bytes, "the task's output limit in bytes");
   add_count(verb, "--out-mb", asked.out_mb, "the task's limit on files under /out, in MiB")
       ->check(CLI::Range(std::uint64_t{1}, kMaxExpectedOutMb));
+  add_count(verb, "--scratch-mb", asked.scratch_mb, "the task's scratch space in MiB")
+      ->check(CLI::Range(std::uint64_t{1}, kMaxExpectedOutMb));
   add_count(verb, "--seed", asked.seed, "the task's seed");
   add_count(verb, "--nodes", asked.nodes, "how many nodes ran the task in parallel");
   add_count(verb, "--segments", asked.segments,
@@ -174,12 +176,15 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
   if (asked.nodes || asked.exact) writer.member("size", asked.nodes.value_or(1));
   if (asked.segments || asked.exact) writer.member("segments", asked.segments.has_value());
   if (asked.reuse || asked.exact) writer.member("reuse", asked.reuse);
-  if (!asked.gas && !asked.memory_mb && !asked.output_bytes && !asked.out_mb) return;
+  if (!asked.gas && !asked.memory_mb && !asked.output_bytes && !asked.out_mb && !asked.scratch_mb) {
+    return;
+  }
   writer.key("limits").begin_object();
   if (asked.gas) writer.member("gas", asked.gas);
   if (asked.memory_mb) writer.member("memory_mb", asked.memory_mb);
   if (asked.output_bytes) writer.member("output_bytes", asked.output_bytes);
   if (asked.out_mb) writer.member("files_bytes", *asked.out_mb << 20);
+  if (asked.scratch_mb) writer.member("scratch_bytes", *asked.scratch_mb << 20);
   writer.end_object();
 }
 

@@ -16,6 +16,7 @@ vcp_test(
   run/exceptions_test.cpp
   run/execute_test.cpp
   files/file_tree_test.cpp
+  files/writable_file_test.cpp
   wasi/files_test.cpp
   run/gas_test.cpp
   run/hostile_test.cpp
@@ -25,6 +26,7 @@ vcp_test(
   matrix/product_test.cpp
   wasi/own_files_test.cpp
   run/scalar_test.cpp
+  wasi/scratch_test.cpp
   run/session_test.cpp
   wasi/wasi_test.cpp)
 target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})

@@ -52,10 +52,7 @@ void Storage::discard_free_blocks() {
   }
 }
 
-StoredFile::~StoredFile() {
-  free_blocks_from(0);
-  set_size(0);
-}
+StoredFile::~StoredFile() { free_blocks_from(0); }
 
 Result<std::size_t> StoredFile::read(std::uint64_t offset, std::span<char> out) const {
   if (offset >= size_) return 0;
@@ -88,7 +85,7 @@ Result<> StoredFile::write(std::uint64_t offset, std::string_view bytes) {
     }
     VCP_TRY(storage_->file_.write_at(blocks_[index] * Storage::kBlockBytes + within, part));
     offset += part.size();
-    set_size(std::max(size_, offset));
+    size_ = std::max(size_, offset);
     bytes.remove_prefix(part.size());
   }
   return {};
@@ -103,7 +100,7 @@ Result<> StoredFile::resize(std::uint64_t size) {
     const std::string_view zeros(kZeros.data(), Storage::kBlockBytes - within);
     VCP_TRY(storage_->file_.write_at(blocks_.back() * Storage::kBlockBytes + within, zeros));
   }
-  set_size(size);
+  size_ = size;
   return {};
 }
 
@@ -112,11 +109,6 @@ void StoredFile::free_blocks_from(std::uint64_t index) {
     if (blocks_.back() != kHole) storage_->free_.push_back(blocks_.back());
     blocks_.pop_back();
   }
-}
-
-void StoredFile::set_size(std::uint64_t size) {
-  storage_->bytes_ += size - size_;
-  size_ = size;
 }
 
 std::uint64_t OutputFiles::size(std::size_t index) const { return files_[index].content->size(); }

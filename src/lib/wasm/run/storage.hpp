@@ -25,9 +25,6 @@ class Storage {
   [[nodiscard]] static Result<std::shared_ptr<Storage>> create(
       const std::filesystem::path& directory);
 
-  /// Returns the total size of all stored files.
-  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-
   /// Returns the blocks that no file uses to the host's file system, if it supports that.
   void discard_free_blocks();
 
@@ -39,7 +36,6 @@ class Storage {
   [[nodiscard]] Result<std::uint32_t> take_block();
 
   File file_;
-  std::uint64_t bytes_ = 0;
   std::uint32_t blocks_ = 0;
   std::vector<std::uint32_t> free_;
 };
@@ -67,7 +63,6 @@ class StoredFile {
   static constexpr std::uint32_t kHole = UINT32_MAX;
 
   void free_blocks_from(std::uint64_t index);
-  void set_size(std::uint64_t size);
 
   std::shared_ptr<Storage> storage_;
   std::uint64_t size_ = 0;
