@@ -48,6 +48,10 @@ bool Run::succeeds(Enter enter) {
   }
   const TrapPtr failure(trap);
   if (call_.stopped()) return false;
+  // During instantiation, the C API reports an uncaught exception as an error instead of a trap.
+  if (error != nullptr && wasmtime_context_has_exception(context_)) {
+    call_.stop(RunStatus::trap, "uncaught exception in the start function");
+  }
   if (error != nullptr) call_.stop(RunStatus::node_error, message(*error));
   if (failure != nullptr) classify(*failure);
   return !call_.stopped();

@@ -150,6 +150,14 @@ TEST(Exceptions, TheProgramsMemoryWorksBesideThem) {
   EXPECT_EQ(run(kModule).output, "ok");
 }
 
+TEST(Exceptions, OneThatLeavesTheStartFunctionIsTheProgramsFault) {
+  const Outcome outcome = call(
+      R"((module (memory 1) (tag $e) (func $start (throw $e)) (start $start) (func (export "f"))))",
+      "f");
+  EXPECT_EQ(outcome.status, RunStatus::trap);
+  EXPECT_EQ(outcome.detail, "uncaught exception in the start function");
+}
+
 TEST(Exceptions, AreNoNumbersToCallWith) {
   const auto info = inspect(assemble(R"((module (func (export "f") (param exnref))))")).value();
   EXPECT_THAT(check_call(info, "f", "[1]").error().message, HasSubstr("exnref"));
