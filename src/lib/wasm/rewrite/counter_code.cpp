@@ -63,6 +63,11 @@ void CounterCode::save_and_check_gas(std::uint64_t pending) {
   trap_if(op::i64_gt_u);
 }
 
+void CounterCode::check_stop() {
+  load(op::i64_load, kGasLimit);
+  trap_if(op::i64_eqz);
+}
+
 void CounterCode::check_depth() {
   load(op::i32_load, kDepth);
   code_.with_signed(op::i32_const, kMaxCallDepth);

@@ -31,6 +31,9 @@ class CounterCode {
   /// Saves the gas count, and traps if it is above the limit.
   void save_and_check_gas(std::uint64_t pending);
 
+  /// Traps if the program has been stopped, but not if it is merely out of gas.
+  void check_stop();
+
   /// Traps if one more function may not be entered.
   void check_depth();
   void check_and_raise_depth();

@@ -7,6 +7,9 @@ namespace {
 /// A throw takes microseconds, so it costs this much in addition to its own unit.
 constexpr std::uint64_t kThrowGas = 4'100;
 
+/// The most instructions that a function can have without checking for a stop before it returns.
+constexpr std::size_t kShortFunction = 128;
+
 bool is_free(std::uint16_t opcode) {
   return opcode == op::nop || opcode == op::drop || opcode == op::block || opcode == op::loop ||
          opcode == op::unreachable || opcode == op::return_now || opcode == op::if_else ||
@@ -26,10 +29,29 @@ bool never_continues(std::uint16_t opcode) {
          opcode == op::return_call_indirect || opcode == op::throw_tag || opcode == op::throw_ref;
 }
 
+/// Returns the constant offset of a load or a store, and nullopt for any other instruction.
+std::optional<std::uint64_t> memory_offset(const DecodedFunction& function, std::size_t index) {
+  const Instruction& instruction = function.code[index];
+  if (instruction.opcode >= op::i32_load && instruction.opcode <= op::i64_store32) {
+    return instruction.immediate;
+  }
+  if (instruction.opcode != op::vector || !op::accesses_memory(instruction.immediate)) {
+    return std::nullopt;
+  }
+  Reader in(function.encoding_of(index).substr(1));
+  in.u32();  // the opcode
+  in.u32();  // the alignment
+  return in.u64();
+}
+
 }  // namespace
 
-Metering::Metering(const DecodedFunction& function, CounterCode& counters)
-    : function_(function), counters_(counters), uses_(function.code.size()) {
+Metering::Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes,
+                   CounterCode& counters)
+    : function_(function),
+      max_memory_bytes_(max_memory_bytes),
+      counters_(counters),
+      uses_(function.code.size()) {
   find_label_uses();
 }
 
@@ -99,6 +121,8 @@ void Metering::before(std::size_t index) {
     case op::table_fill:
       return charge_length(index);
     default:
+      // Without a store before it, Cranelift would move a certain trap to the preceding branch.
+      if (may_never_be_in_bounds(index)) counters_.save_gas(pending_);
       return;
   }
 }
@@ -166,9 +190,19 @@ void Metering::charge_length(std::size_t index) {
   if (!length || *length > kSmallBulkLength) counters_.save_and_check_gas(pending_);
 }
 
+// A deep recursion unwinds without entering a function or a loop. Were it never checked, the rest
+// of every active function would run after a stop, which can take minutes.
 void Metering::leave_function() {
   counters_.save_gas(pending_);
-  if (!is_leaf_) counters_.lower_depth();
+  if (is_leaf_) return;
+  counters_.lower_depth();
+  if (function_.code.size() > kShortFunction) counters_.check_stop();
+}
+
+bool Metering::may_never_be_in_bounds(std::size_t index) const {
+  constexpr std::uint64_t kWidestAccess = 16;
+  const std::optional<std::uint64_t> offset = memory_offset(function_, index);
+  return offset && *offset + kWidestAccess > max_memory_bytes_;
 }
 
 /// Returns the last operand of an instruction, if a constant directly precedes the instruction.

@@ -21,7 +21,8 @@ inline constexpr std::uint64_t kSmallBulkLength = 128;
 /// paths with different pending amounts meet.
 class Metering {
  public:
-  Metering(const DecodedFunction& function, CounterCode& counters);
+  /// `max_memory_bytes` is the size to which the type of the program's memory lets it grow.
+  Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes, CounterCode& counters);
 
   /// Each of these writes the code that belongs at the place that it names. The caller must wrap
   /// the body in a block, so that branches out of the function also arrive at its exit.
@@ -51,9 +52,11 @@ class Metering {
   void settle(std::uint64_t pending);
   void charge_length(std::size_t index);
   void leave_function();
+  [[nodiscard]] bool may_never_be_in_bounds(std::size_t index) const;
   [[nodiscard]] std::optional<std::uint64_t> constant_operand(std::size_t index) const;
 
   const DecodedFunction& function_;
+  std::uint64_t max_memory_bytes_;
   CounterCode& counters_;
   /// Indexed by the instruction that opens a block. The function's own label uses the last entry.
   std::vector<LabelUse> uses_;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "offset_map.hpp"
 
+#include <algorithm>
+
 #include "vcp/wasm/sections.hpp"
 
 namespace vcp::wasm {
@@ -15,9 +17,11 @@ std::size_t OffsetMap::original_of(std::size_t rewritten) const {
   std::size_t original = 0;
   for (Reader in(encoding_); !in.at_end();) {
     const std::size_t step = in.u64();
-    if (step > rewritten) break;
+    const std::size_t original_step = in.u64();
+    // An offset in inserted code stands for the next instruction of the program.
+    if (step > rewritten) return original + std::min(rewritten, original_step);
     rewritten -= step;
-    original += in.u64();
+    original += original_step;
   }
   return original + rewritten;
 }

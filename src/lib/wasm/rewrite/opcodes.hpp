@@ -35,6 +35,7 @@ enum : std::uint16_t {
   i64_load = 0x29,
   i32_store = 0x36,
   i64_store = 0x37,
+  i64_store32 = 0x3e,
   memory_grow = 0x40,
   i32_const = 0x41,
   i64_const = 0x42,
@@ -42,6 +43,7 @@ enum : std::uint16_t {
   f64_const = 0x44,
   i32_gt_u = 0x4b,
   i32_ge_u = 0x4f,
+  i64_eqz = 0x50,
   i64_gt_s = 0x55,
   i64_gt_u = 0x56,
   i64_ge_u = 0x5a,
@@ -69,5 +71,10 @@ enum : std::uint8_t {
   f64x2_eq = 0x47,
   v128_bitselect = 0x52,
 };
+
+/// Returns true if an opcode that follows the prefix `vector` is that of a load or a store.
+constexpr bool accesses_memory(std::uint64_t vector_opcode) {
+  return vector_opcode <= 0x0b || (vector_opcode >= 0x54 && vector_opcode <= 0x5d);
+}
 
 }  // namespace vcp::wasm::op

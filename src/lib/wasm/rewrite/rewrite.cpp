@@ -140,10 +140,15 @@ class Rewriter {
                        limit));
   }
 
+  [[nodiscard]] std::uint64_t max_memory_bytes() const {
+    constexpr std::uint32_t kMaxPages = 65'536;
+    return module_.memory ? module_.memory->max.value_or(kMaxPages) * kPageBytes : 0;
+  }
+
   void write_function(const DecodedFunction& function) {
     CodeWriter code(out(), function);
     CounterCode counters(code, module_.memory ? 1 : 0);
-    Metering metering(function, counters);
+    Metering metering(function, max_memory_bytes(), counters);
     CanonicalNans nans(function, code);
 
     code.begin();
