@@ -11,6 +11,7 @@ vcp_test(
   compile/compiler_test.cpp
   memory/memory_image_test.cpp
   run/call_depth_test.cpp
+  run/unpaid_work_test.cpp
   run/determinism_test.cpp
   wasi/escape_test.cpp
   run/exceptions_test.cpp

@@ -59,7 +59,7 @@ constexpr std::array kSettings{
 };
 
 /// Increment this when the machine code or the artifact changes without a change in the rules.
-constexpr int kArtifactRevision = 2;
+constexpr int kArtifactRevision = 3;
 
 struct CpuFeature {
   std::string_view name;
@@ -131,6 +131,8 @@ ConfigPtr make_configuration(MemoryLayout layout) {
   if (compact) wasmtime_config_memory_may_move_set(config.get(), true);
   wasmtime_config_strategy_set(config.get(), WASMTIME_STRATEGY_CRANELIFT);
   wasmtime_config_cranelift_opt_level_set(config.get(), WASMTIME_OPT_LEVEL_SPEED);
+  // Cranelift would hoist code out of a branch in a loop, and run it without its gas being paid.
+  wasmtime_config_cranelift_flag_set(config.get(), "enable_licm", "false");
   return config;
 }
 

@@ -162,6 +162,11 @@ void CanonicalNans::canonicalize(Precision precision, std::uint32_t temporary) {
   }
 }
 
+std::uint32_t CanonicalNans::read_by_arithmetic(std::uint32_t local) const {
+  const bool has_single = shadows_[local][single_precision] != 0;
+  return shadow_or_local(local, has_single ? single_precision : double_precision);
+}
+
 std::uint32_t CanonicalNans::shadow_or_local(std::uint32_t local, Precision precision) const {
   const std::uint32_t shadow = shadows_[local][precision];
   return shadow == 0 ? local : shadow;

@@ -31,6 +31,9 @@ class CanonicalNans {
   /// Writes an instruction, or the instructions that replace it.
   void write(std::size_t index);
 
+  /// Returns the local from which arithmetic most likely reads the value of `local`.
+  [[nodiscard]] std::uint32_t read_by_arithmetic(std::uint32_t local) const;
+
  private:
   /// An instruction, and the fate of the value that it produces.
   struct Step {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "counter_code.hpp"
 
+#include <array>
+#include <utility>
+
 #include "counters.hpp"
 
 namespace vcp::wasm {
@@ -10,6 +13,7 @@ constexpr std::size_t kGasUsed = offsetof(Counters, gas_used);
 constexpr std::size_t kGasLimit = offsetof(Counters, gas_limit);
 constexpr std::size_t kDepth = offsetof(Counters, depth);
 constexpr std::size_t kProgramTrapped = offsetof(Counters, program_trapped);
+constexpr std::size_t kDiscarded = offsetof(Counters, discarded);
 
 }  // namespace
 
@@ -117,6 +121,20 @@ void CounterCode::mark_program_trap() {
   access(op::i32_store, kProgramTrapped);
 }
 
+void CounterCode::use(std::uint32_t local) {
+  const ValueType type = code_.local_type(local);
+  if (type == ValueType::funcref || type == ValueType::exnref) return;
+  push_address();
+  code_.get(local);
+  if (type == ValueType::v128) {
+    code_.vector(op::v128_store);
+  } else {
+    constexpr std::array kStores{op::i32_store, op::i64_store, op::f32_store, op::f64_store};
+    code_.byte(kStores[std::to_underlying(type)]);
+  }
+  name_member(kDiscarded);
+}
+
 void CounterCode::push_gas(std::uint64_t pending) {
   code_.get(gas_);
   if (pending == 0) return;
@@ -127,8 +145,13 @@ void CounterCode::push_gas(std::uint64_t pending) {
 void CounterCode::push_address() { code_.with_signed(op::i32_const, 0); }
 
 void CounterCode::access(unsigned opcode, std::size_t member) {
-  constexpr std::uint32_t kHasMemoryIndex = 0x40;
-  code_.with_index(opcode, kHasMemoryIndex);
+  code_.byte(opcode);
+  name_member(member);
+}
+
+void CounterCode::name_member(std::size_t member) {
+  constexpr unsigned kHasMemoryIndex = 0x40;
+  code_.byte(kHasMemoryIndex);
   code_.byte(memory_);
   code_.byte(static_cast<unsigned>(member));
 }

@@ -44,10 +44,14 @@ class CounterCode {
 
   void mark_program_trap();
 
+  /// Makes the engine compute the value of a local here instead of later.
+  void use(std::uint32_t local);
+
  private:
   void push_gas(std::uint64_t pending);
   void push_address();
   void access(unsigned opcode, std::size_t member);
+  void name_member(std::size_t member);
   void load(unsigned opcode, std::size_t member);
   void trap_if(unsigned comparison);
 

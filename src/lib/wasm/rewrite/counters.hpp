@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 
@@ -22,6 +23,7 @@ struct alignas(64) Counters {
   std::uint32_t depth = 0;
   /// Nonzero if the program executed `unreachable`. The added checks trap without setting it.
   std::uint32_t program_trapped = 0;
+  std::array<std::uint8_t, 16> discarded{};  ///< written only to make the engine compute a value
 
   /// Makes the module trap at its next check. Any thread may call this.
   void interrupt() { gas_limit.store(0); }

@@ -12,7 +12,7 @@ namespace vcp::wasm {
 /// The precision of a float, or of the lanes of a vector. Each is one bit of a set.
 enum Precision : std::uint8_t { no_precision = 0, single_precision = 1, double_precision = 2 };
 
-/// What an instruction does to the operand stack and to the NaNs on it.
+/// The effect of an instruction on the operand stack and on the NaNs on it.
 struct FloatEffect {
   std::uint8_t operands = 0;
   bool has_result = true;

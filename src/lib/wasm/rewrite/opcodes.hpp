@@ -35,6 +35,8 @@ enum : std::uint16_t {
   i64_load = 0x29,
   i32_store = 0x36,
   i64_store = 0x37,
+  f32_store = 0x38,
+  f64_store = 0x39,
   i64_store32 = 0x3e,
   memory_grow = 0x40,
   i32_const = 0x41,
@@ -64,6 +66,7 @@ enum : std::uint16_t {
 
 /// The opcodes that follow the prefix `vector`.
 enum : std::uint8_t {
+  v128_store = 0x0b,
   i8x16_shuffle = 0x0d,
   f32x4_splat = 0x13,
   f64x2_splat = 0x14,

@@ -8,6 +8,7 @@
 
 #include "canonical_nans.hpp"
 #include "counters.hpp"
+#include "loop_invariants.hpp"
 #include "metering.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/sections.hpp"
@@ -150,12 +151,15 @@ class Rewriter {
     CounterCode counters(code, module_.memory ? 1 : 0);
     Metering metering(function, max_memory_bytes(), counters);
     CanonicalNans nans(function, code);
+    const std::vector<LoopInvariants> loops = find_loop_invariants(function);
+    auto next_loop = loops.begin();
 
     code.begin();
     metering.at_entry();
     nans.at_entry();
     open_block(code, function.type->results);  // The function's own `end` closes it.
     for (std::size_t i = 0; i < function.code.size(); ++i) {
+      if (function.code[i].opcode == op::loop) use_invariants(*next_loop++, code, counters, nans);
       metering.before(i);
       result_.offsets.add(out().size(), function.code[i].offset);
       nans.write(i);
@@ -163,6 +167,15 @@ class Rewriter {
     }
     metering.at_exit();
     code.byte(op::end);
+  }
+
+  void use_invariants(const LoopInvariants& invariants, CodeWriter& code, CounterCode& counters,
+                      const CanonicalNans& nans) const {
+    for (const std::uint32_t local : invariants.locals)
+      counters.use(nans.read_by_arithmetic(local));
+    // This makes the engine fetch the address of the memory. It cannot trap, as memories only grow.
+    constexpr std::string_view kLoadAndDropFirstByte{"\x41\0\x2d\0\0\x1a", 6};
+    if (invariants.uses_memory && module_.memory_min_bytes() > 0) code.copy(kLoadAndDropFirstByte);
   }
 
   void open_block(CodeWriter& code, const std::vector<ValueType>& results) const {
