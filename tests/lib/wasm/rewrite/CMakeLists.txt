@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: Apache-2.0
+# These tests compare the rewriting pass with an oracle: Wasmtime's own fuel and NaN pass.
+find_package(Wasmtime REQUIRED)
+
+file(GLOB oracle_sources CONFIGURE_DEPENDS oracle/*.cpp)
+add_library(wasm_oracle OBJECT ../main.cpp ../sandbox.cpp ${oracle_sources})
+target_link_libraries(wasm_oracle PUBLIC vcp::wasm Wasmtime::Wasmtime vcp_test_main)
+target_include_directories(wasm_oracle PUBLIC "${CMAKE_SOURCE_DIR}/src/lib/wasm")
+
+vcp_test_program(wasm_rewrite LINKS wasm_oracle
+                 SOURCES floats_test.cpp instantiation_test.cpp isolation_test.cpp metering_test.cpp)
+# Without the examples, the entry wasm.examples fails.
+if(TARGET examples)
+  target_sources(test_wasm_rewrite PRIVATE examples_test.cpp)
+  target_compile_definitions(test_wasm_rewrite
+                             PRIVATE "VCP_EXAMPLES_DIRECTORY=\"${CMAKE_BINARY_DIR}/examples\"")
+  add_dependencies(test_wasm_rewrite examples)
+endif()
+
+vcp_test_program(rewrite_suite LONG LINKS wasm_oracle
+                 SOURCES ../../wasm2r1cs/expression.cpp generated_suite_test.cpp runtimes_suite_test.cpp
+                         spec_suite_test.cpp)
+
+vcp_fuzz(wasm_rewrite ../../../fuzz/lib/wasm_rewrite.cpp oracle/encoding.cpp LINKS vcp::wasm Wasmtime::Wasmtime)
+if(TARGET fuzz_wasm_rewrite)
+  target_include_directories(fuzz_wasm_rewrite PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm"
+                                                       "${CMAKE_SOURCE_DIR}/tests")
+endif()

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+// Compares the sandbox with the oracle on C programs.
+#include <gtest/gtest.h>
+
+#include "oracle/commands.hpp"
+
+namespace vcp::wasm {
+namespace {
+
+TEST(RewrittenExamples, WordCountAgreesWithTheOracle) {
+  expect_same_command(VCP_EXAMPLES_DIRECTORY "/wordcount.wasm",
+                      {.argv = {"3"}, .input = "One fish, two fish.\nRed fish, blue fish, one."});
+}
+
+TEST(RewrittenExamples, Sha256AgreesWithTheOracle) {
+  expect_same_command(VCP_EXAMPLES_DIRECTORY "/sha256.wasm", {.input = "some bytes"});
+}
+
+}  // namespace
+}  // namespace vcp::wasm
