@@ -130,6 +130,24 @@ checkout() {
   printf '%s\n' "$directory"
 }
 
+# Runs the rewriting pass beside its oracle on the core suite, generated modules, CPython and Go.
+compare_with_oracle() {
+  local work=$root/build/oracle filter='*' interpreter
+  cargo build --quiet --locked --jobs "$jobs" --target-dir "$cache/smith" \
+    --manifest-path "$root/tests/lib/wasm/rewrite/smith/Cargo.toml"
+  "$cache/smith/debug/smith" "$work/smith" 1000
+  interpreter=$(PYTHONPATH=$root/tests/e2e "$python" -B -c \
+    'from harness.tools.interpreters import python_interpreter; print(python_interpreter())')
+  if [[ $(go tool dist list) == *wasip1/wasm* ]]; then
+    "$root/examples/build" --go "$work"
+  else
+    echo 'Skipped: the Go example: no recent Go'
+    filter='-Runtimes.Go*'
+  fi
+  VCP_SMITH_MODULES=$work/smith VCP_PYTHON_WASM=$interpreter VCP_GO_PRIMES=$work/primes.wasm \
+    "$root/build/release/bin/test_rewrite_suite" --gtest_brief=1 --gtest_filter="$filter"
+}
+
 step_suites() {
   : "${VCP_WASI_SUITE:=$(checkout WebAssembly/wasi-testsuite 9f80ca35444cfd9e63100725615140a346652e6c)}"
   : "${VCP_WASM_SUITE:=$(checkout WebAssembly/testsuite 193e551ff22663995b1ac95dc62344133669e14b)}"
@@ -141,6 +159,7 @@ step_suites() {
   "$python" -B -m pytest -q "$root/tests/e2e/cli/wasi_suite.py" \
     --bin-dir "$root/build/release/bin"
   "$root/build/release/bin/test_wasm_suite" --gtest_brief=1
+  compare_with_oracle
 }
 
 step_peers() {

@@ -73,3 +73,5 @@ if(TARGET fuzz_matrix_arguments)
   target_include_directories(fuzz_matrix_arguments PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm"
                                                            "${CMAKE_SOURCE_DIR}/tests")
 endif()
+
+add_subdirectory(rewrite)
