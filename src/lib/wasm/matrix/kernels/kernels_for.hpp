@@ -201,8 +201,8 @@ class KernelsFor {
 
   /// Returns the final values of elements of C. Calls `load_c` only if beta is not zero.
   [[gnu::always_inline]] static Vector combine(Vector sums, T alpha, T beta, auto load_c) {
-    const Vector result =
-        beta == 0 ? alpha * sums : Isa::fma(V::broadcast(alpha), sums, beta * load_c());
+    Vector result = alpha * sums;
+    if (beta != 0) result = Isa::fma(V::broadcast(alpha), sums, beta * load_c());
     return result == result ? result : V::broadcast(static_cast<T>(__builtin_nan("")));
   }
 
