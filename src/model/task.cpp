@@ -143,6 +143,10 @@ void require_features(TaskSpec& spec) {
   if (proof && proof->call) features.emplace_back(kProvedCallsFeature);
   if (features.empty()) return;
   Constraints wanted = *spec.requirements.constraints;
+  // The module's feature was set at submission, and cannot be derived from the task.
+  if (std::ranges::count(wanted.features, kMatrixProductFeature) > 0) {
+    features.emplace_back(kMatrixProductFeature);
+  }
   wanted.features = std::move(features);
   spec.requirements.constraints = std::move(wanted);
 }

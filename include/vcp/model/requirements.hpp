@@ -35,7 +35,7 @@ struct Constraints {
   std::optional<double> min_bandwidth_mbps = {};
   std::optional<double> max_latency_ms = {};
   std::optional<double> min_memory_gb = {};
-  std::vector<std::string> features = {};  ///< Required lease features, derived from the task.
+  std::vector<std::string> features = {};  ///< Derived from the task and its module.
 
   friend bool operator==(const Constraints&, const Constraints&) = default;
 };

@@ -25,7 +25,8 @@ model::TaskSpec training_task(const FlJob& job, model::Training training) {
     if (name != "mu") continue;
     json::Writer(spec.env.emplace_back("VCP_MU", "").second).number(value);
   }
-  spec.requirements.constraints = model::Constraints{.labels = trainer.labels};
+  spec.requirements.constraints =
+      model::Constraints{.labels = trainer.labels, .features = trainer.features};
   spec.requirements.max_execution_time_sec =
       static_cast<std::uint32_t>((job.terms.round_timeout_ms + 999) / 1'000);
   spec.limits = trainer.limits;

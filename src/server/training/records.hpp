@@ -48,6 +48,7 @@ struct FlTrainer {
   std::string config = "{}";                 ///< the module's argument, as verbatim JSON
   model::WantedLabels labels = {};           ///< same meaning as for a task
   model::Limits limits{.memory_mb = 1'024};  ///< the output limit is set by the job
+  std::vector<std::string> features = {};    ///< node features that the module's imports need
 
   friend bool operator==(const FlTrainer&, const FlTrainer&) = default;
 };
@@ -64,6 +65,7 @@ void describe(Visitor& visit, Is<FlTrainer> auto& r) {
         {.name = "limits",
          .help = "By default, 1024 MiB of memory. The output may be as large as an update.",
          .schema = "TaskLimits"});
+  visit(r.features, {.since = 5});
 }
 
 /// The maximum number of clients per round. Closing a round opens one file per client.

@@ -214,6 +214,11 @@ Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module) {
   co_return api.modules.put(module, std::move(info));
 }
 
+std::vector<std::string> features_for(const wasm::ModuleInfo& info) {
+  if (!wasm::imports_matrix_product(info)) return {};
+  return {std::string(model::kMatrixProductFeature)};
+}
+
 Async<Result<StoredModule>> store_module(State& api, std::string owner, std::string binary) {
   struct Checked {
     wasm::ModuleInfo info;

@@ -63,6 +63,18 @@ std::string failing(std::string_view constraint, const model::Constraints& wante
   return "ruled out by " + std::string(constraint);
 }
 
+/// Returns the task's constraints without the features that all nodes have, which explain nothing.
+model::Constraints without_common_features(const TaskSpec& spec,
+                                           const std::vector<NodePtr>& nodes) {
+  model::Constraints wanted = *spec.requirements.constraints;
+  std::erase_if(wanted.features, [&nodes](const std::string& feature) {
+    return std::ranges::all_of(nodes, [&feature](const NodePtr& node) {
+      return std::ranges::count(node->registration.features, feature) > 0;
+    });
+  });
+  return wanted;
+}
+
 /// Explains why too few nodes are able to run the task.
 std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
   if (nodes.empty()) return "no node has joined yet";
@@ -74,7 +86,7 @@ std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) 
     reasons.push_back(std::to_string(removed) + " of " + std::to_string(nodes.size()) +
                       (removed == 1 ? " is " : " are ") + otherwise);
   };
-  const model::Constraints& wanted = *spec.requirements.constraints;
+  const model::Constraints wanted = without_common_features(spec, nodes);
   for (const scheduler::ConstraintCheck& each : scheduler::constraints()) {
     count([&](const Node& node) { return each.passes(node, wanted); }, failing(each.name, wanted));
   }

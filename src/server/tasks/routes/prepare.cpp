@@ -31,7 +31,13 @@ Result<> resolve_module_name(State& api, const http::Principal& who, Submission&
   return {};
 }
 
-Result<> check_call(const wasm::ModuleInfo& info, const model::TaskSpec& spec) {
+/// Checks the task's call, and restricts the task to nodes that provide the module's imports.
+Result<> bind_to_module(const wasm::ModuleInfo& info, model::TaskSpec& spec) {
+  if (auto features = features_for(info); !features.empty()) {
+    model::Constraints wanted = *spec.requirements.constraints;
+    wanted.features = std::move(features);
+    spec.requirements.constraints = std::move(wanted);
+  }
   return wasm::check_call(info, spec.function, spec.args);
 }
 
@@ -75,7 +81,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   VCP_TRY(resolve_proof(api_.views(), who_.owner, spec));
   if (is_proved_call(api_, who_.owner, submission)) return false;
   VCP_TRY(resolve_input_blob(api_, who_, submission));
-  VCP_TRY(runs_module(spec) ? check_call(*info_, spec) : Result<>());
+  VCP_TRY(runs_module(spec) ? bind_to_module(*info_, spec) : Result<>());
   spec.owner = who_.owner;
   return true;
 }
@@ -116,7 +122,7 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
     VCP_CO_TRY_ASSIGN(auto found, co_await module_info(api, spec.module));
     info = found;
   }
-  VCP_CO_TRY(info ? check_call(*info, spec) : Result<>());
+  VCP_CO_TRY(info ? bind_to_module(*info, spec) : Result<>());
 
   VCP_CO_TRY(info ? check_files(api, *info, spec) : Result<>());
   VCP_CO_TRY(check_scratch(api, info.get(), spec));

@@ -56,13 +56,15 @@ bool may_see(State& api, const http::Principal& who, const server::FlJob& job) {
   return can_see(who, job.owner) && (who.role != Role::fl_client || who.job == job.id.to_string());
 }
 
-/// Checks that nodes can train with the job's module, if it names one.
-Async<Result<>> check_trainer(State& api, const std::string& owner, const FlTerms& terms) {
+/// Checks that nodes can train with the job's module, if it names one, and notes the features that
+/// they need for it.
+Async<Result<>> prepare_trainer(State& api, const std::string& owner, FlTerms& terms) {
   if (!terms.trainer) co_return Result<>();
   if (!api.views().modules.find(owner, terms.trainer->module)) {
     co_return fail_field("/client/module_id", "there is no such module");
   }
   VCP_CO_TRY_ASSIGN(const auto info, co_await module_info(api, terms.trainer->module));
+  terms.trainer->features = features_for(*info);
   if (info->abi == wasm::Abi::wasi_command) co_return Result<>();
   co_return fail_field("/client/module_id", "must be a wasi-command, because it reads files");
 }
@@ -70,7 +72,7 @@ Async<Result<>> check_trainer(State& api, const std::string& owner, const FlTerm
 Async<Result<server::CreateFlJob>> prepare_fl_job(State& api, const std::string& owner,
                                                   json::Value body) {
   VCP_CO_TRY_ASSIGN(auto asked, parse_fl_job(body, api.services.limits));
-  VCP_CO_TRY(co_await check_trainer(api, owner, asked.terms));
+  VCP_CO_TRY(co_await prepare_trainer(api, owner, asked.terms));
   co_return server::CreateFlJob{
       .owner = owner, .terms = std::move(asked.terms), .plan = std::move(asked.plan)};
 }
