@@ -6,6 +6,12 @@ vcp_bench(bench_committer micro/committer.cpp
 vcp_bench(bench_copy_out micro/copy_out.cpp LINKS vcp::scheduler benchmark::benchmark_main)
 vcp_bench(bench_wasm micro/wasm.cpp LINKS vcp::wasm benchmark::benchmark)
 
+pkg_check_modules(OPENBLAS QUIET IMPORTED_TARGET openblas)
+if(OPENBLAS_FOUND)
+  vcp_bench(bench_matrix peers/matrix.cpp LINKS vcp::wasm benchmark::benchmark PkgConfig::OPENBLAS)
+  target_include_directories(bench_matrix PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm")
+endif()
+
 vcp_bench(bench_fl micro/fl.cpp LINKS vcp::fl benchmark::benchmark)
 target_include_directories(bench_fl PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/fl")
 vcp_bench(fl_round peers/fl_round.cpp LINKS vcp::fl)
