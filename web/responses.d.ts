@@ -173,6 +173,7 @@ declare namespace Api {
     labels: Record<string, string>;
     safety_policy: { max_temperature_c?: number };
     engine: string;
+    rules: number | null;
     health_score: number;
     status: string;
     reputation: number;
@@ -182,6 +183,7 @@ declare namespace Api {
     completed: number;
     failed: number;
     disputed: number;
+    doubted: number;
     confirmed_in_a_row: number;
   }
 

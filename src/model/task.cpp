@@ -66,7 +66,8 @@ std::vector<const Payload*> TaskSpec::payloads() const {
 
 const NodeResult* Task::accepted(std::uint32_t rank) const {
   const auto found = std::ranges::find_if(node_results, [rank](const NodeResult& node_result) {
-    return node_result.lease.rank == rank && node_result.judgement == Judgement::accepted;
+    return node_result.lease.rank == rank && node_result.judgement == Judgement::accepted &&
+           !node_result.only_confirms;
   });
   return found == node_results.end() ? nullptr : &*found;
 }

@@ -55,11 +55,13 @@ TaskSpec spec_with(const Verification& verification, Feature feature) {
 /// A mesh of one liar and honest nodes, whose coordinator runs tasks honestly.
 class Trial {
  public:
-  Trial(TaskSpec spec, RunStatus truth, RunStatus claim) : truth_(truth), claim_(claim) {
+  Trial(TaskSpec spec, RunStatus truth, RunStatus claim, const std::string& engine = "")
+      : truth_(truth), claim_(claim) {
     for (std::size_t i = 0; i < kNodes; ++i) {
       Registration node;
       node.id.value = i == 0 ? "liar" : "honest" + std::to_string(i);
       node.capabilities = {.bandwidth_mbps = 1'000, .cpu_cores = 4, .memory_gb = 16};
+      node.engine = engine;
       node.features = {protocol::kFeatures.begin(), protocol::kFeatures.end()};
       nodes_.push_back(mesh_.add_node(std::move(node))->id().value);
     }
@@ -130,10 +132,11 @@ class Trial {
   std::size_t own_runs_ = 0;
 };
 
-void expect_truth(const TaskSpec& spec, RunStatus truth, RunStatus claim) {
+void expect_truth(const TaskSpec& spec, RunStatus truth, RunStatus claim, bool names_rules) {
   SCOPED_TRACE(testing::Message() << to_string(spec.verification.mode) << ": the truth is "
-                                  << to_string(truth) << ", the claim " << to_string(claim));
-  const Trial trial(spec, truth, claim);
+                                  << to_string(truth) << ", the claim " << to_string(claim)
+                                  << (names_rules ? "" : ", without rules"));
+  const Trial trial(spec, truth, claim, names_rules ? "engine/rules-1" : "");
   const TaskPtr task = trial.task();
   ASSERT_EQ(task->status, truth == RunStatus::ok ? TaskStatus::completed : TaskStatus::failed);
   EXPECT_EQ(task->reason.value_or(RunStatus::ok), truth);
@@ -148,7 +151,7 @@ void expect_truth(const TaskSpec& spec, RunStatus truth, RunStatus claim) {
     return;  // Another rank can end the task before it is judged.
   const bool bad_proof =
       spec.verification.mode == VerificationMode::proof && claim == RunStatus::ok;
-  const bool excused = !bad_proof && claim != truth &&
+  const bool excused = !names_rules && !bad_proof && claim != truth &&
                        (claim == RunStatus::stack_overflow || truth == RunStatus::stack_overflow);
   EXPECT_EQ(trial.liar()->disputed, is_deterministic(claim) && !excused ? 1U : 0U);
 }
@@ -162,7 +165,9 @@ TEST_P(EveryOutcome, IsCheckedAsTheTaskAsks) {
       for (const RunStatus truth : all_of<RunStatus>()) {
         if (!is_deterministic(truth)) continue;
         for (const RunStatus claim : all_of<RunStatus>()) {
-          expect_truth(spec_with(verification, GetParam()), truth, claim);
+          for (const bool names_rules : {false, true}) {
+            expect_truth(spec_with(verification, GetParam()), truth, claim, names_rules);
+          }
         }
       }
     }

@@ -5,7 +5,6 @@
 #include <array>
 
 #include "nodes/commands.hpp"
-#include "program.hpp"
 
 namespace vcp::sim {
 
@@ -28,7 +27,9 @@ constexpr std::array kFailures{RunStatus::trap, RunStatus::out_of_gas, RunStatus
 }  // namespace
 
 Machine::Machine(const Stage& stage, model::Registration registration, Character character)
-    : stage_(stage), registration_(std::move(registration)), character_(character) {}
+    : stage_(stage), registration_(std::move(registration)), character_(character) {
+  registration_.engine = name_of(character.engine);
+}
 
 template <class... Args>
 auto Machine::mine(std::function<void(Args...)> action) {
@@ -157,8 +158,7 @@ void Machine::finish(Epoch epoch) {
 }
 
 scheduler::Report Machine::answer(const Offer& offer) {
-  const auto run = character_.small_stack ? run_with_small_stack : run_program;
-  scheduler::Report report = run(*offer.task, offer.lease.rank);
+  scheduler::Report report = run_program(*offer.task, offer.lease.rank, character_.engine);
   if (stage_.chance(character_.fails)) {
     constexpr std::array kFaults{RunStatus::node_error, RunStatus::handed_back, RunStatus::timeout};
     report = with_output(std::move(report), "");

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "network.hpp"
+#include "program.hpp"
 #include "promises.hpp"
 
 namespace vcp::sim {
@@ -30,18 +31,18 @@ struct Character {
     at_random,
     in_league,
     of_failures,   ///< says that the program failed, in any way that programs do
-    of_overflows,  ///< says that its stack overflowed, which cannot be held against it
+    of_overflows,  ///< says that its stack overflowed
     of_exit_codes,
     of_gas,
   };
   Lies lies = Lies::never;
-  double how_often = 0;      ///< it lies
-  double fails = 0;          ///< of its runs, by its own fault
-  double dawdles = 0;        ///< of its runs take longer than they may, or never end
-  double silent = 0;         ///< of its runs it tells nothing until they are done, if it ever does
-  bool overheats = false;    ///< now and then
-  bool small_stack = false;  ///< Its engine honestly overflows on deep programs.
-  bool forges = false;       ///< reports for leases that it does not have
+  double how_often = 0;    ///< it lies
+  double fails = 0;        ///< of its runs, by its own fault
+  double dawdles = 0;      ///< of its runs take longer than they may, or never end
+  double silent = 0;       ///< of its runs it tells nothing until they are done, if it ever does
+  bool overheats = false;  ///< now and then
+  Engine engine = Engine::current;
+  bool forges = false;  ///< reports for leases that it does not have
 };
 
 /// A node: registers, tells that it lives, asks for leases, runs tasks and reports, tries again
@@ -53,7 +54,7 @@ class Machine {
   void switch_on();
   void switch_off();
   void freeze(Duration time);
-  void turn_honest() { character_ = {}; }
+  void turn_honest() { character_ = {.engine = character_.engine}; }
 
   [[nodiscard]] bool is_on() const { return on_; }
   [[nodiscard]] const NodeId& id() const { return registration_.id; }

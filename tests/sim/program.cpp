@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "program.hpp"
 
+#include <utility>
+
 namespace vcp::sim {
 namespace {
 
@@ -20,7 +22,35 @@ void end_segment(const model::TaskSpec& spec, scheduler::Report& report) {
   report.result.segment = model::Segment{.clock_ns = spec.segment->clock_ns + count};
 }
 
+scheduler::Report run_without_gas(const model::Task& task, std::uint32_t rank, Engine engine) {
+  scheduler::Report report = successful_run(task, rank);
+  const scheduler::Report overflow = failed_with(report, RunStatus::stack_overflow);
+  // Few programs fail, and then each of their ranks does.
+  switch (sha256(task.spec->input.bytes).bytes[0] % 16) {
+    case 0:
+      return failed_with(report, RunStatus::trap);
+    case 1:
+      report.outcome = RunStatus::exit_code;
+      report.result.exit_code = 1;
+      return report;
+    case 2:
+      return engine == Engine::future ? report : overflow;
+    case 3:
+      return engine == Engine::old || engine == Engine::old_without_fma ? overflow : report;
+    case 4:
+      return engine == Engine::old_without_fma ? with_output(report, "another NaN") : report;
+    default:
+      return report;
+  }
+}
+
 }  // namespace
+
+std::string name_of(Engine engine) {
+  constexpr std::array kNames{"sim/x86_64/rules-1", "sim/x86_64+sse4.1+fma", "sim/x86_64+sse4.1",
+                              "sim/aarch64/rules-2"};
+  return kNames[std::to_underlying(engine)];
+}
 
 scheduler::Report successful_run(const model::Task& task, std::uint32_t rank) {
   scheduler::Report report;
@@ -31,28 +61,10 @@ scheduler::Report successful_run(const model::Task& task, std::uint32_t rank) {
                      "truth of " + task.spec->input.bytes + "/" + std::to_string(rank));
 }
 
-scheduler::Report run_program(const model::Task& task, std::uint32_t rank) {
-  scheduler::Report report = successful_run(task, rank);
-  // Few programs fail, and then each of their ranks does.
-  switch (sha256(task.spec->input.bytes).bytes[0] % 16) {
-    case 0:
-      return failed_with(report, RunStatus::trap);
-    case 1:
-      report.outcome = RunStatus::exit_code;
-      report.result.exit_code = 1;
-      return report;
-    case 2:
-      return failed_with(report, RunStatus::stack_overflow);
-    default:
-      return report;
-  }
-}
-
-bool is_deep(const model::Task& task) { return sha256(task.spec->input.bytes).bytes[0] % 16 == 3; }
-
-scheduler::Report run_with_small_stack(const model::Task& task, std::uint32_t rank) {
-  const scheduler::Report run = run_program(task, rank);
-  return is_deep(task) ? failed_with(run, RunStatus::stack_overflow) : run;
+scheduler::Report run_program(const model::Task& task, std::uint32_t rank, Engine engine) {
+  scheduler::Report report = run_without_gas(task, rank, engine);
+  if (engine == Engine::future) report.result.gas_used += 7;
+  return report;
 }
 
 scheduler::Report failed_with(const scheduler::Report& run, RunStatus outcome) {

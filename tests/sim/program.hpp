@@ -1,24 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <string>
 
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::sim {
 
-/// What a rank of the task gives on a machine that does not lie: a function of its input, as
-/// programs are. Who ran it stays empty.
-[[nodiscard]] scheduler::Report run_program(const model::Task& task, std::uint32_t rank);
+/// The sandboxes in the mesh, which honestly differ on a few programs.
+enum class Engine : std::uint8_t {
+  current,
+  old,              ///< Names no rules, and has a smaller stack.
+  old_without_fma,  ///< Also gives other NaNs.
+  future,           ///< Has a larger stack, and counts more gas.
+};
+inline constexpr std::array kEngines{Engine::current, Engine::old, Engine::old_without_fma,
+                                     Engine::future};
+
+/// Returns the name that a node with this engine declares.
+[[nodiscard]] std::string name_of(Engine engine);
+
+/// Returns what a rank of the task gives on an honest machine, as a function of its input and the
+/// engine. The report names no node.
+[[nodiscard]] scheduler::Report run_program(const model::Task& task, std::uint32_t rank,
+                                            Engine engine = Engine::current);
 
 /// What it would give if it did not fail.
 [[nodiscard]] scheduler::Report successful_run(const model::Task& task, std::uint32_t rank);
-
-/// Whether the program's stack is so deep that some engines overflow on it and others do not.
-[[nodiscard]] bool is_deep(const model::Task& task);
-
-/// The run on an engine with large stack frames.
-[[nodiscard]] scheduler::Report run_with_small_stack(const model::Task& task, std::uint32_t rank);
 
 /// A run that ended in a failure, and so left nothing.
 [[nodiscard]] scheduler::Report failed_with(const scheduler::Report& run, RunStatus outcome);

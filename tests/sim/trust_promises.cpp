@@ -18,12 +18,19 @@ bool says(const model::NodeResult& node_result, RunStatus outcome,
          node_result.result->exit_code == result.exit_code;
 }
 
-/// Returns whether some honest engine produces this result.
+/// Returns whether the program gives this result under the current rules.
 bool is_true(const model::Task& task, const model::NodeResult& node_result) {
-  const scheduler::Report usual = run_program(task, node_result.lease.rank);
-  const scheduler::Report small = run_with_small_stack(task, node_result.lease.rank);
-  return says(node_result, usual.outcome, usual.result) ||
-         says(node_result, small.outcome, small.result);
+  const scheduler::Report run = run_program(task, node_result.lease.rank);
+  return says(node_result, run.outcome, run.result);
+}
+
+bool has_current_rules(const model::NodeResult& node_result) {
+  return node_result.rules.version == 1;
+}
+
+/// Returns whether the result is an overflow that would go unpunished if it were false.
+bool is_excusable_overflow(const model::NodeResult& node_result) {
+  return node_result.outcome == RunStatus::stack_overflow && !has_current_rules(node_result);
 }
 
 /// The results for the rank of `accepted`, split into accepted results and others.
@@ -51,13 +58,27 @@ Broken check_quorum(const model::Task& task, const model::NodeResult& accepted) 
   const bool enough = sides.for_it.size() >= asked.agree;
   if (task.rechecked && !is_true(task, accepted)) return "a lie passed the referee";
   if (asked.referee || task.rechecked) {
-    if (is_true(task, accepted) || (enough && sides.against.empty())) return std::nullopt;
-    return "a refereed result is wrong, though not all of its replicas gave it";
+    if (task.rechecked || (enough && sides.against.empty())) return std::nullopt;
+    return "a result was accepted without the referee, though not all replicas gave it";
   }
   const bool trusted = asked.adaptive && accepted.lease.trusted && sides.against.empty() &&
-                       accepted.outcome != RunStatus::stack_overflow;
+                       !is_excusable_overflow(accepted);
   if (enough || trusted) return std::nullopt;
   return "an answer was accepted with fewer equal ones than asked for";
+}
+
+/// Checks that no node fixed a gas count against the word of another under the same rules.
+Broken check_gas(const model::Task& task, const model::NodeResult& accepted) {
+  const model::NodeResult& chosen = *task.accepted(accepted.lease.rank);
+  if (task.rechecked && chosen.result->gas_used != 0) {
+    return "a false count of gas passed the coordinator's run";
+  }
+  const bool is_comparable =
+      accepted.rules.version != 0 && accepted.rules.version == chosen.rules.version;
+  if (is_comparable && accepted.result->gas_used != chosen.result->gas_used) {
+    return "different counts of gas were accepted under the same rules";
+  }
+  return std::nullopt;
 }
 
 Broken check_acceptance(const model::Task& task, const model::NodeResult& accepted) {
@@ -65,25 +86,36 @@ Broken check_acceptance(const model::Task& task, const model::NodeResult& accept
   if (!says(*task.accepted(accepted.lease.rank), accepted.outcome, *accepted.result)) {
     return "different answers were accepted";
   }
+  if (Broken broken = check_gas(task, accepted)) return broken;
   if (asked.mode == model::VerificationMode::quorum) return check_quorum(task, accepted);
   if (asked.mode != model::VerificationMode::recheck) return std::nullopt;
   const bool always = asked.probability == 1 || task.rechecked;
-  if (always && accepted.result->gas_used != 0 && !model::depends_on_engine(accepted.outcome)) {
-    return "a false count of gas passed the recheck";
-  }
-  if ((always || accepted.outcome == RunStatus::stack_overflow) && !is_true(task, accepted)) {
+  if ((always || is_excusable_overflow(accepted)) && !is_true(task, accepted)) {
     return "a lie passed the recheck";
   }
   return std::nullopt;
 }
 
-/// Liars can outvote an honest node, but the coordinator never blames one, whatever its engine.
+bool is_decided_by_votes(const model::Task& task) {
+  const model::Verification& asked = task.verification();
+  return asked.mode == model::VerificationMode::quorum && !asked.referee;
+}
+
+/// Only a quorum of nothing but liars can get an honest node blamed, whatever its engine.
 Broken check_blame(const model::Task& task, const model::NodeResult& disputed,
                    const std::set<NodeId>& liars) {
-  const model::Verification& asked = task.verification();
-  const bool by_votes = asked.mode == model::VerificationMode::quorum && !asked.referee;
-  if (by_votes || liars.contains(disputed.lease.node)) return std::nullopt;
+  if (liars.contains(disputed.lease.node)) return std::nullopt;
+  const std::set<NodeId> voters = sides_of(task, disputed).for_it;
+  if (is_decided_by_votes(task) && std::ranges::includes(liars, voters)) return std::nullopt;
   return "the honest node " + disputed.lease.node.value + " was blamed";
+}
+
+/// The coordinator's run leaves no doubt about a node that follows the same rules.
+Broken check_excuse(const model::Task& task, const model::NodeResult& excused) {
+  if (is_decided_by_votes(task) || !has_current_rules(excused)) return std::nullopt;
+  // A refereed gang that starts again sets its disagreeing results aside without judging them.
+  if (task.verification().referee && task.spec->requirements.min_nodes > 1) return std::nullopt;
+  return "a node under the coordinator's rules was excused";
 }
 
 }  // namespace
@@ -98,6 +130,8 @@ std::optional<std::string> broken_trust(const model::Task& task, const std::set<
       broken = check_acceptance(task, node_result);
     if (node_result.judgement == model::Judgement::disputed)
       broken = check_blame(task, node_result, liars);
+    if (node_result.judgement == model::Judgement::inconclusive)
+      broken = check_excuse(task, node_result);
     if (broken) return broken;
   }
   return std::nullopt;
@@ -110,7 +144,7 @@ std::optional<std::string> broken_reuse(const model::Task& task, const model::Ta
   }
   for (const model::NodeResult& node_result : task.node_results) {
     const model::NodePtr node = scheduler.find_node(node_result.lease.node);
-    if (!task.rechecked && (!node || node->disputed > 0)) {
+    if (!task.rechecked && (!node || node->disputed + node->doubted > 0)) {
       return "an unchecked result of a node that was caught or removed was reused";
     }
     if (node && !scheduler::meets(*node, task.spec->requirements.constraints)) {

@@ -69,10 +69,9 @@ server::Options make_options(const scheduler::Settings& settings, Random& random
   options.mesh = settings;
   options.keep_ended_in_memory = 10;  // most of those that ended are read from the disk
   options.stepped = true;
-  const auto run = random.below(2) == 0 ? run_with_small_stack : run_program;
-  options.rerun = [run](const model::Task& task, std::uint32_t rank,
-                        const std::stop_token& /*stop*/) -> Result<scheduler::Report> {
-    scheduler::Report report = run(task, rank);
+  options.rerun = [](const model::Task& task, std::uint32_t rank,
+                     const std::stop_token& /*stop*/) -> Result<scheduler::Report> {
+    scheduler::Report report = run_program(task, rank);
     report.result.execution_time_ms = 100;
     return report;
   };
@@ -163,8 +162,7 @@ class World {
                                  of_failures, of_overflows, of_exit_codes, of_gas};
       character.lies = kLies[random_.below(kLies.size())];
       character.how_often = character.lies == Character::Lies::never ? 0 : random_.uniform();
-      character.small_stack = random_.below(4) == 0;
-      if (random_.below(2) == 0) node.engine = "another engine";
+      if (random_.below(2) == 0) character.engine = kEngines[random_.below(kEngines.size())];
       character.forges = random_.below(3) == 0;
       character.overheats = random_.below(4) == 0;
     } else {

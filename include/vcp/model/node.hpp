@@ -90,13 +90,18 @@ struct Node {
   std::uint64_t completed = 0;
   std::uint64_t failed = 0;
   std::uint64_t disputed = 0;
-  std::uint32_t valid_in_a_row = 0;  ///< Confirmed results since the last wrong one.
+  std::uint64_t doubted = 0;  ///< Contradicted results that a difference in rules may explain.
+  std::uint32_t valid_in_a_row = 0;  ///< Confirmed results since the last contradicted one.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
   [[nodiscard]] const NodeId& id() const { return registration.id; }
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] std::uint32_t slots_free() const;
+
+  /// Returns how many results a check has contradicted, whether or not the node was to blame. This
+  /// decides how far its other results are trusted.
+  [[nodiscard]] std::uint64_t contradicted() const { return disputed + doubted; }
 
   /// Returns the node's peak memory use if it gets another lease of `memory_mb`. Leases that are
   /// waiting for a thread use no memory.

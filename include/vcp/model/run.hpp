@@ -206,7 +206,7 @@ struct RunResult {
     visit({.name = "output", .label = "output"}, r.output...);
     visit({.name = "output_files", .version = 2, .label = "files"}, r.output_files...);
     visit({.name = "exit_code", .label = "exit code"}, r.exit_code...);
-    // Each engine counts gas differently, and the count reveals much about private inputs.
+    // Gas is comparable only under the same rules, and reveals much about private inputs.
     visit({.name = "gas_used", .is_secret = true, .is_compared = false}, r.gas_used...);
     // The receipt of the next segment states this value as an input.
     visit({.label = "clock"}, r.clock_ns...);

@@ -15,6 +15,7 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/run_status.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/model/rules.hpp"
 #include "vcp/model/task_spec.hpp"
 
 namespace vcp::model {
@@ -28,12 +29,6 @@ enum class TaskStatus : std::uint8_t { pending, running, verifying, completed, f
 
 /// Returns whether a task with this status has ended.
 [[nodiscard]] constexpr bool is_final(TaskStatus status) { return status >= TaskStatus::completed; }
-
-/// Returns whether the run hit a limit that different engines reach at different points. Stack
-/// frame sizes and gas costs are specific to each engine.
-[[nodiscard]] constexpr bool depends_on_engine(RunStatus outcome) {
-  return outcome == RunStatus::stack_overflow || outcome == RunStatus::out_of_gas;
-}
 
 /// The right of one node to run one rank of a task, fenced by its epoch. The deadline changes with
 /// every renewal, so the scheduler keeps it outside the record.
@@ -125,13 +120,17 @@ struct NodeResult {
   std::string detail;
   std::shared_ptr<const TaskResult> result;
   Judgement judgement = Judgement::open;
+  /// Set if a quorum accepted the result as a vote, and took the task's result from another node.
+  bool only_confirms = false;
+  Rules rules = {};  ///< As the node declared them when it reported.
 
   /// Returns whether the result has been accepted or still can be.
   [[nodiscard]] bool is_viable() const { return judgement <= Judgement::accepted; }
 
   friend bool operator==(const NodeResult& a, const NodeResult& b) {
     return a.lease == b.lease && a.outcome == b.outcome && a.detail == b.detail &&
-           a.judgement == b.judgement && *a.result == *b.result;
+           a.judgement == b.judgement && a.only_confirms == b.only_confirms && a.rules == b.rules &&
+           *a.result == *b.result;
   }
 };
 
@@ -140,9 +139,11 @@ struct CoordinatorRun {
   std::uint32_t rank = 0;
   RunStatus outcome = RunStatus::ok;
   std::shared_ptr<const TaskResult> result;
+  Rules rules = kCurrentRules;  ///< Stored, because the run may outlast an upgrade.
 
   friend bool operator==(const CoordinatorRun& a, const CoordinatorRun& b) {
-    return a.rank == b.rank && a.outcome == b.outcome && *a.result == *b.result;
+    return a.rank == b.rank && a.outcome == b.outcome && a.rules == b.rules &&
+           *a.result == *b.result;
   }
 };
 
@@ -194,7 +195,7 @@ struct Task {
     return plan ? plan->verification : spec->verification;
   }
 
-  /// Returns the accepted result for a rank, or null.
+  /// Returns the accepted result that stands for a rank, or null.
   [[nodiscard]] const NodeResult* accepted(std::uint32_t rank) const;
 
   /// Returns the accepted result for a rank, otherwise one that awaits verification, or null.

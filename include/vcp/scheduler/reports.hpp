@@ -53,7 +53,6 @@ struct Verdict {
   std::string undecided = {};                   ///< Why no decision was possible, or empty.
   std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang.
   std::vector<CoordinatorRun> runs = {};        ///< One run for each rank in `ranks_to_run`.
-  std::vector<Epoch> same_engine = {};          ///< Results that declare the coordinator's engine.
   Duration wasted_time{0};  ///< If undecided: time spent on runs that timed out.
 };
 

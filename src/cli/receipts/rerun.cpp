@@ -19,6 +19,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/model/rules.hpp"
 #include "vcp/model/run.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -82,9 +83,11 @@ Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_
                            std::span<const LocalFile> files, const std::string& directory,
                            const wasm::CompilerProgram& program) {
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
-  if (engine.name() != replay.engine) {
+  const model::Rules rules = model::rules_of(replay.engine);
+  if (!same_rules(rules, model::kCurrentRules)) {
     std::cerr << "vcp: it ran on " << terminal::strip_controls(replay.engine) << ", this is "
-              << engine.name() << ": gas is not compared\n";
+              << engine.name() << ": the rules differ, so gas is not compared"
+              << (rules.has_other_nans ? ", and NaNs may have other bits\n" : "\n");
     replay.compares_gas = false;
   }
   VCP_TRY_ASSIGN(auto modules,
@@ -165,8 +168,8 @@ Result<Rerun> compare_replay(const Replay& replay, const Replayed& replayed) {
   std::cerr << "vcp: the output, the files and the exit code match, but the receipt has "
             << claimed_gas << " gas";
   if (replayed.has_answered_gas) {
-    std::cerr << "; a quorum does not verify gas, and another accepted result used the same gas as "
-                 "the replay";
+    std::cerr << "; a quorum does not verify gas between nodes with different rules, and another "
+                 "accepted result used the same gas as the replay";
   }
   std::cerr << '\n';
   return replayed.has_answered_gas ? same : rerun_differs("gas", gas, claimed_gas);

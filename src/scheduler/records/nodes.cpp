@@ -277,6 +277,14 @@ void Nodes::note_dispute(const NodeId& id) {
   record.valid_in_a_row = 0;
 }
 
+void Nodes::note_doubt(const NodeId& id) {
+  Entry* const entry = find_entry(id);
+  if (entry == nullptr) return;
+  Node& record = edit(*entry, true);
+  ++record.doubted;
+  record.valid_in_a_row = 0;
+}
+
 void Nodes::note_failure(const NodeId& id) {
   if (Entry* const entry = find_entry(id)) ++edit(*entry, true).failed;
 }

@@ -99,6 +99,9 @@ class Nodes {
   void note_accepted(const NodeId& id, bool confirmed);
   void note_dispute(const NodeId& id);
 
+  /// Records a contradicted result that the node may have computed honestly.
+  void note_doubt(const NodeId& id);
+
   /// Records a failure that was the node's fault.
   void note_failure(const NodeId& id);
 

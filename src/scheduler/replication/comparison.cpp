@@ -31,9 +31,21 @@ std::string first_difference(const TaskFiles& found, const TaskFiles& claimed) {
 
 bool same(RunView a, RunView b) { return a.outcome == b.outcome && a.result.matches(b.result); }
 
-bool engines_may_differ(RunView a, RunView b, std::uint64_t gas_limit) {
-  return a.outcome != b.outcome &&
-         (met_own_limit(a, b, gas_limit) || met_own_limit(b, a, gas_limit));
+bool gas_conflicts(RunView a, RunView b) {
+  return same_rules(a.rules, b.rules) && a.result.gas_used != b.result.gas_used;
+}
+
+Fault fault_between(RunView a, RunView b, std::uint64_t gas_limit) {
+  if (same(a, b)) return gas_conflicts(a, b) ? Fault::wrong : Fault::none;
+  if (same_rules(a.rules, b.rules)) return Fault::wrong;
+  if (a.outcome != b.outcome &&
+      (met_own_limit(a, b, gas_limit) || met_own_limit(b, a, gas_limit))) {
+    const bool is_expected =
+        depends_on_engine(a.outcome, a.rules) || depends_on_engine(b.outcome, b.rules);
+    return is_expected ? Fault::none : Fault::doubt;
+  }
+  // A program can branch on the bits of a NaN, so these can change any part of a result.
+  return a.rules.has_other_nans || b.rules.has_other_nans ? Fault::doubt : Fault::wrong;
 }
 
 std::optional<std::string> difference(RunView claimed, RunView found) {

@@ -2,9 +2,9 @@
 #include "judge.hpp"
 
 #include <algorithm>
+#include <span>
 #include <string>
 
-#include "comparison.hpp"
 #include "quorum.hpp"
 #include "records/tasks.hpp"
 #include "vcp/base/check.hpp"
@@ -22,12 +22,35 @@ bool needs_proof(const Task& task) {
   return replication_of(task).check == Replication::Check::proof;
 }
 
-/// Returns whether the witness generator's gas could explain a mismatch. The task's gas limit also
-/// applies to the generator, but the generator's gas count is not reported.
-bool generator_may_differ(const Task& task, const NodeResult& node_result,
-                          const CoordinatorRun& own) {
-  return needs_proof(task) && task.spec->limits.gas != kNoGasLimit &&
-         (node_result.outcome == RunStatus::out_of_gas || own.outcome == RunStatus::out_of_gas);
+/// Returns the fault of a result that differs from the coordinator's run.
+Fault fault_against(const Task& task, const NodeResult& node_result, const CoordinatorRun& own) {
+  // The task's gas limit also applies to a witness generator, whose count is not reported.
+  const bool generator_may_differ =
+      needs_proof(task) && task.spec->limits.gas != kNoGasLimit &&
+      !same_rules(node_result.rules, own.rules) &&
+      (node_result.outcome == RunStatus::out_of_gas || own.outcome == RunStatus::out_of_gas);
+  if (generator_may_differ) return Fault::none;
+  return fault_between(node_result, own, task.spec->limits.gas);
+}
+
+/// Returns the fault of an outvoted result. The mildest comparison decides, because any one voter
+/// may have lied about its gas or its rules in order to get an honest node blamed.
+Fault fault_against(std::span<const NodeResult> voters, const NodeResult& outvoted,
+                    std::uint64_t gas_limit) {
+  Fault mildest = Fault::wrong;
+  for (const NodeResult& voter : voters) {
+    mildest = std::min(mildest, fault_between(outvoted, voter, gas_limit));
+  }
+  return mildest;
+}
+
+/// Returns the voter whose result becomes the task's: the one with the most common gas count,
+/// preferably under the current rules, and otherwise the first.
+const NodeResult& representative(std::span<const NodeResult> voters) {
+  const auto gas = [](const NodeResult& voter) { return voter.result->gas_used; };
+  return *std::ranges::max_element(voters, {}, [&](const NodeResult& voter) {
+    return std::pair(std::ranges::count(voters, gas(voter), gas), voter.rules == kCurrentRules);
+  });
 }
 
 }  // namespace
@@ -36,27 +59,33 @@ bool generator_may_differ(const Task& task, const NodeResult& node_result,
 
 void Judge::decide_rank(Task& task, const NodeResult& winner) {
   const Replication policy = replication_of(task);
-  const bool compared = policy.votes();
-  const std::uint32_t rank = winner.lease.rank;
-  // Gas counts are self-reported. Using the highest count blames the fewest other nodes.
-  NodeResult model = winner;
-  std::uint32_t votes = 0;
-  for (const NodeResult& each : task.node_results) {
-    if (each.lease.rank != rank || !same(each, model)) continue;
-    ++votes;
-    if (each.result->gas_used > model.result->gas_used) model = each;
-  }
-  for (NodeResult& node_result : task.node_results) {
-    if (node_result.lease.rank != rank || !is_undecided(node_result)) continue;
-    if (!compared || same(node_result, model)) {
-      if (compared && votes == 1) ++counts_.accepted_adaptively;
-      accept(node_result, compared && votes > 1);
-    } else {
-      reject(node_result, !engines_may_differ(node_result, model, task.spec->limits.gas));
+  const auto is_open = [rank = winner.lease.rank](const NodeResult& node_result) {
+    return node_result.lease.rank == rank && is_undecided(node_result);
+  };
+  if (!policy.votes()) {
+    for (NodeResult& node_result : task.node_results) {
+      if (is_open(node_result)) accept(node_result, false);
     }
+    return;
+  }
+  std::vector<NodeResult> voters;
+  for (const NodeResult& each : task.node_results) {
+    if (votes_for(task, each, winner)) voters.push_back(each);
+  }
+  const Epoch chosen = representative(voters).lease.epoch;
+  const bool confirmed = voters.size() > 1;
+  for (NodeResult& node_result : task.node_results) {
+    if (!is_open(node_result)) continue;
+    if (std::ranges::find(voters, node_result.lease, &NodeResult::lease) == voters.end()) {
+      reject(node_result, fault_against(voters, node_result, task.spec->limits.gas));
+      continue;
+    }
+    if (!confirmed) ++counts_.accepted_adaptively;
+    node_result.only_confirms = node_result.lease.epoch != chosen;
+    accept(node_result, confirmed);
   }
   // With a referee, votes never decide that a node was wrong.
-  if (compared && votes > 1 && !policy.has_referee()) expect_late(task, model);
+  if (confirmed && !policy.has_referee()) expect_late(task, voters);
 }
 
 void Judge::accept_open_results(Task& task) {
@@ -75,14 +104,15 @@ void Judge::accept_open_results(Task& task) {
 /// Accepts a result. Engine-dependent outcomes earn no trust, because faking them is not penalized.
 void Judge::accept(NodeResult& node_result, bool confirmed) {
   node_result.judgement = Judgement::accepted;
-  const bool earns_trust = confirmed && !depends_on_engine(node_result.outcome);
+  const bool earns_trust = confirmed && !depends_on_engine(node_result.outcome, node_result.rules);
   if (earns_trust) ++counts_.confirmed;
   nodes_.note_accepted(node_result.lease.node, earns_trust);
 }
 
-void Judge::reject(NodeResult& node_result, bool is_wrong) {
-  node_result.judgement = is_wrong ? Judgement::disputed : Judgement::inconclusive;
-  if (!is_wrong) return;
+void Judge::reject(NodeResult& node_result, Fault fault) {
+  node_result.judgement = fault == Fault::wrong ? Judgement::disputed : Judgement::inconclusive;
+  if (fault == Fault::doubt) nodes_.note_doubt(node_result.lease.node);
+  if (fault != Fault::wrong) return;
   ++counts_.disputed;
   nodes_.note_dispute(node_result.lease.node);
 }
@@ -99,30 +129,27 @@ std::vector<Attempt> Judge::compare_with_coordinator_runs(Task& task, const Verd
     if (!is_undecided(node_result)) continue;
     const CoordinatorRun* const own = task.coordinator_run(node_result.lease.rank);
     VCP_CHECK(own != nullptr);
-    const bool same_engine = std::ranges::find(verdict.same_engine, node_result.lease.epoch) !=
-                             verdict.same_engine.end();
-    auto why = compare(task, node_result, *own, same_engine);
+    auto why = compare(task, node_result, *own);
     if (!why) continue;
     rejected.push_back(std::move(*why));
-    if (!depends_on_engine(own->outcome)) charge_for_run(task, node_result, verdict);
+    charge_for_run(task, node_result, verdict);
   }
   return rejected;
 }
 
 /// Judges a result against the coordinator's run of its rank. Returns a failure on rejection.
 std::optional<Attempt> Judge::compare(Task& task, NodeResult& node_result,
-                                      const CoordinatorRun& own, bool same_engine) {
+                                      const CoordinatorRun& own) {
   std::optional<std::string> differs = difference(node_result, own);
   const std::uint64_t gas = own.result->gas_used;
-  // Gas is not comparable after an engine-dependent outcome, or between a proof and a plain run.
-  const bool other_gas =
-      node_result.result->gas_used != gas && !depends_on_engine(own.outcome) && !needs_proof(task);
-  if (!differs && other_gas && same_engine) {
+  // The coordinator's run may stop short of the proof, and a private call reports no gas.
+  const bool other_gas = node_result.result->gas_used != gas && !needs_proof(task);
+  if (!differs && other_gas && gas_conflicts(node_result, own)) {
     differs = "it used " + std::to_string(gas) + " gas, not " +
               std::to_string(node_result.result->gas_used);
   }
   if (!differs) {
-    // A count that cannot be checked is replaced, so declaring another engine gains nothing.
+    // A count that cannot be checked is replaced, so declaring other rules gains nothing.
     if (other_gas) {
       auto result = std::make_shared<TaskResult>(*node_result.result);
       result->gas_used = gas;
@@ -132,14 +159,13 @@ std::optional<Attempt> Judge::compare(Task& task, NodeResult& node_result,
     accept(node_result, !other_gas);
     return std::nullopt;
   }
-  const bool is_wrong = !engines_may_differ(node_result, own, task.spec->limits.gas) &&
-                        !generator_may_differ(task, node_result, own);
-  reject(node_result, is_wrong);
-  if (is_wrong)
-    return Attempt{node_result.lease.node, node_result.lease.epoch, RunStatus::refuted, *differs};
-  return Attempt{
-      node_result.lease.node, node_result.lease.epoch, RunStatus::no_agreement,
-      "on the coordinator, " + *differs + "; engines reach this limit at different points"};
+  const Fault fault = fault_against(task, node_result, own);
+  reject(node_result, fault);
+  const Lease& lease = node_result.lease;
+  if (fault == Fault::wrong) return Attempt{lease.node, lease.epoch, RunStatus::refuted, *differs};
+  return Attempt{lease.node, lease.epoch, RunStatus::no_agreement,
+                 "on the coordinator, " + *differs +
+                     "; the node's sandbox follows other rules, so run the same release on both"};
 }
 
 std::vector<Attempt> Judge::apply_proof_check(Task& task, const Verdict& verdict) {
@@ -149,10 +175,10 @@ std::vector<Attempt> Judge::apply_proof_check(Task& task, const Verdict& verdict
     const Lease& lease = node_result.lease;
     const auto refusal = std::ranges::find(verdict.refused, lease.epoch, &Verdict::Refusal::epoch);
     if (refusal != verdict.refused.end()) {
-      reject(node_result, true);
+      reject(node_result, Fault::wrong);
       rejected.push_back({lease.node, lease.epoch, refusal->reason, refusal->detail});
     } else if (!verdict.undecided.empty()) {
-      reject(node_result, false);
+      reject(node_result, Fault::none);
       rejected.push_back({lease.node, lease.epoch, RunStatus::no_agreement,
                           "the node reported " + std::string(to_string(node_result.outcome)) +
                               " (" + node_result.detail + "), and " + verdict.undecided});
@@ -185,9 +211,8 @@ void Judge::charge_for_run(const Task& task, const NodeResult& node_result,
 // --- Late results
 
 /// Remembers the agreed result, so that late results from lost leases can be compared with it.
-void Judge::expect_late(const Task& task, const NodeResult& winner) {
+void Judge::expect_late(const Task& task, const std::vector<NodeResult>& voters) {
   if (replication_of(task).is_gang()) return;  // Attempts do not record their rank.
-  const auto model = std::make_shared<const NodeResult>(winner);
   const Time until = clock_.now() + time_limit(*task.spec) + settings_.lease_ttl;
   for (const Attempt& lost : task.failures) {
     const bool has_result = std::ranges::any_of(
@@ -197,7 +222,7 @@ void Judge::expect_late(const Task& task, const NodeResult& winner) {
     if (late_runs_.size() >= kMaxLateRuns) return;
     LateRunKey key{task.id, lost.node};
     late_runs_.insert_or_assign(key, LateRun{.epoch = lost.epoch,
-                                             .winner = model,
+                                             .voters = voters,
                                              .gas_limit = task.spec->limits.gas,
                                              .until = until});
     late_run_ends_.set(until, std::move(key));
@@ -210,15 +235,18 @@ void Judge::judge_late(const Report& report) {
       !is_deterministic(report.outcome)) {
     return;
   }
+  const Node* const node = nodes_.find_record(report.node);
   NodeResult late{.lease = {.node = report.node, .epoch = report.epoch, .granted_at = {}},
                   .outcome = report.outcome,
                   .detail = {},
-                  .result = std::make_shared<const TaskResult>(report.result)};
-  const NodeResult& winner = *run->second.winner;
-  if (same(late, winner)) {
+                  .result = std::make_shared<const TaskResult>(report.result),
+                  .rules = node != nullptr ? rules_of(node->registration.engine) : Rules{}};
+  const std::vector<NodeResult>& voters = run->second.voters;
+  const Fault fault = fault_against(voters, late, run->second.gas_limit);
+  if (fault == Fault::none && same(late, voters.front())) {
     accept(late, true);
   } else {
-    reject(late, !engines_may_differ(late, winner, run->second.gas_limit));
+    reject(late, fault);
   }
   late_run_ends_.drop(run->second.until, run->first);
   late_runs_.erase(run);

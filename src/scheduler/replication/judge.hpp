@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "clock.hpp"
+#include "comparison.hpp"
 #include "records/nodes.hpp"
 #include "timers.hpp"
 #include "vcp/scheduler/reports.hpp"
@@ -25,7 +26,7 @@ class Judge {
   Judge(const Settings& settings, const StepClock& clock, Nodes& nodes)
       : settings_(settings), clock_(clock), nodes_(nodes) {}
 
-  /// Accepts `winner` and all results that match it, and rejects the rank's other results.
+  /// Accepts `winner` and all results that vote for it, and rejects the rank's other results.
   void decide_rank(Task& task, const NodeResult& winner);
 
   /// Accepts the open results of a task that the coordinator is not going to check.
@@ -57,17 +58,17 @@ class Judge {
   /// A run whose lease was lost, in a quorum that reached agreement without it. Not durable.
   struct LateRun {
     Epoch epoch{};
-    std::shared_ptr<const NodeResult> winner;  ///< The result that the quorum agreed on.
+    std::vector<NodeResult> voters;  ///< The results that formed the quorum.
     std::uint64_t gas_limit = 0;
     Time until;  ///< When to stop waiting for the run's result.
   };
 
   void accept(NodeResult& node_result, bool confirmed);
-  void reject(NodeResult& node_result, bool is_wrong);
+  void reject(NodeResult& node_result, Fault fault);
   [[nodiscard]] std::optional<Attempt> compare(Task& task, NodeResult& node_result,
-                                               const CoordinatorRun& own, bool same_engine);
+                                               const CoordinatorRun& own);
   void charge_for_run(const Task& task, const NodeResult& node_result, const Verdict& verdict);
-  void expect_late(const Task& task, const NodeResult& winner);
+  void expect_late(const Task& task, const std::vector<NodeResult>& voters);
 
   const Settings& settings_;
   const StepClock& clock_;

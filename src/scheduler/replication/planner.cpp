@@ -49,32 +49,35 @@ bool Planner::needs_coordinator_run(const Task& task) {
   const Replication policy = replication_of(task);
   const auto any_open = [&task](auto has) {
     return std::ranges::any_of(task.node_results, [&](const NodeResult& node_result) {
-      return is_undecided(node_result) && has(node_result.outcome);
+      return is_undecided(node_result) && has(node_result);
     });
+  };
+  const auto may_be_faked = [](const NodeResult& each) {
+    return depends_on_engine(each.outcome, each.rules);
   };
   const bool all_viable = std::ranges::all_of(task.node_results, &NodeResult::is_viable);
   switch (policy.check) {
     case Replication::Check::referee:
       return !all_viable || !contested_ranks(task).empty();
     case Replication::Check::proof:  // A failure cannot be proved.
-      return any_open([](RunStatus outcome) { return outcome != RunStatus::ok; });
+      return any_open([](const NodeResult& each) { return each.outcome != RunStatus::ok; });
     case Replication::Check::recheck:
       // Always recheck after a rejection: another node could return the same wrong result. Also
       // recheck engine-dependent outcomes, which spot checks cannot deter as they carry no penalty.
       return !all_viable || (task.plan && has_suspect_node(task)) ||
-             (policy.recheck_probability > 0 && any_open(depends_on_engine)) ||
+             (policy.recheck_probability > 0 && any_open(may_be_faked)) ||
              random_.uniform() < policy.recheck_probability;
     default:
       return false;
   }
 }
 
-/// Returns whether any result comes from a node that was disputed and has not been confirmed since.
-/// The task's `automatic` plan may predate the dispute.
+/// Returns whether any result comes from a node that was contradicted and has not been confirmed
+/// since. The task's `automatic` plan may be older than that.
 bool Planner::has_suspect_node(const Task& task) const {
   return std::ranges::any_of(task.node_results, [this](const NodeResult& node_result) {
     const Node* const node = nodes_.find_record(node_result.lease.node);
-    return node != nullptr && node->disputed > 0 && node->valid_in_a_row == 0;
+    return node != nullptr && node->contradicted() > 0 && node->valid_in_a_row == 0;
   });
 }
 

@@ -21,6 +21,17 @@ bool counts_for(const NodeResult& node_result, std::uint32_t rank) {
   return node_result.lease.rank == rank && node_result.is_viable();
 }
 
+/// Returns whether any two of the viable results that match `model` conflict in their gas.
+bool is_gas_contested(const Task& task, const NodeResult& model) {
+  const auto matches = [&model](const NodeResult& each) {
+    return counts_for(each, model.lease.rank) && same(each, model);
+  };
+  return std::ranges::any_of(task.node_results, [&](const NodeResult& a) {
+    const auto conflicts = [&](const NodeResult& b) { return matches(b) && gas_conflicts(a, b); };
+    return matches(a) && std::ranges::any_of(task.node_results, conflicts);
+  });
+}
+
 Tally first_result(const Task& task, std::uint32_t rank) {
   Tally result;
   for (const NodeResult& node_result : task.node_results) {
@@ -40,10 +51,9 @@ Plurality plurality(const Task& task, std::uint32_t rank) {
   Plurality best;
   for (const NodeResult& node_result : task.node_results) {
     if (!counts_for(node_result, rank)) continue;
-    const auto votes = static_cast<std::uint32_t>(
-        std::ranges::count_if(task.node_results, [&](const NodeResult& other) {
-          return counts_for(other, rank) && same(node_result, other);
-        }));
+    const auto votes = static_cast<std::uint32_t>(std::ranges::count_if(
+        task.node_results,
+        [&](const NodeResult& other) { return votes_for(task, other, node_result); }));
     if (votes > best.votes) best = {&node_result, votes};
   }
   return best;
@@ -57,7 +67,7 @@ bool lone_trusted_run(const Task& task, std::uint32_t rank, std::size_t result_c
   if (result_count + live != 1) return false;
   if (live == 1) return std::ranges::any_of(task.leases, trusted);
   return std::ranges::any_of(task.node_results, [&](const NodeResult& node_result) {
-    return trusted(node_result.lease) && !depends_on_engine(node_result.outcome);
+    return trusted(node_result.lease) && !depends_on_engine(node_result.outcome, node_result.rules);
   });
 }
 
@@ -110,6 +120,11 @@ Tally tally(const Task& task, std::uint32_t rank) {
   return votes ? quorum(task, policy, rank) : first_result(task, rank);
 }
 
+bool votes_for(const Task& task, const NodeResult& voter, const NodeResult& candidate) {
+  if (!counts_for(voter, candidate.lease.rank) || !same(voter, candidate)) return false;
+  return voter.result->gas_used == candidate.result->gas_used || !is_gas_contested(task, candidate);
+}
+
 std::optional<std::uint32_t> next_rank_to_run(const Task& task) {
   const std::uint32_t ranks = replication_of(task).ranks;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
@@ -136,7 +151,7 @@ std::vector<std::uint32_t> contested_ranks(const Task& task) {
     if (!node_result.is_viable()) continue;
     const NodeResult*& model = first[node_result.lease.rank];
     if (model == nullptr) model = &node_result;
-    if (!same(node_result, *model)) ranks.insert(node_result.lease.rank);
+    if (!votes_for(task, node_result, *model)) ranks.insert(node_result.lease.rank);
   }
   return {ranks.begin(), ranks.end()};
 }
@@ -195,13 +210,17 @@ bool is_past_retries(const Task& task) {
 
 bool is_inconclusive(const Task& task) {
   return std::ranges::any_of(task.node_results, [&task](const NodeResult& node_result) {
+    if (node_result.judgement == Judgement::inconclusive) return true;
+    // Each excusable difference involves one of these, which saves comparing all pairs of a gang.
+    const bool may_be_excused = node_result.rules.has_other_nans ||
+                                node_result.outcome == RunStatus::stack_overflow ||
+                                node_result.outcome == RunStatus::out_of_gas;
     const auto differs = [&](const NodeResult& other) {
-      return counts_for(other, node_result.lease.rank) &&
-             engines_may_differ(node_result, other, task.spec->limits.gas);
+      return counts_for(other, node_result.lease.rank) && !same(node_result, other) &&
+             fault_between(node_result, other, task.spec->limits.gas) != Fault::wrong;
     };
-    return node_result.judgement == Judgement::inconclusive ||
-           (node_result.judgement == Judgement::open && depends_on_engine(node_result.outcome) &&
-            std::ranges::any_of(task.node_results, differs));
+    return is_undecided(node_result) && may_be_excused &&
+           std::ranges::any_of(task.node_results, differs);
   });
 }
 

@@ -19,6 +19,12 @@ struct Tally {
 };
 [[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
 
+/// Returns whether `voter` is a viable result of the same rank that counts as a vote for
+/// `candidate`. They must match. They may differ in gas, unless the matching results include a
+/// count that is certainly false: then the vote has to decide the gas as well.
+[[nodiscard]] bool votes_for(const Task& task, const NodeResult& voter,
+                             const NodeResult& candidate);
+
 /// Returns the first rank that needs another run.
 [[nodiscard]] std::optional<std::uint32_t> next_rank_to_run(const Task& task);
 

@@ -90,7 +90,7 @@ Plan recheck_plan(double error, double recheck_cost, double max_wrong) {
 }  // namespace
 
 TrackRecord track_record(const Node& node) {
-  return {.confirmed = node.valid_in_a_row, .wrong = node.disputed};
+  return {.confirmed = node.valid_in_a_row, .wrong = node.contradicted()};
 }
 
 double error_rate(const TrackRecord& record) {

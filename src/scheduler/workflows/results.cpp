@@ -120,7 +120,8 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   task.node_results.push_back({.lease = std::move(lease),
                                .outcome = report.outcome,
                                .detail = report.detail,
-                               .result = std::make_shared<const TaskResult>(report.result)});
+                               .result = std::make_shared<const TaskResult>(report.result),
+                               .rules = rules_of(nodes_[node].registration.engine)});
   settle(entry, report.rank);
 }
 
@@ -132,7 +133,9 @@ void Results::settle(TaskEntry& entry, std::uint32_t rank) {
   if (current.cannot_agree) {
     for (const NodeResult& node_result : task.node_results) {
       task.failures.push_back({node_result.lease.node, node_result.lease.epoch, node_result.outcome,
-                               "answered " + node_result.result->output_sha256.to_string()});
+                               "answered " + node_result.result->output_sha256.to_string() +
+                                   " with " + std::to_string(node_result.result->gas_used) +
+                                   " gas"});
     }
     return lifecycle_.fail(entry, RunStatus::no_agreement,
                            std::to_string(task.node_results.size()) + " nodes answered, but no " +

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "on_commit.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -13,8 +14,17 @@ namespace {
 /// Returns the sandbox that produced the task's result. An empty string stands for this process.
 std::string engine_of_result(const model::Task& task, const NodeRegistry& nodes) {
   if (task.reused) return task.reused->engine;
-  const model::NodeResult* accepted = task.recounted ? nullptr : task.accepted(0);
-  return accepted ? nodes.engine_of(accepted->lease.node) : std::string();
+  if (task.recounted) return {};
+  // The gas of a gang is a sum, which holds under the current rules only if each rank's does.
+  const auto other = std::ranges::find_if(task.node_results, [](const model::NodeResult& each) {
+    return each.judgement == model::Judgement::accepted && !each.only_confirms &&
+           each.rules != model::kCurrentRules;
+  });
+  const model::NodeResult* named = task.accepted(0);
+  if (named && named->rules == model::kCurrentRules && other != task.node_results.end()) {
+    named = &*other;
+  }
+  return named ? nodes.engine_of(named->lease.node) : std::string();
 }
 
 void link_to_previous(model::Task& segment, const model::Link& previous) {

@@ -87,9 +87,6 @@ class ReceiptLog {
   /// Returns the log's name, which is also the name of its keys.
   [[nodiscard]] const std::string& name() const { return options_.keys.front().verifier().name; }
 
-  /// Returns the name of this process's sandbox.
-  [[nodiscard]] const std::string& engine() const { return options_.engine; }
-
   /// Returns the verifier keys that correspond to the signing keys, one per line.
   [[nodiscard]] std::string verifier_keys() const;
 

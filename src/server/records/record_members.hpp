@@ -31,6 +31,7 @@ void describe(Visitor& visit, Is<model::Node> auto& r) {
         r.completed, r.failed, r.disputed, r.valid_in_a_row);
   visit(r.offline, {.since = 2});
   visit(r.redeclared_at, {.since = 5});
+  visit(r.doubted, {.since = 5});
 }
 
 template <class Visitor>
@@ -58,13 +59,20 @@ void describe(Visitor& visit, Is<model::TaskResult> auto& r) {
 }
 
 template <class Visitor>
+void describe(Visitor& visit, Is<model::Rules> auto& r) {
+  visit(r.version, r.has_other_nans);
+}
+
+template <class Visitor>
 void describe(Visitor& visit, Is<model::NodeResult> auto& r) {
   visit(r.lease, r.outcome, r.detail, r.result, r.judgement);
+  visit(r.only_confirms, {.since = 5});
+  visit(r.rules, {.since = 5});
 }
 
 template <class Visitor>
 void describe(Visitor& visit, Is<model::CoordinatorRun> auto& r) {
-  visit(r.rank, r.outcome, r.result);
+  visit(r.rank, r.outcome, r.result, r.rules);
 }
 
 template <class Visitor>

@@ -144,7 +144,7 @@ bool relies_on_suspect_node(const model::Task& task, const scheduler::Scheduler&
          std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
            if (node_result.judgement != model::Judgement::accepted) return false;
            const model::NodePtr node = author(scheduler, node_result);
-           return !node || node->disputed > 0;
+           return !node || node->contradicted() > 0;
          });
 }
 
@@ -160,7 +160,7 @@ bool refutes(const model::Task& checked, const model::Task& task,
   const bool same_seed = seed_of(task) && seed_of(task) == seed_of(checked);
   if (!same_seed && checked.updated_at < node_result.lease.granted_at) return false;
   if (const model::CoordinatorRun* own = checked.coordinator_run(node_result.lease.rank)) {
-    return !model::depends_on_engine(own->outcome) &&
+    return !model::depends_on_engine(own->outcome, own->rules) &&
            (own->outcome != node_result.outcome || !own->result->matches(*node_result.result));
   }
   const model::NodeResult* right =

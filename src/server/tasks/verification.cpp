@@ -45,7 +45,6 @@ struct ApplyVerdict {
 struct Reruns {
   const Rerun& run;
   std::stop_token stop;
-  std::vector<Epoch> same_engine;  ///< see Verdict
 };
 
 Result<> rerun_ranks(const Task& task, const Reruns& reruns, Verdict& verdict) {
@@ -63,7 +62,6 @@ Result<> rerun_ranks(const Task& task, const Reruns& reruns, Verdict& verdict) {
                             .outcome = found.outcome,
                             .result = std::make_shared<const TaskResult>(std::move(found.result))});
   }
-  verdict.same_engine = reruns.same_engine;
   return {};
 }
 
@@ -150,26 +148,15 @@ void TaskVerifier::post_all(const scheduler::Changes& changes) {
   for (const model::TaskPtr& task : changes.to_verify) post({.task = task});
 }
 
-/// Queues an attempt on a pool. The nodes' sandboxes are noted now, because they may change later.
 void TaskVerifier::post(Attempt attempt) {
-  std::vector<Epoch> same_engine;
-  for (const model::NodeResult& node_result : attempt.task->node_results) {
-    if (services_.views.nodes.engine_of(node_result.lease.node) == services_.receipts.engine()) {
-      same_engine.push_back(node_result.lease.epoch);
-    }
-  }
   Pools& pools = services_.pools;
   Pool& pool = scheduler::ranks_to_run(*attempt.task).empty() ? pools.quick : pools.reruns;
-  pool.post([this, attempt = std::move(attempt), same_engine = std::move(same_engine)]() mutable {
-    verify(std::move(attempt), std::move(same_engine));
-  });
+  pool.post([this, attempt = std::move(attempt)]() mutable { verify(std::move(attempt)); });
 }
 
-void TaskVerifier::verify(Attempt attempt, std::vector<Epoch> same_engine) {
+void TaskVerifier::verify(Attempt attempt) {
   const Task& task = *attempt.task;
-  const Reruns reruns{.run = rerun_,
-                      .stop = services_.pools.stopping.get_token(),
-                      .same_engine = std::move(same_engine)};
+  const Reruns reruns{.run = rerun_, .stop = services_.pools.stopping.get_token()};
   const ProofCheck proofs{.files = services_.contents.files(),
                           .circuits = services_.views.circuits,
                           .proofs = services_.proofs};

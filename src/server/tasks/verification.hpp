@@ -33,7 +33,7 @@ class TaskVerifier final : public Consumer {
 
   void post_all(const scheduler::Changes& changes);
   void post(Attempt attempt);
-  void verify(Attempt attempt, std::vector<Epoch> same_engine);
+  void verify(Attempt attempt);
   [[nodiscard]] bool retry(Attempt attempt, const Error& failure);
 
   Services& services_;

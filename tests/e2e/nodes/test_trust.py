@@ -133,7 +133,7 @@ def test_recheck_believes_what_the_sandbox_gives_again(start_daemon, start_node)
     assert info["answers"][0]["judgement"] == "accepted"
 
 
-def test_gas_is_compared_with_that_of_the_same_engine_only(start_daemon, start_node):
+def test_gas_is_compared_only_under_the_same_rules(start_daemon, start_node):
     daemon = start_daemon()
     start_node(daemon)
     [real] = ok(daemon.admin.get("nodes"))["items"]

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tests the coordinator's run as the referee, for refereed quorums and where engines may differ.
+// Tests the coordinator's run as the referee, for refereed quorums and for nodes that name no
+// rules.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -47,13 +48,12 @@ class OwnRuns : public testing::Test {
   }
 
   /// The coordinator's run succeeds without output, and uses this much gas.
-  void run_with_gas(std::uint64_t gas, bool same_engine) {
+  void run_with_gas(std::uint64_t gas) {
     const auto result = std::make_shared<TaskResult>();
     result->output_sha256 = sha256("");
     result->gas_used = gas;
     Verdict verdict;
     verdict.runs.push_back({.rank = 0, .outcome = RunStatus::ok, .result = result});
-    if (same_engine) verdict.same_engine.push_back(task()->node_results.back().lease.epoch);
     mesh_.scheduler().verified(mesh_.now(), task_->id, verdict);
     mesh_.turn();
   }
@@ -161,19 +161,19 @@ TEST_F(OwnRuns, AreNeverSkippedForAnOverflowWhichEarnsNoTrust) {
 TEST_F(OwnRuns, ExcuseAClaimOfTooLittleGasOnlyNearTheLimit) {
   submit({.mode = VerificationMode::recheck}, 1'000);
   answer(0, RunStatus::out_of_gas);
-  run_with_gas(990, true);
+  run_with_gas(990);
   EXPECT_EQ(task()->node_results.back().judgement, Judgement::inconclusive);
   ASSERT_TRUE(mesh_.scheduler().cancel(mesh_.now(), task_->id).has_value());
   submit({.mode = VerificationMode::recheck}, 1'000);
   answer(0, RunStatus::out_of_gas);
-  run_with_gas(500, false);
+  run_with_gas(500);
   EXPECT_EQ(task()->node_results.back().judgement, Judgement::disputed);
 }
 
 TEST_F(OwnRuns, ReplaceTheGasOfAnotherEngineAndGiveNoCreditForIt) {
   submit({.mode = VerificationMode::recheck});
   answer(0, RunStatus::ok);
-  run_with_gas(77, false);
+  run_with_gas(77);
   EXPECT_EQ(task()->result()->gas_used, 77U);
   EXPECT_EQ(node(0)->valid_in_a_row + node(0)->disputed, 0U);
 }

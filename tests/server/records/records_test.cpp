@@ -22,8 +22,8 @@ constexpr int kRounds = 300;
 bool equal(const model::Node& a, const model::Node& b) {
   const auto durable = [](const model::Node& n) {
     return std::tie(n.registration, n.registered_at, n.last_seen, n.draining, n.safe_mode,
-                    n.consecutive_errors, n.completed, n.failed, n.disputed, n.valid_in_a_row,
-                    n.offline);
+                    n.consecutive_errors, n.completed, n.failed, n.disputed, n.doubted,
+                    n.valid_in_a_row, n.offline);
   };
   return durable(a) == durable(b);
 }

@@ -243,8 +243,9 @@ void describe(Visitor& visit, Is<Registration> auto& r) {
         {.name = "labels", .greatest = 256, .count = 64, .key = 64, .empty = Empty::written});
   visit(r.safety_policy, {.name = "safety_policy", .schema = "SafetyPolicy"});
   visit(r.engine, {.name = "engine",
-                   .help = "The name of the node's sandbox engine. Gas counts are compared only "
-                           "between engines with the same name.",
+                   .help = "The name of the node's sandbox engine. It ends in the version of the "
+                           "sandbox's rules, such as `/rules-1`. Gas is compared between runs "
+                           "under the same rules.",
                    .greatest = 512});
   visit(r.features,
         {.name = "features",

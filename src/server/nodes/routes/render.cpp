@@ -32,6 +32,11 @@ void describe(Visitor& visit, const NodeResponse& r) {
         {.name = "safety_policy", .schema = "SafetyPolicy"});
   visit(registered.engine,
         {.name = "engine", .help = "The name of its sandbox; empty if unknown."});
+  const std::uint32_t rules = model::rules_of(registered.engine).version;
+  visit(rules != 0 ? std::optional(rules) : std::nullopt,
+        {.name = "rules",
+         .help = "The version of its sandbox's rules; null for releases up to 0.2.0. Runs under "
+                 "the same rules must match exactly, including their gas."});
   visit(node.health_score(), {.name = "health_score", .greatest = 100});
   visit(node.status(), {.name = "status", .schema = "NodeStatus"});
   visit(node.slots_free(), {.name = "slots_free"});
@@ -44,10 +49,13 @@ void describe(Visitor& visit, const NodeResponse& r) {
   visit(node.completed, {.name = "completed"});
   visit(node.failed, {.name = "failed"});
   visit(node.disputed, {.name = "disputed"});
+  visit(node.doubted,
+        {.name = "doubted",
+         .help = "Results that a check contradicted, but that a difference in rules may explain."});
   visit(node.valid_in_a_row,
         {.name = "confirmed_in_a_row",
          .help = "Consecutive results that other nodes or the coordinator have confirmed. This and "
-                 "the three counts above are 0 in responses to the node itself."});
+                 "the four counts above are 0 in responses to the node itself."});
   visit(r.token,
         {.name = "node_token",
          .help = "The node's own token. Only the response to its first registration has it.",
