@@ -13,7 +13,7 @@ namespace vcp::wasm {
 namespace {
 
 /// Each call in progress has a thread, and there are never nearly this many.
-constexpr std::size_t kMaxCounters = 16'384;
+constexpr std::size_t kMaxCounters = 8'192;
 constexpr std::size_t kCountersBytes = kMaxCounters * sizeof(Counters);
 
 }  // namespace

@@ -27,9 +27,9 @@ void CodeWriter::begin() {
     if (groups.empty() || groups.back().second != locals_[i]) groups.emplace_back(0, locals_[i]);
     ++groups.back().first;
   }
-  append_unsigned(out_, groups.size());
+  number(groups.size());
   for (const auto& [count, type] : groups) {
-    append_unsigned(out_, count);
+    number(count);
     byte(encoding_of(type));
   }
 }

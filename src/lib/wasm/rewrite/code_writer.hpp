@@ -34,6 +34,7 @@ class CodeWriter {
 
   void copy(std::string_view encoding) { out_.append(encoding); }
   void byte(unsigned value) { out_.push_back(static_cast<char>(value)); }
+  void number(std::uint64_t value) { append_unsigned(out_, value); }
 
   void get(std::uint32_t local) { with_index(op::local_get, local); }
   void set(std::uint32_t local) { with_index(op::local_set, local); }
@@ -42,7 +43,7 @@ class CodeWriter {
 
   void with_index(unsigned opcode, std::uint32_t index) {
     byte(opcode);
-    append_unsigned(out_, index);
+    number(index);
   }
 
   void with_signed(unsigned opcode, std::int64_t value) {

@@ -121,7 +121,7 @@ void CounterCode::mark_program_trap() {
   access(op::i32_store, kProgramTrapped);
 }
 
-void CounterCode::use(std::uint32_t local) {
+void CounterCode::use(std::uint32_t local, std::size_t slot) {
   const ValueType type = code_.local_type(local);
   if (type == ValueType::funcref || type == ValueType::exnref) return;
   push_address();
@@ -132,7 +132,7 @@ void CounterCode::use(std::uint32_t local) {
     constexpr std::array kStores{op::i32_store, op::i64_store, op::f32_store, op::f64_store};
     code_.byte(kStores[std::to_underlying(type)]);
   }
-  name_member(kDiscarded);
+  name_member(kDiscarded + slot * sizeof(Counters::discarded[0]));
 }
 
 void CounterCode::push_gas(std::uint64_t pending) {
@@ -152,8 +152,8 @@ void CounterCode::access(unsigned opcode, std::size_t member) {
 void CounterCode::name_member(std::size_t member) {
   constexpr unsigned kHasMemoryIndex = 0x40;
   code_.byte(kHasMemoryIndex);
-  code_.byte(memory_);
-  code_.byte(static_cast<unsigned>(member));
+  code_.number(memory_);
+  code_.number(member);
 }
 
 void CounterCode::load(unsigned opcode, std::size_t member) {

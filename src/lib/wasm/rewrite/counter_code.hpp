@@ -44,8 +44,9 @@ class CounterCode {
 
   void mark_program_trap();
 
-  /// Makes the engine compute the value of a local here instead of later.
-  void use(std::uint32_t local);
+  /// Makes the engine compute the value of a local here instead of later. Locals that are used
+  /// together need different slots, below kMaxLoopInvariants.
+  void use(std::uint32_t local, std::size_t slot);
 
  private:
   void push_gas(std::uint64_t pending);

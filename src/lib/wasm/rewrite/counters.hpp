@@ -3,6 +3,7 @@
 
 #include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 
 namespace vcp::wasm {
@@ -15,15 +16,21 @@ inline constexpr int kRulesVersion = 1;
 /// The number of functions that may be active at once. Release 0.2.0 had room for at most 16,384.
 inline constexpr std::uint32_t kMaxCallDepth = 20'000;
 
+/// The number of values that are computed ahead of one loop. More would not fit into registers, and
+/// storing them costs no gas.
+inline constexpr std::size_t kMaxLoopInvariants = 16;
+
 /// The state that a rewritten module shares with its host. The module sees it as an extra memory.
-/// It exactly fills a cache line, because a running module writes to it in every loop.
+/// It shares no cache line with anything else, because a running module writes to it in every loop.
 struct alignas(64) Counters {
   std::uint64_t gas_used = 0;                ///< Exact whenever control leaves the module.
   std::atomic<std::uint64_t> gas_limit = 0;  ///< The module traps once `gas_used` is higher.
   std::uint32_t depth = 0;
   /// Nonzero if the program executed `unreachable`. The added checks trap without setting it.
   std::uint32_t program_trapped = 0;
-  std::array<std::uint8_t, 16> discarded{};  ///< written only to make the engine compute a value
+  /// Written only to make the engine compute values. Each needs its own place, or all stores but
+  /// the last would be dropped.
+  std::array<std::array<std::uint8_t, 16>, kMaxLoopInvariants> discarded{};
 
   /// Makes the module trap at its next check. Any thread may call this.
   void interrupt() { gas_limit.store(0); }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -171,8 +172,9 @@ class Rewriter {
 
   void use_invariants(const LoopInvariants& invariants, CodeWriter& code, CounterCode& counters,
                       const CanonicalNans& nans) const {
-    for (const std::uint32_t local : invariants.locals)
-      counters.use(nans.read_by_arithmetic(local));
+    for (std::size_t i = 0; i < std::min(invariants.locals.size(), kMaxLoopInvariants); ++i) {
+      counters.use(nans.read_by_arithmetic(invariants.locals[i]), i);
+    }
     // This makes the engine fetch the address of the memory. It cannot trap, as memories only grow.
     constexpr std::string_view kLoadAndDropFirstByte{"\x41\0\x2d\0\0\x1a", 6};
     if (invariants.uses_memory && module_.memory_min_bytes() > 0) code.copy(kLoadAndDropFirstByte);

@@ -48,7 +48,9 @@ TEST(UnpaidWork, IsNotHoistedOutOfABranchThatIsNeverTaken) {
 
 TEST(UnpaidWork, IsNotMovedIntoTheLoopThatUsesItsResult) {
   const Outcome outcome =
-      run_rounds(multiplications(), "(global.set $g (i64.add (global.get $g) (local.get $a)))");
+      run_rounds(multiplications() + "(local.set $i (i32.wrap_i64 (local.get $n)))",
+                 "(global.set $g (i64.add (i64.xor (global.get $g) (local.get $a))"
+                 "                        (i64.extend_i32_u (local.get $i))))");
   EXPECT_EQ(outcome.status, RunStatus::ok) << outcome.detail;
 }
 
