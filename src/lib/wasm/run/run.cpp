@@ -102,8 +102,9 @@ void Run::classify(const wasm_trap_t& failure) {
 /// Finds out which of the checks that were added to the module has trapped.
 void Run::classify_failed_check(const wasm_trap_t& failure) {
   const Counters& counters = call_.counters();
+  // An interruption comes first, because the place at which it strikes must not decide a result.
+  if (counters.gas_limit != call_.gas_limit()) return call_.check_time();
   if (counters.gas_used >= call_.gas_limit()) return call_.stop(RunStatus::out_of_gas, {});
-  if (counters.gas_limit == 0) return call_.check_time();
   gas_exact_ = false;
   call_.stop(RunStatus::stack_overflow,
              fmt::format("call stack exhausted{}: calls may nest {} deep", name_function(failure),
