@@ -62,7 +62,8 @@ class Compiler {
   [[nodiscard]] Result<std::string> compile(std::string_view binary,
                                             const std::stop_token& stop = {}) const;
 
-  /// Type-checks a module's function bodies, which is much faster than `compile`.
+  /// Type-checks a module's function bodies, and checks that rewriting will not make it too large.
+  /// This is much faster than `compile`.
   [[nodiscard]] Result<> validate(std::string_view binary) const;
 
   /// Converts a module from text to binary.

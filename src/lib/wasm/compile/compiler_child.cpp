@@ -116,6 +116,13 @@ void validate(const ChildOptions& options, std::string_view binary) {
   check(wasmtime_module_validate(engine, as_bytes(binary), binary.size()));
 }
 
+/// Refuses a module that no node could compile, so that its owner learns of it at the upload.
+void check_growth(std::string_view valid_binary) {
+  const auto rewritten = rewrite(valid_binary);
+  if (rewritten || rewritten.error().code != Code::too_large) return;
+  exit_with(kRefusedExitCode, rewritten.error().message);
+}
+
 void compile(const ChildOptions& options, std::string_view binary) {
   validate(options, binary);  // After rewriting, a bad index could name what the pass has added.
   const auto rewritten = rewrite(binary);
@@ -144,7 +151,8 @@ void run(const ChildOptions& options, std::string_view input) {
     case CompilerTask::compile:
       return compile(options, input);
     case CompilerTask::validate:
-      return validate(options, input);
+      validate(options, input);
+      return check_growth(input);
     case CompilerTask::wat_to_wasm:
       return translate_text(input);
   }

@@ -138,7 +138,8 @@ class Rewriter {
 
   static void check_size(std::string_view what, std::size_t bytes, std::size_t limit) {
     if (bytes <= limit) return;
-    refuse(fmt::format("{} is too large: with the code that counts gas, it exceeds {} bytes", what,
+    refuse(Code::too_large,
+           fmt::format("{} is too large: with the code that counts gas, it exceeds {} bytes", what,
                        limit));
   }
 

@@ -29,7 +29,7 @@ struct RewrittenModule {
 
 /// Rewrites a module that has passed `inspect` and validation. Validation is what keeps the program
 /// away from the added locals, types and memory: all indices that it uses are below theirs.
-/// Fails with `invalid` if the result would be too large.
+/// Fails with `too_large` if the result would be too large.
 [[nodiscard]] Result<RewrittenModule> rewrite(std::string_view binary);
 
 }  // namespace vcp::wasm

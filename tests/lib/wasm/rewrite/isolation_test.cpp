@@ -116,6 +116,7 @@ TEST(Isolation, AFunctionThatWouldGrowTooLargeIsRefused) {
   ASSERT_FALSE(rewritten);
   EXPECT_EQ(rewritten.error().message,
             "function 1 is too large: with the code that counts gas, it exceeds 7654321 bytes");
+  EXPECT_EQ(compiler().validate(binary).error().message, rewritten.error().message);
 }
 
 }  // namespace
