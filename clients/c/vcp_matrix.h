@@ -40,6 +40,7 @@ enum {
   __attribute__((noinline, noreturn, unused)) static void name(void) { __builtin_trap(); }
 VCP_TRAP(vcp_blas_unknown_layout_or_transpose)
 VCP_TRAP(vcp_blas_leading_dimension_too_small)
+VCP_TRAP(vcp_blas_null_pointer)
 #undef VCP_TRAP
 
 struct vcp_strides {
@@ -66,6 +67,8 @@ static inline void vcp_blas_gemm(int bits, int layout, int transpose_a, int tran
   const struct vcp_strides sa = vcp_blas_strides(layout, transpose_a, m, k, lda);
   const struct vcp_strides sb = vcp_blas_strides(layout, transpose_b, k, n, ldb);
   const struct vcp_strides sc = vcp_blas_strides(layout, VCP_NO_TRANS, m, n, ldc);
+  // The address 0 is valid in WebAssembly, so the result of a failed malloc would go unnoticed.
+  if (m > 0 && n > 0 && (!c || (k > 0 && alpha != 0 && (!a || !b)))) vcp_blas_null_pointer();
   vcp_matrix_product(bits, m, n, k, alpha, a, sa.row, sa.column, b, sb.row, sb.column, beta, c,
                      sc.row, sc.column);
 }
@@ -78,6 +81,7 @@ static inline void vcp_blas_gemv(int bits, int layout, int transpose, int m, int
   const int columns = transpose == VCP_NO_TRANS ? n : m;
   const struct vcp_strides sa = vcp_blas_strides(layout, transpose, rows, columns, lda);
   if (m == 0 || n == 0) return;  // BLAS leaves y unchanged.
+  if (!y || (alpha != 0 && (!a || !x))) vcp_blas_null_pointer();
   // In BLAS, a vector with a negative increment begins at its highest address.
   if (incx < 0) x = (const char*)x - (long long)(columns - 1) * incx * (bits / 8);
   if (incy < 0) y = (char*)y - (long long)(rows - 1) * incy * (bits / 8);

@@ -70,7 +70,8 @@ int main(int argc, char** argv) {
   if (argc > 1) {
     const int transpose = strcmp(argv[1], "transpose") == 0 ? 'N' : VCP_NO_TRANS;
     const int lda = strcmp(argv[1], "leading") == 0 ? 1 : 2;
-    vcp_dgemm(VCP_ROW_MAJOR, transpose, VCP_NO_TRANS, 2, 2, 2, 1, a, lda, b, 2, 0, a, 2);
+    double* const c = strcmp(argv[1], "null") == 0 ? NULL : a;
+    vcp_dgemm(VCP_ROW_MAJOR, transpose, VCP_NO_TRANS, 2, 2, 2, 1, a, lda, b, 2, 0, c, 2);
     return 0;
   }
   int count = 0;

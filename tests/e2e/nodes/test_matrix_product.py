@@ -44,6 +44,7 @@ def test_the_wrappers_follow_blas_on_a_node_and_in_a_recheck(
 @pytest.mark.parametrize("mistake, cause", [
     ("leading", "vcp_blas_leading_dimension_too_small"),
     ("transpose", "vcp_blas_unknown_layout_or_transpose"),
+    ("null", "vcp_blas_null_pointer"),
     ("in-place", "overlaps A (2 x 2 at address"),
 ])
 def test_a_wrong_call_traps_with_its_cause(programs: Programs, blas: Path, mistake: str,
