@@ -16,6 +16,7 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/wasm/scratch.hpp"
 
 namespace vcp::server {
 
@@ -56,6 +57,10 @@ class FileCollector {
       VCP_TRY(is_set ? add_set(id, wanted) : add_task(id, wanted));
     }
     std::ranges::sort(files_.list, {}, &TaskFile::path);
+    if (spec.has_scratch()) {
+      std::string problem = wasm::scratch_input_problem(files_.list);
+      if (!problem.empty()) return fail(Code::invalid, std::move(problem));
+    }
     return keep_small();
   } catch (const std::bad_alloc&) {
     // Return an error so that the caller retries. Otherwise the task would stay pending.

@@ -12,6 +12,7 @@
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/wasm/scratch.hpp"
 #include "wasi/state.hpp"
 
 namespace vcp::wasm {
@@ -91,6 +92,14 @@ void move_names(const TreeNodePtr& moved, Area from, Area to) {
   for_each_file(*moved, move);
 }
 
+/// Returns how much scratch space the removal of this entry, which is in scratch space, sets free.
+std::uint64_t scratch_freed_by_removing(const FileTree::Place& place) {
+  if (!place.node || !place.node->stored) return 0;
+  // Each name holds a reference, and so does the place. Any other belongs to a descriptor.
+  const bool is_open = std::cmp_greater(place.node.use_count(), place.node->links + 1);
+  return place.node->stored->freed_with_scratch_name(is_open);
+}
+
 /// Returns true if another file in `sorted` needs this file's path to be a directory.
 bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
   const std::string prefix = std::string(file.path) + '/';
@@ -99,7 +108,25 @@ bool is_displaced(const InputFile& file, std::span<const InputFile> sorted) {
   return next != sorted.end() && next->path.starts_with(prefix);
 }
 
+/// Returns how many names `path` adds to a tree whose last path in sorted order is `previous`.
+std::size_t names_added_by(std::string_view path, std::string_view previous) {
+  const auto own = std::ranges::mismatch(path, previous).in1;
+  return static_cast<std::size_t>(std::count(own, path.end(), '/') + 1);
+}
+
 }  // namespace
+
+std::string scratch_input_problem(std::vector<std::string_view> paths) {
+  std::ranges::sort(paths);
+  std::size_t names = 0;
+  for (std::string_view previous; const std::string_view path : paths) {
+    names += names_added_by(path, std::exchange(previous, path));
+  }
+  if (names <= kMaxScratchInputNames) return {};
+  return fmt::format(
+      "the input has {} files and directories, but at most {} are allowed with scratch space",
+      names, kMaxScratchInputNames);
+}
 
 FileTree::FileTree(std::span<const InputFile> files, const std::optional<OutputDirectory>& output,
                    std::shared_ptr<Storage> storage, std::optional<ScratchSpace> scratch)
@@ -129,6 +156,7 @@ void FileTree::add_output(const std::string& path) {
 /// Adds /tmp unless the input has that name, and makes the input files writable. Those in the
 /// output directory are left to make_inputs_writable().
 void FileTree::add_scratch() {
+  space_->disk_unit = space_->storage->disk_unit();
   if (!root_->entries.contains("tmp")) add(root_, "tmp", FileType::directory)->writable = true;
   const auto take = [this](const std::string&, const TreeNodePtr& node) {
     make_writable(*node, Area::scratch);
@@ -151,8 +179,7 @@ void FileTree::number_inputs(std::vector<InputFile> files) {
   std::ranges::sort(files, {}, &InputFile::path);
   std::string_view previous;
   for (const InputFile& file : files) {
-    const auto own = std::ranges::mismatch(file.path, previous).in1;
-    const auto new_names = static_cast<std::size_t>(std::count(own, file.path.end(), '/') + 1);
+    const std::size_t new_names = names_added_by(file.path, previous);
     const auto depth = static_cast<std::uint64_t>(std::ranges::count(file.path, '/') + 1);
     inodes_ += new_names;
     names_ += new_names;
@@ -301,11 +328,25 @@ Errno FileTree::rename(const Place& from, const Place& to) {
 Errno FileTree::move_between_areas(const Place& from, const Place& to) {
   const Area source = area_of(from.directory);
   const Area target = area_of(to.directory);
-  if (source == target) return Errno::success;
+  if (!scratch_ || source == target) return Errno::success;
   move_names(from.node, source, target);
-  if (!is_scratch_overfull()) return Errno::success;
+  const std::uint64_t freed = target == Area::scratch ? scratch_freed_by_removing(to) : 0;
+  if (space_->used.scratch - freed <= scratch_->bytes) return Errno::success;
   move_names(from.node, target, source);
   return Errno::no_space;
+}
+
+std::size_t FileTree::names_changing_area(const Place& from, const Place& to) const {
+  if (!from.node || !from.directory || !to.directory) return 0;
+  if (area_of(from.directory) == area_of(to.directory)) return 0;
+  std::size_t count = 0;
+  for (std::vector<const TreeNodePtr*> left{&from.node}; !left.empty(); ++count) {
+    const TreeNodePtr& node = *left.back();
+    left.pop_back();
+    expand(node);
+    for (const auto& [name, child] : node->entries) left.push_back(&child);
+  }
+  return count;
 }
 
 Errno FileTree::remove(const Place& place, bool directory) {
@@ -339,7 +380,7 @@ Result<> FileTree::check_space() const {
                 fmt::format("a move or a link brought the output files to more than {} bytes",
                             max_output_bytes_));
   }
-  if (!scratch_ || space_->used.scratch <= scratch_->available_bytes) return {};
+  if (!scratch_ || space_->scratch_disk_bytes <= scratch_->available_bytes) return {};
   return fail(Code::unavailable,
               fmt::format("it needs more scratch space than the {} bytes that this node has for it",
                           scratch_->available_bytes));
@@ -426,8 +467,8 @@ Result<OutputFiles> FileTree::written() {
   }
   if (!flaw.empty())
     return fail(Code::too_large, fmt::format("the program left a file whose path {}", flaw));
-  // A result holds a copy for each name. Runs without scratch space must end as on older nodes.
-  if (scratch_ && bytes > max_output_bytes_) {
+  // A result holds a copy for each name.
+  if (bytes > max_output_bytes_) {
     return fail(
         Code::too_large,
         fmt::format("hard links bring the output files to more than {} bytes", max_output_bytes_));

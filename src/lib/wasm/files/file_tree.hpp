@@ -73,6 +73,9 @@ class FileTree {
   [[nodiscard]] wasi::Errno rename(const Place& from, const Place& to);
   [[nodiscard]] wasi::Errno remove(const Place& place, bool directory);
 
+  /// Returns how many names a rename would move between the output directory and scratch space.
+  [[nodiscard]] std::size_t names_changing_area(const Place& from, const Place& to) const;
+
   /// Fails with `too_large` if the output directory has exceeded its size limit, as it can after a
   /// link or a rename, or with `unavailable` if the machine has too little scratch space.
   [[nodiscard]] Result<> check_space() const;
@@ -94,8 +97,8 @@ class FileTree {
   [[nodiscard]] Result<> make_inputs_writable();
 
   /// Returns the writable regular files that remain in the output directory. Fails with `too_large`
-  /// if there are too many, or if a path is too long for a result. Any other error comes from the
-  /// disk.
+  /// if there are too many, if they are too large when each hard link counts, or if a path is too
+  /// long for a result. Any other error comes from the disk.
   [[nodiscard]] Result<OutputFiles> written();
 
  private:

@@ -41,6 +41,11 @@ void WritableFile::remove_name(Area area) {
   recount();
 }
 
+std::uint64_t WritableFile::freed_with_scratch_name(bool is_open) const {
+  const bool still_counts = names_.scratch > 1 || (is_open && names_.output == 0);
+  return still_counts ? 0 : counted_.scratch;
+}
+
 Result<std::size_t> WritableFile::read(std::uint64_t offset, std::span<char> out) const {
   if (offset >= size_) return 0;
   out = out.first(std::min<std::uint64_t>(out.size(), size_ - offset));
@@ -129,6 +134,10 @@ void WritableFile::recount() {
                     .scratch = counts_in(Area::scratch) ? size_ - shared_bytes_ : 0};
   space_->used.output += now.output - counted_.output;
   space_->used.scratch += now.scratch - counted_.scratch;
+  const auto on_disk = [unit = space_->disk_unit](std::uint64_t bytes) {
+    return (bytes + unit - 1) / unit * unit;
+  };
+  space_->scratch_disk_bytes += on_disk(now.scratch) - on_disk(counted_.scratch);
   counted_ = now;
 }
 

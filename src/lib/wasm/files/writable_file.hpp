@@ -30,6 +30,10 @@ struct PerArea {
 struct FileSpace {
   std::shared_ptr<Storage> storage;
   PerArea used = {};  ///< bytes; the files keep this up to date
+  /// The host's disk space for the scratch files: `used.scratch`, but with each file rounded up to
+  /// `disk_unit`. It depends on the machine, so a program must never learn it.
+  std::uint64_t scratch_disk_bytes = 0;
+  std::uint64_t disk_unit = 1;  ///< must be set before there are files
 };
 
 /// The contents of a file that a program can change. An input file is read in place, and each of
@@ -54,6 +58,9 @@ class WritableFile {
 
   void add_name(Area area);
   void remove_name(Area area);
+
+  /// Returns how much scratch space the removal of one name in it would set free.
+  [[nodiscard]] std::uint64_t freed_with_scratch_name(bool is_open) const;
 
   /// Reads from `offset` into `out`. Returns the number of bytes read, which is short at EOF.
   [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<char> out) const;

@@ -31,25 +31,54 @@ Result<std::shared_ptr<Storage>> Storage::create(const std::filesystem::path& di
 }
 
 Result<std::uint32_t> Storage::take_block() {
-  const bool used = !free_.empty();
-  const std::uint32_t block = used ? free_.back() : blocks_;
-  // For a new block, writing the last byte is enough: the hole before it reads as zeros.
-  const std::size_t size = used ? kBlockBytes : 1;
-  VCP_TRY(file_.write_at((block + std::uint64_t{1}) * kBlockBytes - size,
-                         std::string_view(kZeros.data(), size)));
-  used ? free_.pop_back() : void(++blocks_);
+  if (discarded_.empty() && free_.empty()) return blocks_++;
+  if (!free_.empty()) VCP_TRY(clear(free_.back() * kBlockBytes, kBlockBytes));
+  std::vector<std::uint32_t>& unused = free_.empty() ? discarded_ : free_;
+  const std::uint32_t block = unused.back();
+  unused.pop_back();
   return block;
 }
 
+Result<> Storage::read(std::uint64_t offset, std::span<char> out) const {
+  const std::size_t stored = std::min<std::uint64_t>(out.size(), end_ - std::min(offset, end_));
+  std::ranges::fill(out.subspan(stored), '\0');
+  return file_.read_at(offset, out.first(stored));
+}
+
+Result<> Storage::write(std::uint64_t offset, std::string_view bytes) {
+  VCP_TRY(file_.write_at(offset, bytes));
+  end_ = std::max<std::uint64_t>(end_, offset + bytes.size());
+  return {};
+}
+
+Result<> Storage::clear(std::uint64_t offset, std::uint64_t size) {
+  if (punch_hole(offset, size)) return {};
+  return write(offset, std::string_view(kZeros.data(), size));
+}
+
+bool Storage::punch_hole(std::uint64_t offset, std::uint64_t size) {
+  can_punch_holes_ = can_punch_holes_ && file_.punch_hole(offset, size).has_value();
+  return can_punch_holes_;
+}
+
+std::uint64_t Storage::disk_unit() {
+  constexpr std::uint64_t kPageBytes = 4'096;
+  return punch_hole(blocks_ * kBlockBytes, kBlockBytes) ? kPageBytes : kBlockBytes;
+}
+
 void Storage::discard_free_blocks() {
+  if (!can_punch_holes_) return;
   std::ranges::sort(free_);
   for (auto first = free_.begin(); first != free_.end();) {
     const auto has_gap = [](std::uint32_t block, std::uint32_t next) { return block + 1 != next; };
     auto last = std::adjacent_find(first, free_.end(), has_gap);
     if (last == free_.end()) --last;
-    if (!file_.punch_hole(*first * kBlockBytes, (*last - *first + 1) * kBlockBytes)) return;
+    if (!punch_hole(*first * kBlockBytes, (*last - *first + 1) * kBlockBytes)) return;
     first = last + 1;
   }
+  // Blocks are taken from the back, so this order keeps a new file contiguous.
+  discarded_.insert(discarded_.end(), free_.rbegin(), free_.rend());
+  free_.clear();
 }
 
 StoredFile::~StoredFile() { free_blocks_from(0); }
@@ -66,7 +95,7 @@ Result<std::size_t> StoredFile::read(std::uint64_t offset, std::span<char> out) 
     if (block == kHole) {
       std::ranges::fill(part, '\0');
     } else {
-      VCP_TRY(storage_->file_.read_at(block * Storage::kBlockBytes + within, part));
+      VCP_TRY(storage_->read(block * Storage::kBlockBytes + within, part));
     }
     done += part.size();
   }
@@ -74,6 +103,8 @@ Result<std::size_t> StoredFile::read(std::uint64_t offset, std::span<char> out) 
 }
 
 Result<> StoredFile::write(std::uint64_t offset, std::string_view bytes) {
+  // Only a write takes disk space, so deleted contents can stay until then, but no longer.
+  storage_->discard_free_blocks();
   while (!bytes.empty()) {
     const std::uint64_t index = offset / Storage::kBlockBytes;
     const std::uint64_t within = offset % Storage::kBlockBytes;
@@ -83,7 +114,7 @@ Result<> StoredFile::write(std::uint64_t offset, std::string_view bytes) {
       VCP_TRY_ASSIGN(const auto block, storage_->take_block());
       blocks_[index] = block;
     }
-    VCP_TRY(storage_->file_.write_at(blocks_[index] * Storage::kBlockBytes + within, part));
+    VCP_TRY(storage_->write(blocks_[index] * Storage::kBlockBytes + within, part));
     offset += part.size();
     size_ = std::max(size_, offset);
     bytes.remove_prefix(part.size());
@@ -97,8 +128,8 @@ Result<> StoredFile::resize(std::uint64_t size) {
   // Zero the truncated part of the last block, or it would reappear if the file grew again.
   const std::uint64_t within = size % Storage::kBlockBytes;
   if (size < size_ && within != 0 && blocks_.size() == kept && blocks_.back() != kHole) {
-    const std::string_view zeros(kZeros.data(), Storage::kBlockBytes - within);
-    VCP_TRY(storage_->file_.write_at(blocks_.back() * Storage::kBlockBytes + within, zeros));
+    VCP_TRY(storage_->clear(blocks_.back() * Storage::kBlockBytes + within,
+                            Storage::kBlockBytes - within));
   }
   size_ = size;
   return {};

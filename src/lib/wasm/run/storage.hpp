@@ -28,6 +28,10 @@ class Storage {
   /// Returns the blocks that no file uses to the host's file system, if it supports that.
   void discard_free_blocks();
 
+  /// Returns the unit in which a file takes disk space: a page, or a whole block if the host's file
+  /// system cannot punch holes.
+  [[nodiscard]] std::uint64_t disk_unit();
+
  private:
   friend class StoredFile;
   explicit Storage(File file) : file_(std::move(file)) {}
@@ -35,9 +39,22 @@ class Storage {
   /// Allocates a zero-filled block and returns its index.
   [[nodiscard]] Result<std::uint32_t> take_block();
 
+  /// Fills `out` from `offset`. Whatever has never been written reads as zeros.
+  [[nodiscard]] Result<> read(std::uint64_t offset, std::span<char> out) const;
+  [[nodiscard]] Result<> write(std::uint64_t offset, std::string_view bytes);
+
+  /// Makes a range within one block read as zeros, without using disk space if that is possible.
+  [[nodiscard]] Result<> clear(std::uint64_t offset, std::uint64_t size);
+
+  /// Returns whether the range has become a hole. After one failure, there are no more attempts.
+  [[nodiscard]] bool punch_hole(std::uint64_t offset, std::uint64_t size);
+
   File file_;
+  std::uint64_t end_ = 0;  // the size of the file, whose last block may be incomplete
+  bool can_punch_holes_ = true;
   std::uint32_t blocks_ = 0;
-  std::vector<std::uint32_t> free_;
+  std::vector<std::uint32_t> free_;       // unused blocks that still hold their old contents
+  std::vector<std::uint32_t> discarded_;  // unused blocks that are holes
 };
 
 /// The contents of one file in a Storage. Unwritten blocks read as zeros and use no space. All

@@ -15,6 +15,7 @@
 
 #include "host.hpp"
 #include "tree.hpp"
+#include "vcp/wasm/scratch.hpp"
 #include "wasi.hpp"
 
 namespace vcp::wasm {
@@ -25,6 +26,10 @@ void open_tree(Call& call) {
   const auto& output = invocation.output_directory;
   const auto& scratch = invocation.scratch;
   if (invocation.files.empty() && !output && !scratch) return;
+  if (scratch) {
+    std::string problem = scratch_input_problem(invocation.files);
+    if (!problem.empty()) return call.stop(RunStatus::output_too_large, std::move(problem));
+  }
   std::shared_ptr<Storage> storage;
   if (output || scratch) {
     auto created = Storage::create(output ? output->storage : scratch->storage);

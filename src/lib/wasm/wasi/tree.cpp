@@ -15,6 +15,9 @@ constexpr uint32_t kAccessedNow = 2;
 constexpr uint32_t kModified = 4;
 constexpr uint32_t kModifiedNow = 8;
 
+/// The gas for each name that a rename moves between the output directory and scratch space.
+constexpr uint64_t kGasPerMovedName = 100;
+
 constexpr auto kChange = FileTree::LastLink::change;
 
 /// Returns true unless an entry at `place` would be one too many for the output, which stops the
@@ -206,6 +209,10 @@ Errno path_rename(Call& call, uint32_t from, uint32_t from_pointer, uint32_t fro
   if (!source) return source.error();
   auto place = find_in_tree(call, to, kChange, to_pointer, to_size);
   if (!place) return place.error();
+  if (const std::size_t names = call.wasi.files->names_changing_area(*source, *place); names > 0) {
+    if (call.charge(names * kGasPerMovedName)) call.check_time();
+    if (call.stopped()) return Errno::success;
+  }
   const Errno error = mutable_tree(call).rename(*source, *place);
   place->node.reset();  // A replaced file counts for as long as there is a reference to it.
   if (error == Errno::success) check_space(call);

@@ -8,6 +8,7 @@
 
 #include "nodes/node_protocol.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/wasm/scratch.hpp"
 
 namespace vcp::rest {
 
@@ -182,6 +183,7 @@ Result<> check_scratch(const State& api, const wasm::ModuleInfo* info,
   const bool is_command = info != nullptr && info->abi == wasm::Abi::wasi_command;
   std::string problem = is_command ? api.services.limits.scratch_problem(spec.limits.scratch_bytes)
                                    : "only WASI programs can write files";
+  if (problem.empty() && spec.files) problem = wasm::scratch_input_problem(spec.files->list);
   if (problem.empty()) return {};
   return fail_field("/limits/scratch_bytes", std::move(problem));
 }

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
+#include <deque>
 #include <filesystem>
 #include <initializer_list>
 #include <map>
@@ -12,6 +13,7 @@
 
 #include "lib/wasm/data_directory.hpp"
 #include "lib/wasm/sandbox.hpp"
+#include "run/storage.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -220,6 +222,53 @@ TEST_F(Scratch, CountsEachNameOfAnOutputFileInTheResult) {
             RunStatus::output_too_large);
 }
 
+TEST_F(Scratch, IsNotNeededForEachNameOfAnOutputFileToCount) {
+  Invocation invocation = limited();
+  invocation.scratch.reset();
+  EXPECT_EQ(result(perform({file("out/a", 250), link("out/a", "out/b")}, invocation)).size(), 2U);
+  EXPECT_EQ(perform({file("out/a", 251), link("out/a", "out/b")}, invocation).status,
+            RunStatus::output_too_large);
+}
+
+TEST_F(Scratch, DoesNotCountAFileThatARenameReplaces) {
+  const std::string full = file("a", 1'000);
+  const std::string other = file("out/b", 400);
+  const std::string replace = rename("out/b", "a");
+  EXPECT_EQ(errors({full, other, replace, file("c", 601), file("c", 600)}),
+            (Numbers{0, 0, 0, kNoSpace, 0}));
+  EXPECT_EQ(errors({full, other, open("a"), replace}), (Numbers{0, 0, 0, kNoSpace}));
+  EXPECT_EQ(errors({full, other, link("a", "again"), replace}), (Numbers{0, 0, 0, kNoSpace}));
+  EXPECT_EQ(errors({file("a", 100), file("c", 601), other, replace}), (Numbers{0, 0, 0, kNoSpace}));
+  EXPECT_EQ(errors({file("a", 100), file("c", 600), other, link("a", "out/a"), open("a"), replace}),
+            (Numbers{0, 0, 0, 0, 0, 0}));
+}
+
+TEST_F(Scratch, ChargesForEachNameThatMovesToOrFromTheOutput) {
+  const auto gas = [this](std::string_view there) {
+    const Outcome outcome = perform({rename("data", there), rename(there, "data")});
+    EXPECT_EQ(numbers(outcome), (Numbers{0, 0}));
+    return outcome.gas_used;
+  };
+  EXPECT_EQ(gas("out/d") - gas("tmp/d"), 2U * 3 * 100);  // data, deep and small move twice
+}
+
+TEST_F(Scratch, IsRefusedIfTheInputHasTooManyNames) {
+  std::string deep;
+  for (int i = 0; i < 499; ++i) deep += "/d";
+  std::vector<std::string> paths(100);
+  inputs.clear();
+  for (std::string& path : paths) {
+    path = std::to_string(inputs.size()) + deep;
+    inputs.push_back({path, small});
+  }
+  EXPECT_EQ(errors({file("tmp/a", 1)}), (Numbers{0}));
+  inputs.push_back({"0/d/another", small});
+  const Outcome outcome = perform({});
+  EXPECT_EQ(outcome.status, RunStatus::output_too_large);
+  EXPECT_THAT(outcome.detail, testing::HasSubstr("has 50001 files and directories"));
+  EXPECT_EQ(perform({}, {.files = inputs}).status, RunStatus::ok);
+}
+
 TEST_F(Scratch, LeavesTheOutputDirectoryInPlace) {
   EXPECT_EQ(errors({rmdir("out"), rename("out", "moved"), rename("tmp", "out"), rmdir("tmp")}),
             (Numbers{kBusy, kBusy, kBusy, 0}));
@@ -242,11 +291,37 @@ TEST_F(Scratch, RunsOutOfNamesWithoutEndingTheCall) {
 
 TEST_F(Scratch, HandsTheCallBackIfTheMachineHasLessThanItUses) {
   Invocation invocation = limited();
-  invocation.scratch->available_bytes = 100;
-  EXPECT_EQ(numbers(perform({file("a", 100), file("b", 901)}, invocation)), (Numbers{0, kNoSpace}));
-  EXPECT_EQ(perform({create("a"), append(101)}, invocation).status, RunStatus::handed_back);
-  EXPECT_EQ(perform({file("out/a", 101), rename("out/a", "a")}, invocation).status,
+  invocation.scratch->bytes = 10'000;
+  invocation.scratch->available_bytes = 4'096;
+  EXPECT_EQ(numbers(perform({file("a", 4'096), file("b", 5'905)}, invocation)),
+            (Numbers{0, kNoSpace}));
+  EXPECT_EQ(perform({create("a"), append(4'097)}, invocation).status, RunStatus::handed_back);
+  // Each file takes at least a page of the disk.
+  EXPECT_EQ(perform({file("a", 1), file("b", 1)}, invocation).status, RunStatus::handed_back);
+  EXPECT_EQ(perform({file("a", 1), file("out/b", 1), rename("out/b", "b")}, invocation).status,
             RunStatus::handed_back);
+}
+
+TEST_F(Scratch, KeepsNoDiskSpaceForWhatWasDeletedOrCutOff) {
+  constexpr std::size_t kFiles = 16;
+  const std::string block(Storage::kBlockBytes, 'x');
+  const auto storage = Storage::create(outside).value();
+  std::deque<StoredFile> files;
+  const auto add_files = [&](std::string_view bytes) {
+    for (std::size_t i = 0; i < kFiles; ++i)
+      ASSERT_TRUE(files.emplace_back(storage).write(0, bytes));
+  };
+  // One page for each file, and as much again for the file system's own records.
+  constexpr std::int64_t kMostBytes = kFiles * 2 * 4'096;
+
+  add_files(block);
+  for (StoredFile& each : files) ASSERT_TRUE(each.resize(1));
+  EXPECT_LE(disk_bytes(), kMostBytes);
+
+  add_files(block);
+  files.clear();
+  add_files("x");
+  EXPECT_LE(disk_bytes(), kMostBytes);
 }
 
 TEST_F(Scratch, LeavesTheDiskBeforeTheOutputDoes) {
