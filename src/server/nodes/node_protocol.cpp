@@ -247,7 +247,7 @@ Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node
                      .detail = shortened_detail(std::move(sent.detail)),
                      .result = {},
                      .unfit = sent.unfit,
-                     .over_quota = files && !files->refusal.empty()};
+                     .over_quota = files && files->over_quota};
   model::TaskResult& result = prepared.report.result;
   take_log(sent, result);
   result.exit_code = sent.exit_code;

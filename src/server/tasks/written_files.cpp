@@ -14,11 +14,10 @@ namespace {
 
 using store::ContentStore;
 
-/// Validates a node's file list: paths must be valid and sorted, and sizes total at most `most`.
-Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFile>& written,
-                                           std::uint64_t most) {
+/// Validates a node's file list: paths must be valid and sorted, and the sizes must not overflow.
+Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFile>& written) {
   std::vector<ListedFile> files;
-  std::uint64_t left = most;
+  std::uint64_t left = UINT64_MAX;
   for (const auto& [path, size] : written) {
     const std::string pointer = json::pointer("/files", files.size()) + "/path";
     if (const std::string_view flaw = path_problem(path); !flaw.empty()) {
@@ -27,10 +26,7 @@ Result<std::vector<ListedFile>> check_list(const std::vector<protocol::WrittenFi
     if (!files.empty() && files.back().path >= path) {
       return fail_field(pointer, "must come after the previous path in byte order");
     }
-    if (size > left) {
-      return fail_field("/files",
-                        "are larger than the task's limit of " + std::to_string(most) + " bytes");
-    }
+    if (size > left) return fail_field("/files", "are too large");
     left -= size;
     files.push_back({.path = path, .size = size, .sha256 = {}});
   }
@@ -96,11 +92,27 @@ bool has_reported(const model::Task& task, const NodeId& node, Epoch epoch) {
   });
 }
 
-Async<Result<>> skip(IncomingBytes& bytes) {
-  while (true) {
+/// Discards the remaining bytes, and returns their number.
+Async<Result<std::uint64_t>> skip(IncomingBytes& bytes) {
+  for (std::uint64_t count = 0;;) {
     VCP_CO_TRY_ASSIGN(const auto part, co_await bytes.next());
-    if (part.empty()) co_return Result<>();
+    if (part.empty()) co_return count;
+    count += part.size();
   }
+}
+
+ReceivedFiles refused_for_quota(const Error& error) {
+  return {.files = {}, .pin = {}, .refusal = error.message, .over_quota = true};
+}
+
+/// Discards files of `size` bytes that exceed the task's limit. Honest nodes up to release 0.2.0
+/// send such files, because they count a file with several hard links only once.
+Async<Result<ReceivedFiles>> refuse_over_limit(IncomingBytes& bytes, std::uint64_t size,
+                                               std::uint64_t limit) {
+  const std::string excess = "larger than the task's limit of " + std::to_string(limit) + " bytes";
+  VCP_CO_TRY_ASSIGN(const auto sent, co_await skip(bytes));
+  if (sent != size) co_return fail_field("/files", "are " + excess);
+  co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = "they are " + excess};
 }
 
 }  // namespace
@@ -116,9 +128,12 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   }
   const model::TaskSpec& spec = *task->spec;
   if (!spec.keeps_files()) co_return fail_field("/files", "the task keeps no files");
-  VCP_CO_TRY_ASSIGN(auto listed, check_list(report.files, spec.limits.files_bytes));
+  VCP_CO_TRY_ASSIGN(auto listed, check_list(report.files));
   std::uint64_t size = 0;
   for (const ListedFile& file : listed) size += file.size;
+  if (size > spec.limits.files_bytes) {
+    co_return co_await refuse_over_limit(bytes, size, spec.limits.files_bytes);
+  }
 
   // Small files stay in the task's record, so they cannot be content that the owner has already.
   const Views& views = coordinator.views();
@@ -126,7 +141,7 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
                                               : views.may_store(spec.owner, size);
   if (!may) {
     VCP_CO_TRY(co_await skip(bytes));
-    co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = may.error().message};
+    co_return refused_for_quota(may.error());
   }
   VCP_CO_TRY(coordinator.has_room(size));
   std::move_only_function<Result<PayloadSink>()> begin = [&coordinator, size] {
@@ -153,7 +168,7 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   VCP_CO_TRY_ASSIGN(auto content, co_await coordinator.pools().quick.run(std::move(finish)));
   if (content.content) {
     const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});
-    if (!fits) co_return ReceivedFiles{.files = {}, .pin = {}, .refusal = fits.error().message};
+    if (!fits) co_return refused_for_quota(fits.error());
   }
   received.files = to_written(hasher.take(), std::move(content));
   co_return received;

@@ -17,7 +17,8 @@ namespace vcp::server {
 struct ReceivedFiles {
   model::WrittenFiles files;
   std::optional<Contents::Pin> pin;  ///< keeps the content until the result is recorded
-  std::string refusal = {};          ///< the quota error, if the files were discarded
+  std::string refusal = {};          ///< why the files were discarded, if they were
+  bool over_quota = false;           ///< the reason is the owner's quota, not the task's limit
 };
 
 /// A stream of bytes that arrives in chunks.

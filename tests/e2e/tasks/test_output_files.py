@@ -178,6 +178,15 @@ def test_what_does_not_fit_is_refused(client, node, module, files, content, poin
     ok(hand_in(node, lease, [("a", b"1"), ("b/c", b"")]))
 
 
+def test_files_beyond_the_limit_end_the_task(client, node, module):
+    """Nodes up to release 0.2.0 send them if the program made hard links."""
+    task = node.submit(client, module, limits=KEPT)
+    linked = b"x" * 600_000
+    ok(hand_in(node, node.lease_one(), [("a", linked), ("b", linked)]))
+    failure = ok(client.get(f"tasks/{task['task_id']}"))["failure"]
+    assert failure["reason"] == "output_too_large" and "the task's limit" in failure["detail"]
+
+
 def test_the_same_files_again_are_200_and_others_409(client, node, module):
     task = node.submit(client, module, limits=KEPT)
     lease = node.lease_one()
