@@ -168,7 +168,8 @@ void write_expected_call(json::Writer& writer, const ExpectationArguments& asked
   writer.end_object();
 }
 
-void write_expected_terms(json::Writer& writer, const ExpectationArguments& asked) {
+void write_expected_terms(json::Writer& writer, const ExpectationArguments& asked,
+                          const json::Value& receipt) {
   if (asked.verify || asked.exact) {
     writer.key("verification").raw(verification_json(asked.verify.value_or("none")).value());
   }
@@ -176,7 +177,11 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
   if (asked.nodes || asked.exact) writer.member("size", asked.nodes.value_or(1));
   if (asked.segments || asked.exact) writer.member("segments", asked.segments.has_value());
   if (asked.reuse || asked.exact) writer.member("reuse", asked.reuse);
-  if (!asked.gas && !asked.memory_mb && !asked.output_bytes && !asked.out_mb && !asked.scratch_mb) {
+  // Added scratch space can change the output of a successful run. If the receipt has none, stating
+  // that would report the limits as matching, although the others were not compared.
+  const bool states_scratch =
+      asked.scratch_mb || (asked.exact && !text_at(receipt, "limits.scratch_bytes").empty());
+  if (!asked.gas && !asked.memory_mb && !asked.output_bytes && !asked.out_mb && !states_scratch) {
     return;
   }
   writer.key("limits").begin_object();
@@ -184,7 +189,7 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
   if (asked.memory_mb) writer.member("memory_mb", asked.memory_mb);
   if (asked.output_bytes) writer.member("output_bytes", asked.output_bytes);
   if (asked.out_mb) writer.member("files_bytes", *asked.out_mb << 20);
-  if (asked.scratch_mb) writer.member("scratch_bytes", *asked.scratch_mb << 20);
+  if (states_scratch) writer.member("scratch_bytes", asked.scratch_mb.value_or(0) << 20);
   writer.end_object();
 }
 
@@ -252,7 +257,7 @@ Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
   json::Writer request(asked);
   request.begin_object();
   write_expected_call(request, arguments);
-  write_expected_terms(request, arguments);
+  write_expected_terms(request, arguments, receipt);
   Result<> written = write_expected_files(request, arguments);
   request.end_object();
 

@@ -97,6 +97,9 @@ def test_a_receipt_states_it_and_can_be_replayed(
     key = server.anonymous.get("/log/key").body.decode().strip()
     assert vcp("receipts", "verify", saved, "--key", key, "--scratch-mb", "1").returncode == 0
     assert b"limits" in vcp("receipts", "verify", saved, "--key", key, "--scratch-mb", "2").stderr
+    exactly = ("receipts", "verify", saved, "--key", key, "--exact", "--verify", "recheck")
+    assert vcp(*exactly, "--scratch-mb", "1").returncode == 0
+    assert b"vcp: limits: " in vcp(*exactly).stderr
     replayed = vcp("receipts", "replay", task["task_id"])
     assert replayed.returncode == 0 and b"the same" in replayed.stdout, replayed
 
@@ -128,6 +131,27 @@ def test_a_node_without_the_feature_gets_no_such_task(client: Any, make_node: An
 def test_only_wasi_programs_can_have_it(client: Any) -> None:
     body = tasks.body(tasks.upload(client, modules.reactor()), limits=SCRATCH)
     invalid(client.post("tasks", json=body), "/limits/scratch_bytes")
+
+
+def deep_files(count: int) -> list[dict[str, str]]:
+    """Returns empty files that have 500 names each, with their directories."""
+    return [{"path": f"{index}{'/d' * 499}", "text": ""} for index in range(count)]
+
+
+def test_it_is_refused_if_the_input_has_too_many_names(client: Any) -> None:
+    body = tasks.body(tasks.upload(client, modules.echo()), files=deep_files(101), limits=SCRATCH)
+    refused = client.post("tasks", json=body)
+    invalid(refused, "/limits/scratch_bytes")
+    assert b"has 50500 files and directories" in refused.body
+
+
+@pytest.mark.usefixtures("real_node")
+def test_names_from_other_tasks_count_too(client: Any) -> None:
+    lender = tasks.completed(client, modules.writing("x", size=1), limits={"files_bytes": 1})
+    files = [*deep_files(100), {"path": "in", "from": lender["task_id"]}]
+    task = tasks.submit(client, tasks.upload(client, modules.echo()), files=files, limits=SCRATCH)
+    ended = ok(client.get(f"tasks/{task['task_id']}?wait=30"))
+    assert ended["status"] == "cancelled" and "has 50002 files and directories" in json.dumps(ended)
 
 
 def test_the_operator_and_the_node_bound_it(start_daemon: Any, start_node: Any) -> None:

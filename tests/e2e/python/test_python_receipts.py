@@ -155,6 +155,14 @@ def test_a_changed_request_is_noticed(mesh, alter, name, old, new):
         answer.receipt.verify()
 
 
+def test_added_scratch_space_is_noticed(mesh, alter):
+    added = (b'"memory_mb": 64', b'"memory_mb": 64, "scratch_bytes": 1')
+    alter("/tasks/batch", request=replacing(added))
+    answer = mesh.run(ECHO, limits={"memory_mb": 64})
+    with pytest.raises(ReceiptError, match="differs in limits from what was asked for"):
+        answer.receipt.verify()
+
+
 def test_an_upload_that_was_changed_is_noticed(mesh, alter):
     alter("/blobs", request=replacing((b"x", b"y")))
     with pytest.raises(ambient_vcp.MeshError, match="not its hash"):

@@ -38,7 +38,7 @@ class Request:
             "argv": body.get("argv", []),
             "env": body.get("env", {}),
             "input": self.input or _input_of(body, sizes),
-            "limits": {**body.get("limits", {})},
+            "limits": {"scratch_bytes": 0, **body.get("limits", {})},
             "seed": body.get("seed"),
             "size": requirements["min_nodes"],
             "verification": body.get("verification", {"mode": "none"}),
