@@ -102,7 +102,7 @@ class Agent::Impl {
   void sample_machine();
   void set_paused(std::string reason);
   bool is_paused() const;
-  void run_finished(RunStatus status, bool first);
+  void run_finished(std::optional<RunStatus> status, bool first);
   void on_fetch_done(std::size_t leases);
   void on_progress();
   void lost_registration();
@@ -184,7 +184,8 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
       others_cpu_percent_(100),
       workers_(
           {.threads = options_.registration.threads, .rest = options_.rest}, lease_table_,
-          std::move(execute), [this](RunStatus status, bool first) { run_finished(status, first); },
+          std::move(execute),
+          [this](std::optional<RunStatus> status, bool first) { run_finished(status, first); },
           [this] { log_sharing_.notify(); }) {}
 
 Async<Result<>> Agent::Impl::run() {
@@ -350,8 +351,8 @@ void Agent::Impl::accept(std::vector<Lease> leases) {
 
 // Results
 
-void Agent::Impl::run_finished(RunStatus status, bool first) {
-  if (status != RunStatus::cancelled) {
+void Agent::Impl::run_finished(std::optional<RunStatus> status, bool first) {
+  if (status) {
     std::scoped_lock lock(mutex_);
     status == RunStatus::node_error ? breaker_.failed(clock_.steady()) : breaker_.succeeded();
   }

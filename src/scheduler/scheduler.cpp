@@ -299,13 +299,14 @@ void Scheduler::advance(Time now) {
   parts.backlog.advance();
   parts.judge.advance();
   while (auto next = parts.refusals.take_unschedulable()) {
-    parts.lifecycle.fail(next->task, next->reason, std::move(next->detail));
+    parts.lifecycle.give_up(next->task, next->reason, std::move(next->detail));
   }
   parts.gangs.advance();
 }
 
 void Scheduler::place(Time now) {
   Parts& parts = at(now);
+  parts.results.settle_undecided_gas();
   cancel_abandoned();
   for (std::size_t i = 0; i < kMaxTasksPerStep && parts.successors.has_released(); ++i) {
     auto stopped = parts.dependencies.process_released();
@@ -320,7 +321,10 @@ void Scheduler::place(Time now) {
 std::optional<Time> Scheduler::next_event() const {
   const Parts& parts = *parts_;
   std::optional<Time> first;
-  if (parts.sets.has_abandoned() || parts.successors.has_released()) first = parts.clock.now();
+  if (parts.sets.has_abandoned() || parts.successors.has_released() ||
+      parts.lifecycle.has_to_settle()) {
+    first = parts.clock.now();
+  }
   for (const std::optional<Time>& each :
        {parts.leases.next_event(), parts.nodes.next_event(), parts.polls.next_event(),
         parts.backlog.next_event(parts.polls.any_open()), parts.gangs.next_event(),

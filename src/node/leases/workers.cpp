@@ -6,6 +6,7 @@
 
 #include <exception>
 
+#include "vcp/base/full_stack.hpp"
 #include "vcp/base/system/threads.hpp"
 
 namespace vcp::node {
@@ -65,6 +66,14 @@ Report run(const Execute& execute, const std::function<void()>& on_log, LeaseTab
   return report;
 }
 
+/// Returns the status, unless the run was cancelled or may have failed through its program's fault.
+std::optional<RunStatus> sign_of_health(const Report& report) {
+  if (report.status == RunStatus::cancelled || is_full_stack(report.status, report.detail)) {
+    return std::nullopt;
+  }
+  return report.status;
+}
+
 }  // namespace
 
 Workers::Workers(Options options, LeaseTable& lease_table, Execute execute, OnFinished on_finished,
@@ -85,7 +94,7 @@ void Workers::work(const std::stop_token& stop) {
     auto begin = LeaseEntry::Clock::now();
     Report report = run(execute_, on_log_, lease_table_, *held);
     Load::Seconds busy = LeaseEntry::Clock::now() - begin;
-    RunStatus status = report.status;
+    const std::optional<RunStatus> status = sign_of_health(report);
     bool first = lease_table_.finish(held, std::move(report), busy * (1 + options_.rest));
     on_finished_(status, first);
     if (options_.rest > 0) {

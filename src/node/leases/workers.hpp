@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -21,7 +22,8 @@ class Workers {
   };
 
   /// Called by a worker after each run. `first` is true if no other result is waiting to be sent.
-  using OnFinished = std::function<void(RunStatus status, bool first)>;
+  /// `status` is unset if the run says nothing about the health of this machine.
+  using OnFinished = std::function<void(std::optional<RunStatus> status, bool first)>;
 
   /// Called by a worker when a program begins to write its log.
   using OnLog = std::function<void()>;

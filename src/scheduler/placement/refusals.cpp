@@ -22,7 +22,7 @@ bool refuses(const Task& task, const NodeId& node) {
 
 Refusals::Unschedulable explain_unschedulable(TaskEntry& entry) {
   const Task& task = *entry.record;
-  if (is_inconclusive(task)) {
+  if (is_inconclusive(task) || lacks_only_gas(task)) {
     return {entry, RunStatus::no_agreement,
             "no result could be confirmed, and no other node can run it" +
                 (task.failures.empty() ? "" : ": " + task.failures.back().detail)};

@@ -2,6 +2,7 @@
 #include "judge.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <span>
 #include <string>
 
@@ -30,7 +31,12 @@ Fault fault_against(const Task& task, const NodeResult& node_result, const Coord
       !same_rules(node_result.rules, own.rules) &&
       (node_result.outcome == RunStatus::out_of_gas || own.outcome == RunStatus::out_of_gas);
   if (generator_may_differ) return Fault::none;
-  return fault_between(node_result, own, task.spec->limits.gas);
+  const Fault fault = fault_between(node_result, own, task.spec->limits.gas);
+  // A generator that overflows its stack is reported as a trap, and other rules have other stacks.
+  const bool generator_may_overflow = needs_proof(task) &&
+                                      !same_rules(node_result.rules, own.rules) &&
+                                      node_result.outcome == RunStatus::trap;
+  return generator_may_overflow ? std::min(fault, Fault::doubt) : fault;
 }
 
 /// Returns the fault of an outvoted result. The mildest comparison decides, because any one voter
@@ -51,6 +57,12 @@ const NodeResult& representative(std::span<const NodeResult> voters) {
   return *std::ranges::max_element(voters, {}, [&](const NodeResult& voter) {
     return std::pair(std::ranges::count(voters, gas(voter), gas), voter.rules == kCurrentRules);
   });
+}
+
+/// Returns whether `gas` is the count that the task takes, and at least `least` voters have it.
+bool is_chosen_gas(std::span<const NodeResult> voters, std::uint64_t gas, std::ptrdiff_t least) {
+  const auto has_it = [gas](const NodeResult& voter) { return voter.result->gas_used == gas; };
+  return has_it(representative(voters)) && std::ranges::count_if(voters, has_it) >= least;
 }
 
 }  // namespace
@@ -82,7 +94,7 @@ void Judge::decide_rank(Task& task, const NodeResult& winner) {
     }
     if (!confirmed) ++counts_.accepted_adaptively;
     node_result.only_confirms = node_result.lease.epoch != chosen;
-    accept(node_result, confirmed);
+    accept(node_result, is_chosen_gas(voters, node_result.result->gas_used, 2));
   }
   // With a referee, votes never decide that a node was wrong.
   if (confirmed && !policy.has_referee()) expect_late(task, voters);
@@ -244,7 +256,7 @@ void Judge::judge_late(const Report& report) {
   const std::vector<NodeResult>& voters = run->second.voters;
   const Fault fault = fault_against(voters, late, run->second.gas_limit);
   if (fault == Fault::none && same(late, voters.front())) {
-    accept(late, true);
+    accept(late, is_chosen_gas(voters, late.result->gas_used, 1));
   } else {
     reject(late, fault);
   }

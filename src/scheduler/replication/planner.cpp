@@ -58,7 +58,7 @@ bool Planner::needs_coordinator_run(const Task& task) {
   const bool all_viable = std::ranges::all_of(task.node_results, &NodeResult::is_viable);
   switch (policy.check) {
     case Replication::Check::referee:
-      return !all_viable || !contested_ranks(task).empty();
+      return !is_unanimous(task) || differs_in_gas(task);
     case Replication::Check::proof:  // A failure cannot be proved.
       return any_open([](const NodeResult& each) { return each.outcome != RunStatus::ok; });
     case Replication::Check::recheck:

@@ -2,6 +2,7 @@
 #include "quorum.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -81,14 +82,32 @@ Tally pool(const Task& task, std::size_t replicas) {
   return result;
 }
 
+/// Tallies a quorum that agrees on `agreed`, except perhaps in gas. Rules are self-declared, so a
+/// count from other rules must not win unopposed while replicas remain that could outvote it.
+Tally vote_on_gas(const Task& task, const Replication& policy, const NodeResult& agreed,
+                  std::uint32_t live, std::uint32_t room) {
+  std::map<std::uint64_t, std::uint32_t> votes_by_gas;
+  std::uint32_t most = 0;
+  for (const NodeResult& each : task.node_results) {
+    if (votes_for(task, each, agreed)) most = std::max(most, ++votes_by_gas[each.result->gas_used]);
+  }
+  if (most >= policy.replicas || most + live + room < policy.replicas) return {.winner = &agreed};
+  return {.wanted = policy.replicas - std::min(policy.replicas, most + live), .fallback = &agreed};
+}
+
 Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
   const auto result_count = static_cast<std::uint32_t>(std::ranges::count_if(
       task.node_results, [&](const NodeResult& each) { return counts_for(each, rank); }));
   const std::uint32_t live = live_runs(task, rank);
+  const std::uint32_t room =
+      policy.max_replicas > result_count + live ? policy.max_replicas - result_count - live : 0;
   const Plurality best = plurality(task, rank);
   Tally result;
   const bool accepted = best.node_result && best.node_result->judgement == Judgement::accepted;
   result.contested = policy.has_referee() && !accepted && best.votes < result_count;
+  if (best.node_result && !accepted && !policy.has_referee() && best.votes >= policy.replicas) {
+    return vote_on_gas(task, policy, *best.node_result, live, room);
+  }
   if (accepted || result.contested || best.votes >= policy.replicas) {
     result.winner = best.node_result;
     return result;
@@ -103,8 +122,6 @@ Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
   }
   const std::uint32_t expected = best.votes + live;
   if (expected >= policy.replicas) return result;
-  const std::uint32_t room =
-      policy.max_replicas > result_count + live ? policy.max_replicas - result_count - live : 0;
   result.cannot_agree = expected + room < policy.replicas;
   result.wanted = result.cannot_agree ? 0 : policy.replicas - expected;
   return result;
@@ -154,6 +171,31 @@ std::vector<std::uint32_t> contested_ranks(const Task& task) {
     if (!votes_for(task, node_result, *model)) ranks.insert(node_result.lease.rank);
   }
   return {ranks.begin(), ranks.end()};
+}
+
+bool is_unanimous(const Task& task) {
+  return std::ranges::all_of(task.node_results, &NodeResult::is_viable) &&
+         contested_ranks(task).empty();
+}
+
+bool differs_in_gas(const Task& task) {
+  std::map<std::uint32_t, std::uint64_t> gas_by_rank;
+  return std::ranges::any_of(task.node_results, [&gas_by_rank](const NodeResult& each) {
+    const std::uint64_t gas = each.result->gas_used;
+    return gas_by_rank.try_emplace(each.lease.rank, gas).first->second != gas;
+  });
+}
+
+bool lacks_only_gas(const Task& task) {
+  if (!differs_in_gas(task)) return false;
+  const std::uint32_t ranks = replication_of(task).ranks;
+  bool is_open = false;
+  for (std::uint32_t rank = 0; rank < ranks; ++rank) {
+    const Tally current = tally(task, rank);
+    if (!current.winner && !current.fallback) return false;
+    is_open = is_open || current.fallback != nullptr;
+  }
+  return is_open;
 }
 
 bool all_ranks_have_results(const Task& task) {
@@ -213,6 +255,7 @@ bool is_inconclusive(const Task& task) {
     if (node_result.judgement == Judgement::inconclusive) return true;
     // Each excusable difference involves one of these, which saves comparing all pairs of a gang.
     const bool may_be_excused = node_result.rules.has_other_nans ||
+                                node_result.outcome == RunStatus::module_invalid ||
                                 node_result.outcome == RunStatus::stack_overflow ||
                                 node_result.outcome == RunStatus::out_of_gas;
     const auto differs = [&](const NodeResult& other) {

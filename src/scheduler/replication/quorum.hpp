@@ -16,6 +16,9 @@ struct Tally {
   std::uint32_t wanted = 0;            ///< The number of additional runs to start.
   bool cannot_agree = false;           ///< The remaining replicas cannot produce a quorum.
   bool contested = false;  ///< The results differ and the referee decides; `winner` is arbitrary.
+  /// Set in place of `winner` while further runs decide the gas of a quorum that agrees on all
+  /// else. It wins if those runs cannot take place.
+  const NodeResult* fallback = nullptr;
 };
 [[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
 
@@ -48,6 +51,15 @@ struct Tally {
 /// Returns the ranks whose viable results disagree, in ascending order.
 [[nodiscard]] std::vector<std::uint32_t> contested_ranks(const Task& task);
 
+/// Returns whether no result was rejected and no rank is contested.
+[[nodiscard]] bool is_unanimous(const Task& task);
+
+/// Returns whether two results of one rank have different counts of gas, under whatever rules.
+[[nodiscard]] bool differs_in_gas(const Task& task);
+
+/// Returns whether every rank has its quorum, so that further runs serve only to decide the gas.
+[[nodiscard]] bool lacks_only_gas(const Task& task);
+
 /// Returns whether a task with verification has used all its retries. Such a task continues only if
 /// its failures were on too few different nodes.
 [[nodiscard]] bool is_past_retries(const Task& task);
@@ -55,9 +67,9 @@ struct Tally {
 /// Returns whether results are unconfirmed because they differ in a way that honest engines can.
 [[nodiscard]] bool is_inconclusive(const Task& task);
 
-/// Returns whether the task needs a node that has not tried it, and will fail if none appears soon.
+/// Returns whether the task needs a node that has not tried it, and will end if none appears soon.
 [[nodiscard]] inline bool is_stalled(const Task& task) {
-  return is_inconclusive(task) || is_past_retries(task);
+  return is_inconclusive(task) || is_past_retries(task) || lacks_only_gas(task);
 }
 
 /// Returns the probability that a node's result is checked. For a trusted node, it decreases with

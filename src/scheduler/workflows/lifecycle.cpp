@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "replication/quorum.hpp"
+#include "vcp/base/full_stack.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -48,6 +49,13 @@ void Lifecycle::fail(TaskEntry& entry, RunStatus reason, std::string detail) {
   end(entry, TaskStatus::failed);
 }
 
+void Lifecycle::give_up(TaskEntry& entry, RunStatus reason, std::string detail) {
+  const Task& task = tasks_.edit(entry);
+  if (!lacks_only_gas(task)) return fail(entry, reason, std::move(detail));
+  tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
+  to_settle_.push_back(task.id);
+}
+
 void Lifecycle::cancel(TaskEntry& entry, std::string why) {
   Task& task = tasks_.edit(entry);
   task.reason = RunStatus::cancelled;
@@ -71,12 +79,13 @@ void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
 void Lifecycle::fail_attempt(TaskEntry& entry, Attempt attempt) {
   Task& task = tasks_.edit(entry);
   task.failures.push_back(attempt);
-  if (!is_deterministic(attempt.outcome)) {
+  // A full stack may be the program's fault, so it counts only if the task completes.
+  if (!is_deterministic(attempt.outcome) && !is_full_stack(attempt.outcome, attempt.detail)) {
     nodes_.note_error(attempt.node);
     // The time limit may be too short for any node, so a timeout counts only if the task completes.
     if (attempt.outcome != RunStatus::timeout) nodes_.note_failure(attempt.node);
   }
-  if (retries_exhausted(task)) return fail(entry, attempt.outcome, std::move(attempt.detail));
+  if (retries_exhausted(task)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
   retry(entry);
 }
 
@@ -137,10 +146,10 @@ void Lifecycle::expire_leases() {
 void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
-  if (policy.is_gang()) restart_gang(entry);
+  if (policy.is_gang() && !lacks_only_gas(task)) restart_gang(entry);
   if (task.started >= settings_.max_placements * policy.runs) {
-    return fail(entry, RunStatus::node_lost,
-                "it was assigned " + std::to_string(task.started) + " times without a result");
+    return give_up(entry, RunStatus::node_lost,
+                   "it was assigned " + std::to_string(task.started) + " times without a result");
   }
   backlog_.back_off(entry, clock_.now() + delay);
   task.progress.reset();

@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "clock.hpp"
 #include "placement/backlog.hpp"
@@ -42,6 +44,13 @@ class Lifecycle {
   void fail(TaskEntry& entry, RunStatus reason, std::string detail);
   void cancel(TaskEntry& entry, std::string why);
 
+  /// Stops running a task. It fails, unless it has its quorum and only the gas is undecided.
+  void give_up(TaskEntry& entry, RunStatus reason, std::string detail);
+
+  /// Returns the tasks that `give_up` has spared, which must be settled with the results they have.
+  [[nodiscard]] std::vector<TaskId> take_to_settle() { return std::exchange(to_settle_, {}); }
+  [[nodiscard]] bool has_to_settle() const { return !to_settle_.empty(); }
+
   // --- Retrying tasks
 
   /// Records that an ended lease produced no result, then either retries or fails its task.
@@ -76,6 +85,7 @@ class Lifecycle {
   Backlog& backlog_;
   Refusals& refusals_;
   Dependencies& dependencies_;
+  std::vector<TaskId> to_settle_;
 };
 
 }  // namespace vcp::scheduler

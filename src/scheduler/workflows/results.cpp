@@ -8,6 +8,7 @@
 
 #include "replication/quorum.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/full_stack.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -129,7 +130,7 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
 void Results::settle(TaskEntry& entry, std::uint32_t rank) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
-  const Tally current = tally(task, rank);
+  Tally current = tally(task, rank);
   if (current.cannot_agree) {
     for (const NodeResult& node_result : task.node_results) {
       task.failures.push_back({node_result.lease.node, node_result.lease.epoch, node_result.outcome,
@@ -141,18 +142,44 @@ void Results::settle(TaskEntry& entry, std::uint32_t rank) {
                            std::to_string(task.node_results.size()) + " nodes answered, but no " +
                                std::to_string(policy.replicas) + " of them agreed");
   }
+  if (current.fallback && task.leases.empty() && !backlog_.has_other_nodes(task)) {
+    current.winner = current.fallback;
+  }
   if (!current.winner) {
     backlog_.dequeue(entry);
     tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
     if (is_stalled(task)) refusals_.watch(task.id);
     return backlog_.enqueue(entry);
   }
+  accept_rank(entry, rank, current);
+}
+
+void Results::settle_undecided_gas() {
+  for (const TaskId& id : lifecycle_.take_to_settle()) {
+    // Accepting a rank may end the task, so look it up each time.
+    for (std::uint32_t rank = 0; TaskEntry* const entry = tasks_.find_active(id); ++rank) {
+      if (entry->record->status == TaskStatus::verifying) break;
+      if (rank == replication_of(*entry->record).ranks) break;
+      Tally current = tally(tasks_.edit(*entry), rank);
+      current.winner = current.fallback;
+      if (current.winner) accept_rank(*entry, rank, current);
+    }
+  }
+}
+
+/// Ends the runs of a rank that has a winner, and concludes the task if it needs no other rank.
+void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current) {
+  Task& task = tasks_.edit(entry);
+  const Replication policy = replication_of(task);
   const bool fails = current.winner->outcome != RunStatus::ok && !current.contested;
   // A rank that the coordinator will not check does not have to wait for the other ranks.
   if (policy.check == Replication::Check::none) judge_.decide_rank(task, *current.winner);
   leases_.end_all(entry, rank);
   if (fails || all_ranks_have_results(task)) return conclude(entry);
-  if (task.leases.empty()) tasks_.set_status(entry, TaskStatus::pending);
+  if (current.fallback) backlog_.update_queue(entry);
+  if (!task.leases.empty()) return;
+  tasks_.set_status(entry, TaskStatus::pending);
+  if (lacks_only_gas(task)) refusals_.watch(task.id);
 }
 
 /// Starts verification or ends the task, once every rank has a result or one rank has failed.
@@ -182,6 +209,7 @@ void Results::verified(const TaskId& id, const Verdict& verdict) {
   const Replication policy = replication_of(task);
   const bool proved = policy.check == Replication::Check::proof;
   if (!verdict.undecided.empty()) {
+    if (policy.has_referee() && is_unanimous(task)) return do_without_referee(*entry);
     judge_.charge_for_undecided(task, verdict);
     // Another node can still supply a proof, but all other checks depend on the coordinator's run.
     if (!proved) return lifecycle_.fail(*entry, RunStatus::no_agreement, verdict.undecided);
@@ -202,6 +230,15 @@ void Results::verified(const TaskId& id, const Verdict& verdict) {
   finish(*entry);
 }
 
+/// Accepts a quorum whose referee was to decide only the gas, and cannot run the task.
+void Results::do_without_referee(TaskEntry& entry) {
+  Task& task = tasks_.edit(entry);
+  task.recheck = false;
+  judge_.accept_open_results(task);
+  if (has_accepted_failure(task) || !replication_of(task).is_gang()) return finish(entry);
+  request_verification(task.id);  // It combines the outputs of the gang.
+}
+
 /// Retries the task on other nodes after all results of a rank were rejected. Fails the task if it
 /// has no retries or replicas left.
 void Results::retry_elsewhere(TaskEntry& entry, const std::vector<Attempt>& rejected) {
@@ -216,14 +253,16 @@ void Results::retry_elsewhere(TaskEntry& entry, const std::vector<Attempt>& reje
   lifecycle_.retry(entry);
 }
 
-/// Ends the task according to its accepted results. If it completed, earlier timeouts count against
-/// their nodes, because the time limit has turned out to be sufficient.
+/// Ends the task according to its accepted results. If it completed, earlier timeouts and full
+/// stacks count against their nodes, because the program has turned out not to be the cause.
 void Results::finish(TaskEntry& entry) {
   Task& task = tasks_.edit(entry);
   const auto failed = std::ranges::find_if(task.node_results, is_accepted_failure);
   if (failed == task.node_results.end()) {
     for (const Attempt& attempt : task.failures) {
-      if (attempt.outcome == RunStatus::timeout) nodes_.note_failure(attempt.node);
+      const bool full_stack = is_full_stack(attempt.outcome, attempt.detail);
+      if (full_stack) nodes_.note_error(attempt.node);
+      if (full_stack || attempt.outcome == RunStatus::timeout) nodes_.note_failure(attempt.node);
     }
     segments_.note_completion(task);
     if (task.rechecked) task.coordinator_runs = {};  // They duplicate the accepted results.

@@ -12,6 +12,7 @@
 #include "records/tasks.hpp"
 #include "replication/judge.hpp"
 #include "replication/planner.hpp"
+#include "replication/quorum.hpp"
 #include "segments.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/scheduler/changes.hpp"
@@ -44,12 +45,17 @@ class Results {
   /// Applies the verdict to a task in verification. Does nothing if the task has already ended.
   void verified(const TaskId& id, const Verdict& verdict);
 
+  /// Accepts the quorums that can get no more runs to decide their gas.
+  void settle_undecided_gas();
+
   void publish(Changes& changes);
 
  private:
   void end_lease(TaskEntry& entry, Lease lease, const Report& report);
   void settle(TaskEntry& entry, std::uint32_t rank);
+  void accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current);
   void conclude(TaskEntry& entry);
+  void do_without_referee(TaskEntry& entry);
   void retry_elsewhere(TaskEntry& entry, const std::vector<Attempt>& rejected);
   void finish(TaskEntry& entry);
   [[nodiscard]] TaskEntry* find_verifying(const TaskId& id);

@@ -71,6 +71,23 @@ def test_a_true_overflow_under_the_same_rules_earns_trust(
     assert (node["rules"], node["confirmed_in_a_row"]) == (1, 1)
 
 
+def test_a_program_that_fills_the_native_stack_does_not_pause_its_node(
+        start_daemon: Any, start_node: Any) -> None:
+    daemon = start_daemon()
+    start_node(daemon, args=["--max-consecutive-errors", "1"])
+    # Every value is loaded before the call and stored after it, so it needs room in the frame.
+    places = range(0, 16 * 600, 16)
+    loads = "".join(f"(i32.const {at}) (v128.load (i32.const {at + 16}))" for at in places)
+    large_frames = modules.command("(call $deeper)", functions=f"""
+        (func $deeper {loads} (call $deeper) {"(v128.store)" * len(places)})""")
+    # An open breaker would delay the retry by 30 seconds.
+    ended = tasks.failed(daemon.submitter("ann"), large_frames, "node_error", wait=25,
+                         max_retries=1)
+    assert "bytes is full" in str(ended["failure"])
+    [node] = ok(daemon.admin.get("nodes"))["items"]
+    assert (node["failed"], node["status"]) == (0, "online")
+
+
 @pytest.mark.parametrize(("engine", "exit_code", "said"), [
     (ANOTHER_MACHINE, 1, b"the receipt has 1 gas"), (OLD, 0, b"gas is not compared")])
 def test_a_replay_compares_gas_under_the_same_rules(

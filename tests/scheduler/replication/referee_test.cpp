@@ -257,7 +257,7 @@ TEST_F(Stalling, SuchATaskEndsWithTheLastFailureWhenTheOtherNodesAreGone) {
 using Votes = OwnRuns;
 
 TEST_F(Votes, DoNotBlameANodeForOneVotersFalseCountOfGas) {
-  submit({.mode = VerificationMode::quorum, .adaptive = false}, 1'000);
+  submit({.mode = VerificationMode::quorum, .max_replicas = 3, .adaptive = false}, 1'000);
   answer(0, RunStatus::ok);
   answer(1, RunStatus::out_of_gas);
   const Lease lease = mesh_.lease(name(2)).at(0).lease;

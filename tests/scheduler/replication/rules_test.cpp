@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "scheduler/mesh.hpp"
+#include "vcp/base/full_stack.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -21,6 +22,7 @@ struct Ending {
   RunStatus outcome = RunStatus::ok;
   std::string output = "truth";
   std::uint64_t gas = 100;
+  std::string detail = {};
 
   [[nodiscard]] TaskResult result() const {
     TaskResult result;
@@ -74,7 +76,7 @@ class MixedRules : public testing::Test {
             .node = held.node,
             .epoch = held.epoch,
             .outcome = ending.outcome,
-            .detail = {},
+            .detail = ending.detail,
             .result = ending.result()};
   }
 
@@ -158,7 +160,7 @@ TEST_F(MixedRules, TheRefereeDecidesBetweenTwoCountsOfGas) {
 
 TEST_F(MixedRules, AQuorumOfDifferentRulesTakesTheCountUnderTheCurrentOnes) {
   for (const char* other : {kOldEngine, kFutureEngine, ""}) {
-    submit_quorum();
+    submit_quorum(2, 2);
     answer(other, {.gas = 1});
     const std::string current = answer(kArm);
     EXPECT_EQ(judgements(), (Judgements{accepted, accepted}));
@@ -173,6 +175,82 @@ TEST_F(MixedRules, AQuorumOfDifferentRulesTakesTheMostCommonCount) {
   answer(kOldEngine);
   answer(kOldEngine);
   EXPECT_EQ(task()->result()->gas_used, 100U);
+}
+
+TEST_F(MixedRules, AThirdNodeDecidesBetweenTwoCountsOfGasUnderDifferentRules) {
+  const std::string third = join(kOldEngine);
+  submit_quorum();
+  const std::string honest = answer(kOldEngine);
+  const std::string liar = answer(kIntel, {.gas = 1});
+  run_on(third);
+  EXPECT_EQ(task()->result()->gas_used, 100U);
+  EXPECT_EQ(mesh_.node(honest)->valid_in_a_row, 1U);
+  EXPECT_EQ(mesh_.node(liar)->valid_in_a_row + mesh_.node(liar)->contradicted(), 0U);
+}
+
+TEST_F(MixedRules, TwoLiarsWithoutRulesCannotFixTheGasOfAQuorumOfThree) {
+  const std::vector<std::string> others{join(kArm), join(kArm)};
+  submit_quorum(3);
+  answer("", {.gas = 1});
+  answer("", {.gas = 1});
+  answer(kIntel);
+  for (const std::string& name : others) run_on(name);
+  EXPECT_EQ(task()->result()->gas_used, 100U);
+}
+
+TEST_F(MixedRules, AnUndecidedCountIsAcceptedWithoutTrustIfThereIsNoOtherNode) {
+  submit_quorum();
+  const std::vector<std::string> voters{answer(kOldEngine, {.gas = 90}), answer(kIntel)};
+  EXPECT_EQ(task()->status, TaskStatus::completed);
+  for (const std::string& name : voters) EXPECT_EQ(mesh_.node(name)->valid_in_a_row, 0U);
+}
+
+TEST_F(MixedRules, AnUndecidedCountIsAcceptedIfTheOtherNodesGoOffline) {
+  submit_quorum();
+  answer(kOldEngine, {.gas = 90});
+  join(kArm);
+  answer(kIntel);
+  ASSERT_EQ(task()->status, TaskStatus::pending);
+  mesh_.pass(Duration(60'000));
+  EXPECT_EQ(task()->status, TaskStatus::completed);
+}
+
+TEST_F(MixedRules, AnUndecidedCountIsAcceptedIfTheFurtherRunsFail) {
+  submit_quorum();
+  answer(kOldEngine, {.gas = 90});
+  const std::string third = join(kArm);
+  answer(kIntel);
+  for (std::uint32_t run = 0; run <= task()->spec->max_retries; ++run) {
+    mesh_.pass(Duration(10'000));
+    run_on(third, {.outcome = RunStatus::node_error});
+  }
+  EXPECT_EQ(task()->status, TaskStatus::completed);
+}
+
+TEST_F(MixedRules, TheRefereeDecidesTheGasOfDifferentRulesIfItCan) {
+  for (const bool can_run : {true, false}) {
+    submit_quorum(2, 5, /*referee=*/true);
+    answer(kOldEngine, {.gas = 1});
+    answer("", {.gas = 2});
+    Verdict undecided;
+    undecided.undecided = "too large";
+    can_run ? run_on_coordinator() : mesh_.scheduler().verified(mesh_.now(), task_->id, undecided);
+    mesh_.turn();
+    ASSERT_EQ(judgements(), (Judgements{accepted, accepted}));
+    EXPECT_EQ(task()->result()->gas_used, can_run ? 100U : 1U);
+  }
+}
+
+TEST_F(MixedRules, AnotherCountInALateResultEarnsNoTrust) {
+  submit_quorum();
+  const Lease lost = lease(join(kOldEngine));
+  mesh_.pass(Duration(31'000));
+  answer(kArm);
+  answer(kArm);
+  mesh_.scheduler().note_late(mesh_.now(), report_of(lost, {.gas = 1}));
+  const NodePtr node = mesh_.node(lost.node.value);
+  EXPECT_EQ(node->completed, 1U);
+  EXPECT_EQ(node->valid_in_a_row + node->contradicted(), 0U);
 }
 
 TEST_F(MixedRules, ARecheckComparesGasWhateverTheProcessor) {
@@ -288,6 +366,23 @@ TEST_P(LimitUnderRules, InARunFromBeforeAnUpgradeIsNotHeldAgainstANode) {
 INSTANTIATE_TEST_SUITE_P(Limits, LimitUnderRules,
                          testing::Values(RunStatus::stack_overflow, RunStatus::out_of_gas));
 
+TEST_F(MixedRules, AFullStackCountsAgainstANodeOnlyIfTheTaskCompletes) {
+  const Ending full{.outcome = RunStatus::node_error,
+                    .detail = std::string(kFullStackDetail) + "64 bytes is full"};
+  submit({});
+  std::string name;
+  for (std::uint32_t run = 0; run <= task()->spec->max_retries; ++run) name = answer(kArm, full);
+  EXPECT_EQ(task()->reason, RunStatus::node_error);
+  EXPECT_EQ(task()->detail, full.detail);
+  EXPECT_EQ(mesh_.node(name)->failed + mesh_.node(name)->consecutive_errors, 0U);
+
+  submit({});
+  run_on(name, full);
+  answer(kIntel);
+  EXPECT_EQ(mesh_.node(name)->failed, 1U);
+  EXPECT_EQ(mesh_.node(name)->consecutive_errors, 1U);
+}
+
 // --- Differences that other rules may explain
 
 TEST_F(MixedRules, AnExcusedResultCostsTrustButNoReputation) {
@@ -312,6 +407,32 @@ TEST_F(MixedRules, AnExcusedResultCostsTrustButNoReputation) {
     EXPECT_EQ(after->reputation(), before->reputation());
     ASSERT_TRUE(mesh_.scheduler().cancel(mesh_.now(), task_->id).has_value());
   }
+}
+
+TEST_F(MixedRules, AModuleThatOnlyOneEngineRefusesGetsNobodyBlamed) {
+  const Ending refused = stopped_by(RunStatus::module_invalid);
+  submit_quorum();
+  const std::string current = answer(kArm, refused);
+  answer(kOldEngine);
+  answer(kOldEngine);
+  submit({.mode = VerificationMode::recheck});
+  const std::string old = answer(kOldEngine);
+  run_on_coordinator(refused);
+  for (const std::string& name : {current, old}) {
+    EXPECT_EQ(mesh_.node(name)->disputed, 0U);
+    EXPECT_EQ(mesh_.node(name)->doubted, 1U);
+  }
+}
+
+TEST_F(MixedRules, ATrapInPlaceOfAProofIsRefutedOnlyUnderTheSameRules) {
+  submit({.mode = VerificationMode::proof});
+  const std::string old = answer(kOldEngine, stopped_by(RunStatus::trap));
+  run_on_coordinator();
+  answer(kArm, stopped_by(RunStatus::trap));
+  mesh_.scheduler().verified(mesh_.now(), task_->id, {});
+  mesh_.turn();
+  EXPECT_EQ(judgements(), (Judgements{inconclusive, disputed}));
+  EXPECT_EQ(mesh_.node(old)->doubted, 1U);
 }
 
 TEST_F(MixedRules, OldNodesWithoutFmaDoNotGetANewOneBlamed) {
