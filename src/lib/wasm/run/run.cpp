@@ -7,6 +7,7 @@
 
 #include "files/file_tree.hpp"
 #include "trap.hpp"
+#include "vcp/base/full_stack.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/wasm/process_limits.hpp"
 #include "wasm_stack.hpp"
@@ -86,10 +87,10 @@ void Run::classify(const wasm_trap_t& failure) {
   // The module does not save its count before an instruction that the processor may refuse.
   gas_exact_ = !known || is_unreachable;
   if (known && code == WASMTIME_TRAP_CODE_STACK_OVERFLOW) {
-    call_.stop(RunStatus::node_error,
-               fmt::format("this machine's stack of {} bytes is full{}, before the limit of {} "
-                           "nested calls",
-                           wasm_stack_bytes(), name_function(failure), kMaxCallDepth));
+    call_.stop(
+        RunStatus::node_error,
+        fmt::format("{}{} bytes is full{}, before the limit of {} nested calls", kFullStackDetail,
+                    wasm_stack_bytes(), name_function(failure), kMaxCallDepth));
   } else if (call_.memory.over_limit && (!known || is_failed_allocation(code))) {
     call_.stop(RunStatus::out_of_memory,
                fmt::format("{}, after the program hit its memory limit of {} bytes",
