@@ -175,7 +175,7 @@ def test_node_offers_no_more_memory_than_its_limit_allows(
     [
         (SMALL_ADDRESS_SPACE, modules.growing(40_000), "ulimit -v"),
         (f"RLIMIT_DATA={500 * MIB}", modules.growing(40_000), "ulimit -d"),
-        ("RLIMIT_FSIZE=1000", modules.writing("a"), "ulimit -f"),
+        ("RLIMIT_FSIZE=1000", modules.writing("a", size=2000), "ulimit -f"),
     ],
     ids=["address-space", "data", "file-size"],
 )
