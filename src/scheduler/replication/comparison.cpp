@@ -44,10 +44,6 @@ Fault fault_between(RunView a, RunView b, std::uint64_t gas_limit) {
         depends_on_engine(a.outcome, a.rules) || depends_on_engine(b.outcome, b.rules);
     return is_expected ? Fault::none : Fault::doubt;
   }
-  // Other rules can refuse other modules, such as one that is too large once it is rewritten.
-  if ((a.outcome == RunStatus::module_invalid) != (b.outcome == RunStatus::module_invalid)) {
-    return Fault::doubt;
-  }
   // A program can branch on the bits of a NaN, so these can change any part of a result.
   return a.rules.has_other_nans || b.rules.has_other_nans ? Fault::doubt : Fault::wrong;
 }

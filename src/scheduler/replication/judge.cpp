@@ -31,12 +31,7 @@ Fault fault_against(const Task& task, const NodeResult& node_result, const Coord
       !same_rules(node_result.rules, own.rules) &&
       (node_result.outcome == RunStatus::out_of_gas || own.outcome == RunStatus::out_of_gas);
   if (generator_may_differ) return Fault::none;
-  const Fault fault = fault_between(node_result, own, task.spec->limits.gas);
-  // A generator that overflows its stack is reported as a trap, and other rules have other stacks.
-  const bool generator_may_overflow = needs_proof(task) &&
-                                      !same_rules(node_result.rules, own.rules) &&
-                                      node_result.outcome == RunStatus::trap;
-  return generator_may_overflow ? std::min(fault, Fault::doubt) : fault;
+  return fault_between(node_result, own, task.spec->limits.gas);
 }
 
 /// Returns the fault of an outvoted result. The mildest comparison decides, because any one voter

@@ -72,8 +72,7 @@ def test_no_false_claim_ends_a_task_or_earns_trust(server, client, team, verific
         answer(honest, TRUTH)
         info = ended(client, task)
         assert (info["status"], output_of(info)) == ("completed", TRUTH), status
-        # The liar names no rules, and under other rules an honest node can report these two.
-        blame = "inconclusive" if status in ("stack_overflow", "module_invalid") else "disputed"
+        blame = "inconclusive" if status == "stack_overflow" else "disputed"
         assert [each["judgement"] for each in info["answers"]] == [blame, "accepted"], status
     assert record(server, liar)[0] == 0
     assert record(server, honest)[1] == 0
@@ -156,13 +155,10 @@ def submit_proof(client, team, inputs):
     return ok(client.post("tasks", json=body), 201)["task_id"]
 
 
-@pytest.mark.parametrize(("engine", "blame"), [("other/rules-1", "disputed"),
-                                               ("other", "inconclusive")])
-def test_one_node_cannot_end_a_proof_that_can_be_made(client, team, make_node, engine, blame):
-    liar = make_node(labels=team[0].body["labels"], engine=engine)
+def test_one_node_cannot_end_a_proof_that_can_be_made(client, team):
     task = submit_proof(client, team, {"a": 3, "b": 11})
-    answer(liar, status="trap")
-    assert judged(client, task, 1) == [blame]
+    answer(team[0], status="trap")
+    assert judged(client, task, 1) == ["disputed"]
     ok(team[1].result(team[1].lease_one(), **zk.product_proof()))
     assert ended(client, task)["status"] == "completed"
 

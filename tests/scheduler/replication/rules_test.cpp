@@ -409,32 +409,6 @@ TEST_F(MixedRules, AnExcusedResultCostsTrustButNoReputation) {
   }
 }
 
-TEST_F(MixedRules, AModuleThatOnlyOneEngineRefusesGetsNobodyBlamed) {
-  const Ending refused = stopped_by(RunStatus::module_invalid);
-  submit_quorum();
-  const std::string current = answer(kArm, refused);
-  answer(kOldEngine);
-  answer(kOldEngine);
-  submit({.mode = VerificationMode::recheck});
-  const std::string old = answer(kOldEngine);
-  run_on_coordinator(refused);
-  for (const std::string& name : {current, old}) {
-    EXPECT_EQ(mesh_.node(name)->disputed, 0U);
-    EXPECT_EQ(mesh_.node(name)->doubted, 1U);
-  }
-}
-
-TEST_F(MixedRules, ATrapInPlaceOfAProofIsRefutedOnlyUnderTheSameRules) {
-  submit({.mode = VerificationMode::proof});
-  const std::string old = answer(kOldEngine, stopped_by(RunStatus::trap));
-  run_on_coordinator();
-  answer(kArm, stopped_by(RunStatus::trap));
-  mesh_.scheduler().verified(mesh_.now(), task_->id, {});
-  mesh_.turn();
-  EXPECT_EQ(judgements(), (Judgements{inconclusive, disputed}));
-  EXPECT_EQ(mesh_.node(old)->doubted, 1U);
-}
-
 TEST_F(MixedRules, OldNodesWithoutFmaDoNotGetANewOneBlamed) {
   submit_quorum();
   answer(kArm);
