@@ -116,7 +116,7 @@ std::string with_adapters(std::string_view binary) {
       functions.push_back(make_adapter(module, index));
     }
   }
-  const std::string extended = encode::with_functions(binary, functions);
+  std::string extended = encode::with_functions(binary, functions);
   const bool name_is_taken = std::ranges::count(module.exports, std::string_view("memory"),
                                                 &DecodedModule::Export::name) > 0;
   if (!module.memory || name_is_taken) return extended;

@@ -102,8 +102,8 @@ class FloatFunction {
 
   [[nodiscard]] encode::Function finish(std::string name) const {
     std::string locals = encode::number(kTypeNames.size() + 1);
-    for (std::uint8_t type = 0; type < kTypeNames.size(); ++type) {
-      locals += encode::number(kLocalsPerType) + encode::value_type(ValueType{type});
+    for (std::size_t type = 0; type < kTypeNames.size(); ++type) {
+      locals += encode::number(kLocalsPerType) + encode::value_type(static_cast<ValueType>(type));
     }
     locals += encode::number(1) + encode::value_type(ValueType::i32);
     return {.type = {.params = {ValueType::i32, ValueType::i32}, .results = {}},
