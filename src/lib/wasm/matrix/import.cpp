@@ -2,7 +2,6 @@
 #include "import.hpp"
 
 #include <algorithm>
-#include <exception>
 #include <vector>
 
 #include "arguments.hpp"
@@ -44,15 +43,10 @@ Result<> charge_and_multiply(Call& call, const matrix::Arguments& arguments) {
 
 wasm_trap_t* matrix_product(void*, wasmtime_caller_t* caller, wasmtime_val_raw_t* values,
                             std::size_t) noexcept {
-  auto& call = *static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
-  try {
+  return enter_host(caller, [values](Call& call) {
     const Result<> done = charge_and_multiply(call, matrix_arguments(values));
     if (!done) call.stop(RunStatus::trap, "matrix product: " + done.error().message);
-  } catch (const std::exception& error) {
-    call.stop(RunStatus::node_error, error.what());
-  }
-  constexpr std::string_view kStopped = "stopped";
-  return call.stopped() ? wasmtime_trap_new(kStopped.data(), kStopped.size()) : nullptr;
+  });
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <exception>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -68,5 +69,19 @@ class Call {
   std::optional<RunStatus> stop_status_;
   std::string stop_detail_;
 };
+
+/// Runs `body` on the call that `caller` belongs to. Catches exceptions, which must not unwind
+/// through Wasmtime's frames, and traps if the call was stopped, so the program does not resume.
+template <class Body>
+wasm_trap_t* enter_host(wasmtime_caller_t* caller, const Body& body) noexcept {
+  auto* call = static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
+  try {
+    body(*call);
+  } catch (const std::exception& error) {
+    call->stop(RunStatus::node_error, error.what());
+  }
+  constexpr std::string_view kStopped = "stopped";
+  return call->stopped() ? wasmtime_trap_new(kStopped.data(), kStopped.size()) : nullptr;
+}
 
 }  // namespace vcp::wasm

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <exception>
 #include <utility>
 
 #include "compile/engine_state.hpp"
@@ -42,23 +41,16 @@ struct Binding {
   const bool* ready;
 };
 
-/// Calls a host function. Catches exceptions, which must not unwind through Wasmtime's frames, and
-/// traps if the call was stopped, so that the module does not resume.
 wasm_trap_t* run_host_function(void* environment, wasmtime_caller_t* caller,
                                wasmtime_val_raw_t* values, std::size_t /*size*/) noexcept {
-  const auto& [function, ready] = *static_cast<const Binding*>(environment);
-  auto* call = static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
-  try {
-    if (!*ready) call->stop(RunStatus::trap, "the module called its host during instantiation");
+  return enter_host(caller, [environment, values](Call& call) {
+    const auto& [function, ready] = *static_cast<const Binding*>(environment);
+    if (!*ready) call.stop(RunStatus::trap, "the module called its host during instantiation");
     std::array<std::int32_t, kMaxParameters> arguments{};
     const std::size_t count = function.import.type.params.size();
     for (std::size_t i = 0; i < count; ++i) arguments[i] = values[i].i32;
     if (*ready) function.run(std::span(arguments).first(count));
-  } catch (const std::exception& error) {
-    call->stop(RunStatus::node_error, error.what());
-  }
-  constexpr std::string_view kStopped = "stopped";
-  return call->stopped() ? wasmtime_trap_new(kStopped.data(), kStopped.size()) : nullptr;
+  });
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 #include "wasi.hpp"
 
 #include <bit>
-#include <exception>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -38,20 +37,6 @@ struct WasiFunction {
   std::string params;
 };
 
-/// Runs `body` on the call that `caller` belongs to. Catches exceptions, which must not unwind
-/// through Wasmtime's frames, and traps if the call was stopped, so the program does not resume.
-template <class Body>
-wasm_trap_t* enter(wasmtime_caller_t* caller, const Body& body) noexcept {
-  auto* call = static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
-  try {
-    body(*call);
-  } catch (const std::exception& error) {
-    call->stop(RunStatus::node_error, error.what());
-  }
-  constexpr std::string_view kStopped = "stopped";
-  return call->stopped() ? wasmtime_trap_new(kStopped.data(), kStopped.size()) : nullptr;
-}
-
 template <auto Function>
 struct Adapter;
 
@@ -59,7 +44,7 @@ template <class R, class... Args, R (*Function)(Call&, Args...)>
 struct Adapter<Function> {
   static wasm_trap_t* call(void*, wasmtime_caller_t* caller, wasmtime_val_raw_t* values,
                            std::size_t) {
-    return enter(caller, [values](Call& state) {
+    return enter_host(caller, [values](Call& state) {
       invoke(state, values, std::index_sequence_for<Args...>());
     });
   }
