@@ -6,7 +6,7 @@
 
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
-long_steps=("${all_steps[@]}" cmake suites peers asan-api tsan-api pgo)
+long_steps=("${all_steps[@]}" cmake suites peers models asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -25,6 +25,7 @@ declare -A titles=(
   [cmake]='A plain CMake build without optional libraries'
   [suites]="WebAssembly's own test suites"
   [peers]='Proofs compared with snarkjs, arkworks and gnark'
+  [models]='Real models compared with onnxruntime and PyTorch'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
   [tsan-api]='Black-box tests with ThreadSanitizer'
   [pgo]='The profile-guided build')
@@ -172,6 +173,12 @@ step_peers() {
     fi
     "$root/tests/lib/zk/peers/run" "$root/build/release" "$peer" 20
   done
+}
+
+step_models() {
+  build release
+  "$python" -B -m pytest -q "$root/tests/e2e/models/test_real_models.py" \
+    --bin-dir "$root/build/release/bin"
 }
 
 step_asan-api() {

@@ -38,6 +38,7 @@ using Commands = std::vector<Command>;
 void add_submit(CLI::App& app, Commands& commands);
 void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
 void add_sets(CLI::App& app, Commands& commands);
+void add_models(CLI::App& app, Commands& commands);
 void add_tasks(CLI::App& app, Commands& commands);
 void add_nodes(CLI::App& app, Commands& commands);
 void add_modules(CLI::App& app, Commands& commands);

@@ -145,6 +145,7 @@ int main(int argc, char** argv) {
   vcp::cli::add_submit(app, commands);
   vcp::cli::add_run(app, commands, compiler);
   vcp::cli::add_sets(app, commands);
+  vcp::cli::add_models(app, commands);
   vcp::cli::add_tasks(app, commands);
   vcp::cli::add_nodes(app, commands);
   vcp::cli::add_modules(app, commands);

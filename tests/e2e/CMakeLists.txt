@@ -14,6 +14,8 @@ set(needs_postgresql client_failover database_faults database_settings lost_comm
 set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd manual_operations)
+# These have their own step in scripts/test --long, and no ctest entry.
+set(long real_models)
 
 # api_test(NAME LABELS label... SUBJECTS subject... [OPTIONS option...])
 function(api_test name)
@@ -33,7 +35,7 @@ endfunction()
 
 file(GLOB subjects CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */test_*.py)
 list(TRANSFORM subjects REPLACE "^.*/test_(.+)\\.py$" "\\1")
-list(REMOVE_ITEM subjects ${systemd})
+list(REMOVE_ITEM subjects ${systemd} ${long})
 if(NOT VCP_WITH_POSTGRESQL)
   list(REMOVE_ITEM subjects ${needs_postgresql})
 endif()

@@ -14,6 +14,7 @@
 
 #include "files.hpp"
 #include "json/exact.hpp"
+#include "models/model_files.hpp"
 #include "output/print.hpp"
 #include "receipts.hpp"
 #include "rerun.hpp"
@@ -36,6 +37,7 @@ struct ReplayArguments {
   std::string task;
   TrustArguments trust;
   std::vector<std::string> files;
+  std::string model;  ///< a model whose files are added to `files`
 };
 
 /// A receipt that has passed its check.
@@ -211,8 +213,12 @@ class Replayer {
   const wasm::CompilerProgram& program_;
 };
 
-Result<Exit> replay_command(Session& session, const ReplayArguments& arguments,
+Result<Exit> replay_command(Session& session, ReplayArguments arguments,
                             const wasm::CompilerProgram& program) {
+  if (!arguments.model.empty()) {
+    VCP_TRY_ASSIGN(const ModelFiles model, find_model(arguments.model));
+    arguments.files.insert(arguments.files.end(), model.files.begin(), model.files.end());
+  }
   VCP_TRY_ASSIGN(auto policy, read_policy(session, arguments.trust));
   std::error_code error;
   std::string directory = (std::filesystem::temp_directory_path(error) / "vcp-replay-XXXXXX");
@@ -235,6 +241,9 @@ void add_receipts_replay(CLI::App& group, Commands& commands,
       ->type_name("TASK")
       ->required();
   declare_files(*verb, arguments->files);
+  verb->add_option(
+      "--model", arguments->model,
+      "the model of a task from `vcp models`: its name on huggingface.co, or its folder");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
   commands.push_back({verb, [arguments, &compiler](Session& session) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "set_submit.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -123,6 +124,28 @@ void find_paths(SweepArguments& arguments, SweepPaths& paths) {
   }
 }
 
+Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, SweepPaths& paths,
+                                const Combinations& all, std::uint32_t count) {
+  if (!arguments.target.folder.empty() && !arguments.no_wait) {
+    VCP_TRY(make_folder(arguments.target.folder));
+  }
+  VCP_TRY_ASSIGN(SubmittedSweep submitted, submit_sweep(session, arguments, paths, all, count));
+  const std::string& set = submitted.set_id;
+  if (arguments.no_wait) return print(set + "\n");
+  const auto exit = wait_for_set(session, set);
+  VCP_TRY(exit);
+  const bool may_want_out = !arguments.file.empty() && !arguments.target.folder.empty();
+  if (*exit == Exit::failure && may_want_out && !arguments.pattern.out_mb) {
+    print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
+  }
+  arguments.target.inputs = std::move(submitted.sources);
+  if (const Result<> collected = collect(session, set, arguments.target); !collected) {
+    return fail(collected.error().code,
+                collected.error().message + "; `vcp sets output " + set + "` writes the outputs");
+  }
+  return exit;
+}
+
 Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
   SweepPaths paths(app, arguments.file);
   auto parameters = read_settings_file(app, arguments.file, "parameters");
@@ -135,27 +158,18 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
   if (const Result<> used = check_parameter_use(app, arguments.pattern, all.at(0)); !used) {
     return usage_error(arguments.file + ": " + used.error().message);
   }
-
-  if (!arguments.target.folder.empty() && !arguments.no_wait) {
-    VCP_TRY(make_folder(arguments.target.folder));
-  }
-  VCP_TRY_ASSIGN(SubmittedSweep submitted, submit_sweep(session, arguments, paths, all, count));
-  const std::string& set = submitted.set_id;
-  if (arguments.no_wait) return print(set + "\n");
-  const auto exit = wait_for_set(session, set);
-  VCP_TRY(exit);
-  if (*exit == Exit::failure && !arguments.target.folder.empty() && !arguments.pattern.out_mb) {
-    print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
-  }
-  arguments.target.inputs = std::move(submitted.sources);
-  if (const Result<> collected = collect(session, set, arguments.target); !collected) {
-    return fail(collected.error().code,
-                collected.error().message + "; `vcp sets output " + set + "` writes the outputs");
-  }
-  return exit;
+  return submit_and_collect(session, arguments, paths, all, count);
 }
 
 }  // namespace
+
+Result<Exit> submit_folder(Session& session, const CLI::App& app, SweepArguments& arguments) {
+  SweepPaths paths(app, "");
+  find_paths(arguments, paths);
+  VCP_TRY_ASSIGN(const auto all, combine(arguments, {}, false));
+  VCP_TRY_ASSIGN(const auto count, all.count());
+  return submit_and_collect(session, arguments, paths, all, count);
+}
 
 void add_set_submit(CLI::App& sets, Commands& commands) {
   CLI::App* run_app =

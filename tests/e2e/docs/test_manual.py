@@ -16,7 +16,7 @@ from manual.pages import ROOT
 from manual.reader import Reader
 
 TUTORIAL = "docs/tutorial.md"
-USER_PAGES = contents.QUICK + contents.SLOW + contents.OPERATIONS
+USER_PAGES = contents.QUICK + contents.SLOW + contents.LONG + contents.OPERATIONS
 SOURCE_PATH = re.compile(r"(?<![\w/.-])(?:bench|clients|deploy|examples|include|scripts|src|tests)"
                          r"/[\w/.*-]*[\w*]")
 
@@ -112,7 +112,7 @@ def test_every_page_is_tested_or_about_internals():
     assert sorted(found) == sorted(listed), "put each page on one list in manual/contents.py"
 
 
-@pytest.mark.parametrize("page", contents.QUICK + contents.SLOW)
+@pytest.mark.parametrize("page", contents.QUICK + contents.SLOW + contents.LONG)
 def test_every_block_is_run_or_marked(page):
     blocks = pages.blocks(page)
     for block in blocks:

@@ -2,11 +2,12 @@
 """Run WebAssembly programs and Python functions on an Ambient VCP mesh."""
 
 from .answers import Answer, Event, NodeInfo, TaskInfo
-from .blocking import Blobs, Function, Mesh, Sets, Task
+from .blocking import Blobs, Function, Mesh, Models, Sets, Task
 from .checks.check import ReceiptCheck
 from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
 from .functions import AsyncFunction
 from .mesh import AsyncMesh
+from .models import AsyncModels, Classification, Embedding, ImageClass
 from .receipts import Receipt
 from .sets import AsyncSets, SetInfo
 from .storage import AsyncBlobs, BlobInfo
@@ -18,15 +19,20 @@ __all__ = [
     "AsyncBlobs",
     "AsyncFunction",
     "AsyncMesh",
+    "AsyncModels",
     "AsyncSets",
     "AsyncTask",
     "BlobInfo",
     "Blobs",
+    "Classification",
+    "Embedding",
     "Event",
     "Function",
+    "ImageClass",
     "Mesh",
     "MeshError",
     "MeshWarning",
+    "Models",
     "NodeInfo",
     "Receipt",
     "ReceiptCheck",

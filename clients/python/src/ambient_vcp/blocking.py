@@ -13,6 +13,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 from .answers import Answer, TaskInfo
 from .loop import Loop, pass_on
 from .mesh import AsyncMesh
+from .models import AsyncModels
 from .receipts import Keys, Receipt
 from .sets import AsyncSets, SetInfo
 from .storage import AsyncBlobs, BlobInfo
@@ -171,6 +172,28 @@ class Blobs:
     delete_unused = _of_blobs(AsyncBlobs.delete_unused)
 
 
+def _of_models(
+    method: Callable[Concatenate[AsyncModels, P], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate[Models, P], T]:
+    @functools.wraps(method)
+    def call(self: Models, /, *args: P.args, **options: P.kwargs) -> T:
+        return self._loop.run(method(self._models, *args, **options))
+
+    return call
+
+
+class Models:
+    __doc__ = AsyncModels.__doc__
+
+    def __init__(self, loop: Loop, models: AsyncModels) -> None:
+        self._loop = loop
+        self._models = models
+
+    embed = _of_models(AsyncModels.embed)
+    classify = _of_models(AsyncModels.classify)
+    generate = _of_models(AsyncModels.generate)
+
+
 class Mesh:
     __doc__ = AsyncMesh.__doc__
 
@@ -202,6 +225,7 @@ class Mesh:
         self._mesh.file_of = self.file
         self.sets = Sets(self._loop, self._mesh.sets)
         self.blobs = Blobs(self._loop, self._mesh.blobs)
+        self.models = Models(self._loop, self._mesh.models)
         atexit.register(self._cancel_maps)
 
     def _cancel_maps(self) -> None:

@@ -30,6 +30,7 @@ from .arguments import rows, warn_of_replicates
 from .checks.basics import described
 from .functions import AsyncFunction
 from .logs import LiveLog
+from .models import AsyncModels
 from .progress import length
 from .receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .receipts import Keys, Receipt
@@ -90,6 +91,7 @@ class AsyncMesh:
         self._work = Work(self._api, python or os.environ.get("VCP_PYTHON"))
         self.sets = AsyncSets(self, self._work)
         self.blobs = AsyncBlobs(self)
+        self.models = AsyncModels(self)
         self._receipts = ReceiptSource(self._api, read_log_key(log_key), trusted)
         self.receipt_of: Callable[[Answer], Receipt] | None = None
         self.file_of: Callable[[Answer, str], bytes] | None = None

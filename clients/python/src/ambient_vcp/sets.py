@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Iterable, Sequence
+from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
 from itertools import islice
@@ -13,9 +13,10 @@ from typing import TYPE_CHECKING, Any
 from . import waiting
 from .answers import TaskInfo
 from .arguments import rows, warn_of_replicates
+from .claims import Request
 from .errors import ApiError, MeshError
 from .storage import before, delete_many, delete_one
-from .submission import Input, Program, submission
+from .submission import Input, Prepared, Program, submission
 from .tables import Row, Table
 from .transport import once
 from .work import BATCH, Stream, Work
@@ -88,8 +89,17 @@ class AsyncSets:
             for each, input in warn_of_replicates(tasks, options)
         )
         terms = {"name": name or "", "tasks": len(tasks), "on_failure": on_failure}
+        return await self.get(await self._create(terms, bodies))
+
+    async def _create(
+        self,
+        terms: dict[str, Any],
+        bodies: Iterator[Prepared],
+        on_sent: Callable[[Request], None] = lambda request: None,
+    ) -> str:
+        """Creates a set with all of its tasks, and returns its id. Cancels it after an error."""
         answer = await self._mesh.request("POST", "/sets", json=terms, headers=once())
-        id = answer.json()["set_id"]
+        id: str = answer.json()["set_id"]
         try:
             first = 0
             while batch := list(islice(bodies, BATCH)):
@@ -101,6 +111,8 @@ class AsyncSets:
                 for outcome in outcomes:
                     if "problem" in outcome:
                         raise ApiError(outcome["problem"])
+                for _, request in ready:
+                    on_sent(request)
                 first += len(batch)
         except BaseException:
             try:
@@ -108,7 +120,7 @@ class AsyncSets:
             except (asyncio.TimeoutError, MeshError):
                 waiting.logger.warning("could not cancel the incomplete set %s", id)
             raise
-        return await self.get(id)
+        return id
 
     async def list(self, /, limit: int | None = 100) -> Table[SetInfo]:
         """Returns this owner's sets, newest first. With `limit=None`, returns all of them."""

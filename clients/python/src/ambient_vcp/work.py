@@ -49,6 +49,7 @@ BATCH = 1000  # tasks that are submitted together
 AHEAD = 10_000  # maximum number of submitted tasks whose answers have not been consumed
 UPLOADS = 8  # maximum number of concurrent uploads
 INLINE_FILE_BYTES = 4096  # per file; a submission may contain thousands
+LARGE_BYTES = 1 << 20  # Larger files are uploaded only if the coordinator lacks them.
 BYTES = "application/octet-stream"
 NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")  # a module name
 
@@ -177,14 +178,18 @@ class Work:
         return {**options, "files": files}
 
     async def _blob(self, content: bytes) -> str:
+        id = digest(content)
+        path = f"/blobs/{id}"
+
         async def upload() -> str:
+            if len(content) >= LARGE_BYTES and await self._exists(path, renew="true"):
+                return id
             return _checked((await self._upload("/blobs", content, BYTES))["blob_id"], content)
 
-        key = b"blob" + sha256(content).digest()
+        key = b"blob" + id.encode()
         known = self._modules.get(key)
         # The blob may have been deleted since this client uploaded it. If it still exists, renewing
         # it keeps it from being deleted as orphaned before the submission arrives.
-        path = f"/blobs/{digest(content)}"
         is_gone = known and known.done() and not await self._exists(path, renew="true")
         if is_gone and self._modules.get(key) is known:
             del self._modules[key]

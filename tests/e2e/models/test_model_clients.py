@@ -1,0 +1,226 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`vcp models` and `mesh.models` find a model's files and submit the right tasks.
+
+Stand-ins replace the inference program and Hugging Face's client. test_real_models.py has the real
+ones.
+"""
+
+import json
+import os
+import sys
+from hashlib import sha256
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+import ambient_vcp
+from ambient_vcp import MeshError, MeshWarning, TaskFailed, model_files
+from harness.tools.packages import succeed
+
+pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+
+WEIGHTS = bytes(8) + b'{"w":{"dtype":"BF16"}}'.ljust(3 << 20)
+
+
+@pytest.fixture(scope="module")
+def mesh(server, real_node, vcp, tmp_path_factory):
+    program = tmp_path_factory.mktemp("program") / "infer.wasm"
+    succeed("clang-19", "--target=wasm32-wasi", "-O1", "-s", Path(__file__).with_name("stand_in.c"),
+            "-o", program)
+    assert vcp("modules", "add", program, "--name", "infer").returncode == 0
+    with ambient_vcp.Mesh(server.url, server.admin_token, ca_file=server.ca_file) as mesh:
+        yield mesh
+
+
+def make_folder(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content)
+    return folder
+
+
+@pytest.fixture
+def model(tmp_path):
+    files = dict.fromkeys([*model_files.FILES, "pytorch_model.bin", "onnx/model.onnx"], b"{}")
+    return make_folder(tmp_path / "model", files | {"model.safetensors": WEIGHTS})
+
+
+@pytest.fixture
+def texts(tmp_path):
+    return make_folder(tmp_path / "texts", {"b": b"three", "a": b"one", "c": b"", ".hidden": b"x"})
+
+
+@pytest.fixture
+def hub(model, tmp_path, monkeypatch):
+    """Makes both clients' downloads of `owner/name` return `model`, and all others fail."""
+    script = f'#!/bin/sh\n[ "$2" = owner/name ] && echo {model} || {{ echo 404 >&2; exit 1; }}\n'
+    (make_folder(tmp_path / "bin", {"hf": script.encode()}) / "hf").chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path / 'bin'}{os.pathsep}{os.environ['PATH']}")
+
+    def download(name, allow_patterns):
+        assert "model.safetensors" in allow_patterns
+        if name != "owner/name":
+            raise OSError("404")
+        return str(model)
+
+    monkeypatch.setitem(sys.modules, "huggingface_hub", SimpleNamespace(snapshot_download=download))
+
+
+def output(ran):
+    assert ran.returncode == 0, ran.stderr.decode()
+    return ran.stdout.decode()
+
+
+def refusals(vcp, mesh, model):
+    """Returns the error messages of both clients for a model."""
+    ran = vcp("models", "generate", "Hello", "--model", model)
+    assert ran.returncode == 1
+    with pytest.raises((MeshError, OSError, ValueError)) as raised:
+        mesh.models.generate("Hello", model=model)
+    return ran.stderr.decode(), str(raised.value)
+
+
+def recorded(mesh, task):
+    """Returns the request and the result of a task, from its receipt."""
+    return mesh.receipt(task).record
+
+
+def run_with_both(vcp, mesh, prompt, *flags, **options):
+    """Submits a prompt with each client, and returns what the receipts record."""
+    task = output(vcp("models", "generate", "-", *flags, "--no-wait", stdin=prompt.encode()))
+    return recorded(mesh, task.strip()), recorded(mesh, mesh.models.generate(prompt, **options))
+
+
+def test_a_task_gets_only_the_files_and_the_memory_that_the_model_needs(mesh, model):
+    task = recorded(mesh, mesh.models.generate("Hello", model=model))
+    assert task["files"]["size"] == sum((model / name).stat().st_size for name in model_files.FILES)
+    assert task["limits"]["memory_mb"] == 2 * 3 + model_files.WORKING_MEMORY_MB
+
+
+def test_both_clients_submit_equal_tasks(vcp, mesh, model):
+    flags = ["--model", model, "--max-tokens", 7, "--temperature", 0.5, "--system=-x"]
+    first, second = run_with_both(vcp, mesh, "Hi", *flags, model=model, max_tokens=7,
+                                  temperature=0.5, system="-x")
+    assert first["argv"] == ["generate", "--max-tokens=7", "--temperature=0.5", "--system=-x"]
+    for member in ("module_id", "argv", "input", "files", "limits", "output"):
+        assert first[member] == second[member], member
+
+
+def test_a_given_memory_limit_replaces_the_estimate(vcp, mesh, model):
+    for task in run_with_both(vcp, mesh, "Hi", "--model", model, "--memory-mb", 20, model=model,
+                              limits={"memory_mb": 20}):
+        assert task["limits"]["memory_mb"] == 20
+
+
+def test_a_new_client_does_not_upload_the_weights_again(mesh, server, model):
+    mesh.models.generate("Hello", model=model)
+    with ambient_vcp.Mesh(server.url, server.admin_token, ca_file=server.ca_file) as other:
+        other._mesh._work._upload = None  # An upload would call this.
+        assert other.models.generate("Hello", model=model).text == "Hello"
+
+
+def test_vcp_runs_a_task_for_each_file_of_a_folder(vcp, mesh, model, texts, tmp_path):
+    output(vcp("models", "embed", texts, "--model", model, "--out", tmp_path / "vectors"))
+    assert json.loads((tmp_path / "vectors/0-a").read_text())["vector"] == [3]
+    assert json.loads((tmp_path / "vectors/1-b").read_text())["vector"] == [5]
+
+
+def test_python_embeds_a_folder_in_order_with_several_texts_in_a_task(mesh, model, texts):
+    found = mesh.models.embed(texts, model=model, per_task=2)
+    assert [(each.name, each.vector) for each in found] == [("a", [5]), ("b", [7]), ("c", [2])]
+    assert found[0].answer.task.id == found[1].answer.task.id != found[2].answer.task.id
+    assert len({each.answer.task.data["set_id"] for each in found}) == 1
+
+
+def test_a_receipt_is_compared_with_the_texts_and_the_model(mesh, model):
+    for each in mesh.models.embed(["one", "three"], model=model, per_task=1):
+        left_out = each.answer.receipt.check().not_compared
+        assert {"input", "files", "argv", "output"}.isdisjoint(left_out)
+
+
+def test_python_warns_of_texts_that_were_cut(mesh, model):
+    with pytest.warns(MeshWarning, match="only the start"):
+        found = mesh.models.embed(["short", "long" * 50], model=model)
+    assert [each.truncated for each in found] == [False, True]
+
+
+def test_labels_travel_as_a_file_of_the_model(vcp, mesh, model, texts):
+    [found] = mesh.models.classify([b"1234"], model=model, top=1, labels=["cat", "dog"])
+    assert found.classes == [ambient_vcp.ImageClass(index=4, label=None, probability=1)]
+    labels = make_folder(model, {"names": b"cat\ndog\n"}) / "names"
+    made = output(vcp("models", "classify", texts, "--model", model, "--top", 1, "--labels", labels,
+                      "--no-wait")).strip()
+    first, second = recorded(mesh, next(mesh.sets.tasks(made)).id), recorded(mesh, found.answer)
+    assert first["argv"] == second["argv"] == ["classify", "--top=1"]
+    assert first["files"] == second["files"]
+    plain = recorded(mesh, mesh.models.generate("Hello", model=model))
+    assert first["files"]["size"] == plain["files"]["size"] + labels.stat().st_size
+
+
+def test_a_failure_in_a_set_shows_the_message_of_the_program(vcp, mesh, model, texts):
+    make_folder(texts, {"d": b"fail"})
+    ran = vcp("models", "embed", texts, "--model", model)
+    assert ran.returncode == 1
+    assert b"(file=d) failed" in ran.stderr and b"told to fail" in ran.stderr
+    with pytest.raises(TaskFailed, match="told to fail"):
+        mesh.models.embed(texts, model=model, per_task=1)
+
+
+@pytest.mark.parametrize(("given", "error"), [
+    ("a text", "there is no folder 'a text'"), ([b"\xff"], "not UTF-8"), (b"text", "into a list")])
+def test_python_refuses_what_is_neither_a_folder_nor_texts(mesh, model, given, error):
+    with pytest.raises((OSError, TypeError, ValueError), match=error):
+        mesh.models.embed(given, model=model)
+
+
+def test_a_name_is_downloaded(vcp, mesh, hub):
+    assert output(vcp("models", "generate", "Hello", "--model", "owner/name")) == "Hello"
+    assert mesh.models.generate("Hello", model="owner/name").text == "Hello"
+
+
+def test_a_failed_download_names_the_model_and_the_cause(vcp, mesh, hub):
+    for message in refusals(vcp, mesh, "owner/other"):
+        assert "'owner/other' is not a folder, and downloading" in message and "404" in message
+
+
+def test_a_missing_client_for_downloads_is_named(vcp, mesh, monkeypatch, tmp_path):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setitem(sys.modules, "huggingface_hub", None)
+    for message in refusals(vcp, mesh, "owner/name"):
+        assert "install huggingface_hub" in message
+
+
+def test_a_path_that_does_not_exist_is_not_downloaded(vcp, mesh, hub):
+    for message in refusals(vcp, mesh, "./models/bert"):
+        assert "neither a folder nor a name" in message
+
+
+def test_a_model_without_safetensors_is_refused(vcp, mesh, model):
+    (model / "model.safetensors").unlink()
+    for message in refusals(vcp, mesh, model):
+        assert "has no model.safetensors" in message
+
+
+def test_cached_weights_must_have_their_published_hash(vcp, mesh, model, hub):
+    blob = (model / "model.safetensors").rename(model / sha256(WEIGHTS).hexdigest())
+    (model / "model.safetensors").symlink_to(blob.name)
+    assert output(vcp("models", "generate", "Hello", "--model", "owner/name")) == "Hello"
+    assert mesh.models.generate("Hello", model="owner/name").text == "Hello"
+    blob.write_bytes(WEIGHTS[:-1] + b"!")
+    for message in refusals(vcp, mesh, "owner/name"):
+        assert "model.safetensors is damaged" in message
+
+
+def test_a_missing_program_says_how_to_publish_it(vcp, mesh, model):
+    ran = vcp("models", "generate", "Hello", "--model", model, "--program", "other")
+    assert ran.returncode == 1 and b"clients/inference/publish" in ran.stderr
+    with pytest.raises(FileNotFoundError, match="clients/inference/publish"):
+        mesh.models.generate("Hello", model=model, program="other")
+
+
+def test_a_task_is_replayed_with_the_name_of_its_model(vcp, mesh, server, hub, tmp_path):
+    task = mesh.models.generate("Hello", model="owner/name").task.id
+    key = make_folder(tmp_path, {"log.pub": server.anonymous.get("/log/key").body}) / "log.pub"
+    assert "the same" in output(vcp("receipts", "replay", task, "--key", key,
+                                    "--model", "owner/name"))

@@ -1,0 +1,290 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The inference program runs MiniLM, SmolLM2 and resnet18 from huggingface.co on a mesh.
+
+This is the step `models` of `scripts/test --long`. It builds the program and installs PyTorch.
+"""
+
+import json
+import os
+import platform
+import shutil
+import struct
+import sys
+from pathlib import Path
+
+import pytest
+
+import ambient_vcp
+from ambient_vcp import TaskFailed, model_files
+from harness.programs import NodeAgent
+from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
+from manual.pages import ROOT
+from manual.reader import Reader
+
+HERE = Path(__file__).parent
+PROGRAM = ROOT / "build/inference/infer.wasm"
+MINILM = "sentence-transformers/all-MiniLM-L6-v2"
+SMOLLM = "HuggingFaceTB/SmolLM2-135M-Instruct"
+RESNET = "timm/resnet18.a1_in1k"
+PACKAGES = [*FOR_THE_PACKAGE, "huggingface_hub==2.8.0", "onnxruntime==1.32.0",
+            "scikit-learn==1.9.1", "timm==1.0.32", "torch==2.14.1", "torchvision==0.29.1",
+            "transformers==5.27.1"]
+SECONDS = 3600
+
+# The tolerances that the manual states.
+VECTOR_TOLERANCE = 1e-5
+PROBABILITY_TOLERANCE = 1e-4
+SCALED_PROBABILITY_TOLERANCE = 0.02
+
+LICENSE = (ROOT / "LICENSE").read_text()
+TEXTS = {"cat": "The cat sleeps on the sofa.", "empty": "", "long": LICENSE,
+         "unicode": "Grüße aus 東京!\n\t¿Qué tal? 🙂"}
+PROMPTS = {"capital": "What is the capital of France?",
+           "long": f"{' '.join(LICENSE.split()[:150])}\n\nWhat is this text about?"}
+
+
+@pytest.fixture(scope="module")
+def tools():
+    """Returns the folder with `hf` and with a Python that has PyTorch, and puts it on the PATH."""
+    place = CACHE / "model-references"
+    installed(place, PACKAGES, [sys.executable, "-m", "venv", "venv"],
+              [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *PACKAGES])
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("PATH", f"{place / 'venv/bin'}{os.pathsep}{os.environ['PATH']}")
+        yield place / "venv/bin"
+
+
+@pytest.fixture(scope="module")
+def folders(tools):
+    """Returns the folder of each model in Hugging Face's cache."""
+    includes = [f"--include={name}" for name in model_files.FILES]
+    return {name: Path(succeed("hf", "download", name, "--quiet", *includes).strip())
+            for name in (MINILM, SMOLLM, RESNET)}
+
+
+@pytest.fixture(scope="module")
+def inputs(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("inputs")
+    for kind, files in (("texts", TEXTS), ("prompts", PROMPTS)):
+        (folder / kind).mkdir()
+        for name, text in files.items():
+            (folder / kind / name).write_text(text)
+    return folder
+
+
+@pytest.fixture(scope="module")
+def expected(tools, inputs):
+    return json.loads(succeed(tools / "python", HERE / "reference.py", inputs))
+
+
+@pytest.fixture(scope="module")
+def mesh(server, real_node, programs, tmp_path_factory):
+    """Returns a mesh of two nodes, on which the documented command has published the program."""
+    second = NodeAgent(programs, tmp_path_factory.mktemp("second"), server, node_id="second")
+    second.start()
+    path = f"{programs.bin_dir}{os.pathsep}{os.environ['PATH']}"
+    succeed(ROOT / "clients/inference/publish", "--server", server.url, "--token-file",
+            server.token_file(), env=programs.environment({"PATH": path}), timeout=SECONDS)
+    with ambient_vcp.Mesh(server.url, server.admin_token, log_key=log_key(server)) as mesh:
+        yield mesh
+    programs.end(second)
+
+
+@pytest.fixture(scope="module")
+def models(vcp, mesh, tools):
+    """Runs `vcp models`, which must succeed, and returns its output."""
+    def run(*arguments):
+        ran = vcp("models", *arguments, timeout=SECONDS)
+        assert ran.returncode == 0, ran.stderr.decode()
+        return ran.stdout.decode()
+    return run
+
+
+@pytest.fixture
+def changed(folders, tmp_path):
+    """Copies a model, with new values for settings of its config.json or for whole files."""
+    def copy(name, files=(), **settings):
+        folder = shutil.copytree(folders[name], tmp_path / "model", copy_function=link)
+        config = json.loads((folder / "config.json").read_text()) | settings
+        for file, content in {"config.json": json.dumps(config).encode(), **dict(files)}.items():
+            (folder / file).unlink(missing_ok=True)
+            (folder / file).write_bytes(content)
+        return folder
+    return copy
+
+
+def link(source, target):
+    Path(target).symlink_to(source)
+
+
+def log_key(server):
+    return server.anonymous.get("/log/key").body.decode()
+
+
+def result_for(name, folder):
+    [file] = folder.glob(f"*-{name}")
+    return json.loads(file.read_text())
+
+
+def largest_difference(ours, theirs):
+    return max(abs(a - b) for a, b in zip(ours, theirs, strict=True))
+
+
+def run_briefly(mesh, name, model, image, **options):
+    """Runs a small task with the command that suits the model `name`, and returns its answer."""
+    if name == MINILM:
+        return mesh.models.embed(["A cat."], model=model, **options)[0].answer
+    if name == RESNET:
+        return mesh.models.classify([image], model=model, **options)[0].answer
+    return mesh.models.generate("Once", model=model, raw=True, max_tokens=2, temperature=1,
+                                **options)
+
+
+@pytest.fixture
+def image(inputs, expected):
+    return inputs / "images/unscaled.png"
+
+
+# --- Results
+
+def test_embeddings_agree_with_onnxruntime(models, inputs, expected, tmp_path):
+    models("embed", inputs / "texts", "--out", tmp_path)
+    for name in TEXTS:
+        ours = result_for(name, tmp_path)
+        assert largest_difference(ours["vector"], expected["texts"][name]) < VECTOR_TOLERANCE, name
+        assert ours["truncated"] == (name == "long")
+
+
+def test_a_vector_does_not_depend_on_the_other_texts_of_its_task(mesh, folders):
+    texts = [TEXTS["cat"], TEXTS["unicode"]]
+    together, apart = (mesh.models.embed(texts, model=folders[MINILM], per_task=n) for n in (2, 1))
+    assert [each.vector for each in together] == [each.vector for each in apart]
+
+
+def test_probabilities_agree_with_pytorch(models, inputs, expected, tmp_path):
+    models("classify", inputs / "images", "--top", 1000, "--out", tmp_path)
+    assert len(expected["images"]) == 3
+    for name, theirs in expected["images"].items():
+        classes = result_for(name, tmp_path)
+        ours = [each["probability"] for each in sorted(classes, key=lambda each: each["index"])]
+        tolerance = PROBABILITY_TOLERANCE if "unscaled" in name else SCALED_PROBABILITY_TOLERANCE
+        assert largest_difference(ours, theirs) < tolerance, name
+        assert classes[0]["index"] == theirs.index(max(theirs)), name
+
+
+@pytest.mark.parametrize("name", PROMPTS)
+def test_greedy_text_equals_that_of_pytorch(models, expected, name):
+    assert models("generate", PROMPTS[name], "--max-tokens", 40) == expected["prompts"][name] + "\n"
+
+
+def test_drawn_text_depends_only_on_the_seed(models):
+    first, again, other = (models("generate", "Once upon a time", "--raw", "--max-tokens", 12,
+                                  "--temperature", 1, "--seed", seed) for seed in (1, 1, 2))
+    assert first == again != other
+
+
+# --- Verification
+
+@pytest.mark.parametrize("verification", [{"mode": "quorum", "adaptive": False},
+                                          {"mode": "recheck"}], ids=["quorum", "recheck"])
+@pytest.mark.parametrize("name", [MINILM, SMOLLM, RESNET])
+def test_a_result_is_verified_and_has_a_receipt(mesh, folders, image, name, verification):
+    answer = run_briefly(mesh, name, folders[name], image, verification=verification)
+    level = "quorum" if verification["mode"] == "quorum" else "rechecked"
+    assert answer.receipt.check().level == level
+
+
+@pytest.fixture(scope="module")
+def emulated_run(programs, tmp_path_factory):
+    """Runs `vcp run` on an emulated processor that has neither AVX2 nor FMA.
+
+    Unlike `vcp receipts replay`, it compiles the program only once, which takes minutes there.
+    """
+    assert platform.machine() == "x86_64", "the emulated processor needs programs for x86-64"
+    work = tmp_path_factory.mktemp("emulated")
+    qemu, cpu, vcp = shutil.which("qemu-x86_64") or "qemu-x86_64", "IvyBridge", programs.path("vcp")
+    succeed("cc", "-shared", "-fPIC", f'-DQEMU="{qemu}"', f'-DCPU="{cpu}"', f'-DPROGRAM="{vcp}"',
+            HERE / "emulated_children.c", "-o", work / "children.so")
+    command = [qemu, "-cpu", cpu, "-E", f"LD_PRELOAD={work / 'children.so'}", vcp, "run", PROGRAM]
+    env = programs.environment({"XDG_CACHE_HOME": str(work)})
+    return lambda *arguments: succeed(*command, *arguments, env=env, timeout=SECONDS)
+
+
+@pytest.mark.parametrize("name", [MINILM, SMOLLM, RESNET])
+def test_another_processor_gives_the_same_bits(mesh, emulated_run, folders, changed, image, name,
+                                               tmp_path):
+    model = folders[name]
+    if name == RESNET:  # Emulating the products for a full-size image would take far longer.
+        settings = json.loads((model / "config.json").read_text())["pretrained_cfg"]
+        model = changed(RESNET, pretrained_cfg=settings | {"input_size": [3, 32, 32]})
+    answer = run_briefly(mesh, name, model, image, seed=1)
+    record = answer.receipt.record
+    (tmp_path / "input").write_bytes(mesh.request("GET", f"/tasks/{answer.task.id}/input").content)
+    files = [f"--file={path}={source}"
+             for path, source in model_files.find_model(model).files.items()]
+    assert answer.text == emulated_run(
+        *files, "--input", tmp_path / "input", "--seed", 1, "--gas", record["gas_used"],
+        "--memory-mb", record["limits"]["memory_mb"], "--", *record["argv"])
+
+
+# --- Errors
+
+@pytest.mark.parametrize(("name", "settings", "message"), [
+    (MINILM, {"model_type": "mpnet"}, "unsupported model: its architecture is mpnet"),
+    (SMOLLM, {"model_type": "gpt2"}, "unsupported model: its architecture is gpt2"),
+    (RESNET, {"architecture": "vit_base"}, "unsupported model: its architecture is vit_base"),
+    (MINILM, {"hidden_act": "mish"}, 'unsupported operator: config.json sets hidden_act to "mish"'),
+    (SMOLLM, {"attention_bias": True}, "unsupported operator: config.json sets attention_bias"),
+    (MINILM, {"files": {"modules.json": b'[{"type": "Dense", "path": ""}]'}},
+     "unsupported operator: modules.json lists Dense"),
+    (MINILM, {"files": {"1_Pooling/config.json": b'{"pooling_mode": "max"}'}}, "pooling by .*max"),
+    (MINILM, {"files": {"tokenizer.json": b"{"}}, "tokenizer.json is damaged"),
+    (MINILM, {"num_hidden_layers": 7}, "does not match config.json.*layer.6"),
+    (SMOLLM, {"num_hidden_layers": 31}, "cannot find tensor model.layers.30"),
+    (SMOLLM, {"max_position_embeddings": 2}, "exceed the model's limit of 2"),
+    (RESNET, {"label_names": ["cat"]}, "1 labels for 1000 classes"),
+])
+def test_a_model_that_cannot_run_says_why(mesh, changed, image, name, settings, message):
+    with pytest.raises(TaskFailed, match=message):
+        run_briefly(mesh, name, changed(name, **settings), image)
+
+
+@pytest.mark.parametrize(("damage", "message"), [
+    (lambda good: good[:1_000_000], "it has 1000000 bytes, but its header describes"),
+    (lambda good: good[:20] + b"\xff" + good[21:], "its header is invalid"),
+    (lambda good: b"<html>Not found</html>", "its header would be longer than the file"),
+    (lambda good: b"", "it has no header"),
+    (lambda good: b"version https://git-lfs.github.com/spec/v1\n", "it is a Git LFS pointer"),
+    (lambda good: good[:-4] + struct.pack("<f", float("nan")), ".* contains NaN"),
+])
+def test_damaged_weights_are_named(mesh, folders, changed, damage, message):
+    weights = damage((folders[MINILM] / "model.safetensors").read_bytes())
+    with pytest.raises(TaskFailed, match=f"model.safetensors is damaged: {message}"):
+        mesh.models.embed(["A cat."], model=changed(MINILM, {"model.safetensors": weights}))
+
+
+def test_too_little_memory_is_named(vcp, mesh, tools):
+    ran = vcp("models", "generate", "Hello", "--memory-mb", 256, timeout=SECONDS)
+    assert ran.returncode == 1
+    for part in (b"the weights alone need 514 MiB", b"out_of_memory", b"--memory-mb"):
+        assert part in ran.stderr
+
+
+def test_an_input_that_is_no_image_is_named(mesh, folders):
+    with pytest.raises(TaskFailed, match="not a readable JPEG or PNG image"):
+        mesh.models.classify([b"GIF89a"], model=folders[RESNET])
+
+
+# --- The manual
+
+def test_the_guide(mesh, programs, start_daemon, start_node, tools, tmp_path):
+    reader = Reader(programs, start_daemon(), start_node, tmp_path)
+    reader.add_to_path(tools)
+    reader.has_python_package()
+    reader.env["HF_HOME"] = os.environ.get("HF_HOME", str(CACHE.parent / "huggingface"))
+    reader.env["HF_HUB_DISABLE_PROGRESS_BARS"] = "1"
+    reader.has("log.pub", log_key(reader.daemon))
+    reader.has("texts/cat.txt", TEXTS["cat"])
+    reader.has("photos/flower.jpg", next(tools.parent.glob("lib/*/*/sklearn/*/images/flower.jpg")))
+    succeed(programs.path("vcp"), "modules", "add", PROGRAM, "--name", "infer", env=reader.env)
+    reader.follow("docs/guides/models.md")
