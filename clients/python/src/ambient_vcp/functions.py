@@ -15,6 +15,7 @@ from typing import Any, Generic, ParamSpec, TypeVar
 from . import guest
 from .answers import Answer, TaskInfo
 from .arguments import side_by_side, warn_of_replicates
+from .calls.environment import environment
 from .errors import warn
 from .files import repeatable
 from .function_names import Globals, Usage
@@ -44,6 +45,7 @@ class AsyncFunction(Generic[P, T]):
         self._time_limit = time_limit
         self._options = {**options}
         self._exact = bool(self._options.pop("exact", False))
+        self._packages = self._options.pop("packages", None) or ()
         if options.get("files") is not None:
             self._options["files"] = repeatable(options["files"])
         self._work = work
@@ -82,8 +84,10 @@ class AsyncFunction(Generic[P, T]):
         because the rest of the file may have defined them since the decorator ran."""
         definition = {**_definition(self._source, self._stand_in), "exact": self._exact}
         name = self._source.function.__name__
-        module = await self._work.interpreter()
-        terms = await self._work.with_files(self._options)
+        found = await environment(self._work, self._packages, frozenset())
+        module, definition["path"] = found.module, found.path
+        files = [*(self._options.get("files") or ()), *found.files]
+        terms = await self._work.with_files({**self._options, "files": files or None})
 
         def prepare(args: tuple[Any, ...], options: dict[str, Any]) -> Prepared:
             try:

@@ -133,6 +133,7 @@ def define(asked: dict[str, Any]) -> Any:
     """Creates the function from its code, so that its decorators and annotations are not run."""
     home = sys.modules[asked["module"]] = types.ModuleType(asked["module"])
     names = vars(home)
+    sys.path += asked.get("path", ())
     for module in asked["submodules"]:
         __import__(module)
     for alias, (module, member) in asked["imports"].items():
