@@ -116,7 +116,7 @@ def test_a_given_memory_limit_replaces_the_estimate(vcp, mesh, model):
 def test_a_new_client_does_not_upload_the_weights_again(mesh, server, model):
     mesh.models.generate("Hello", model=model)
     with ambient_vcp.Mesh(server.url, server.admin_token, ca_file=server.ca_file) as other:
-        other._mesh._work._upload = None  # An upload would call this.
+        other._mesh._work._uploader.post = None  # An upload would call this.
         assert other.models.generate("Hello", model=model).text == "Hello"
 
 

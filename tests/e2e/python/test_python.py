@@ -166,13 +166,13 @@ def test_tasks_are_futures(mesh):
         range(1, 21))
 
 
-def test_a_task_is_cancelled_once(mesh):
+def test_a_task_is_cancelled_unless_it_has_ended(mesh):
     task = mesh.submit(ECHO, input="later", **NOWHERE)
     with pytest.raises(TimeoutError):
         task.result(timeout=0.1)
     assert not task.done()
     assert task.cancel()
-    assert task.cancelled() and not task.cancel()
+    assert task.cancelled() and task.cancel()
     assert task.info().status == "cancelled"
     with pytest.raises(concurrent.futures.CancelledError):
         task.result()

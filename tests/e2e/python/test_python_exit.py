@@ -126,9 +126,10 @@ LEFT_EARLY = {
         print(next(cycle[0]).text)
         del cycle
         def collecting():
+            assert threading.current_thread() is not threading.main_thread()
             gc.collect()
             yield from ()
-        list(mesh.map(PROGRAM, collecting()))
+        list(mesh.map(PROGRAM, [], files=collecting()))
     """,
     "read by a thread": """
         answers = Mesh().map(PROGRAM, THREE)

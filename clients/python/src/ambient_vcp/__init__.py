@@ -6,6 +6,7 @@ from .blocking import Blobs, Function, Mesh, Models, Sets, Task
 from .checks.check import ReceiptCheck
 from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
 from .functions import AsyncFunction
+from .many.executor import Executor
 from .mesh import AsyncMesh
 from .models import AsyncModels, Classification, Embedding, ImageClass
 from .receipts import Receipt
@@ -27,6 +28,7 @@ __all__ = [
     "Classification",
     "Embedding",
     "Event",
+    "Executor",
     "Function",
     "ImageClass",
     "Mesh",

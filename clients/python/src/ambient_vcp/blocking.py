@@ -3,15 +3,20 @@
 
 from __future__ import annotations
 
+import asyncio
 import atexit
 import concurrent.futures
 import functools
+import threading
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from types import TracebackType
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 
 from .answers import Answer, TaskInfo
+from .files import repeatable
 from .loop import Loop, pass_on
+from .many.executor import Executor
+from .many.maps import Map
 from .mesh import AsyncMesh
 from .models import AsyncModels
 from .receipts import Keys, Receipt
@@ -29,7 +34,8 @@ T = TypeVar("T")
 class Task(concurrent.futures.Future[T]):
     """A submitted task, as a future that works with `concurrent.futures.wait` and `as_completed`.
 
-    `result()` raises TaskFailed if the task fails.
+    `result()` raises TaskFailed if the task fails. Callbacks run one after another in a thread of
+    the mesh, and may use the mesh.
     """
 
     def __init__(self, loop: Loop, task: AsyncTask[T]) -> None:
@@ -37,27 +43,74 @@ class Task(concurrent.futures.Future[T]):
         self.id = task.id
         self._loop = loop
         self._task = task
-        task.add_done_callback(lambda task: pass_on(task, self))
+        self._has_callbacks = False
+        self._cancellers: list[None] = []  # an entry for each call of `cancel` in progress
+        self._settling = threading.Lock()  # The thread that settles this future never releases it.
+        task.add_done_callback(self._ended)
+
+    def _ended(self, task: asyncio.Future[T]) -> None:
+        """Chooses the thread that settles this future, and thereby runs its callbacks."""
+        if task.cancelled() and self._cancellers:
+            return  # As with any future, the callbacks have run when `cancel` returns.
+        if self._has_callbacks:
+            self._loop.callbacks.add(self._settle)
+        else:
+            self._settle()
+
+    def _settle(self) -> None:
+        if self._task.cancelled():
+            super().cancel()
+        if self._settling.acquire(blocking=False):
+            pass_on(self._task, self)
+
+    def add_done_callback(self, fn: Callable[[concurrent.futures.Future[T]], object]) -> None:
+        def call(task: concurrent.futures.Future[T]) -> None:
+            if self._loop.is_current:  # The task ended while this callback was being added.
+                self._loop.callbacks.add(lambda: fn(task))
+            else:
+                fn(task)
+
+        if not self.done():
+            self._loop.callbacks.start()
+            self._has_callbacks = True
+        super().add_done_callback(call)
 
     def result(self, timeout: float | None = None) -> T:
-        self._refuse_endless_wait()
-        return super().result(timeout)
+        return super().result(self._prepare_to_wait(timeout))
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
-        self._refuse_endless_wait()
-        return super().exception(timeout)
+        return super().exception(self._prepare_to_wait(timeout))
 
-    def _refuse_endless_wait(self) -> None:
-        if not self.done():
-            self._loop.check_can_wait()
+    def _prepare_to_wait(self, timeout: float | None) -> float | None:
+        """Makes sure that a wait can end, and returns how much of the timeout is left."""
+        if self.done():
+            return timeout
+        self._loop.check_can_wait()
+        if not self._loop.callbacks.is_current:
+            return timeout
+        # This is the thread that may have to settle the future.
+        if not self._loop.call(lambda: asyncio.wait({self._task}, timeout=timeout))[0]:
+            return 0
+        self._settle()
+        return None
 
     def info(self) -> TaskInfo:
         """Returns the task's current state."""
         return self._loop.run(self._task.info())
 
     def cancel(self) -> bool:
-        """Cancels the task. Returns False if it had already ended."""
-        return self._loop.run(self._task.stop())
+        """Cancels the task, even if it is running. Returns whether it is cancelled now, which is
+        False if it had already completed or failed."""
+        if self.done():
+            return self.cancelled()
+        self._cancellers.append(None)
+        try:
+            self._loop.call(self._task.stop)
+        finally:
+            self._cancellers.pop()
+            if self._task.cancelled():
+                self._settle()
+        return self.cancelled()
 
     def __repr__(self) -> str:
         return f"<task {self.id}>"
@@ -71,6 +124,15 @@ def _submit(loop: Loop, submit: Callable[[], Coroutine[Any, Any, AsyncTask[T]]])
 
     async def made() -> Task[T]:
         return Task(loop, await submit())
+
+    return loop.run(made())
+
+
+def _submit_all(
+    loop: Loop, submit: Callable[[], Coroutine[Any, Any, list[AsyncTask[T]]]]
+) -> list[Task[T]]:
+    async def made() -> list[Task[T]]:
+        return [Task(loop, task) for task in await submit()]
 
     return loop.run(made())
 
@@ -100,10 +162,17 @@ def _submitting_all(
 ) -> Callable[Concatenate[Mesh, P], list[Task[T]]]:
     @functools.wraps(method)
     def call(self: Mesh, /, *args: P.args, **options: P.kwargs) -> list[Task[T]]:
-        async def made() -> list[Task[T]]:
-            return [Task(self._loop, task) for task in await method(self._mesh, *args, **options)]
+        return _submit_all(self._loop, lambda: method(self._mesh, *args, **options))
 
-        return self._loop.run(made())
+    return call
+
+
+def _mapping(
+    method: Callable[Concatenate[AsyncMesh, P], Map[T]],
+) -> Callable[Concatenate[Mesh, P], Iterator[T]]:
+    @functools.wraps(method)
+    def call(self: Mesh, /, *args: P.args, **options: P.kwargs) -> Iterator[T]:
+        return method(self._mesh, *args, **options).blocking(self._loop)
 
     return call
 
@@ -258,7 +327,7 @@ class Mesh:
     run = _blocking(AsyncMesh.run)
     submit = _submitting(AsyncMesh.submit)
     submit_all = _submitting_all(AsyncMesh.submit_all)
-    map = _streaming(AsyncMesh.map)
+    map = _mapping(AsyncMesh.map)
     upload = _blocking(AsyncMesh.upload)
     task = _submitting(AsyncMesh.task)
     tasks = _blocking(AsyncMesh.tasks)
@@ -292,6 +361,21 @@ class Mesh:
             return lambda function: Function(self, function, time_limit, options)
         return Function(self, function, time_limit, options)
 
+    def executor(self, /, *, time_limit: int = 3600, **options: Any) -> Executor:
+        """Returns a `concurrent.futures.Executor` that runs functions on nodes. The options are as
+        for `function`. A function that is already decorated keeps its own options."""
+        if options.get("files") is not None:
+            options["files"] = repeatable(options["files"])
+
+        def remote(function: Any) -> Function[Any, Any]:
+            if not isinstance(function, Function):
+                return Function(self, function, time_limit, options)
+            if function._loop is not self._loop:
+                raise ValueError("the function belongs to another mesh; pass its __wrapped__")
+            return function
+
+        return Executor(self, remote)
+
 
 class Function(Generic[P, T]):
     """A function whose calls run on nodes, in CPython for WASI.
@@ -316,7 +400,10 @@ class Function(Generic[P, T]):
         """Calls the function without waiting for its result."""
         return _submit(self._loop, lambda: self._function.submit(*args, **options))
 
+    def _submit_all(self, rows: list[tuple[Any, ...]]) -> list[Task[T]]:
+        return _submit_all(self._loop, lambda: self._function._submit_all(rows))
+
     def map(self, *each: Iterable[Any], progress: bool | None = None, **same: Any) -> Iterator[T]:
         """Calls the function for each item, like the built-in `map`. `same` are keyword
-        arguments for all calls."""
-        return self._loop.iterate(self._function.map(*each, progress=progress, **same))
+        arguments for all calls. `progress` and `return_exceptions` are as for `Mesh.map`."""
+        return self._function.map(*each, progress=progress, **same).blocking(self._loop)

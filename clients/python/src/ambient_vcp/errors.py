@@ -10,6 +10,7 @@ if TYPE_CHECKING:
     from .answers import TaskInfo
 
 CLOSED = "the mesh was closed"
+FORKED = "a mesh cannot be used after a fork: create one in the child process"
 
 _WARNED: dict[Any, Any] = {}
 
@@ -25,7 +26,12 @@ def warn(message: str) -> None:
 
 
 class MeshError(Exception):
-    """The base class of all errors from a mesh."""
+    """The base class of all errors from a mesh.
+
+    If one item of a `map` or `submit_all` caused the error, `index` is its position, from 0.
+    """
+
+    index: int | None = None
 
 
 class Unreachable(MeshError):
@@ -46,6 +52,10 @@ class ApiError(MeshError):
             wrong.get("pointer", ""): wrong["detail"] for wrong in problem.get("errors", [])
         }
         super().__init__(problem["detail"])
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        problem = {"status": self.status, "error": self.kind, "detail": str(self)}
+        return type(self), (problem,), vars(self)
 
 
 class ReceiptError(MeshError):
@@ -78,9 +88,17 @@ class TaskFailed(MeshError):
         tried = (task.data.get("failure") or {}).get("attempts") or []
         self.nodes = task.nodes or tuple(dict.fromkeys(attempt["node_id"] for attempt in tried))
         self.log: str = (task.data.get("result") or {}).get("log") or ""
+        super().__init__(self._message(""))
+
+    def _mention(self, item: str) -> None:
+        """Adds the failed item of a map to the message."""
+        self.args = (self._message(f" ({item})"),)
+
+    def _message(self, item: str) -> str:
+        task = self.task
         where = f" on {', '.join(self.nodes)}" if self.nodes else ""
         said = f"\n{task.shown_log.rstrip()}" if self.log else ""
-        super().__init__(f"task {task.id} {task.status}{where}: {task.detail or task.reason}{said}")
+        return f"task {task.id} {task.status}{where}: {task.detail or task.reason}{item}{said}"
 
-    def __reduce__(self) -> tuple[type[TaskFailed], tuple[TaskInfo]]:
-        return type(self), (self.task,)
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.task,), {"args": self.args, "index": self.index}

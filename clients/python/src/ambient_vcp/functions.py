@@ -7,7 +7,7 @@ import ast
 import functools
 import re
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import AsyncIterable, Callable, Iterable, Iterator
 from pathlib import Path
 from types import CodeType, FunctionType
 from typing import Any, Generic, ParamSpec, TypeVar
@@ -20,10 +20,10 @@ from .errors import warn
 from .files import repeatable
 from .function_names import Globals, Usage
 from .function_source import Source, refusal
-from .progress import length
+from .many.maps import Map, Plan, Prepare, take_return_exceptions
 from .submission import Prepared, submission
 from .waiting import AsyncTask
-from .work import Stream, Work
+from .work import Work
 
 # The interpreter's command-line arguments.
 ARGUMENTS = ("-c", Path(guest.__file__).read_text(encoding="utf-8"))
@@ -62,9 +62,16 @@ class AsyncFunction(Generic[P, T]):
         [task] = await self._work.submit([prepare(args, options)], self._result)
         return task
 
-    def map(self, *each: Iterable[Any], progress: bool | None = None, **same: Any) -> Stream[T]:
+    async def _submit_all(self, rows: list[tuple[Any, ...]]) -> list[AsyncTask[T]]:
+        """Submits a call for each tuple of arguments, in one batch."""
+        prepare = await self._preparer()
+        return await self._work.submit([prepare(args, {}) for args in rows], self._result)
+
+    def map(
+        self, *each: Iterable[Any] | AsyncIterable[Any], progress: bool | None = None, **same: Any
+    ) -> Map[T]:
         """Calls the function for each item, like the built-in `map`. `same` are keyword
-        arguments for all calls."""
+        arguments for all calls. `progress` and `return_exceptions` are as for `Mesh.map`."""
         code = self._source.code
         if not each:
             raise TypeError("map needs at least one iterable")
@@ -72,12 +79,18 @@ class AsyncFunction(Generic[P, T]):
         if progress is not None and "progress" in parameters:
             warn(f"map takes `progress` for its progress bar, so {code.co_name} does not get it")
 
-        async def tasks() -> Iterator[Prepared]:
-            prepare = await self._preparer()
-            rows = side_by_side({f"iterable {i + 1}": one for i, one in enumerate(each)})
-            return (prepare(args, same) for args in warn_of_replicates(rows, self._options))
+        return_exceptions = take_return_exceptions(self._source.function, len(each), same)
 
-        return self._work.answers(tasks, self._result, length(each), progress)
+        def rows(*columns: Iterable[Any]) -> Iterator[tuple[Any, ...]]:
+            named = {f"iterable {i + 1}": one for i, one in enumerate(columns)}
+            return warn_of_replicates(side_by_side(named), self._options)
+
+        async def preparer() -> Prepare:
+            prepare = await self._preparer()
+            return lambda args: prepare(args, same)
+
+        plan = Plan(each, rows, preparer, self._result, progress, return_exceptions)
+        return Map(self._work, plan)
 
     async def _preparer(self) -> Callable[[tuple[Any, ...], dict[str, Any]], Prepared]:
         """Returns a function that turns arguments into a task. Global names are looked up again,

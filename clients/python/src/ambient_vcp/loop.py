@@ -12,7 +12,8 @@ from collections.abc import Callable, Coroutine, Iterator
 from contextlib import suppress
 from typing import Any, ParamSpec, TypeVar
 
-from .errors import CLOSED, MeshError
+from .errors import CLOSED, FORKED, MeshError
+from .many.callbacks import Callbacks
 from .work import Stream
 
 # A cleanup runs at exit or in the garbage collector, where the waiting thread may hold a lock that
@@ -35,6 +36,7 @@ class Loop:
         self._loop.set_default_executor(_LastingExecutor())
         self._pid = os.getpid()
         self._stopping = False
+        self.callbacks = Callbacks()
         self._stopped: concurrent.futures.Future[Any] = concurrent.futures.Future()
         self._thread = threading.Thread(target=self._serve, name="mesh", daemon=True)
         self._thread.start()
@@ -47,9 +49,10 @@ class Loop:
         except (MeshError, RuntimeError):
             coroutine.close()
             raise
-        return self._run(lambda: coroutine)
+        return self.call(lambda: coroutine)
 
-    def _run(self, create: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    def call(self, create: Callable[[], Coroutine[Any, Any, T]]) -> T:
+        """Like `run`, for a function that creates the coroutine."""
         ended: concurrent.futures.Future[T] = concurrent.futures.Future()
         running: list[asyncio.Task[T]] = []
 
@@ -65,10 +68,10 @@ class Loop:
 
         self.check_can_wait()
         try:
-            self._call_soon(start)
+            self.call_soon(start)
             self._wait_for(ended)
         except BaseException:
-            self._call_soon(cancel)
+            self.call_soon(cancel)
             self._wait_for(ended)
             raise
         if self._stopping and (not ended.done() or ended.cancelled()):
@@ -85,7 +88,7 @@ class Loop:
                 return None
 
         try:
-            while (group := self._run(next_group)) is not None:
+            while (group := self.call(next_group)) is not None:
                 yield from group
         finally:
             self.clean_up(stream.aclose)
@@ -100,8 +103,8 @@ class Loop:
         def start() -> None:
             self._loop.create_task(cleanup()).add_done_callback(lambda task: pass_on(task, ended))
 
-        self._call_soon(start)
-        if threading.current_thread() is not self._thread:
+        self.call_soon(start)
+        if not self.is_current:
             self._wait_for(ended, CLEANUP_SECONDS)
 
     def stop_after(self, last: Callable[[], Coroutine[Any, Any, None]]) -> None:
@@ -115,24 +118,31 @@ class Loop:
         finally:
             if not self._stopping:
                 self._stopping = True
-                self._call_soon(self._loop.stop)
+                self.call_soon(self._loop.stop)
         self._thread.join()
+        self.callbacks.finish()
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the caller is running in the background thread."""
+        return threading.current_thread() is self._thread
 
     def check_can_wait(self) -> None:
         """Raises an error if waiting for the thread would block forever."""
         if (reason := self._why_gone()) is not None:
             raise MeshError(reason)
-        if threading.current_thread() is self._thread:
-            raise RuntimeError("a callback of a task must not wait for the mesh")
+        if self.is_current:
+            raise RuntimeError("code that the mesh's own thread runs must not wait for the mesh")
 
     def _why_gone(self) -> str | None:
         if sys.is_finalizing():
             return "the mesh cannot be used while the interpreter shuts down"
         if os.getpid() != self._pid:
-            return "a mesh cannot be used after a fork: create one in the child process"
+            return FORKED
         return CLOSED if self._stopping else None
 
-    def _call_soon(self, callback: Callable[[], object]) -> None:
+    def call_soon(self, callback: Callable[[], object]) -> None:
+        """Runs a function in the background thread, without waiting for it."""
         with suppress(RuntimeError):  # Another thread has closed the loop, which ends every wait.
             self._loop.call_soon_threadsafe(callback)
 
@@ -142,8 +152,8 @@ class Loop:
     def _serve(self) -> None:
         try:
             while True:
-                # asyncio lets these escape from the program's callbacks and input iterators. The
-                # waiting thread gets them through its future.
+                # asyncio lets these escape from the program's code, such as a generator of files.
+                # The waiting thread gets them through its future.
                 with suppress(SystemExit, KeyboardInterrupt):
                     self._loop.run_forever()
                     break

@@ -7,6 +7,7 @@ import asyncio
 import os
 from collections.abc import (
     AsyncGenerator,
+    AsyncIterable,
     AsyncIterator,
     Callable,
     Iterable,
@@ -28,10 +29,11 @@ import httpx
 from .answers import Answer, Event, NodeInfo, TaskInfo
 from .arguments import rows, warn_of_replicates
 from .checks.basics import described
+from .errors import ApiError
 from .functions import AsyncFunction
 from .logs import LiveLog
+from .many.maps import Map, Plan, Prepare
 from .models import AsyncModels
-from .progress import length
 from .receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .receipts import Keys, Receipt
 from .result_folder import ResultFolder, saved_path
@@ -116,6 +118,8 @@ class AsyncMesh:
 
     async def aclose(self) -> None:
         """Closes the connections. Tasks keep running, except those of an unfinished `map`."""
+        if self._api.is_forked:  # The parent process still uses the connections and the tasks.
+            return
         try:
             await self._work.waiting.close()
         finally:
@@ -184,7 +188,9 @@ class AsyncMesh:
         try:
             while batch := list(islice(bodies, BATCH)):
                 tasks += await self._work.submit(batch, self._answer)
-        except BaseException:
+        except BaseException as error:
+            if isinstance(error, ApiError) and error.index is not None:
+                error.index += len(tasks)
             await self._work.cancel(tasks)
             raise
         return tasks
@@ -193,28 +199,39 @@ class AsyncMesh:
         self,
         /,
         program: Program,
-        args: Iterable[Sequence[Any]] | None = None,
+        args: Iterable[Sequence[Any]] | AsyncIterable[Sequence[Any]] | None = None,
         *,
-        inputs: Iterable[Input] | None = None,
+        inputs: Iterable[Input] | AsyncIterable[Input] | None = None,
         function: str | None = None,
         time_limit: int = 3600,
         progress: bool | None = None,
+        return_exceptions: bool = False,
         **options: Any,
-    ) -> Stream[Answer]:
+    ) -> Map[Answer]:
         """Like `submit_all`, but yields the answers, in the same order.
 
-        Submits up to 10,000 tasks ahead. The unfinished ones are cancelled when the iterator is
-        closed or dropped, as by leaving a loop over it, and at the latest when the mesh is closed
-        or the program ends. Shows a progress bar on terminals and in notebooks; `progress`
-        overrides this.
+        Reads its input up to 10,000 tasks ahead. The first failed task raises TaskFailed; with
+        `return_exceptions`, the error is yielded in the answer's place. Unfinished tasks are
+        cancelled when the iterator is closed or dropped, as by leaving a loop over it, and at the
+        latest when the mesh is closed or the program ends. Shows a progress bar on terminals and in
+        notebooks; `progress` overrides this.
         """
 
-        async def tasks() -> Iterator[Prepared]:
+        def pairs(args: Any, inputs: Any) -> Iterator[tuple[Any, ...]]:
+            for each, input in warn_of_replicates(rows(args, inputs), options):
+                yield (each,) if inputs is None else (each, input)
+
+        async def preparer() -> Prepare:
             module = await self.upload(program)
             ready = await self._work.with_files(options)
-            return self._bodies(module, args, inputs, function, time_limit, ready)
 
-        return self._work.answers(tasks, self._answer, length((args, inputs)), progress)
+            def prepare(each: Sequence[Any], input: Input = None) -> Prepared:
+                return submission(module, function, each, time_limit, ready), input
+
+            return lambda row: prepare(*row)
+
+        plan = Plan((args, inputs), pairs, preparer, self._answer, progress, return_exceptions)
+        return Map(self._work, plan)
 
     @overload
     def function(self, function: Callable[P, T], /) -> AsyncFunction[P, T]: ...

@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import re
+import ssl
 import uuid
 from contextlib import aclosing, suppress
 from dataclasses import dataclass
@@ -12,10 +14,11 @@ from typing import Any
 
 import httpx
 
-from .errors import CLOSED, ApiError, MeshError, Unreachable
+from .errors import CLOSED, FORKED, ApiError, MeshError, Unreachable
 from .failover import NETWORK_ERRORS, Coordinators, ResumedBody, WatchedBody
 from .submission import server_and_token, trust
 from .tls_advice import EXPECTS_TLS, asks_for_tls, explain
+from .uploads.early_response import is_direct, send_listening
 
 # Statuses that indicate a temporary failure and are retried.
 BUSY = (429, 502, 503, 504)
@@ -28,6 +31,9 @@ LONGEST_RETRY_AFTER = 60.0  # Some proxies ask for an hour during a restart of s
 # These uploads are idempotent without an Idempotency-Key, because their content identifies them.
 # With a key, an unwanted update would be rejected only after it had been sent in full.
 UPLOAD = re.compile(r"/(blobs|modules|fl/jobs/[^/]+/rounds/[^/]+/updates)")
+LONG_BODY_BYTES = 1 << 20  # The server may refuse such a body before it has been sent in full.
+BROKEN = (httpx.WriteError, httpx.ReadError, httpx.RemoteProtocolError, ssl.SSLError)
+TOO_LARGE = "a proxy in front of the coordinator refuses requests of this size"
 
 
 @dataclass
@@ -44,13 +50,19 @@ class Api:
 
     def __init__(self, server: str | None, token: str | None, ca_file: str | None) -> None:
         servers, bearer = server_and_token(server, token)
-        context = trust(ca_file)
+        self._trust = context = trust(ca_file)
         urls = [one.strip().rstrip("/") for one in servers.split(",")]
         self._coordinators = Coordinators(urls, context)
         self._several = len(self._coordinators.urls) > 1
         headers = {"Authorization": f"Bearer {bearer}"} if bearer else None
         self._http = httpx.AsyncClient(headers=headers, verify=context, timeout=60)
         self._met = False
+        self._pid = os.getpid()
+
+    @property
+    def is_forked(self) -> bool:
+        """Whether the connections belong to the parent of this process."""
+        return os.getpid() != self._pid
 
     @property
     def server(self) -> str:
@@ -131,11 +143,13 @@ class Api:
         self, server: str, method: str, path: str, options: dict[str, Any], *, read: bool
     ) -> httpx.Response | _Failure:
         """Sends a request once. Raises ApiError if the coordinator rejects it permanently."""
+        if self.is_forked:
+            raise MeshError(FORKED)
         if self._http.is_closed:
             raise MeshError(CLOSED)
         request = self._http.build_request(method, server + path, **options)
         try:
-            sending = self._http.send(request, stream=not read)
+            sending = self._exchange(request, read)
             answer = await self._coordinators.unless_replaced(server, sending)
             if self._several and not read:
                 answer.stream = WatchedBody(answer, server, self._coordinators)
@@ -149,6 +163,8 @@ class Api:
         if asks_for_tls(answer):
             return _Failure(EXPECTS_TLS)
         problem = _problem(answer)
+        if answer.status_code == 413 and problem["error"] == "unknown":
+            raise ApiError({"status": 413, "error": "too_large", "detail": TOO_LARGE})
         if answer.status_code in BUSY or self._is_from_proxy(answer, problem):
             leads = answer.status_code == 429 and problem["error"] != "unknown"
             return _Failure(problem["detail"], _retry_after(answer), leads)
@@ -157,6 +173,16 @@ class Api:
         if answer.status_code == 409 and "Idempotency-Key" in problem["detail"]:
             return _Failure(problem["detail"], leads=True)
         raise ApiError(problem)
+
+    async def _exchange(self, request: httpx.Request, read: bool) -> httpx.Response:
+        """Sends a request. If a long one breaks, finds out whether the server is refusing it."""
+        try:
+            return await self._http.send(request, stream=not read)
+        except BROKEN:
+            is_long = int(request.headers.get("Content-Length", 0)) >= LONG_BODY_BYTES
+            if not (read and is_long and is_direct(request.url)):
+                raise
+        return await send_listening(request, self._trust)
 
     def _is_from_proxy(self, answer: httpx.Response, problem: dict[str, Any]) -> bool:
         """Returns whether to retry because something other than the coordinator responded."""

@@ -18,13 +18,16 @@ import httpx
 
 from .answers import Event, TaskInfo
 from .claims import Request
-from .errors import CLOSED, ApiError, MeshError, TaskFailed
+from .errors import CLOSED, FORKED, ApiError, MeshError, TaskFailed
 from .transport import Api
 
 TOGETHER = 200  # tasks that are read or cancelled with one request
 IDLE_SECONDS = 10  # how long the connection stays open without pending tasks
 SILENCE_SECONDS = 40  # read timeout; the coordinator sends a keep-alive every 15 seconds
 CANCEL_SECONDS = 20  # how long a caller waits for a cancellation to be confirmed
+PAUSE_SECONDS_PER_TASK = 0.0001
+LONGEST_PAUSE_SECONDS = 0.05
+BACKLOG_BYTES = 16 * 1024  # After a part of this size, more events are probably waiting.
 
 # Most events do not report a final status. Filtering them out is faster than parsing them.
 ENDS = re.compile("|".join(f'"{status}"' for status in TaskInfo.ENDED).encode())
@@ -49,6 +52,7 @@ class AsyncTask(asyncio.Future[T]):
         self._first_id = id
         self._request: Request | None = None
         self._completed: TaskInfo | None = None
+        self._stops = 0  # the number of calls of `stop` in progress
 
     async def info(self) -> TaskInfo:
         """Returns the task's current state."""
@@ -64,14 +68,21 @@ class AsyncTask(asyncio.Future[T]):
 
     async def stop(self) -> bool:
         """Cancels the task. Returns False if it had already ended."""
-        stopped = not self.done() and await self._waiting.stop(self.id)
-        if stopped:
-            super().cancel()
-        return stopped
+        if self.done():
+            return False
+        self._stops += 1
+        try:
+            if await self._waiting.stop(self.id):
+                super().cancel()
+        finally:
+            self._stops -= 1
+        return self.cancelled()
 
     def settle(self, info: TaskInfo) -> None:
         """Completes this future with the task's outcome."""
-        if info.status != "completed":
+        if info.status == "cancelled" and self._stops:  # The event overtook the response.
+            super().cancel()
+        elif info.status != "completed":
             self.fail(TaskFailed(info))
         elif not self.done():
             self._completed = replace(info, _request=self._request, _first_id=self._first_id)
@@ -204,6 +215,19 @@ class Waiting:
             return False
         return True
 
+    async def not_started(self, tasks: list[AsyncTask[T]]) -> list[AsyncTask[T]]:
+        """Returns the tasks that are still waiting for a node."""
+        pending: set[str] = set()
+        ids = [task.id for task in tasks if not task.done()]
+        while ids:
+            asked, ids = ids[:TOGETHER], ids[TOGETHER:]
+            page = (await self.api.request("GET", "/tasks", params={"ids": ",".join(asked)})).json()
+            statuses = {item["task_id"]: item["status"] for item in page["items"]}
+            pending.update(id for id, status in statuses.items() if status == "pending")
+            if page["next_cursor"] is not None:
+                ids += (id for id in asked if id not in statuses)
+        return [task for task in tasks if task.id in pending]
+
     async def close(self) -> None:
         await self.cancel_maps()
         if self._work is not None:
@@ -214,6 +238,8 @@ class Waiting:
     # --- Background work while tasks are pending
 
     def _start(self) -> asyncio.Future[None]:
+        if self.api.is_forked:
+            raise MeshError(FORKED)
         self._asked_at = time.monotonic()
         if self._work is None or self._work.done():
             self._work = asyncio.ensure_future(self._run())
@@ -256,6 +282,7 @@ class Waiting:
             self._connection += 1
             self._connected = True
             self._read_soon(*self._tasks)
+            received = 0
             try:
                 async for events in events_of(answer, ENDS):
                     for event in events:
@@ -268,12 +295,21 @@ class Waiting:
                             self._early.add(id)
                     if not self._tasks and time.monotonic() > self._asked_at + IDLE_SECONDS:
                         return
+                    await self._let_events_accumulate(answer.num_bytes_downloaded - received)
+                    received = answer.num_bytes_downloaded
             except httpx.TransportError:
                 pass
             finally:
                 self._connected = False
                 await answer.aclose()
             await asyncio.sleep(0.1)
+
+    async def _let_events_accumulate(self, received: int) -> None:
+        """Pauses while many tasks are pending. Fetching a few results costs almost as much
+        processor time as fetching a hundred, and the nodes do not wait for this client."""
+        pause = min(len(self._tasks) * PAUSE_SECONDS_PER_TASK, LONGEST_PAUSE_SECONDS)
+        if pause >= 0.001 and received < BACKLOG_BYTES:
+            await asyncio.sleep(pause)
 
     def _read_soon(self, *ids: str) -> None:
         self._to_read.update(dict.fromkeys(ids))

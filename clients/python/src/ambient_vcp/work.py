@@ -7,11 +7,9 @@ import asyncio
 import json
 import re
 from base64 import b64encode
-from collections import deque
 from collections.abc import (
     AsyncGenerator,
     AsyncIterator,
-    Awaitable,
     Callable,
     Coroutine,
     Iterable,
@@ -20,41 +18,31 @@ from collections.abc import (
 )
 from copy import deepcopy
 from hashlib import sha256
-from itertools import islice
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
 from . import interpreter, waiting
 from .answers import TaskInfo
 from .arguments import names_a_file
-from .checks.basics import described, digest
 from .claims import Request
 from .errors import ApiError, MeshError, warn
 from .files import listed
-from .progress import Progress
-from .submission import (
-    INLINE_BYTES,
-    Input,
-    Prepared,
-    Program,
-    batches,
-    read_input,
-    read_program,
-    with_input,
-)
+from .submission import INLINE_BYTES, Input, Program, batches, read_program, with_input
 from .transport import BUSY, LATER, SOON, Api, once
+from .uploads.content import Content
+from .uploads.shared_files import SharedFiles
+from .uploads.uploader import Uploader, for_each
 from .waiting import AsyncTask, Waiting
 
 BATCH = 1000  # tasks that are submitted together
-AHEAD = 10_000  # maximum number of submitted tasks whose answers have not been consumed
-UPLOADS = 8  # maximum number of concurrent uploads
 INLINE_FILE_BYTES = 4096  # per file; a submission may contain thousands
-LARGE_BYTES = 1 << 20  # Larger files are uploaded only if the coordinator lacks them.
-BYTES = "application/octet-stream"
+INLINE_FILES_BYTES = 8 << 20  # of all files of a submission, whose size the server limits
 NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")  # a module name
+FILE_BLOB = re.compile(r"/files/\d+/blob_id")  # a JSON pointer
 
 T = TypeVar("T")
 
+Submitted = tuple[dict[str, Any], Input | Content]  # like Prepared; the input may have been read
 Ready = tuple[dict[str, Any], Request]  # the body to send, and the client's record of it
 
 
@@ -83,6 +71,8 @@ class Work:
         self.waiting = Waiting(api)
         self._api = api
         self._python = python
+        self._uploader = Uploader(api)
+        self._shared_files = SharedFiles(self._uploader)
         self._modules: dict[bytes, asyncio.Future[str]] = {}
         self._named_by_server: set[str] = set()  # ids of modules whose bytes were not hashed here
 
@@ -95,10 +85,12 @@ class Work:
         media_type, content = read_program(program)
 
         async def upload() -> str:
-            id = str((await self._upload("/modules", content, media_type))["module_id"])
-            if media_type == "application/wasm":
-                return _checked(id, content)
-            self._named_by_server.add(id)
+            module = Content.of(content)
+            id = str((await self._uploader.post("/modules", module, media_type))["module_id"])
+            if media_type != "application/wasm":
+                self._named_by_server.add(id)
+            elif id != module.id:
+                raise module.mismatch(id)
             return id
 
         return await self._once(sha256(content).digest(), upload)
@@ -124,7 +116,7 @@ class Work:
 
         async def upload() -> str:
             # An administrator also sees the modules of other owners, but cannot run them.
-            if await self._exists(f"/modules/{id}", own="true"):
+            if await self._uploader.exists(f"/modules/{id}", own="true"):
                 return id
             return await self.upload(interpreter.read())
 
@@ -137,21 +129,6 @@ class Work:
             known = self._modules[key] = asyncio.ensure_future(upload())
         return await asyncio.shield(known)
 
-    async def _upload(self, path: str, content: bytes, media_type: str) -> Any:
-        headers = {"Content-Type": media_type}
-        answer = await self._api.request(
-            "POST", path, content=content, headers=headers, timeout=300
-        )
-        return answer.json()
-
-    async def _with_input(self, body: dict[str, Any], content: bytes) -> dict[str, Any]:
-        if content and body.keys() & {"input", "inputs", "input_blob"}:
-            raise TypeError("a task has one standard input, but two were given")
-        if len(content) <= INLINE_BYTES:
-            return with_input(body, content)
-        blob = await self._upload("/blobs", content, BYTES)
-        return {**body, "input_blob": _checked(blob["blob_id"], content)}
-
     async def with_files(self, options: dict[str, Any]) -> dict[str, Any]:
         """Returns the submission options with `files` in the API's form. Large files are uploaded
         once for all tasks that read them."""
@@ -163,89 +140,65 @@ class Work:
         }
         if options.get("files") is None:
             return options
-        free = asyncio.Semaphore(UPLOADS)
+        room = INLINE_FILES_BYTES
 
         async def ready(file: tuple[str, Input] | dict[str, Any]) -> dict[str, Any]:
+            nonlocal room
             if isinstance(file, dict):
                 return {**file}
-            async with free:
-                path, content = file[0], read_input(file[1])
-                if len(content) <= INLINE_FILE_BYTES:
-                    return {"path": path, "base64": b64encode(content).decode()}
-                return {"path": path, "blob_id": await self._blob(content)}
+            content = await Content.load(file[1])
+            if content.size > min(INLINE_FILE_BYTES, room):
+                return {"path": file[0], "blob_id": await self._uploader.file(content)}
+            room -= content.size
+            return {"path": file[0], "base64": b64encode(content.read()).decode()}
 
-        files = await asyncio.gather(*(ready(file) for file in listed(options["files"])))
-        return {**options, "files": files}
-
-    async def _blob(self, content: bytes) -> str:
-        id = digest(content)
-        path = f"/blobs/{id}"
-
-        async def upload() -> str:
-            if len(content) >= LARGE_BYTES and await self._exists(path, renew="true"):
-                return id
-            return _checked((await self._upload("/blobs", content, BYTES))["blob_id"], content)
-
-        key = b"blob" + id.encode()
-        known = self._modules.get(key)
-        # The blob may have been deleted since this client uploaded it. If it still exists, renewing
-        # it keeps it from being deleted as orphaned before the submission arrives.
-        is_gone = known and known.done() and not await self._exists(path, renew="true")
-        if is_gone and self._modules.get(key) is known:
-            del self._modules[key]
-        return await self._once(key, upload)
-
-    async def _exists(self, path: str, **query: str) -> bool:
-        try:
-            await self._api.request("GET", path, params=query)
-        except ApiError as error:
-            if error.status != 404:
-                raise
-            return False
-        return True
+        return {**options, "files": await for_each(list(listed(options["files"])), ready)}
 
     async def submit(
-        self, batch: list[Prepared], read: Callable[[TaskInfo], T]
+        self, batch: Sequence[Submitted], read: Callable[[TaskInfo], T]
     ) -> list[AsyncTask[T]]:
-        """Submits tasks in a batch."""
+        """Submits tasks in a batch. If one is refused, cancels the others and raises an ApiError
+        whose `index` is its position in the batch."""
         ready = await self.with_inputs(batch)
         return await self._finish(self._create(ready, read)) if ready else []
 
-    async def with_inputs(self, batch: list[Prepared]) -> list[Ready]:
-        """Adds inputs to submissions, uploading large ones."""
-        free = asyncio.Semaphore(UPLOADS)
-
-        def request(body: dict[str, Any], content: bytes) -> Request:
-            knows_module = body["module_id"] not in self._named_by_server
-            return Request(body, described(content) if content else None, knows_module)
-
-        async def ready(body: dict[str, Any], input: Input) -> Ready:
-            async with free:
-                content = read_input(input)
-                return await self._with_input(body, content), request(body, content)
-
+    async def with_inputs(self, batch: Sequence[Submitted]) -> list[Ready]:
+        """Adds inputs to submissions. Large inputs are uploaded, equal ones only once."""
         if all(input is None for _, input in batch):
-            return [(body, request(body, b"")) for body, _ in batch]
+            return [(body, self._request(body, None)) for body, _ in batch]
         if name := next((input for _, input in batch if names_a_file(input)), None):
             warn(f"the input is the text {name!r}; use Path({name!r}) for that file")
-        return list(await asyncio.gather(*(ready(*each) for each in batch)))
+        blobs: set[str] = set()
+
+        async def ready(submission: Submitted) -> Ready:
+            body, content = submission[0], await Content.load(submission[1])
+            if content.size and body.keys() & {"input", "inputs", "input_blob"}:
+                raise TypeError("a task has one standard input, but two were given")
+            if content.size <= INLINE_BYTES:
+                return with_input(body, content.read()), self._request(body, content)
+            if content.id not in blobs:
+                blobs.add(await self._uploader.blob(content))
+            return {**body, "input_blob": content.id}, self._request(body, content)
+
+        return await for_each(batch, ready)
+
+    def _request(self, body: dict[str, Any], input: Content | None) -> Request:
+        knows_module = body["module_id"] not in self._named_by_server
+        return Request(body, input.described() if input and input.size else None, knows_module)
 
     async def _create(
         self, ready: list[Ready], read: Callable[[TaskInfo], T]
     ) -> list[AsyncTask[T]]:
-        tasks = []
-        requests = (request for _, request in ready)
+        tasks: list[AsyncTask[T]] = []
         try:
-            for lines in batches(body for body, _ in ready):
-                with self.waiting.making() as connection:
-                    outcomes = await self._post_lines(lines)
-                    for outcome, request in zip(outcomes, requests, strict=False):
+            with self.waiting.making() as connection:
+                async for outcomes in self._post([body for body, _ in ready]):
+                    first = len(tasks)
+                    for index, outcome in enumerate(outcomes, first):
                         if "task_id" in outcome:
                             tasks.append(self.waiting.add(outcome["task_id"], read, connection))
-                            tasks[-1]._request = request
-                for outcome in outcomes:
-                    if "problem" in outcome:
-                        raise ApiError(outcome["problem"])
+                            tasks[-1]._request = ready[index][1]
+                    _raise_if_refused(outcomes, first)
         except Exception:
             await self.cancel(tasks)
             raise
@@ -253,12 +206,24 @@ class Work:
 
     async def post(self, bodies: list[dict[str, Any]]) -> list[dict[str, Any]]:
         """Posts submissions and returns their outcomes. Outcomes after an error may be missing."""
-        outcomes: list[dict[str, Any]] = []
+        return [outcome async for outcomes in self._post(bodies) for outcome in outcomes]
+
+    async def _post(self, bodies: list[dict[str, Any]]) -> AsyncIterator[list[dict[str, Any]]]:
+        """Yields the outcomes of each request, up to the first that has a refused submission."""
+        bodies = await self._shared_files.shorten(bodies)
+        first = 0
         for lines in batches(bodies):
-            outcomes += await self._post_lines(lines)
+            outcomes = await self._post_lines(lines)
+            refused = [place for place, outcome in enumerate(outcomes) if _lacks_blob(outcome)]
+            files = (file for place in refused for file in bodies[first + place]["files"])
+            if await self._uploader.restore({file.get("blob_id") for file in files}):
+                again = await self._post_lines([lines[place] for place in refused])
+                for place, outcome in zip(refused, again, strict=False):
+                    outcomes[place] = outcome
+            yield outcomes
             if any("problem" in outcome for outcome in outcomes):
-                break
-        return outcomes
+                return
+            first += len(lines)
 
     async def _post_lines(self, lines: list[bytes]) -> list[dict[str, Any]]:
         headers = {"Content-Type": "application/x-ndjson", **once()}
@@ -300,66 +265,19 @@ class Work:
             task.cancel()
         await self.waiting.cancelled()
 
-    def answers(
-        self,
-        prepare: Callable[[], Awaitable[Iterator[Prepared]]],
-        read: Callable[[TaskInfo], T],
-        total: int | None,
-        progress: bool | None,
-    ) -> Stream[T]:
-        """Submits tasks and yields their answers in order, in groups as they become available."""
-        return Stream(self._answers(prepare, read, Progress(total, progress)))
 
-    async def _answers(
-        self,
-        prepare: Callable[[], Awaitable[Iterator[Prepared]]],
-        read: Callable[[TaskInfo], T],
-        progress: Progress,
-    ) -> AsyncGenerator[Sequence[T], None]:
-        tasks: deque[AsyncTask[T]] = deque()
-        more = True
-
-        def cancel_rest() -> None:
-            progress.close()
-            for task in tasks:
-                task.cancel()
-
-        def raise_if_cancelled() -> None:
-            if cancel_rest not in self.waiting.open_maps:
-                raise MeshError("the map was cancelled: its mesh was closed or the program ended")
-
-        self.waiting.open_maps.add(cancel_rest)
-        try:
-            bodies = await prepare()
-            while more or tasks:
-                while more and len(tasks) < AHEAD:
-                    raise_if_cancelled()
-                    batch = list(islice(bodies, BATCH))
-                    more = len(batch) == BATCH
-                    for task in await self.submit(batch, read):
-                        task.add_done_callback(progress.count)
-                        tasks.append(task)
-                if tasks:
-                    await asyncio.wait({tasks[0]})
-                ready: list[T] = []
-                while tasks and _succeeded(tasks[0]):
-                    ready.append(tasks.popleft().result())
-                if ready:
-                    yield ready
-                elif tasks:
-                    raise_if_cancelled()
-                    tasks.popleft().result()  # raises
-        finally:
-            self.waiting.open_maps.discard(cancel_rest)
-            cancel_rest()
-            await self.waiting.cancelled()
+def _lacks_blob(outcome: dict[str, Any]) -> bool:
+    """Returns whether a submission was refused because of a file's blob."""
+    errors = outcome["problem"].get("errors", ()) if "problem" in outcome else ()
+    return any(FILE_BLOB.fullmatch(error.get("pointer", "")) for error in errors)
 
 
-def _checked(id: str, content: bytes) -> str:
-    """Returns the id that the server gave to an upload, which must be its hash."""
-    if id != digest(content):
-        raise MeshError(f"an upload was stored as {id}, which is not its hash")
-    return id
+def _raise_if_refused(outcomes: list[dict[str, Any]], first: int) -> None:
+    for index, outcome in enumerate(outcomes, first):
+        if "problem" in outcome:
+            error = ApiError(outcome["problem"])
+            error.index = index
+            raise error
 
 
 def _succeeded(future: asyncio.Future[Any]) -> bool:

@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Feeds a map from its input, in the thread that iterates over the results."""
+
+from __future__ import annotations
+
+import inspect
+import os
+import time
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Iterator, Sequence, Sized
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from ..answers import TaskInfo
+from ..errors import warn
+from ..progress import Progress, length
+from ..submission import Input
+from ..uploads.content import Content
+from ..work import Stream, Work
+from .items import Prefetched, name_item, shown
+from .window import Finish, Window
+
+if TYPE_CHECKING:
+    from ..loop import Loop
+
+# An input that is not a collection may be slow or endless. It is read for this long before
+# finished results get their turn.
+READING_SECONDS = 0.1
+
+Row = tuple[Any, ...]  # an item from each iterable
+Prepare = Callable[[Row], tuple[Any, Input]]  # returns a submission and its input
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class Plan(Generic[T]):
+    """The description of a map."""
+
+    columns: Sequence[Any]  # the caller's iterables
+    rows: Callable[..., Iterator[Row]]  # combines the columns, which it gets as arguments
+    preparer: Callable[[], Coroutine[Any, Any, Prepare]]  # uploads the data that all tasks share
+    read: Callable[[TaskInfo], T]
+    progress: bool | None
+    return_exceptions: bool
+    # Turns a batch of what `Prepare` returned into submissions, if that needs the event loop.
+    finish: Finish | None = None
+
+    def window(self, work: Work) -> Window[T]:
+        progress = Progress(length(self.columns), self.progress)
+        return Window(work, self.finish, self.read, progress, self.return_exceptions)
+
+
+class Map(Stream[T]):
+    """The results of a map, in order. Nothing is submitted until the first one is requested."""
+
+    def __init__(self, work: Work, plan: Plan[T]) -> None:
+        super().__init__(_groups(work, plan))
+        self._work = work
+        self._plan = plan
+
+    def blocking(self, loop: Loop) -> Iterator[T]:
+        """Returns the results for a thread other than the event loop's, which reads the input."""
+        return _results(self._work, self._plan, loop)
+
+
+def take_return_exceptions(function: Any, positional: int, keywords: dict[str, Any]) -> bool:
+    """Removes the option `return_exceptions` from the keyword arguments of a map, and returns it.
+    Leaves it to a function that accepts it, as release 0.2.0 did."""
+    if "return_exceptions" not in keywords:
+        return False
+    try:
+        signature = inspect.signature(function, follow_wrapped=False)
+        signature.bind_partial(*[None] * positional, return_exceptions=None)
+    except (TypeError, ValueError):
+        return bool(keywords.pop("return_exceptions"))
+    warn(
+        f"{getattr(function, '__name__', 'the function')} accepts `return_exceptions`, so map "
+        "passes it on and still raises the first failure; use submit to collect failures"
+    )
+    return False
+
+
+class _Reader:
+    """Moves the items of a map's input into its window."""
+
+    def __init__(
+        self, plan: Plan[Any], columns: Sequence[Any], prepare: Prepare, window: Window[Any]
+    ) -> None:
+        self.is_lazy = not all(isinstance(each, Sized) for each in columns if each is not None)
+        self._rows = enumerate(plan.rows(*columns))
+        self._prepare = prepare
+        self._window = window
+        self._has_ended = False
+
+    def turn(self) -> Iterable[None]:
+        """Yields as long as reading another item is better than waiting for a result."""
+        end = time.monotonic() + READING_SECONDS
+        while not self._has_ended and self._window.has_room:
+            yield
+            if self.is_lazy and self._window.has_result and time.monotonic() > end:
+                return
+
+    def read(self) -> bool:
+        """Reads an item. Returns whether it should be sent without waiting for the next one."""
+        if (item := next(self._rows, None)) is None:
+            self._has_ended = True
+            return False
+        index, row = item
+        try:
+            body, input = self._prepare(row)
+            # The input's producer may close or overwrite a file once it is asked for the next one.
+            is_mutable = isinstance(input, (os.PathLike, bytearray)) or hasattr(input, "read")
+            submission = body, Content.of(input) if is_mutable else input
+        except Exception as error:
+            name_item(error, index, shown(row))
+            raise
+        return self._window.add(submission, shown(row)) and self.is_lazy
+
+
+def _results(work: Work, plan: Plan[T], loop: Loop) -> Iterator[T]:
+    prepare = loop.call(plan.preparer)
+    window = plan.window(work)
+    reader = _Reader(plan, plan.columns, prepare, window)
+    try:
+        while True:
+            for _ in reader.turn():
+                if reader.read():
+                    loop.call_soon(window.send)
+                if window.needs_flush:
+                    loop.call(window.flush)
+            if not (group := loop.call(window.take)):
+                return
+            yield from group
+    finally:
+        loop.clean_up(window.close)
+        del plan, reader  # Otherwise a traceback would keep a map that feeds this one running.
+
+
+async def _groups(work: Work, plan: Plan[T]) -> AsyncGenerator[Sequence[T], None]:
+    prepare = await plan.preparer()
+    window = plan.window(work)
+    try:
+        columns = [Prefetched.if_needed(column) for column in plan.columns]
+        awaited = [column for column in columns if isinstance(column, Prefetched)]
+        reader = _Reader(plan, columns, prepare, window)
+        flush_at = 0.0
+        while True:
+            for _ in reader.turn():
+                for column in awaited:
+                    await column.fetch()
+                if reader.read():
+                    window.send()
+                # A plain generator blocks the event loop, so nothing is sent unless this waits.
+                if window.needs_flush or (reader.is_lazy and time.monotonic() > flush_at):
+                    await window.flush()
+                    flush_at = time.monotonic() + READING_SECONDS
+            if not (group := await window.take()):
+                return
+            yield group
+    finally:
+        await window.close()
