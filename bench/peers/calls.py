@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Compares many calls of a tiny Python function on a mesh, on Dask and on Ray.
+
+    pip install ./clients/python --requirement bench/peers/calls.txt
+    bench/peers/calls.py [--calls 1000]
+
+Each engine gets two workers and is warmed up first. Only the mesh writes each call to disk and
+gives it a receipt. Each engine runs in its own namespaces, where it can reach only loopback, and
+where all of its processes end with the measurement.
+"""
+
+import argparse
+import json
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "clients/python/src"), str(ROOT / "tests/e2e")]
+
+WORKERS = 2
+SLOTS = 1024  # a node's default
+WARM_UP_CALLS = 20
+ENGINE_SECONDS = 900
+ISOLATED = "unshare --map-root-user --net --pid --fork --kill-child --mount-proc".split()
+
+Map = Callable[[range], list[int]]
+
+
+def square(x: int) -> int:
+    return x * x
+
+
+@contextmanager
+def mesh_engine(work: Path, options: argparse.Namespace) -> Iterator[Map]:
+    from ambient_vcp import Mesh
+    from harness.programs import Daemon, NodeAgent, Programs
+
+    programs = Programs(options.bin_dir)
+    try:
+        daemon = Daemon(programs, work / "vcpd").start()
+        NodeAgent(programs, work / "node", daemon, threads=WORKERS, slots=SLOTS).start()
+        with Mesh(daemon.url, daemon.admin_token, python=options.python) as mesh:
+            remote = mesh.function(square)
+            yield lambda numbers: list(remote.map(numbers, progress=False))
+            if not all(task.data.get("receipt_id") for task in mesh.tasks(limit=None)):
+                sys.exit("a call has no receipt")
+    finally:
+        programs.end_all()
+
+
+@contextmanager
+def dask_engine(work: Path, options: argparse.Namespace) -> Iterator[Map]:
+    from distributed import Client
+
+    with Client(
+        host="127.0.0.1", dashboard_address=None, n_workers=WORKERS, threads_per_worker=1
+    ) as client:
+        yield lambda numbers: client.gather(client.map(square, numbers, pure=False))
+
+
+@contextmanager
+def ray_engine(work: Path, options: argparse.Namespace) -> Iterator[Map]:
+    # These settings keep Ray from reporting its use, from looking for a route to the internet, and
+    # from asking the metadata services of clouds where it is running.
+    os.environ.update(RAY_USAGE_STATS_ENABLED="0", RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER="0")
+    (Path.home() / "ray_bootstrap_config.yaml").write_text("provider: {type: local}\n")
+    import ray
+
+    ray.init(
+        "local",
+        num_cpus=WORKERS,
+        include_dashboard=False,
+        object_store_memory=100 << 20,
+        _node_ip_address="127.0.0.1",
+    )
+    try:
+        remote = ray.remote(square)
+        yield lambda numbers: ray.get([remote.remote(x) for x in numbers])
+    finally:
+        ray.shutdown()
+
+
+ENGINES = {"mesh": mesh_engine, "dask": dask_engine, "ray": ray_engine}
+
+
+def processor_ticks() -> Counter[str]:
+    """Returns the processor time that each program in this namespace has used."""
+    used: Counter[str] = Counter()
+    for process in Path("/proc").glob("[0-9]*"):
+        try:
+            name, _, fields = (process / "stat").read_text().partition("(")[2].rpartition(")")
+        except OSError:  # It has just ended.
+            continue
+        ticks = sum(map(int, fields.split()[11:15]))  # user and system, and those of its children
+        used["client" if process.name == str(os.getpid()) else name] += ticks
+    return used
+
+
+def measure(options: argparse.Namespace) -> None:
+    """Runs one engine, inside its namespaces, and writes the figures of each round to a file."""
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    numbers, rounds = range(options.calls), []
+    with ENGINES[options.inside](Path.home(), options) as run:
+        run(range(WARM_UP_CALLS))
+        for _ in range(options.rounds):
+            before, start = processor_ticks(), time.perf_counter()
+            results = run(numbers)
+            wall, ticks = time.perf_counter() - start, processor_ticks() - before
+            if results != [square(x) for x in numbers]:
+                sys.exit(f"{options.inside} returned wrong results")
+            parts = {name: count / os.sysconf("SC_CLK_TCK") for name, count in ticks.items()}
+            rounds.append({"wall": wall, "processor": sum(parts.values()), "parts": parts})
+    (Path.home() / "rounds.json").write_text(json.dumps(rounds))
+
+
+def run_isolated(engine: str, calls: int) -> tuple[float, float]:
+    """Prints an engine's figures, and returns its median wall time and processor time."""
+    with tempfile.TemporaryDirectory() as home:
+        command = [*ISOLATED, sys.executable, __file__, *sys.argv[1:], "--inside", engine]
+        environment = {"HOME": home, "TMPDIR": home, "PATH": f"{os.environ['PATH']}:/usr/sbin"}
+        done = subprocess.run(
+            command, env=environment, capture_output=True, text=True, timeout=ENGINE_SECONDS
+        )
+        if done.returncode != 0:
+            sys.exit(f"{engine} did not run as expected:\n{done.stdout}{done.stderr}")
+        rounds = json.loads(Path(home, "rounds.json").read_text())
+    wall = statistics.median(each["wall"] for each in rounds)
+    middle = sorted(rounds, key=lambda each: each["processor"])[len(rounds) // 2]
+    parts = ", ".join(f"{name} {seconds:.2f}" for name, seconds in middle["parts"].items())
+    processor = middle["processor"]
+    print(f"{engine}: {calls} calls in {wall:.2f} s; processor time {processor:.2f} s ({parts})")
+    return wall, processor
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--bin-dir", type=Path, default=ROOT / "build/release/bin")
+    parser.add_argument("--python", type=Path, help="an interpreter other than the package's")
+    parser.add_argument("--calls", type=int, default=1000)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--only", nargs="+", choices=ENGINES, default=list(ENGINES))
+    parser.add_argument("--inside", choices=ENGINES, help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if options.inside:
+        measure(options)
+        return
+    times = {engine: run_isolated(engine, options.calls) for engine in options.only}
+    if ours := times.pop("mesh", None):
+        for peer, theirs in times.items():
+            wall, processor = (a / b for a, b in zip(ours, theirs, strict=True))
+            print(f"ratio to {peer}: {wall:.2f} in wall time, {processor:.2f} in processor time")
+
+
+if __name__ == "__main__":
+    main()
