@@ -6,7 +6,7 @@
 
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
-long_steps=("${all_steps[@]}" cmake suites peers models asan-api tsan-api pgo)
+long_steps=("${all_steps[@]}" cmake suites peers calls models asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -25,6 +25,7 @@ declare -A titles=(
   [cmake]='A plain CMake build without optional libraries'
   [suites]="WebAssembly's own test suites"
   [peers]='Proofs compared with snarkjs, arkworks and gnark'
+  [calls]='Python calls compared with Dask and Ray'
   [models]='Real models compared with onnxruntime and PyTorch'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
   [tsan-api]='Black-box tests with ThreadSanitizer'
@@ -131,14 +132,19 @@ checkout() {
   printf '%s\n' "$directory"
 }
 
+# Builds the Python interpreter unless it is cached, and prints its path.
+built_interpreter() {
+  PYTHONPATH=$root/tests/e2e "$python" -B -c \
+    'from harness.tools.interpreters import python_interpreter; print(python_interpreter())'
+}
+
 # Runs the rewriting pass beside its oracle on the core suite, generated modules, CPython and Go.
 compare_with_oracle() {
   local work=$root/build/oracle filter='*' interpreter
   cargo build --quiet --locked --jobs "$jobs" --target-dir "$cache/smith" \
     --manifest-path "$root/tests/lib/wasm/rewrite/smith/Cargo.toml"
   "$cache/smith/debug/smith" "$work/smith" 1000
-  interpreter=$(PYTHONPATH=$root/tests/e2e "$python" -B -c \
-    'from harness.tools.interpreters import python_interpreter; print(python_interpreter())')
+  interpreter=$(built_interpreter)
   if [[ $(go tool dist list) == *wasip1/wasm* ]]; then
     "$root/examples/build" --go "$work"
   else
@@ -173,6 +179,25 @@ step_peers() {
     fi
     "$root/tests/lib/zk/peers/run" "$root/build/release" "$peer" 20
   done
+}
+
+# install_call_peers DIRECTORY: makes a virtual environment with Dask and Ray.
+install_call_peers() {
+  "$python" -m venv --system-site-packages "$1" &&
+    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$root/bench/peers/calls.txt"
+}
+
+step_calls() {
+  local peers interpreter
+  if ! unshare --map-root-user --net --pid --fork --mount-proc true; then
+    echo 'Skipped: Dask and Ray: no namespaces'
+    return
+  fi
+  peers=$cache/call-peers-$({ "$python" --version && cat "$root/bench/peers/calls.txt"; } | sha256sum | cut -c 1-16)
+  install_once "$peers" install_call_peers "$peers"
+  build release vcpd vcp-node
+  interpreter=$(built_interpreter)
+  "$peers/bin/python" -B "$root/bench/peers/calls.py" --python "$interpreter"
 }
 
 step_models() {
