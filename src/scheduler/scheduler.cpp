@@ -390,4 +390,8 @@ bool Scheduler::uses_content(const std::string& owner, const Digest& content) co
   return parts_->queues.uses_content(owner, content);
 }
 
+bool Scheduler::uses_content(const Digest& content) const {
+  return parts_->queues.uses_content(content);
+}
+
 }  // namespace vcp::scheduler

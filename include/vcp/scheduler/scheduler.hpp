@@ -176,6 +176,9 @@ class Scheduler {
   /// Returns whether any of the owner's active tasks needs the content.
   [[nodiscard]] bool uses_content(const std::string& owner, const Digest& content) const;
 
+  /// Returns whether an active task of any owner needs the content.
+  [[nodiscard]] bool uses_content(const Digest& content) const;
+
  private:
   struct Parts;
 

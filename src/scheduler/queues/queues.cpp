@@ -141,6 +141,11 @@ bool Queues::uses_content(const std::string& owner, const Digest& content) const
   return found != owners_.end() && found->second.content_uses.contains(content);
 }
 
+bool Queues::uses_content(const Digest& content) const {
+  return std::ranges::any_of(
+      owners_, [&](const auto& owner) { return owner.second.content_uses.contains(content); });
+}
+
 Result<> Queues::check_quota(const std::string& name) {
   const Owner& owner = find_owner(name);
   if (owner.pending < owner.policy.max_pending) return {};

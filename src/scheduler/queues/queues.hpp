@@ -104,6 +104,7 @@ class Queues {
   /// Counts the content of a task's new spec in place of that of its old one.
   static void replace_content(const Ticket& ticket, const TaskSpec& from, const TaskSpec& to);
   [[nodiscard]] bool uses_content(const std::string& owner, const Digest& content) const;
+  [[nodiscard]] bool uses_content(const Digest& content) const;
 
   /// Fails with `rate_limited` if the owner may not have another pending task.
   [[nodiscard]] Result<> check_quota(const std::string& name);

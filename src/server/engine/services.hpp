@@ -55,7 +55,8 @@ struct Views {
   [[nodiscard]] Result<std::string> description_of(const Module& module) const;
 
   [[nodiscard]] const scheduler::OwnerPolicy& policy(const std::string& owner) const {
-    return settings.policy(owner);
+    static constexpr scheduler::OwnerPolicy kNoQuotas;
+    return owner == kPublisher ? kNoQuotas : settings.policy(owner);
   }
 
   /// Fails with `no_space` unless the owner's quota allows `bytes` more content and `objects` more

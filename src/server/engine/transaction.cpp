@@ -22,9 +22,9 @@ Result<> Transaction::check_token(const std::optional<TokenId>& id) {
 }
 
 bool Transaction::has_module(const std::string& owner, const Digest& digest) {
-  if (!last_module_ || last_module_->digest != digest || last_module_->owner != owner) {
-    last_module_ = views.modules.find(owner, digest);
-  }
+  const bool is_cached = last_module_ && last_module_->digest == digest &&
+                         (last_module_->owner == owner || last_module_->is_published());
+  if (!is_cached) last_module_ = views.modules.find_usable(owner, digest);
   return last_module_ != nullptr;
 }
 

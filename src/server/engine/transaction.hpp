@@ -53,6 +53,8 @@ class Transaction {
   /// These look up a token or a module in the views. The last hit is cached to avoid locking, since
   /// a cycle often handles many similar submissions.
   [[nodiscard]] Result<> check_token(const std::optional<TokenId>& id);  ///< passes if unset
+
+  /// Returns whether the module is the owner's own, or published.
   [[nodiscard]] bool has_module(const std::string& owner, const Digest& digest);
 
   void put_token(Token token);

@@ -55,16 +55,18 @@ Result<Stored<Module>> PutModule::run(Transaction& transaction) {
 bool PutModule::still_exists(Transaction& transaction, const std::string& owner,
                              const OriginalResponse& original) {
   const auto digest = Digest::parse(original.response.subject);
-  return digest && transaction.views.modules.find(owner, *digest);
+  return digest && transaction.views.modules.find_usable(owner, *digest);
 }
 
 Result<> DeleteModule::run(Transaction& transaction) const {
   const auto module = transaction.views.modules.find(owner, digest);
   if (!module) return not_found("module");
-  if (transaction.has_fl_jobs() && transaction.fl_jobs().uses_module(owner, digest)) {
+  if (transaction.has_fl_jobs() && transaction.fl_jobs().uses_module(*module)) {
     return fail(Code::conflict, "unfinished federated learning jobs need this module");
   }
-  if (transaction.scheduler.uses_content(owner, digest)) {
+  const scheduler::Scheduler& scheduler = transaction.scheduler;
+  if (module->is_published() ? scheduler.uses_content(digest)
+                             : scheduler.uses_content(owner, digest)) {
     return fail(Code::conflict, "unfinished tasks need this module");
   }
   transaction.erase_module(*module);

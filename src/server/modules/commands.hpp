@@ -9,7 +9,8 @@
 namespace vcp::server {
 
 /// Records an uploaded module unless the owner has it already, and names it. Fails with `no_space`
-/// if it exceeds the owner's quota, and with `conflict` if the name cannot be assigned.
+/// if it exceeds the owner's quota, and with `conflict` if the name cannot be assigned. A
+/// module whose owner is kPublisher is published for all owners.
 struct PutModule {
   struct Naming {
     std::string name = {};  ///< empty keeps the current name

@@ -26,6 +26,7 @@ class Catalog {
   using Ptr = std::shared_ptr<const T>;
 
   static constexpr bool kHasNames = requires(const T& entry) { entry.name; };
+  static constexpr bool kCanBePublished = requires(const T& entry) { entry.is_published(); };
 
   [[nodiscard]] Ptr find(const std::string& owner, const Digest& digest) const {
     const std::shared_lock lock(mutex_);
@@ -40,6 +41,22 @@ class Catalog {
     const std::shared_lock lock(mutex_);
     const auto found = names_.find({owner, name});
     return found == names_.end() ? nullptr : entries_.at({owner, found->second});
+  }
+
+  /// Returns the owner's entry with this digest, or else the published one, or null.
+  [[nodiscard]] Ptr find_usable(const std::string& owner, const Digest& digest) const
+    requires kCanBePublished
+  {
+    Ptr own = find(owner, digest);
+    return own ? own : find(std::string(kPublisher), digest);
+  }
+
+  /// Returns the owner's entry with this name, or else the published one, or null.
+  [[nodiscard]] Ptr find_usable(const std::string& owner, const std::string& name) const
+    requires kCanBePublished
+  {
+    Ptr own = find_named(owner, name);
+    return own ? own : find_named(std::string(kPublisher), name);
   }
 
   /// Returns an entry with this digest regardless of its owner, or null. For administrators.
@@ -64,18 +81,24 @@ class Catalog {
     return found == counts_.end() ? 0 : found->second;
   }
 
-  /// Returns up to `limit` entries that follow `after`, ordered by owner and digest.
+  /// Returns up to `limit` entries that follow `after`, ordered by owner and digest. The list of
+  /// one owner begins with the published entries.
   [[nodiscard]] std::vector<Ptr> list(const std::optional<std::string>& owner,
                                       const std::optional<std::pair<std::string, Digest>>& after,
                                       std::size_t limit) const {
     std::vector<Ptr> page;
     const std::shared_lock lock(mutex_);
-    auto at =
-        after ? entries_.upper_bound(*after) : entries_.lower_bound({owner.value_or(""), Digest{}});
-    for (; at != entries_.end() && page.size() < limit; ++at) {
-      if (owner && at->first.first != *owner) break;
-      page.push_back(at->second);
-    }
+    const auto append = [&](const std::optional<std::string>& only) {
+      const Key first{only.value_or(""), Digest{}};
+      auto at =
+          after && *after >= first ? entries_.upper_bound(*after) : entries_.lower_bound(first);
+      for (; at != entries_.end() && page.size() < limit; ++at) {
+        if (only && at->first.first != *only) break;
+        page.push_back(at->second);
+      }
+    };
+    if (kCanBePublished && owner) append(std::string(kPublisher));  // It sorts before all owners.
+    append(owner);
     return page;
   }
 

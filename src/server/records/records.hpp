@@ -95,6 +95,9 @@ void describe(Visitor& visit, Is<Token> auto& r) {
          .when = r.role == "join"});
 }
 
+/// The owner of the modules that administrators publish for all owners. No token can have it.
+inline constexpr std::string_view kPublisher = "*";
+
 /// A WebAssembly module that an owner uploaded. Its bytes are in the content store under `digest`.
 struct Module {
   Digest digest;
@@ -103,6 +106,8 @@ struct Module {
   std::string description;  ///< JSON members: abi, exports, imports
   Time created_at;
   std::string name = {};  ///< unique among the owner's modules; empty if unnamed
+
+  [[nodiscard]] bool is_published() const { return owner == kPublisher; }
 
   friend bool operator==(const Module&, const Module&) = default;
 };

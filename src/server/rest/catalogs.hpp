@@ -31,22 +31,18 @@ template <class T>
   return entry;
 }
 
-/// Declares the path parameter that `find_in_path` reads, for a catalog without names.
+/// Declares the path parameter that `find_in_path` reads.
 [[nodiscard]] constexpr Parameter<param::Id<Digest>> entry_id(std::string_view help) {
   return {"id", {.named_schema = "Digest"}, help};
 }
 
-/// Returns the entry whose digest or name is in the request path, if the caller may see it. `what`
+/// Returns the entry whose digest is in the request path, if the caller may see it. `what`
 /// names the kind of entry in the error message.
 template <class T>
 [[nodiscard]] Result<typename server::Catalog<T>::Ptr> find_in_path(
     const server::Catalog<T>& catalog, const http::Request& request, std::string_view what) {
   const auto digest = Digest::parse(request.param("id"));
   auto entry = digest ? find_visible(catalog, request.principal, *digest) : nullptr;
-  if constexpr (server::Catalog<T>::kHasNames) {
-    const std::string name(request.param("id"));
-    if (!digest) entry = catalog.find_named(request.principal.owner, name);
-  }
   if (!entry) return not_found(what);
   return entry;
 }

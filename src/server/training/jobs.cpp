@@ -135,12 +135,13 @@ FlJobs::Statistics FlJobs::statistics() const {
   return statistics;
 }
 
-bool FlJobs::uses_module(const std::string& owner, const Digest& module) const {
+bool FlJobs::uses_module(const Module& module) const {
   const std::shared_lock lock(mutex_);
   return std::ranges::any_of(entries_, [&](const auto& each) {
     const FlJob& job = *each.second.job;
-    return job.owner == owner && job.state != FlState::completed && job.terms.trainer &&
-           job.terms.trainer->module == module;
+    return (module.is_published() || job.owner == module.owner) &&
+           job.state != FlState::completed && job.terms.trainer &&
+           job.terms.trainer->module == module.digest;
   });
 }
 

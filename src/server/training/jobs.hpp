@@ -72,8 +72,9 @@ class FlJobs {
   };
   [[nodiscard]] Statistics statistics() const;
 
-  /// Returns whether any unfinished job of this owner uses the module to train on nodes.
-  [[nodiscard]] bool uses_module(const std::string& owner, const Digest& module) const;
+  /// Returns whether any unfinished job of the module's owner uses it to train on nodes. The
+  /// jobs of all owners count for a published module.
+  [[nodiscard]] bool uses_module(const Module& module) const;
 
   // --- Only for the writer.
 

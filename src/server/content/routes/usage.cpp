@@ -21,6 +21,7 @@ Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
   const Usage& usage = api.views().usage;
   Usage::ByOwner shown;
   if (who.role == http::Role::admin) shown = usage.all();
+  shown.erase(std::string(server::kPublisher));
   shown.try_emplace(who.owner, usage.of(who.owner));
   return shown;
 }

@@ -48,13 +48,21 @@ struct ModuleName {
   static Schema schema() { return Schema::string().pattern("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"); }
 };
 
-constexpr Parameter kModuleId{"id", param::String{}, "The module's id or name."};
+constexpr Parameter kModuleId{
+    "id", param::String{},
+    "The module's id or name. An owner's own module comes before a published one."};
 constexpr Parameter kModuleName{"name", ModuleName{},
                                 "A name to submit tasks with, in place of the id."};
 constexpr Parameter kReplaceName{"replace", param::Flag{.complaint = param::kNotAValue},
                                  "Whether the module gets the name even if another one has it."};
 constexpr Parameter kOwnModules{
     "own", param::Flag{}, "For administrators: whether to ignore the modules of other owners."};
+constexpr Parameter kPublishModule{
+    "published", param::Flag{},
+    "For administrators: whether to publish the module for all owners. It needs a name."};
+constexpr Parameter kUnpublishModule{
+    "published", param::Flag{},
+    "For administrators: whether to delete the published module with this id or name."};
 
 using ModulePtr = server::Catalog<Module>::Ptr;
 
@@ -67,6 +75,7 @@ std::string render(const Module& module, std::string_view description) {
       .member("size", module.size)
       .member("created_at", to_rfc3339(module.created_at));
   if (!module.name.empty()) writer.member("name", module.name);
+  if (module.is_published()) writer.member("published", true);
   body.append(",").append(description);
   writer.end_object();
   return body;
@@ -93,10 +102,10 @@ Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
 }
 
 /// Validates and stores the module in the request body.
-Async<Result<PutModule>> receive_module(State& api, const http::Request& request,
+Async<Result<PutModule>> receive_module(State& api, const http::Request& request, std::string owner,
                                         PutModule::Naming naming) {
   VCP_CO_TRY_ASSIGN(auto binary, co_await binary_of(api, request));
-  auto stored = co_await store_module(api, request.principal.owner, std::move(binary));
+  auto stored = co_await store_module(api, std::move(owner), std::move(binary));
   if (!stored && stored.error().code == Code::malformed) stored.error().code = Code::invalid;
   VCP_CO_TRY(stored);
   co_return PutModule{.module = std::move(stored->record),
@@ -110,12 +119,46 @@ StoredResponse render_stored_module(const server::Stored<Module>& stored) {
           .subject = stored.record.digest.to_string()};
 }
 
+/// Returns the owner whose modules a request changes. Only administrators change published ones.
+Result<std::string> owner_to_change(const http::Principal& who, bool published) {
+  if (!published) return who.owner;
+  if (who.role == Role::admin) return std::string(server::kPublisher);
+  return fail(Code::forbidden, "only an administrator can publish or unpublish a module");
+}
+
+/// Returns the module that `owner` can run by the id or name in the path, or null.
+ModulePtr find_usable_module(State& api, const http::Request& request, const std::string& owner) {
+  const std::string id(request.param(kModuleId.name));
+  const auto digest = Digest::parse(id);
+  const auto& modules = api.views().modules;
+  return digest ? modules.find_usable(owner, *digest) : modules.find_usable(owner, id);
+}
+
+/// Like find_usable_module(), but an administrator also finds other owners' modules by their ids.
+Result<ModulePtr> find_visible_module(State& api, const http::Request& request) {
+  if (ModulePtr module = find_usable_module(api, request, request.principal.owner)) return module;
+  return find_in_path(api.views().modules, request, "module");
+}
+
+/// Finds the module to delete. A published one is deleted only on explicit request, because all
+/// owners lose it.
+Result<ModulePtr> find_deletable_module(State& api, const http::Request& request, bool published) {
+  VCP_TRY_ASSIGN(const std::string owner, owner_to_change(request.principal, published));
+  if (published) {
+    if (ModulePtr module = find_usable_module(api, request, owner)) return module;
+    return not_found("published module");
+  }
+  VCP_TRY_ASSIGN(ModulePtr module, find_visible_module(api, request));
+  if (!module->is_published()) return module;
+  return fail(Code::forbidden,
+              "the module is published for all owners; an administrator can delete it with "
+              "`vcp modules unpublish`, or by adding published=true");
+}
+
 /// Finds the module named in the path, if the caller may see it. A node must hold a lease that
 /// needs the module.
 Async<Result<ModulePtr>> find_readable_module(State& api, const http::Request& request) {
-  if (request.principal.role != Role::node) {
-    co_return find_in_path(api.views().modules, request, "module");
-  }
+  if (request.principal.role != Role::node) co_return find_visible_module(api, request);
   const auto digest = Digest::parse(request.param(kModuleId.name));
   if (!digest) co_return not_found("module");
   VCP_CO_TRY_ASSIGN(const auto held,
@@ -129,11 +172,15 @@ Async<Handled> post_module(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   VCP_CO_TRY_ASSIGN(const bool replaces, query.get(kReplaceName));
   VCP_CO_TRY_ASSIGN(const auto name, query.get(kModuleName));
+  VCP_CO_TRY_ASSIGN(const bool published, query.get(kPublishModule));
+  VCP_CO_TRY_ASSIGN(auto owner, owner_to_change(request.principal, published));
+  if (published && !name) co_return fail_field("?name", "is required to publish a module");
   PutModule::Naming naming{.name = std::string(name.value_or("")), .replaces = replaces};
-  auto command = co_await receive_module(api, request, std::move(naming));
+  auto command = co_await receive_module(api, request, std::move(owner), std::move(naming));
   VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(
                                             command, render_stored_module,
                                             token_of(request.principal), idempotency_key));
+  if (published) log_change(request, "module " + std::string(*name) + " was published");
   co_return created_response(created, "/api/v1/modules/");
 }
 
@@ -146,8 +193,10 @@ Async<Handled> list_modules(State& api, http::Request& request, Query query) {
 
 Async<Handled> get_module(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto own, query.get(kOwnModules));
-  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
-  if (own && module->owner != request.principal.owner) co_return not_found("module");
+  VCP_CO_TRY_ASSIGN(const auto module, find_visible_module(api, request));
+  if (own && !module->is_published() && module->owner != request.principal.owner) {
+    co_return not_found("module");
+  }
   VCP_CO_TRY(co_await api.coordinator().durable_now());
   VCP_CO_TRY_ASSIGN(auto body, show(api, *module));
   http::Response response = json_response(std::move(body));
@@ -161,10 +210,12 @@ Async<Result<>> get_module_content(State& api, http::Exchange& exchange) {
   co_return co_await send_content(api, exchange, module->digest, module->size, std::move(head));
 }
 
-Async<Handled> delete_module(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto module, find_in_path(api.views().modules, request, "module"));
+Async<Handled> delete_module(State& api, http::Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const bool published, query.get(kUnpublishModule));
+  VCP_CO_TRY_ASSIGN(const auto module, find_deletable_module(api, request, published));
   const server::DeleteModule command{.owner = module->owner, .digest = module->digest};
   VCP_CO_TRY(co_await api.coordinator().send(command));
+  if (published) log_change(request, "module " + module->digest.to_string() + " was unpublished");
   co_return no_content();
 }
 
@@ -175,6 +226,8 @@ Schema module_schema() {
       .required("size", Schema::integer().at_least(1).help("The size of the binary in bytes."))
       .required("created_at", Schema::named("Time"))
       .optional("name", Schema::string().help("The name it was given, if any."))
+      .optional("published",
+                Schema::boolean().help("True if all owners can run it; absent otherwise."))
       .required("abi", Schema::choice(kAbis).help("How tasks call the module."))
       .required("exports", Schema::array(Schema::string()))
       .required("functions", Schema::object()
@@ -255,7 +308,7 @@ void add_module_endpoints(Endpoints& endpoints) {
        .detail =
            "Text is compiled and stored as a binary. Returns 200 if the module already exists. 422 "
            "explains why a module cannot run here; 409 means that the name is taken.",
-       .parameters = {kModuleName, kReplaceName},
+       .parameters = {kModuleName, kReplaceName, kPublishModule},
        .body = Body::bytes(endpoints.limits().module_bytes, {kWasm, kWasmText, kBytes}),
        .success = {.status = 201, .schema = "Module", .or_existing = true},
        .errors = {409},
@@ -263,7 +316,7 @@ void add_module_endpoints(Endpoints& endpoints) {
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/modules",
                  .roles = kReaders,
-                 .summary = "List modules",
+                 .summary = "List modules, the published ones first",
                  .parameters = {kLimit, kCursor},
                  .success = {.schema = "ModuleList", .paged = true},
                  .handler = list_modules});
@@ -286,7 +339,8 @@ void add_module_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/modules/{id}",
                  .roles = kSubmitters,
                  .summary = "Delete a module; 409 while unfinished tasks need it",
-                 .parameters = {kModuleId},
+                 .parameters = {kModuleId, kUnpublishModule},
+                 .lenient_query = true,
                  .success = {.status = 204},
                  .errors = {409},
                  .handler = delete_module});

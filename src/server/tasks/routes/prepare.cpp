@@ -25,7 +25,7 @@ namespace {
 /// Resolves the module's name to its digest, if the submission uses a name.
 Result<> resolve_module_name(State& api, const http::Principal& who, Submission& submission) {
   if (submission.module.empty()) return {};
-  const auto module = api.views().modules.find_named(who.owner, submission.module);
+  const auto module = api.views().modules.find_usable(who.owner, submission.module);
   if (!module) return fail_field("/module", "there is no module with this name");
   submission.spec.module = module->digest;
   return {};
@@ -58,7 +58,7 @@ bool is_large(const model::Payload& payload) {
 
 Result<> QuickPreparer::find_module(const Digest& module) {
   if (module == module_) return {};
-  if (!api_.views().modules.find(who_.owner, module)) return no_such_module();
+  if (!api_.views().modules.find_usable(who_.owner, module)) return no_such_module();
   module_ = module;
   info_ = api_.modules.find(module);
   return {};
@@ -118,7 +118,7 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
       prepared.module = std::move(stored->record);
     }
   } else if (runs_module(spec)) {
-    if (!api.views().modules.find(who.owner, spec.module)) co_return no_such_module();
+    if (!api.views().modules.find_usable(who.owner, spec.module)) co_return no_such_module();
     VCP_CO_TRY_ASSIGN(auto found, co_await module_info(api, spec.module));
     info = found;
   }

@@ -60,7 +60,7 @@ bool may_see(State& api, const http::Principal& who, const server::FlJob& job) {
 /// they need for it.
 Async<Result<>> prepare_trainer(State& api, const std::string& owner, FlTerms& terms) {
   if (!terms.trainer) co_return Result<>();
-  if (!api.views().modules.find(owner, terms.trainer->module)) {
+  if (!api.views().modules.find_usable(owner, terms.trainer->module)) {
     co_return fail_field("/client/module_id", "there is no such module");
   }
   VCP_CO_TRY_ASSIGN(const auto info, co_await module_info(api, terms.trainer->module));
