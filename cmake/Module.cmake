@@ -69,3 +69,19 @@ function(vcp_program name)
   target_link_libraries(${name} PRIVATE ${arg_LINKS})
   vcp_compile_quickly(${name})
 endfunction()
+
+# vcp_embed(NAME HEADER_IN folder NAMESPACE namespace TYPE type PREFIX text FILES file...)
+# Makes the library vcp_NAME, which contains text files; see Embed.cmake. It is a separate library,
+# because a target with a generated source is not compiled until everything that it links is built.
+function(vcp_embed name)
+  cmake_parse_arguments(arg "" "HEADER_IN;NAMESPACE;TYPE;PREFIX" "FILES" ${ARGN})
+  set(script "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake")
+  add_custom_command(
+    OUTPUT ${name}.cpp
+    COMMAND "${CMAKE_COMMAND}" -D "FILES=${arg_FILES}" -D NAME=${name} -D NAMESPACE=${arg_NAMESPACE}
+            -D TYPE=${arg_TYPE} -D PREFIX=${arg_PREFIX} -P "${script}"
+    DEPENDS ${arg_FILES} "${script}"
+    VERBATIM)
+  add_library(vcp_${name} STATIC "${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp")
+  target_include_directories(vcp_${name} PRIVATE ${arg_HEADER_IN})
+endfunction()

@@ -6,7 +6,7 @@
 
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
-long_steps=("${all_steps[@]}" cmake suites peers calls models asan-api tsan-api pgo)
+long_steps=("${all_steps[@]}" cmake suites peers calls models wheels asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -27,6 +27,7 @@ declare -A titles=(
   [peers]='Proofs compared with snarkjs, arkworks and gnark'
   [calls]='Python calls compared with Dask and Ray'
   [models]='Real models compared with onnxruntime and PyTorch'
+  [wheels]='Python packages from PyPI in the sandbox'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
   [tsan-api]='Black-box tests with ThreadSanitizer'
   [pgo]='The profile-guided build')
@@ -203,6 +204,12 @@ step_calls() {
 step_models() {
   build release
   "$python" -B -m pytest -q "$root/tests/e2e/models/test_real_models.py" \
+    --bin-dir "$root/build/release/bin"
+}
+
+step_wheels() {
+  build release
+  "$python" -B -m pytest -q "$root/tests/e2e/python/test_real_packages.py" \
     --bin-dir "$root/build/release/bin"
 }
 

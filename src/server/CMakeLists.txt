@@ -2,16 +2,7 @@
 # Embed the web page in the executable.
 file(GLOB web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
      "${PROJECT_SOURCE_DIR}/web/*.css" "${PROJECT_SOURCE_DIR}/web/*.svg")
-add_custom_command(
-  OUTPUT web_files.cpp
-  COMMAND "${CMAKE_COMMAND}" -D "FILES=${web_files}" -D OUT=web_files.cpp -P
-          "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
-  DEPENDS ${web_files} "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake"
-  VERBATIM)
-# A separate library, because a target with a generated source is not compiled until everything
-# that it links has been built.
-add_library(vcp_web_files STATIC "${CMAKE_CURRENT_BINARY_DIR}/web_files.cpp")
-target_include_directories(vcp_web_files PRIVATE system/routes)
+vcp_embed(web_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/ FILES ${web_files})
 
 # Each feature is in two libraries. `server` has its rules and cannot include HTTP; `rest` has its
 # folder routes/. The program adds daemon/.

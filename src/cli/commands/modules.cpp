@@ -37,11 +37,22 @@ Result<std::string> upload(Session& session, const std::string& path,
   return session.post("/modules" + query, bytes, is_binary ? "application/wasm" : "text/wat");
 }
 
-Result<std::string> add(Session& session, const ModuleArguments& arguments) {
+std::string naming_query(const ModuleArguments& arguments) {
   std::string query;
   if (!arguments.name.empty()) query = "?name=" + client::percent_encode(arguments.name);
   if (arguments.replace) query += "&replace=true";
-  return upload(session, arguments.file, query);
+  return query;
+}
+
+/// Deletes a published module, given its name, its id or the start of its id.
+Result<> unpublish(Session& session, const std::string& module) {
+  const auto remove = [&session](const std::string& id) {
+    return session.remove("/modules/" + client::percent_encode(id) + "?published=true");
+  };
+  Result<> removed = remove(module);
+  if (removed || removed.error().code != Code::not_found) return removed;
+  const auto id = find_id(session, *id_kind("MODULE"), module);
+  return id ? remove(*id) : removed;
 }
 
 constexpr auto kModuleColumns = std::to_array<Column>({
@@ -50,6 +61,7 @@ constexpr auto kModuleColumns = std::to_array<Column>({
     {"SIZE", "/size"},
     {"AGE", "/created_at", as_age},
     {"NAME", "/name"},
+    {"PUBLISHED", "/published"},
 });
 
 Result<std::string> get_module(Session& session, const std::string& module) {
@@ -67,6 +79,37 @@ Result<std::string> get_module(Session& session, const std::string& module) {
   return id ? session.get("/modules/" + *id) : id;
 }
 
+/// Declares the arguments that `add` and `publish` share, and returns the option for the name.
+CLI::Option* declare_upload(CLI::App& verb, ModuleArguments& arguments) {
+  verb.add_option("file", arguments.file, "WebAssembly file, binary or text")->required();
+  auto* name =
+      verb.add_option("--name", arguments.name, "a name to submit tasks with, such as python");
+  verb.add_flag("--replace", arguments.replace,
+                "take the name even if another module already has it")
+      ->needs(name);
+  verb.add_flag("--json", arguments.json, "print JSON");
+  return name;
+}
+
+void add_publishing(CLI::App& modules, Commands& commands) {
+  auto arguments = std::make_shared<ModuleArguments>();
+  CLI::App* publish_app = modules.add_subcommand(
+      "publish", "Upload a module that all owners can run by its name (administrators only)");
+  declare_upload(*publish_app, *arguments)->required();
+  commands.push_back({publish_app, [arguments](Session& s) -> Result<Exit> {
+                        if (arguments->name.empty()) return usage_error("--name: is empty");
+                        const std::string query = naming_query(*arguments) + "&published=true";
+                        return print_member(upload(s, arguments->file, query), "module_id",
+                                            arguments->json);
+                      }});
+
+  CLI::App* unpublish_app = modules.add_subcommand(
+      "unpublish", "Remove a published module that no task needs (administrators only)");
+  unpublish_app->add_option("name", arguments->id, "the published module's name or id")->required();
+  commands.push_back(
+      {unpublish_app, [arguments](Session& s) { return to_exit(unpublish(s, arguments->id)); }});
+}
+
 }  // namespace
 
 Result<ModuleSummary> find_module(Session& session, const std::string& module) {
@@ -75,21 +118,16 @@ Result<ModuleSummary> find_module(Session& session, const std::string& module) {
 }
 
 void add_modules(CLI::App& app, Commands& commands) {
-  CLI::App* modules = app.add_subcommand("modules", "Upload, list and remove modules");
+  CLI::App* modules = app.add_subcommand("modules", "Upload, publish, list and remove modules");
   auto arguments = std::make_shared<ModuleArguments>();
 
   CLI::App* add_app = modules->add_subcommand("add", "Upload a module and print its id");
-  add_app->add_option("file", arguments->file, "WebAssembly file, binary or text")->required();
-  auto* name =
-      add_app->add_option("--name", arguments->name, "a name to submit tasks with, such as python");
-  add_app
-      ->add_flag("--replace", arguments->replace,
-                 "take the name even if another module already has it")
-      ->needs(name);
-  add_app->add_flag("--json", arguments->json, "print JSON");
+  declare_upload(*add_app, *arguments);
   commands.push_back({add_app, [arguments](Session& s) {
-                        return print_member(add(s, *arguments), "module_id", arguments->json);
+                        const auto added = upload(s, arguments->file, naming_query(*arguments));
+                        return print_member(added, "module_id", arguments->json);
                       }});
+  add_publishing(*modules, commands);
 
   CLI::App* show_app = modules->add_subcommand("show", "Show a module");
   show_app->add_option("id", arguments->id, "the module, or its file")

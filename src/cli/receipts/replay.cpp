@@ -2,17 +2,16 @@
 // `vcp receipts replay`: verifies receipts, reruns their tasks, and checks that segments connect.
 #include <algorithm>
 #include <cstddef>
-#include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "files.hpp"
+#include "files/temporary_folder.hpp"
 #include "json/exact.hpp"
 #include "models/model_files.hpp"
 #include "output/print.hpp"
@@ -220,14 +219,9 @@ Result<Exit> replay_command(Session& session, ReplayArguments arguments,
     arguments.files.insert(arguments.files.end(), model.files.begin(), model.files.end());
   }
   VCP_TRY_ASSIGN(auto policy, read_policy(session, arguments.trust));
-  std::error_code error;
-  std::string directory = (std::filesystem::temp_directory_path(error) / "vcp-replay-XXXXXX");
-  if (error || ::mkdtemp(directory.data()) == nullptr) {
-    return fail(Code::io, "cannot create a temporary directory");
-  }
-  Result<Exit> exit = Replayer(session, arguments, std::move(policy), directory, program).replay();
-  std::filesystem::remove_all(directory, error);
-  return exit;
+  return with_temporary_folder("vcp-replay", [&](const std::string& directory) {
+    return Replayer(session, arguments, std::move(policy), directory, program).replay();
+  });
 }
 
 }  // namespace

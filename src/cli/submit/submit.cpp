@@ -10,6 +10,7 @@
 #include "files/files.hpp"
 #include "files/output_file.hpp"
 #include "output/print.hpp"
+#include "packages.hpp"
 #include "proofs/commitments.hpp"
 #include "proofs/proved_call.hpp"
 #include "submission.hpp"
@@ -27,6 +28,7 @@ constexpr std::uint64_t kDefaultOutMb = 1024;
 struct SubmitArguments {
   Submission submission;
   std::string out;  ///< the folder for output files; if empty, they stay on the server
+  std::vector<std::string> packages;
   bool wait = false;
   bool no_wait = false;
   bool json = false;
@@ -107,6 +109,9 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   if (const auto conflict = find_proving_conflict(arguments); !conflict.empty()) {
     return usage_error(conflict);
   }
+  if (!arguments.packages.empty() && !starts_python_program(arguments.submission.argv)) {
+    return usage_error("--package: the arguments must begin with a script, -c CODE or -m MODULE");
+  }
   if (!arguments.out.empty()) {
     VCP_TRY(make_folder(arguments.out));
   }
@@ -119,6 +124,8 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
 
   VCP_TRY_ASSIGN(auto files, map_files(arguments.submission.files));
   VCP_TRY(add_script(arguments.submission, files));
+  VCP_TRY(
+      add_packages(session, arguments.packages, program.module_id, arguments.submission, files));
   const Result<> fine = arguments.submission.out_mb ? check_no_files_in_out(files) : Result<>();
   if (!fine) return usage_error(fine.error().message);
   VCP_TRY_ASSIGN(const auto sent, send_files(session, files));
@@ -148,6 +155,10 @@ void add_submit(CLI::App& app, Commands& commands) {
                "prove the call with NAME.zkey and the files from vcp circuits compile -o NAME");
   prove->type_name("NAME")->excludes("--circuit")->excludes("--verify");
   declare_salt(*submit_app, arguments->salt);
+  declare_packages(*submit_app, arguments->packages)
+      ->excludes(prove)
+      ->excludes("--circuit")
+      ->excludes("--function");
   auto* wait = submit_app->add_flag("--wait", arguments->wait, "wait for the result (the default)");
   submit_app->add_flag("--no-wait", arguments->no_wait, "print the task's id and exit")
       ->excludes(wait)

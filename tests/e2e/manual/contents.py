@@ -17,8 +17,9 @@ QUICK = ["README.md", "SECURITY.md", "examples/README.md",
 SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
         *_in("docs/guides", "circuits federated-learning programs proving python")]
 
-# test_real_models.py: this needs the inference program and the models.
-LONG = ["docs/guides/models.md"]
+# test_real_models.py and test_real_packages.py: these need the inference program and the models, or
+# packages from PyPI.
+LONG = _in("docs/guides", "models python-packages")
 
 # test_manual_operations.py: these need a machine with systemd.
 OPERATIONS = _in("docs/operating", "backups coordinator nodes postgresql")

@@ -97,10 +97,11 @@ class AsyncFunction(Generic[P, T]):
         because the rest of the file may have defined them since the decorator ran."""
         definition = {**_definition(self._source, self._stand_in), "exact": self._exact}
         name = self._source.function.__name__
-        found = await environment(self._work, self._packages, frozenset())
+        requirements = self._options.get("requirements")
+        found = await environment(self._work, self._packages, frozenset(), requirements)
         module, definition["path"] = found.module, found.path
-        files = [*(self._options.get("files") or ()), *found.files]
-        terms = await self._work.with_files({**self._options, "files": files or None})
+        definition["installers"] = found.installers
+        terms = await self._work.with_files(found.added_to(self._options))
 
         def prepare(args: tuple[Any, ...], options: dict[str, Any]) -> Prepared:
             try:

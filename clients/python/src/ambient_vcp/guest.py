@@ -134,6 +134,8 @@ def define(asked: dict[str, Any]) -> Any:
     home = sys.modules[asked["module"]] = types.ModuleType(asked["module"])
     names = vars(home)
     sys.path += asked.get("path", ())
+    for installer in asked.get("installers", ()):
+        __import__(installer).install()
     for module in asked["submodules"]:
         __import__(module)
     for alias, (module, member) in asked["imports"].items():

@@ -27,6 +27,7 @@ from .arguments import names_a_file
 from .claims import Request
 from .errors import ApiError, MeshError, warn
 from .files import listed
+from .packages.remote import Packages
 from .submission import INLINE_BYTES, Input, Program, batches, read_program, with_input
 from .transport import BUSY, LATER, SOON, Api, once
 from .uploads.content import Content
@@ -69,6 +70,7 @@ class Work:
 
     def __init__(self, api: Api, python: Program | None) -> None:
         self.waiting = Waiting(api)
+        self.packages = Packages(self, api)
         self._api = api
         self._python = python
         self._uploader = Uploader(api)
@@ -109,7 +111,7 @@ class Work:
 
     async def interpreter(self) -> str:
         """Returns the module that runs functions. Uploads it if the coordinator does not have
-        it."""
+        it. An installation without a copy uses the module that the mesh calls `python`."""
         if self._python is not None:
             return await self.upload(self._python)
         id = f"sha256:{interpreter.SHA256}"
@@ -118,9 +120,22 @@ class Work:
             # An administrator also sees the modules of other owners, but cannot run them.
             if await self._uploader.exists(f"/modules/{id}", own="true"):
                 return id
+            if not interpreter.FILE.exists():
+                return await self._published_interpreter("python")
             return await self.upload(interpreter.read())
 
         return await self._once(b"interpreter", upload)
+
+    async def _published_interpreter(self, name: str) -> str:
+        try:
+            return await self._find(name)
+        except FileNotFoundError:
+            raise MeshError(
+                "this installation has no interpreter for functions, and the mesh has no module "
+                f"called {name}. Its operator can build one with clients/python/interpreter/build "
+                f"and run `vcp modules publish clients/python/src/ambient_vcp/{name}.wasm --name "
+                f"{name}`. Or install the package from a wheel, which contains the interpreter"
+            ) from None
 
     async def _once(self, key: bytes, upload: Callable[[], Coroutine[Any, Any, str]]) -> str:
         """Runs an upload once. Concurrent and later callers get the same id."""

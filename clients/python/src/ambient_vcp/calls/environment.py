@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
+
+from ..packages.bundle import FOLDER, INSTALLER
 
 if TYPE_CHECKING:
     from ..work import Work
@@ -19,11 +21,38 @@ class Environment:
     files: list[Any] = field(default_factory=list)  # more items for the option `files`
     path: list[str] = field(default_factory=list)  # entries for sys.path
     provides: frozenset[str] = frozenset()  # top-level modules beyond the standard library
+    installers: list[str] = field(default_factory=list)  # modules whose install() must run first
+    scratch_bytes: int = 0  # the space that the installers need
+
+    def added_to(self, options: Mapping[str, Any]) -> dict[str, Any]:
+        """Returns a task's options with the files and the scratch space of this environment."""
+        added = {**options, "files": [*(options.get("files") or ()), *self.files] or None}
+        if self.scratch_bytes:
+            limits = options.get("limits") or {}
+            scratch_bytes = limits.get("scratch_bytes", 0) + self.scratch_bytes
+            added["limits"] = {**limits, "scratch_bytes": scratch_bytes}
+        return added
 
 
-async def environment(work: Work, packages: Sequence[str], imports: frozenset[str]) -> Environment:
+async def environment(
+    work: Work,
+    packages: Sequence[str],
+    imports: frozenset[str],
+    requirements: Mapping[str, Any] | None = None,
+) -> Environment:
     """Returns the environment for calls with the option `packages`, whose code and arguments need
-    the top-level modules `imports`. The caller reports those that are not provided."""
-    if packages:
-        raise TypeError("packages= is not supported by this version")
-    return Environment(await work.interpreter())
+    the top-level modules `imports`. The caller reports those that are not provided.
+    `requirements` is the calls' option of that name."""
+    if not packages:
+        return Environment(await work.interpreter())
+    bundle = await work.packages.resolve(packages)
+    module = await work.interpreter()
+    files = await work.packages.files(bundle, module, requirements or {})
+    return Environment(
+        module,
+        files=[*files.items()],
+        path=[f"/{FOLDER}"],
+        provides=bundle.modules,
+        installers=[INSTALLER],
+        scratch_bytes=bundle.unpacked_mb << 20,
+    )

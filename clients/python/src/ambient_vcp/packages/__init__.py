@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Brings pure-Python packages into the sandbox.
+
+`resolver` finds their files, `archive` packs and compiles them, `bundle` caches the archives, and
+`loader` unpacks them in a task. `vcp` embeds these modules and starts them through `command`, so
+only `remote` may import the rest of the client or its dependencies.
+"""
