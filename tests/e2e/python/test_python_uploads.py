@@ -108,6 +108,9 @@ def test_an_upload_over_the_limit_says_so(start_daemon, tmp_path):
     with Mesh(daemon.url, daemon.admin_token, ca_file=daemon.ca_file) as mesh:
         with pytest.raises(ApiError, match=said):
             mesh.submit(ECHO, files=[sparse_file(tmp_path / "large", 2 * MIB)])
+        with pytest.raises(ApiError, match=said) as refusal:
+            list(mesh.map(ECHO, inputs=["small", tmp_path / "large"]))
+        assert refusal.value.index == 1
 
 
 class ImpatientProxy(socketserver.BaseRequestHandler):

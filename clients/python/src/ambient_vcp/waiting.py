@@ -25,9 +25,8 @@ TOGETHER = 200  # tasks that are read or cancelled with one request
 IDLE_SECONDS = 10  # how long the connection stays open without pending tasks
 SILENCE_SECONDS = 40  # read timeout; the coordinator sends a keep-alive every 15 seconds
 CANCEL_SECONDS = 20  # how long a caller waits for a cancellation to be confirmed
-PAUSE_SECONDS_PER_TASK = 0.0001
-LONGEST_PAUSE_SECONDS = 0.05
-BACKLOG_BYTES = 16 * 1024  # After a part of this size, more events are probably waiting.
+PAUSE_SECONDS = 0.0002  # between two requests for results, per pending task
+LONGEST_PAUSE_SECONDS = 0.1
 
 # Most events do not report a final status. Filtering them out is faster than parsing them.
 ENDS = re.compile("|".join(f'"{status}"' for status in TaskInfo.ENDED).encode())
@@ -282,7 +281,6 @@ class Waiting:
             self._connection += 1
             self._connected = True
             self._read_soon(*self._tasks)
-            received = 0
             try:
                 async for events in events_of(answer, ENDS):
                     for event in events:
@@ -295,21 +293,12 @@ class Waiting:
                             self._early.add(id)
                     if not self._tasks and time.monotonic() > self._asked_at + IDLE_SECONDS:
                         return
-                    await self._let_events_accumulate(answer.num_bytes_downloaded - received)
-                    received = answer.num_bytes_downloaded
             except httpx.TransportError:
                 pass
             finally:
                 self._connected = False
                 await answer.aclose()
             await asyncio.sleep(0.1)
-
-    async def _let_events_accumulate(self, received: int) -> None:
-        """Pauses while many tasks are pending. Fetching a few results costs almost as much
-        processor time as fetching a hundred, and the nodes do not wait for this client."""
-        pause = min(len(self._tasks) * PAUSE_SECONDS_PER_TASK, LONGEST_PAUSE_SECONDS)
-        if pause >= 0.001 and received < BACKLOG_BYTES:
-            await asyncio.sleep(pause)
 
     def _read_soon(self, *ids: str) -> None:
         self._to_read.update(dict.fromkeys(ids))
@@ -326,6 +315,16 @@ class Waiting:
                 self._news.clear()
             if ids := [id for id in ids if id in self._tasks]:
                 await self._read_all(ids)
+                if len(ids) > 1:  # A caller that runs tasks one by one is never delayed.
+                    await self._let_results_accumulate()
+
+    async def _let_results_accumulate(self) -> None:
+        """Pauses while many tasks are pending, because a request costs as much processor time as
+        dozens of results. The pause shrinks to nothing for the last tasks."""
+        running = len(self._tasks) - len(self._to_read)
+        pause = min(running * PAUSE_SECONDS, LONGEST_PAUSE_SECONDS)
+        if pause >= 0.002 and len(self._to_read) < TOGETHER:
+            await asyncio.sleep(pause)
 
     async def _read_all(self, ids: list[str]) -> None:
         asked = {"ids": ",".join(ids)}

@@ -185,17 +185,21 @@ class Work:
             warn(f"the input is the text {name!r}; use Path({name!r}) for that file")
         blobs: set[str] = set()
 
-        async def ready(submission: Submitted) -> Ready:
-            body, content = submission[0], await Content.load(submission[1])
+        async def ready(index: int) -> Ready:
+            body, content = batch[index][0], await Content.load(batch[index][1])
             if content.size and body.keys() & {"input", "inputs", "input_blob"}:
                 raise TypeError("a task has one standard input, but two were given")
             if content.size <= INLINE_BYTES:
                 return with_input(body, content.read()), self._request(body, content)
             if content.id not in blobs:
-                blobs.add(await self._uploader.blob(content))
+                try:
+                    blobs.add(await self._uploader.blob(content))
+                except ApiError as error:
+                    error.index = index
+                    raise
             return {**body, "input_blob": content.id}, self._request(body, content)
 
-        return await for_each(batch, ready)
+        return await for_each(range(len(batch)), ready)
 
     def _request(self, body: dict[str, Any], input: Content | None) -> Request:
         knows_module = body["module_id"] not in self._named_by_server

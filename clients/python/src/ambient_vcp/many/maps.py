@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import inspect
-import os
 import time
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Iterator, Sequence, Sized
 from dataclasses import dataclass
@@ -109,8 +108,8 @@ class _Reader:
         try:
             body, input = self._prepare(row)
             # The input's producer may close or overwrite a file once it is asked for the next one.
-            is_mutable = isinstance(input, (os.PathLike, bytearray)) or hasattr(input, "read")
-            submission = body, Content.of(input) if is_mutable else input
+            is_constant = input is None or isinstance(input, (bytes, str))
+            submission = body, input if is_constant else Content.of(input)
         except Exception as error:
             name_item(error, index, shown(row))
             raise
