@@ -89,6 +89,13 @@ def test_a_script_imports_packages_and_the_modules_beside_it(vcp, tmp_path):
     assert json.loads(ran.stdout) == ["__main__", ["main.py", "one"], "typed", "beside", REPORT]
 
 
+def test_a_file_that_a_script_leaves_open_is_written(vcp, tmp_path):
+    (tmp_path / "main.py").write_text(
+        "def cycle(): pass\nfile = open('/out/result', 'w')\nfile.write('kept')")
+    vcp("submit", "python", "main.py", "--package", "atlas", "--out", "results", cwd=tmp_path)
+    assert (tmp_path / "results/result").read_text() == "kept"
+
+
 @pytest.mark.parametrize("arguments, printed", [
     (["-m", "atlas", "x"], b"__main__ ['x']\n"),
     (["-c", "import atlas, sys; print(atlas.POLE, sys.argv)", "x"], b"90 ['-c', 'x']\n")])

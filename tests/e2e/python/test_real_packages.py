@@ -69,7 +69,8 @@ def test_without_python_3_11_one_rechecked_task_compiles_for_both_clients(mesh, 
 
     assert offset() == [5.5, True]
     script = "import os, pytz; print(os.path.exists(pytz.__cached__))"
-    ran = vcp("submit", "python", "--package", "pytz", "--", "-c", script, timeout=600)
+    ran = vcp("submit", "python", "--package", "pytz", "--", "-c", script, timeout=600,
+              env={"VCP_COMPILE_PACKAGES": "mesh"})
     assert ran.stdout == b"True\n", ran.stderr
 
     _, second, _, first = (task.data for task in mesh.tasks(limit=4))

@@ -36,7 +36,7 @@ def install() -> None:
 
 
 def _write(path: str, content: bytes) -> None:
-    with open(f"{SITE}/{path}", "wb", buffering=0) as file:
+    with open(f"{SITE}/{path}", "wb") as file:
         file.write(content)
 
 
@@ -56,30 +56,34 @@ class BytecodeUnpacker:
     def find_spec(self, name: str, path: object, target: object = None) -> None:
         *parents, last = name.split(".")
         for folders, stem in (([*parents, last], "__init__"), (parents, last)):
-            file = f"{stem}.{sys.implementation.cache_tag}.pyc"
-            if (place := self._places.pop("/".join([*folders, "__pycache__", file]), None)) is None:
-                continue
             cache = "/".join([*folders, "__pycache__"])
-            os.makedirs(f"{SITE}/{cache}", exist_ok=True)
-            with open(f"{FOLDER}/bytecode", "rb") as archive:
-                archive.seek(place[0])
-                _write(f"{cache}/{file}", archive.read(place[1]))
+            file = f"{cache}/{stem}.{sys.implementation.cache_tag}.pyc"
+            if file in self._places:
+                offset, size = self._places.pop(file)
+                os.makedirs(f"{SITE}/{cache}", exist_ok=True)
+                with open(f"{FOLDER}/bytecode", "rb") as archive:
+                    archive.seek(offset)
+                    _write(file, archive.read(size))
 
 
 def run(first: str, *arguments: str) -> None:
     """Runs a program as `python` would with these arguments."""
-    import runpy
-
+    # runpy's public functions use a temporary module, whose open files may not be flushed at exit.
     main = sys.modules["__main__"] = types.ModuleType("__main__")
     if first == "-c":
         sys.path[0], sys.argv = "", ["-c", *arguments[1:]]
         exec(compile(arguments[0], "<string>", "exec", dont_inherit=True), vars(main))
     elif first == "-m":
+        import runpy
+
         sys.path[0], sys.argv = os.getcwd(), ["-m", *arguments[1:]]
-        runpy.run_module(arguments[0], run_name="__main__", alter_sys=True)
+        runpy._run_module_as_main(arguments[0])  # type: ignore[attr-defined]
     else:
-        sys.path[0], sys.argv = os.path.dirname(os.path.abspath(first)), [first, *arguments]
-        runpy.run_path(first, run_name="__main__")
+        main.__file__ = script = os.path.abspath(first)
+        sys.path[0], sys.argv = os.path.dirname(script), [first, *arguments]
+        with open(script, "rb") as file:
+            code = compile(file.read(), script, "exec", dont_inherit=True)
+        exec(code, vars(main))
 
 
 if __name__ == "__main__":
