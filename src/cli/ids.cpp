@@ -60,6 +60,9 @@ Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
     VCP_TRY_ASSIGN(std::string id, string_member(item, kind.member));
     if (without_prefix(id).starts_with(without_prefix(id_prefix))) found.push_back(std::move(id));
   }
+  // A list can have an upload twice: from two owners, or as an owner's and as a published module.
+  std::ranges::sort(found);
+  found.erase(std::ranges::unique(found).begin(), found.end());
   return found;
 }
 

@@ -137,4 +137,10 @@ def test_vcp_publishes_lists_and_unpublishes(server, vcp, wat, name):
     assert vcp("modules", "unpublish", name).returncode == 0
     assert b"no such published module" in vcp("modules", "unpublish", name).stderr
     assert ok(server.admin.get(f"modules/{name}"))["module_id"] == own
-    assert vcp("modules", "unpublish", publish(server, name)[:19]).returncode == 0
+
+
+def test_a_short_id_finds_a_published_module_that_an_owner_has_too(server, client, vcp, name):
+    source = modules.unlabelled()
+    module = publish(server, name, source)
+    tasks.upload(client, source)
+    assert vcp("modules", "unpublish", module[:19]).returncode == 0
