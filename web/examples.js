@@ -246,6 +246,8 @@ const kCommands = {
   post_tasks_id_cancel: kParkedTask + call("tasks/$ID/cancel", kPost),
   post_tasks_cancel: kParkedTask + call("tasks/cancel?ids=$ID", kPost),
   post_tasks_id_retry: kEndedTask + call("tasks/$ID/retry", kPost),
+  post_tasks_id_retry_dependents:
+    kParkedTask + prepare("tasks/$ID/cancel", kPost) + call("tasks/$ID/retry/dependents", kPost),
   delete_tasks_id: kEndedTask + call("tasks/$ID", kDelete),
   // The bulk deletion examples select only what they created.
   post_tasks_delete:
@@ -258,6 +260,7 @@ const kCommands = {
   get_sets_id_tasks: kNewSet + call("sets/$ID/tasks"),
   post_sets_id_cancel: kNewSet + call("sets/$ID/cancel", kPost),
   post_sets_id_retry: kNewSet + call("sets/$ID/retry", kPost),
+  post_sets_id_retry_dependents: kNewSet + call("sets/$ID/retry/dependents", kPost),
   delete_sets_id: kNewSet + prepare("sets/$ID/cancel", kPost) + call("sets/$ID", kDelete),
   post_sets_delete:
     kNewName +

@@ -83,6 +83,7 @@ declare namespace Api {
     next_segment?: string;
     set_id?: string;
     set_index?: number;
+    segment_index?: number;
   }
 
   /** Lists leave out the output, the log and the files. */

@@ -29,6 +29,7 @@ const tagLink = (tag) => make("a", { href: `#/tasks?tag=${encodeURIComponent(tag
 /** @param {Api.TaskInfo} task */
 function summary(task) {
   const ran = task.result;
+  const segment = task.segment_index ?? task.set_index ?? 0;
   const tags = Object.entries(task.tags ?? {}).map((tag) => tag.join("="));
   return facts([
     ["Name", task.name],
@@ -38,7 +39,7 @@ function summary(task) {
         make("a", { href: `#/sets/${task.set_id}` }, `task ${task.set_index} of its set`),
     ],
     ...Object.entries(task.parameters ?? {}),
-    ["Segment", task.segments && `${(task.set_index ?? 0) + 1} of up to ${count(task.segments)}`],
+    ["Segment", task.segments && `${segment + 1} of up to ${count(task.segments)}`],
     ["Of the run", task.run_progress],
     [
       "Continued by",

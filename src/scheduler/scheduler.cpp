@@ -200,9 +200,10 @@ void Scheduler::close_polls() { parts_->polls.close(); }
 Result<TaskPtr> Scheduler::submit(Time now, TaskSpec&& spec, std::optional<TaskStatus> replaced) {
   Parts& parts = at(now);
   VCP_TRY(parts.queues.check_quota(spec.owner));
-  VCP_TRY(parts.dependencies.check(spec));
+  VCP_TRY(parts.dependencies.check(spec, /*is_retry=*/replaced.has_value()));
   if (spec.segments && !spec.set) parts.segments.begin_run(spec);
   VCP_TRY(parts.sets.claim_position(spec, replaced));
+  if (spec.segments && !spec.segment) Segments::begin_run_in_set(spec);
   require_features(spec);
   TaskEntry& entry = parts.tasks.create(std::move(spec));
   if (entry.record->spec->after.is_default()) {
@@ -258,7 +259,11 @@ Result<TaskPtr> Scheduler::cancel(Time now, const TaskId& id, std::string why) {
               "the task has already ended with status " + std::string(to_string(ended->status)));
 }
 
-std::vector<TaskPtr> Scheduler::continue_runs(Time now) { return at(now).segments.continue_runs(); }
+std::vector<TaskPtr> Scheduler::continue_runs(Time now) {
+  Parts& parts = at(now);
+  parts.results.settle_undecided_gas();  // This can complete a segment.
+  return parts.segments.continue_runs();
+}
 
 // --- Sets
 
@@ -353,6 +358,10 @@ Changes Scheduler::take_changes(std::uint64_t commit) {
 TaskPtr Scheduler::find_task(const TaskId& id) const { return parts_->tasks.find(id); }
 SetPtr Scheduler::find_set(const SetId& id) const { return parts_->sets.find(id); }
 bool Scheduler::is_awaited(const WorkId& id) const { return parts_->successors.is_awaited(id); }
+
+bool Scheduler::is_cancelling() const {
+  return parts_->sets.has_abandoned() || parts_->successors.has_released_failure();
+}
 
 NodePtr Scheduler::find_node(const NodeId& id) const {
   const std::optional<Handle> node = parts_->nodes.find(id);

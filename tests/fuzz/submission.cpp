@@ -8,6 +8,8 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "tasks/short_ids.hpp"
+
 namespace {
 
 using namespace vcp;
@@ -41,6 +43,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto submission = rest::parse_submission(*body);
   if (submission) {
     check(submission->spec);
+    require(submission->short_set_id.empty() || submission->spec.set.has_value());
+    for (const auto& [position, text] : submission->short_after) {
+      require(position < submission->spec.after->work.size() && server::is_short_id(text));
+    }
   } else {
     const Error& error = submission.error();
     require(error.code == Code::invalid && !error.fields.empty());

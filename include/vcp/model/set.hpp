@@ -96,6 +96,9 @@ struct SetPosition {
 
   SetId set;
   std::uint32_t index = kNext;
+  /// The segment's number, if the task at this index runs in segments. Each segment then takes over
+  /// the index. Unset in a run that is a set by itself, where `index` counts the segments.
+  std::optional<std::uint32_t> segment = {};
 
   friend bool operator==(const SetPosition&, const SetPosition&) = default;
 };
@@ -103,6 +106,7 @@ struct SetPosition {
 template <class Visitor>
 void describe(Visitor& visit, Is<SetPosition> auto& r) {
   visit(r.set, r.index);
+  visit(r.segment, {.since = 5});
 }
 
 }  // namespace vcp::model

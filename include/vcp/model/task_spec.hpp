@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -77,7 +78,7 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
 struct BorrowedFiles {
   std::string path;
   WorkId from;            ///< A task, or a set. A set's tasks get folders named by index.
-  std::string from_path;  ///< The file to borrow. If empty, all files go into the folder `path`.
+  std::string from_path;  ///< The file to borrow, or a set's folder. If empty, all files.
 
   friend bool operator==(const BorrowedFiles&, const BorrowedFiles&) = default;
 };
@@ -155,6 +156,14 @@ void describe(Visitor& visit, Is<Lineage> auto& r) {
 struct After {
   std::vector<WorkId> work = {};
   AfterFailure on_failure = AfterFailure::cancel;
+  /// The sets in `work` of which the task needs only some tasks. Their other tasks may fail.
+  std::vector<WorkId> partly_needed = {};
+
+  /// Returns whether the task is cancelled if this predecessor does not complete.
+  [[nodiscard]] bool needs_success_of(const WorkId& id) const {
+    return on_failure == AfterFailure::cancel &&
+           std::ranges::find(partly_needed, id) == partly_needed.end();
+  }
 
   friend bool operator==(const After&, const After&) = default;
 };
@@ -162,6 +171,7 @@ struct After {
 template <class Visitor>
 void describe(Visitor& visit, Is<After> auto& r) {
   visit(r.work, r.on_failure);
+  visit(r.partly_needed, {.since = 5});
 }
 
 /// The largest integer that a receipt can hold (RFC 8785).
@@ -234,8 +244,16 @@ struct TaskSpec {
     return reuse && !seed ? std::optional<std::uint64_t>(0) : seed;
   }
 
+  /// Returns the number of this segment in its run, from 0. The task must be in a set.
+  [[nodiscard]] std::uint32_t segment_index() const { return set->segment.value_or(set->index); }
+
+  /// Returns whether this is a segment of a run that has a set to itself.
+  [[nodiscard]] bool is_set_a_run() const { return segments && set && !set->segment; }
+
   /// Returns whether this is a segment that may be followed by another.
-  [[nodiscard]] bool may_continue() const { return segments && set && set->index + 1 < *segments; }
+  [[nodiscard]] bool may_continue() const {
+    return segments && set && segment_index() + 1 < *segments;
+  }
 
   /// Returns whether the files that the program writes are part of its result.
   [[nodiscard]] bool keeps_files() const { return limits.files_bytes > 0; }

@@ -157,6 +157,9 @@ class Scheduler {
 
   /// Returns whether an active task is waiting for this task or set to end, or needs its files.
   [[nodiscard]] bool is_awaited(const WorkId& id) const;
+
+  /// Returns whether `place` still has to cancel the tasks of a set or the successors of a failure.
+  [[nodiscard]] bool is_cancelling() const;
   [[nodiscard]] Counts counts() const;
 
   /// Returns how many of the current nodes registered with the join token.

@@ -16,6 +16,11 @@ constexpr std::string_view kStoppedByPredecessor = ", which it was to come after
 
 }  // namespace
 
+std::string stopped_by_predecessor(std::string cause) {
+  cause += kStoppedByPredecessor;
+  return cause;
+}
+
 bool was_stopped_by_predecessor(const Task& task) {
   return task.status == TaskStatus::cancelled && task.detail.ends_with(kStoppedByPredecessor);
 }
@@ -26,7 +31,7 @@ void Dependencies::start() {
   }
 }
 
-Result<> Dependencies::check(const TaskSpec& spec) const {
+Result<> Dependencies::check(const TaskSpec& spec, bool is_retry) const {
   const After& after = *spec.after;
   const WorkId own_set{spec.set ? spec.set->set.bytes : WorkId{}.bytes};
   for (std::size_t i = 0; i < after.work.size(); ++i) {
@@ -38,7 +43,7 @@ Result<> Dependencies::check(const TaskSpec& spec) const {
         (task && task->record->spec->owner != spec.owner)) {
       return fail_field(pointer, "there is no such task or set");
     }
-    if (after.on_failure == AfterFailure::cancel && has_failed(before)) {
+    if (has_failed(before) && after.needs_success_of(before)) {
       return fail_field(pointer, "has ended without completing");
     }
     if (!spec.set || !is_open(before)) continue;
@@ -47,7 +52,9 @@ Result<> Dependencies::check(const TaskSpec& spec) const {
     }
     const bool is_sibling =
         task && task->record->spec->set && task->record->spec->set->set == spec.set->set;
-    if (before > own_set && !is_sibling) {
+    // A retry can name a newer task only because that task has replaced one of its predecessors.
+    const bool is_replacement = is_retry && task != nullptr;
+    if (before > own_set && !is_sibling && !is_replacement) {
       return fail_field(pointer, "is newer than the task's set, and could be waiting for it");
     }
   }
@@ -58,7 +65,7 @@ void Dependencies::wait(TaskEntry& entry) {
   const After& after = *entry.record->spec->after;
   bool waits = false;
   for (const WorkId& before : after.work) {
-    const bool decides = after.on_failure == AfterFailure::cancel && has_failed(before);
+    const bool decides = has_failed(before) && after.needs_success_of(before);
     if (!decides && !is_open(before)) continue;
     successors_.add(before, entry.record->id);
     waits = true;
@@ -67,11 +74,11 @@ void Dependencies::wait(TaskEntry& entry) {
 }
 
 std::optional<Dependencies::Stopped> Dependencies::process_released() {
-  const auto [id, failure] = successors_.take_released();
+  const auto [id, predecessor, failure] = successors_.take_released();
   TaskEntry* const entry = tasks_.find_active(id);
   if (entry == nullptr) return std::nullopt;  // The task was cancelled.
-  if (!failure.empty() && entry->record->spec->after->on_failure == AfterFailure::cancel) {
-    return Stopped{*entry, failure + std::string(kStoppedByPredecessor)};
+  if (!failure.empty() && entry->record->spec->after->needs_success_of(predecessor)) {
+    return Stopped{*entry, stopped_by_predecessor(failure)};
   }
   if (!still_waits(*entry->record)) begin(*entry);
   return std::nullopt;

@@ -22,7 +22,8 @@ namespace vcp::scheduler {
 /// Keeps a task out of the queues until all of its predecessors have ended.
 ///
 /// Cycles are impossible: a task can only wait for older tasks and sets. A task in a set can only
-/// wait for tasks and sets that are older than its set, or for other tasks in the same set.
+/// wait for tasks and sets that are older than its set, or for other tasks in the same set. A
+/// retry that takes the place of an earlier task counts as being as old as that task.
 class Dependencies {
  public:
   /// A task whose predecessor did not complete, and the detail that it must be cancelled with.
@@ -41,7 +42,7 @@ class Dependencies {
   void start();
 
   /// Fails if a new task names a predecessor that it may not wait for.
-  [[nodiscard]] Result<> check(const TaskSpec& spec) const;
+  [[nodiscard]] Result<> check(const TaskSpec& spec, bool is_retry) const;
 
   /// Makes a task that has never run wait for its predecessors, or begins it if all have ended.
   void wait(TaskEntry& entry);

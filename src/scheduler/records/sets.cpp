@@ -96,7 +96,7 @@ Result<> Sets::claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced
   if (replaced) {
     Set& set = edit(*entry, true);
     --(replaced == TaskStatus::failed ? set.failed : set.cancelled);
-    if (spec.segments) set.spec.tasks = *spec.segments;  // The run may continue from here.
+    if (spec.is_set_a_run()) set.spec.tasks = *spec.segments;  // The run may continue from here.
     set.ended_before_busy = std::min(set.ended_before_busy, set.ended());
     return {};
   }
@@ -119,6 +119,8 @@ void Sets::count(const Task& task, int step) {
   if (entry == nullptr) return;
   if (is_final(task.status)) return count_end(*entry, task);
   if (step > 0) entry->active.insert(task.id);
+  // The next segment of a task can arrive after the set was cancelled.
+  if (!entry->record->given_up.empty()) given_up_.insert(entry->record->id);
   if (task.status == TaskStatus::pending) return;
   Set& set = edit(*entry, false);
   adjust(set.running, step);
@@ -132,9 +134,11 @@ void Sets::count_end(Entry& entry, const Task& task) {
   entry.active.erase(task.id);
   if (entry.active.empty()) given_up_.erase(set.id);
   set.updated_at = clock_.wall_clock();
-  // A run ends with the first segment that does not ask to be continued.
-  if (task.spec->segments && task.status == TaskStatus::completed && !task.wants_next()) {
-    set.spec.tasks = set.submitted;
+  if (task.spec->segments && task.status == TaskStatus::completed) {
+    // The next segment takes over this index in the same cycle, so the task does not count yet.
+    if (task.spec->set->segment && task.wants_next()) return;
+    // A run ends with the first segment that does not ask to be continued.
+    if (task.spec->is_set_a_run() && !task.wants_next()) set.spec.tasks = set.submitted;
   }
   ++(task.status == TaskStatus::completed ? set.completed
      : task.status == TaskStatus::failed  ? set.failed

@@ -16,7 +16,7 @@ void Successors::release(const WorkId& predecessor, std::string failure) {
 
 Successors::Released Successors::take_released() {
   Batch& first = released_.front();
-  Released next{first.tasks.front(), first.failure};
+  Released next{first.tasks.front(), first.predecessor, first.failure};
   first.tasks.erase(next.task);
   if (first.tasks.empty()) {
     if (!next.failure.empty()) released_failures_.erase(released_failures_.find(first.predecessor));

@@ -19,6 +19,7 @@ class Successors {
   /// A task whose predecessor has ended.
   struct Released {
     TaskId task;
+    WorkId predecessor;
     std::string failure;  ///< How the predecessor ended. Empty if it completed.
   };
 
@@ -28,6 +29,7 @@ class Successors {
   void release(const WorkId& predecessor, std::string failure);
 
   [[nodiscard]] bool has_released() const { return !released_.empty(); }
+  [[nodiscard]] bool has_released_failure() const { return !released_failures_.empty(); }
   [[nodiscard]] Released take_released();
 
   /// Counts a task as a borrower of the files that `spec` names. `return_files` undoes this.

@@ -55,7 +55,11 @@ TaskSpec next_segment(const Task& ended) {
   next.seed = seed_from(std::to_string(*next.seed));
   next.segment = *result.segment;
   next.files = with_state(next.files, result.written->files);
-  next.set = SetPosition{.set = next.set->set};
+  const SetPosition& place = *ended.spec->set;
+  next.set =
+      place.segment
+          ? SetPosition{.set = place.set, .index = place.index, .segment = *place.segment + 1}
+          : SetPosition{.set = place.set};
   next.after = BoxedDefault<After>();
   next.lineage = Lineage{.previous = Link{.task = ended.id}};  // Its receipt is not issued yet.
   return next;
@@ -71,6 +75,14 @@ void Segments::begin_run(TaskSpec& spec) {
   spec.set = SetPosition{.set = run->id};
   if (spec.segment) return;  // The task replays a later segment.
   if (!spec.seed) spec.seed = seed_from(run->id.to_string());
+  spec.segment = Segment();
+}
+
+void Segments::begin_run_in_set(TaskSpec& spec) {
+  SetPosition place = *spec.set;
+  place.segment = 0;
+  spec.set = place;
+  if (!spec.seed) spec.seed = seed_from(place.set.to_string() + '/' + std::to_string(place.index));
   spec.segment = Segment();
 }
 
@@ -92,7 +104,7 @@ void Segments::drop_state(Task& ended) {
     result->written = std::move(written);
     node_result.result = std::move(result);
   }
-  if (ended.spec->set->index == 0) return;  // The first segment has only the submitted files.
+  if (ended.spec->segment_index() == 0) return;  // It has only the submitted files.
   auto spec = std::make_shared<TaskSpec>(*ended.spec);
   TaskFiles files = *spec->files;
   std::vector<bool> is_given(files.contents.size());
@@ -111,7 +123,9 @@ std::vector<TaskPtr> Segments::continue_runs() {
   for (const TaskId& id : std::exchange(unfinished_, {})) {
     TaskEntry& ended = tasks_.at(id);
     TaskSpec next = next_segment(*ended.record);
-    if (!sets_.claim_position(next, std::nullopt)) continue;  // The run has been cancelled.
+    // A cancelled run ends here. In an ordinary set, the next segment is created and then
+    // cancelled.
+    if (next.is_set_a_run() && !sets_.claim_position(next, std::nullopt)) continue;
     TaskEntry& begun = tasks_.create(std::move(next));
     backlog_.enqueue(begun);
     Task& task = tasks_.edit(ended);

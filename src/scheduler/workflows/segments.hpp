@@ -12,6 +12,8 @@ namespace vcp::scheduler {
 /// Continues runs that exceed the time limit of a single task. Such a run is a set of tasks called
 /// segments, each of which continues from the state that the previous one wrote. Only the newest
 /// segment keeps the state, unless the submitter asks to keep all of it.
+///
+/// A task of an ordinary set can run in segments too. They then take turns at its index.
 class Segments {
  public:
   Segments(Sets& sets, Tasks& tasks, Backlog& backlog)
@@ -19,6 +21,9 @@ class Segments {
 
   /// Creates the set for a run, and makes `spec` its first segment.
   void begin_run(TaskSpec& spec);
+
+  /// Makes `spec`, which has its index in an ordinary set, the first segment at that index.
+  static void begin_run_in_set(TaskSpec& spec);
 
   /// Remembers a task that is completing if it is a segment that asked to be continued.
   void note_completion(const Task& task);

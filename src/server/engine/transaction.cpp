@@ -6,6 +6,7 @@
 
 #include "records/keys.hpp"
 #include "recovery.hpp"
+#include "retention/deletion.hpp"
 #include "tasks/reuse.hpp"
 #include "vcp/base/try.hpp"
 
@@ -163,6 +164,9 @@ Result<TaskPtr> Transaction::submit(model::TaskSpec&& spec,
 void Transaction::record_new(const model::Task& task) {
   const model::TaskSpec& spec = *task.spec;
   if (spec.set) batch.put(Table::set_tasks, place_key(*spec.set), task.id.view());
+  if (spec.set && spec.set->segment && spec.lineage->previous) {
+    note_replaced(batch, spec.set->set, spec.lineage->previous->task);
+  }
   for (const model::Payload* payload : spec.payloads()) {
     refer(spec.owner, *payload->content, payload->size);
   }

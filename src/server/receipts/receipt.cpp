@@ -271,7 +271,7 @@ void write_part(json::Writer& writer, const model::RunLimits& limits) {
 std::optional<const model::Link*> previous_segment(const TaskSpec& spec) {
   if (spec.lineage->previous) return &*spec.lineage->previous;
   // Null distinguishes a first segment from a later one of release 0.2.0, which omits `previous`.
-  if (spec.segment && spec.set && spec.set->index == 0) return nullptr;
+  if (spec.segment && spec.set && spec.segment_index() == 0) return nullptr;
   return std::nullopt;
 }
 

@@ -30,6 +30,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_retry_endpoints(endpoints);
   add_result_endpoints(endpoints);
   add_set_endpoints(endpoints);
+  add_dependents_endpoints(endpoints);
   add_set_deletion_endpoints(endpoints);
   add_circuit_endpoints(endpoints);
   add_circuit_file_endpoints(endpoints);

@@ -31,6 +31,7 @@ void add_task_deletion_endpoints(Endpoints& endpoints);
 void add_retry_endpoints(Endpoints& endpoints);
 void add_result_endpoints(Endpoints& endpoints);
 void add_set_endpoints(Endpoints& endpoints);
+void add_dependents_endpoints(Endpoints& endpoints);
 void add_set_deletion_endpoints(Endpoints& endpoints);
 void add_circuit_endpoints(Endpoints& endpoints);
 void add_circuit_file_endpoints(Endpoints& endpoints);

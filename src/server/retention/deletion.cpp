@@ -9,6 +9,7 @@
 #include "receipts/receipt_log.hpp"
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "tasks/retries.hpp"
 #include "tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -103,6 +104,7 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   batch.erase(Table::dead, owned);
   for (const std::string& key : task.tags) batch.erase(Table::by_tag, key);
   if (task.place) erase_place(transaction, *task.place, task.id);
+  if (task.may_have_retry) forget_retry(batch, task.id);
   erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
   if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));
@@ -121,6 +123,7 @@ EndedTask::EndedTask(const model::Task& task)
       tags(tag_keys(task)),
       equality{equality_key(*task.spec), own_run_key(task)} {
   if (task.spec->set) place = *task.spec->set;
+  may_have_retry = is_retry_noted(task);
   if (task.reused) original = task.reused->task;
   for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
     for (const model::Payload* payload : payloads) contents.push_back(*payload->content);

@@ -39,6 +39,7 @@ struct EndedTask {
   std::vector<std::string> tags;        ///< keys in Table::by_tag
   std::array<std::string, 2> equality;  ///< keys in Table::equal; empty if not applicable
   std::optional<model::SetPosition> place;
+  bool may_have_retry = false;     ///< see note_retry
   std::optional<TaskId> original;  ///< the task whose result this one reused
   std::vector<Digest> contents;    ///< one entry for each reference
   std::optional<Digest> proof;
@@ -57,7 +58,8 @@ struct DeletedTasks {
 [[nodiscard]] Result<DeletedTasks> delete_tasks(Transaction& transaction,
                                                 std::span<const EndedTask> tasks);
 
-/// Records that a retry replaced `task` in its set, so that it is still deleted with the set.
+/// Records that a retry or a segment replaced `task` in its set, so that it is deleted with the
+/// set.
 void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& task);
 
 /// Deletes a set, and then its tasks, in steps of bounded size. The commit that removes the set

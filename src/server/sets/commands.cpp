@@ -2,9 +2,11 @@
 #include "commands.hpp"
 
 #include <optional>
+#include <vector>
 
 #include "engine/transaction.hpp"
 #include "retention/deletion.hpp"
+#include "tasks/retries.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -13,15 +15,13 @@ using model::SetPtr;
 
 namespace {
 
-/// Updates `spec.after` to wait for the replacements of retried tasks.
+/// Makes a task wait for the replacements of retried tasks, and read their files.
 void follow_replacements(model::TaskSpec& spec, const RetrySetTasks::Replacements& replacements) {
-  if (spec.after.is_default()) return;
-  model::After after = *spec.after;
-  for (model::WorkId& id : after.work) {
+  const std::vector<model::WorkId> predecessors = spec.after->work;
+  for (const model::WorkId& id : predecessors) {
     const auto found = replacements.find(id);
-    if (found != replacements.end()) id = found->second;
+    if (found != replacements.end()) replace_predecessor(spec, id, found->second);
   }
-  spec.after = std::move(after);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "engine/transaction.hpp"
 #include "proofs/requirement.hpp"
+#include "retries.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -41,6 +42,18 @@ Result<TaskPtr> SubmitTask::run(Transaction& transaction) {
       return no_such_input_blob();
   }
   return transaction.submit(std::move(spec), replaced_status);
+}
+
+Result<TaskPtr> RetryTask::run(Transaction& transaction) {
+  VCP_TRY_ASSIGN(const TaskPtr retry, submit.run(transaction));
+  if (replaced && transaction.views.tasks.is_kept(*replaced).value_or(false)) {
+    note_retry(transaction.batch, *replaced, retry->id);
+  }
+  return retry;
+}
+
+Result<bool> IsCancelling::run(Transaction& transaction) {
+  return transaction.scheduler.is_cancelling();
 }
 
 Result<TaskPtr> CancelTask::run(Transaction& transaction) const {

@@ -23,6 +23,19 @@ struct SubmitTask {
   [[nodiscard]] Result<model::TaskPtr> run(Transaction& transaction);
 };
 
+/// Submits an ended task again, outside any set.
+struct RetryTask {
+  SubmitTask submit;
+  std::optional<TaskId> replaced = {};  ///< the ended task, if the new one takes its place
+
+  [[nodiscard]] Result<model::TaskPtr> run(Transaction& transaction);
+};
+
+/// Yields whether the scheduler has tasks left to cancel after a failure. Changes nothing.
+struct IsCancelling {
+  [[nodiscard]] static Result<bool> run(Transaction& transaction);
+};
+
 /// Cancels a task. Fails with `conflict` if it has ended.
 struct CancelTask {
   TaskId id;

@@ -10,12 +10,14 @@
 #include <utility>
 #include <vector>
 
+#include "member_path.hpp"
 #include "nodes/node_protocol.hpp"
 #include "records/payload.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/scheduler/predecessors.hpp"
 #include "vcp/wasm/scratch.hpp"
 
 namespace vcp::server {
@@ -36,6 +38,18 @@ constexpr std::size_t kPage = 100;
 /// A receipt names at most this many tasks, which keeps it below 2 MB.
 constexpr std::size_t kMaxSources = kMaxTaskFiles;
 
+/// Returns the error for a file that a task was expected to write.
+std::unexpected<Error> missing_file(const TaskPtr& lender, const std::string& name,
+                                    std::string_view path) {
+  const std::string missing = "a file that it needs is missing: ";
+  if (!lender || lender->status == model::TaskStatus::completed) {
+    return fail(Code::not_found, missing + name + " left no file " + json::quote(path));
+  }
+  const std::string status(to_string(lender->status));
+  return fail(Code::not_found, scheduler::stopped_by_predecessor(missing + json::quote(path) +
+                                                                 " from " + status + " " + name));
+}
+
 /// Collects all input files of a task, and pins new content until it is recorded. Small files share
 /// one payload. Blocks on disk I/O.
 class FileCollector {
@@ -46,6 +60,7 @@ class FileCollector {
   /// if a file is missing, and with `invalid` if there are too many files or a path is invalid.
   Result<> add_borrowed(const model::TaskSpec& spec, const SetRegistry& sets) try {
     if (!spec.borrowed) return {};
+    on_failure_ = spec.after->on_failure;
     if (spec.files) files_ = *spec.files;
     known_ = files_.contents.size();
     files_.contents.emplace_back();
@@ -87,26 +102,64 @@ class FileCollector {
   Result<> add_task(const model::WorkId& id, const Wanted& wanted) {
     VCP_TRY_ASSIGN(const TaskPtr lender, tasks_.find({id.bytes}));
     if (lender && lender->next && !lender->spec->keep_state) {
+      const model::SetPosition& place = *lender->spec->set;
+      const std::string heir =
+          place.segment ? "task " + std::to_string(place.index) + " of set " : "the run ";
       return fail(Code::not_found, "task " + id.to_string() +
-                                       " was continued; its files are those of the run " +
-                                       lender->spec->set->set.to_string());
+                                       " was continued; its files are those of " + heir +
+                                       place.set.to_string());
     }
     if (lender) add_source(*lender);
     for (const BorrowedFiles* const files : wanted) {
-      VCP_TRY(add_of_task(lender, *files));
+      VCP_TRY(add_of_task(lender, "task " + id.to_string(), files->from_path, files->path));
     }
     return {};
   }
 
-  Result<> add_of_task(const TaskPtr& lender, const BorrowedFiles& wanted) {
-    if (wanted.from_path.empty()) return add_all(lender, wanted.path);
-    const TaskFile* const file = lender ? lender->written_file(wanted.from_path) : nullptr;
-    if (file != nullptr) return add_file(*lender, *file, wanted.path);
-    return fail(Code::not_found, "task " + wanted.from.to_string() + " left no file " +
-                                     json::quote(wanted.from_path));
+  /// Adds one file of a task, or all of them if `from_path` is empty. `name` is for errors.
+  Result<> add_of_task(const TaskPtr& lender, const std::string& name, std::string_view from_path,
+                       const std::string& path) {
+    if (from_path.empty()) return add_all(lender, path);
+    const TaskFile* const file = lender ? lender->written_file(from_path) : nullptr;
+    if (file == nullptr) return missing_file(lender, name, from_path);
+    return add_file(*lender, *file, path);
   }
 
   Result<> add_set(const model::WorkId& id, const Wanted& wanted) {
+    Wanted whole;
+    std::map<std::uint32_t, Wanted> by_index;
+    for (const BorrowedFiles* const files : wanted) {
+      const auto member = split_member_path(files->from_path);
+      (member ? by_index[member->index] : whole).push_back(files);
+    }
+    for (const auto& [index, of_member] : by_index) {
+      VCP_TRY(add_member({.set = {id.bytes}, .index = index}, of_member));
+    }
+    return whole.empty() ? Result<>() : add_whole_set(id, whole);
+  }
+
+  /// Adds files of one task of a set. The scheduler has only waited for the set, so the task's own
+  /// outcome is checked here.
+  Result<> add_member(const model::SetPosition& place, const Wanted& wanted) {
+    const std::string name =
+        "task " + std::to_string(place.index) + " of set " + place.set.to_string();
+    VCP_TRY_ASSIGN(const TaskPtr lender, tasks_.find_in_set(place));
+    if (!lender) return fail(Code::not_found, name + ", whose files it needs, was not submitted");
+    if (!is_final(lender->status)) return fail(Code::unavailable, name + " is being retried");
+    if (lender->status != model::TaskStatus::completed &&
+        on_failure_ == model::AfterFailure::cancel) {
+      return fail(Code::not_found, scheduler::stopped_by_predecessor(
+                                       name + " " + std::string(to_string(lender->status))));
+    }
+    add_source(*lender);
+    for (const BorrowedFiles* const files : wanted) {
+      const MemberPath member = split_member_path(files->from_path).value_or(MemberPath());
+      VCP_TRY(add_of_task(lender, name, member.path, files->path));
+    }
+    return {};
+  }
+
+  Result<> add_whole_set(const model::WorkId& id, const Wanted& wanted) {
     for (std::optional<std::uint32_t> next = 0; next;) {
       VCP_TRY_ASSIGN(const auto page, tasks_.list_set({id.bytes}, *next, {}, kPage));
       for (const TaskPtr& task : page.tasks) {
@@ -122,7 +175,7 @@ class FileCollector {
     add_source(*task);
     const model::TaskResult* const result = task->result();
     if (result == nullptr || !result->written || result->written->files.list.empty()) return {};
-    const bool is_run = task->spec->segments.has_value();
+    const bool is_run = task->spec->is_set_a_run();
     const std::string below = is_run ? "" : "/" + std::to_string(task->spec->set->index);
     for (const BorrowedFiles* const files : wanted) {
       VCP_TRY(add_all(task, files->path + below));
@@ -213,6 +266,7 @@ class FileCollector {
 
   const TaskStore& tasks_;
   Contents& contents_;
+  model::AfterFailure on_failure_ = model::AfterFailure::cancel;
   TaskFiles files_;
   std::size_t known_ = 0;  // the task's original payload count; also indexes the small files
   std::vector<Contents::Pin> pins_;

@@ -139,13 +139,31 @@ Result<SetPage> TaskStore::list_set(const model::SetId& set, std::uint32_t first
   std::size_t read = 0;
   for (const TaskId& id : ids) {
     if (page.tasks.size() == limit || read > kMaxRead) break;
-    VCP_TRY_ASSIGN(const TaskPtr task, find(id));
+    VCP_TRY_ASSIGN(const TaskPtr task, find_member(id));
     if (task) read += record_bytes(*task);
     if (task && (!status || task->status == *status)) page.tasks.push_back(task);
     ++index;
   }
   if (index < first + ids.size() || ids.size() == kMaxScanned) page.next = index;
   return page;
+}
+
+Result<TaskPtr> TaskStore::find_in_set(const model::SetPosition& place) const {
+  VCP_TRY_ASSIGN(const auto stored, backend_.get(store::Table::set_tasks, place_key(place)));
+  TaskId id;
+  if (!stored || stored->size() != id.bytes.size()) return nullptr;
+  std::ranges::copy(*stored, id.bytes.begin());
+  return find_member(id);
+}
+
+/// Returns the task that a set's index names, or the later segment that has taken its place. The
+/// index is read from the store, and so can lag behind the tasks in memory.
+Result<TaskPtr> TaskStore::find_member(const TaskId& id) const {
+  Result<TaskPtr> task = find(id);
+  while (task && *task && (*task)->next && (*task)->spec->set->segment) {
+    task = find(*(*task)->next);
+  }
+  return task;
 }
 
 TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,

@@ -71,6 +71,9 @@ class TaskStore {
                                          std::optional<model::TaskStatus> status,
                                          std::size_t limit) const;
 
+  /// Returns the task that now has this position in its set, or null if there is none.
+  [[nodiscard]] Result<model::TaskPtr> find_in_set(const model::SetPosition& place) const;
+
   // Only the writer may call the following methods.
 
   /// Applies a cycle's changes. Ended tasks written by commits up to `durable` may be evicted.
@@ -94,6 +97,7 @@ class TaskStore {
   };
   using Ids = IdSequence<TaskId>;
 
+  [[nodiscard]] Result<model::TaskPtr> find_member(const TaskId& id) const;
   void put(const model::TaskPtr& task);
   void drop(const model::TaskPtr& task);
   [[nodiscard]] Walk walk_memory(const TaskFilter& filter, const std::optional<TaskId>& before,

@@ -41,6 +41,10 @@ class MemberReader {
     if (about.required) missing<Member>(about.name.text());
   }
 
+  /// Skips a list of ids, which only stored records have.
+  template <class Tag>
+  void operator()(std::vector<Uuid<Tag>>& /*stored only*/, const FieldSpec& /*about*/) {}
+
   /// Reads an optional record whose members are flattened into this object.
   template <class Part>
   void operator()(Part& part, const Flat& about) {

@@ -13,10 +13,11 @@
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "retry_members.hpp"
 #include "sets/commands.hpp"
 #include "tasks/routes/filter.hpp"
-#include "tasks/routes/submission.hpp"
 #include "tasks/routes/tasks.hpp"
+#include "tasks/short_ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
@@ -28,15 +29,11 @@ using http::Request;
 using model::SetId;
 using model::SetPtr;
 using model::TaskPtr;
-using model::TaskStatus;
-using server::RetrySetTasks;
-using server::SetPage;
 using server::StoredResponse;
 
 namespace {
 
 constexpr std::string_view kSets = "/api/v1/sets/";
-constexpr std::size_t kRetriedTogether = 500;
 
 constexpr Parameter kSetWait{"wait", param::Seconds{.greatest = 3'600},
                              "How many seconds to wait for the set to end."};
@@ -90,44 +87,6 @@ Async<Handled> show(State& api, SetPtr set) {
 Async<Handled> show(State& api, Result<SetPtr> set) {
   VCP_CO_TRY(set);
   co_return co_await show(api, std::move(*set));
-}
-
-bool can_be_retried(const model::Task& task) {
-  return task.status == TaskStatus::failed || task.status == TaskStatus::cancelled;
-}
-
-Async<Result<server::SubmitTask>> prepare_set_retry(State& api, http::Principal who,
-                                                    const model::Task& task) {
-  VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, task));
-  who.owner = task.spec->owner;
-  auto prepared = prepare_now(api, who, submission);
-  if (!prepared) prepared = co_await prepare(api, who, std::move(submission));
-  if (*prepared) (*prepared)->replaced_status = task.status;
-  co_return std::move(*prepared);
-}
-
-/// Resubmits the failed and cancelled tasks of a set, one page per commit.
-Async<Result<>> retry_members(State& api, const http::Principal& who, SetId id) {
-  // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
-  const server::ReopenSet reopen{id};
-  VCP_CO_TRY(co_await api.coordinator().send(reopen));
-  RetrySetTasks::Replacements replacements;
-  for (std::optional<std::uint32_t> next = 0; next;) {
-    VCP_CO_TRY_ASSIGN(const SetPage page,
-                      api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether));
-    next = page.next;
-    RetrySetTasks command;
-    for (const TaskPtr& task : page.tasks) {
-      if (!can_be_retried(*task)) continue;
-      VCP_CO_TRY_ASSIGN(auto submit, co_await prepare_set_retry(api, who, *task));
-      command.tasks.push_back({.replaced = task->id, .submit = std::move(submit)});
-    }
-    if (command.tasks.empty()) continue;
-    command.replacements = std::move(replacements);
-    VCP_CO_TRY_ASSIGN(replacements,
-                      co_await api.coordinator().send(std::move(command), token_of(who)));
-  }
-  co_return Result<>();
 }
 
 /// Renders a set as a response that can be stored.
@@ -265,14 +224,20 @@ Async<Handled> retry_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
   const SetId id = set->id;
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, id));
-  VCP_CO_TRY(co_await retry_members(api, request.principal, id));
+  VCP_CO_TRY(co_await retry_members(api, request.principal, id, SetRetry::plain));
   co_return co_await respond_once(api, request.principal, idempotency_key, id);
 }
 
 }  // namespace
 
 Result<SetPtr> find_set(State& api, const Request& request) {
-  const auto id = kSetId.in_path(request);
+  auto id = kSetId.in_path(request);
+  if (!id && server::is_short_id(request.param(kSetId.name))) {
+    const server::IdScope scope{.owner = visible_owner(request.principal), .tasks = false};
+    VCP_TRY_ASSIGN(const auto whole,
+                   server::expand_id(api.views(), request.param(kSetId.name), scope));
+    id = SetId{whole.bytes};
+  }
   SetPtr set = id ? api.views().sets.find(*id) : nullptr;
   if (!set || !can_see(request.principal, set->spec.owner)) return not_found("set");
   return set;

@@ -3,10 +3,12 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
 #include "nodes/node_protocol.hpp"
+#include "tasks/member_path.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/scratch.hpp"
 
@@ -68,18 +70,37 @@ class GivenFiles {
   model::TaskFiles files_{.list = {}, .contents = std::vector<model::Payload>(1)};
 };
 
-/// Checks that `task`, or a set if `task` is null, can provide the file. An empty `path` means all
-/// of its files.
+Result<> check_keeps_files(const model::Task& lender, const std::string& pointer) {
+  if (lender.spec->keeps_files()) return {};
+  return fail_field(pointer + "/from", "keeps no files: it was submitted without files_bytes");
+}
+
+/// Checks that a set has the task that `path` begins with, unless its index is in `checked`. That
+/// task's outcome is not checked, because refusing one task would stop a whole sweep.
+Result<> check_set_lender(const server::Views& views, const model::SetId& id,
+                          const std::string& path, const std::string& pointer,
+                          std::set<std::uint32_t>& checked) {
+  if (path.empty()) return {};
+  const auto member = server::split_member_path(path);
+  if (member && !checked.insert(member->index).second) return {};
+  const std::uint32_t index = member ? member->index : 0;
+  VCP_TRY_ASSIGN(const auto task, views.tasks.find_in_set({.set = id, .index = index}));
+  const std::string field = pointer + "/from_path";
+  if (task && task->spec->is_set_a_run()) {
+    return fail_field(field, "is not allowed for a run in segments; take all of its files");
+  }
+  if (!member) return fail_field(field, "must begin with the index of one of the set's tasks");
+  const model::SetPtr set = views.sets.find(id);
+  if (!set || index >= set->spec.tasks) {
+    return fail_field(field, "the set has no task " + std::to_string(index));
+  }
+  return task ? check_keeps_files(*task, pointer) : Result<>();
+}
+
+/// Checks that `task` can provide the file. An empty `path` means all of its files.
 Result<> check_lender(const model::TaskPtr& task, const std::string& path,
                       const std::string& pointer) {
-  if (!task) {
-    if (path.empty()) return {};
-    return fail_field(pointer + "/from_path",
-                      "is only allowed for files from a task, not from a set");
-  }
-  if (!task->spec->keeps_files()) {
-    return fail_field(pointer + "/from", "keeps no files: it was submitted without files_bytes");
-  }
+  VCP_TRY(check_keeps_files(*task, pointer));
   if (path.empty() || !is_final(task->status) || task->written_file(path) != nullptr) return {};
   return fail_field(pointer + "/from_path", "the task left no such file");
 }
@@ -110,20 +131,33 @@ Result<> check_borrowed(State& api, const std::string& owner, const std::vector<
   for (const auto& [id, indexes] : by_lender) {
     VCP_TRY_ASSIGN(const auto lender,
                    find_lender(api, owner, id, json::pointer("/files", indexes.front())));
+    std::set<std::uint32_t> checked;
     for (const std::size_t i : indexes) {
-      VCP_TRY(check_lender(lender, files[i].from_path, json::pointer("/files", i)));
+      const std::string& path = files[i].from_path;
+      const std::string pointer = json::pointer("/files", i);
+      VCP_TRY(lender ? check_lender(lender, path, pointer)
+                     : check_set_lender(api.views(), {id.bytes}, path, pointer, checked));
     }
   }
   return {};
 }
 
 /// Makes the task wait for the tasks and sets whose files it reads.
-void borrow(std::vector<BorrowedFiles> files, model::TaskSpec& spec) {
+void borrow(const server::SetRegistry& sets, std::vector<BorrowedFiles> files,
+            model::TaskSpec& spec) {
   if (files.empty()) return;
   model::After after = *spec.after;
   std::unordered_set<model::WorkId> known(after.work.begin(), after.work.end());
+  std::unordered_set<model::WorkId> wholly_needed = known;
   for (const BorrowedFiles& each : files) {
-    if (known.insert(each.from).second) after.work.push_back(each.from);
+    if (each.from_path.empty()) wholly_needed.insert(each.from);
+  }
+  for (const BorrowedFiles& each : files) {
+    if (!known.insert(each.from).second) continue;
+    after.work.push_back(each.from);
+    if (!wholly_needed.contains(each.from) && sets.find({each.from.bytes})) {
+      after.partly_needed.push_back(each.from);
+    }
   }
   spec.after = std::move(after);
   spec.borrowed = std::move(files);
@@ -147,7 +181,7 @@ Result<> resolve_files(State& api, const Principal& who, Submission& submission)
     }
   }
   if (!files.empty()) submission.spec.files = files.take();
-  borrow(std::move(borrowed), submission.spec);
+  borrow(api.views().sets, std::move(borrowed), submission.spec);
   return {};
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Resolves, validates and stores the parts of a submission before it reaches the scheduler.
 
+#include <unordered_map>
+
 #include "content/routes/content.hpp"
 #include "input_files.hpp"
 #include "modules/routes/modules.hpp"
@@ -9,6 +11,7 @@
 #include "proofs/routes/proved_calls.hpp"
 #include "rest/state.hpp"
 #include "submission.hpp"
+#include "tasks/short_ids.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -50,6 +53,47 @@ Result<> resolve_input_blob(State& api, const http::Principal& who, Submission& 
   return {};
 }
 
+/// Like server::expand_id, but blames the member at `pointer` if there is no single match.
+Result<model::WorkId> expand_member(State& api, const std::string& text,
+                                    const server::IdScope& scope, std::string pointer) {
+  Result<model::WorkId> id = server::expand_id(api.views(), text, scope);
+  if (id || id.error().code != Code::not_found) return id;
+  return fail_field(std::move(pointer), id.error().message);
+}
+
+/// Expands the short ids in `set_id`, `after` and `from`.
+Result<> expand_short_ids(State& api, const http::Principal& who, Submission& submission) {
+  model::TaskSpec& spec = submission.spec;
+  if (!submission.short_set_id.empty()) {
+    const server::IdScope sets{.owner = who.owner, .tasks = false};
+    VCP_TRY_ASSIGN(const auto id, expand_member(api, submission.short_set_id, sets, "/set_id"));
+    spec.set = model::SetPosition{.set = {id.bytes}, .index = spec.set->index};
+  }
+  // Otherwise the first tasks of a set could make a short id ambiguous for the rest.
+  server::IdScope scope{.owner = who.owner};
+  if (spec.set) scope.older_than = spec.set->set;
+  if (!submission.short_after.empty()) {
+    model::After after = *spec.after;
+    for (const auto& [i, text] : submission.short_after) {
+      VCP_TRY_ASSIGN(const auto id, expand_member(api, text, scope, json::pointer("/after", i)));
+      after.work[i] = id;
+    }
+    spec.after = std::move(after);
+  }
+  std::unordered_map<std::string, model::WorkId> known;  // Thousands of files may name one task.
+  for (std::size_t i = 0; i < submission.files.size(); ++i) {
+    std::optional<std::string>& from = submission.files[i].from;
+    if (!from || !server::is_short_id(*from)) continue;
+    if (!known.contains(*from)) {
+      const std::string pointer = json::pointer("/files", i) + "/from";
+      VCP_TRY_ASSIGN(const auto id, expand_member(api, *from, scope, pointer));
+      known.emplace(*from, id);
+    }
+    from = known.at(*from).to_string();
+  }
+  return {};
+}
+
 bool is_large(const model::Payload& payload) {
   return payload.bytes.size() > server::kMaxRecordBytes;
 }
@@ -69,6 +113,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   if (submission.wasm_module || is_large(spec.input)) return false;
   if (!submission.files.empty() || spec.files || spec.borrowed || spec.keeps_files()) return false;
   if (spec.has_scratch()) return false;
+  if (!submission.short_set_id.empty() || !submission.short_after.empty()) return false;
   if (!has_room_) {
     VCP_TRY(api_.coordinator().has_room());
     has_room_ = true;
@@ -99,6 +144,7 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
   VCP_CO_TRY(check_storage(api, who.owner, spec.input.bytes));
   VCP_CO_TRY(resolve_module_name(api, who, submission));
   VCP_CO_TRY(resolve_input_blob(api, who, submission));
+  VCP_CO_TRY(expand_short_ids(api, who, submission));
   VCP_CO_TRY(resolve_files(api, who, submission));
   VCP_CO_TRY(resolve_proof(api.views(), who.owner, spec));
 

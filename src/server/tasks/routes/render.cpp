@@ -229,6 +229,11 @@ void describe(Visitor& visit, const TaskResponse& r) {
         {.name = "set_id", .help = "The set that the task belongs to.", .empty = Empty::left_out});
   visit(spec.set ? &spec.set->index : nullptr,
         {.name = "set_index", .help = "Its index in the set.", .empty = Empty::left_out});
+  visit(spec.set && spec.set->segment ? &*spec.set->segment : nullptr,
+        {.name = "segment_index",
+         .help = "Only with both `segments` and `set_id` in the submission: the number of this "
+                 "segment, from 0.",
+         .empty = Empty::left_out});
   visit(after ? &after->work : nullptr,
         {.name = "after",
          .help = "The tasks and sets that must end before this task runs.",

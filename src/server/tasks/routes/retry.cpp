@@ -11,6 +11,7 @@
 #include "rest/state.hpp"
 #include "submission.hpp"
 #include "tasks.hpp"
+#include "tasks/retries.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/scheduler/predecessors.hpp"
 
@@ -39,25 +40,14 @@ void drop_deleted_predecessors(const server::Views& views, model::TaskSpec& spec
   spec.after = std::move(after);
 }
 
-Async<Result<server::SubmitTask>> prepare_retry(State& api, const Request& request) {
+Async<Result<server::RetryTask>> prepare_named_retry(State& api, const Request& request) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
-  if (!is_final(task->status)) co_return fail(Code::conflict, "the task has not ended");
-  if (task->spec->training) {
-    co_return fail(Code::conflict, "a training task can only be retried by its job");
-  }
-  if (task->next) {
-    co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
-  }
-  VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
-  submission.spec.set.reset();  // the original task keeps its place in the set
-  http::Principal owner = request.principal;
-  owner.owner = task->spec->owner;
-  co_return co_await prepare(api, owner, std::move(submission));
+  co_return co_await prepare_retry(api, request.principal, task, /*follows_retries=*/false);
 }
 
 Async<Handled> retry_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  auto prepared = co_await prepare_retry(api, request);
+  auto prepared = co_await prepare_named_retry(api, request);
   VCP_CO_TRY_ASSIGN(auto created,
                     co_await api.coordinator().create(
                         prepared, render_new_task, token_of(request.principal), idempotency_key));
@@ -83,6 +73,27 @@ Async<Result<Submission>> submission_of(State& api, const Task& task) {
   VCP_CO_TRY_ASSIGN(auto bytes, co_await read_payload(api, input));
   again.spec.input = {.bytes = std::move(bytes), .content = {}, .size = input.size};
   co_return again;
+}
+
+Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who, model::TaskPtr task,
+                                               bool follows_retries) {
+  if (!is_final(task->status)) co_return fail(Code::conflict, "the task has not ended");
+  if (task->spec->training) {
+    co_return fail(Code::conflict, "a training task can only be retried by its job");
+  }
+  if (task->next) {
+    co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
+  }
+  VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
+  submission.spec.set.reset();  // the original task keeps its place in the set
+  if (follows_retries) {
+    VCP_CO_TRY(server::follow_retries(api.views(), submission.spec));
+  }
+  who.owner = task->spec->owner;
+  VCP_CO_TRY_ASSIGN(auto submit, co_await prepare(api, who, std::move(submission)));
+  server::RetryTask retry{.submit = std::move(submit)};
+  if (server::is_retry_noted(*task)) retry.replaced = task->id;
+  co_return retry;
 }
 
 void add_retry_endpoints(Endpoints& endpoints) {

@@ -5,6 +5,7 @@
 
 #include "path_set.hpp"
 #include "proofs/binding.hpp"
+#include "tasks/short_ids.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
 
@@ -99,16 +100,13 @@ void check_output_folder(Fields& fields, const TaskSpec& spec,
 
 /// Checks the options of a segmented run. Such a run always keeps files, so `files_bytes` gets a
 /// default.
-void check_segments(Fields& fields, const Sources& sources, TaskSpec& spec) {
+void check_segments(Fields& fields, TaskSpec& spec) {
   if (!spec.segments) {
     if (spec.keep_state) fields.fail("keep_state", "needs segments");
     return;
   }
   constexpr std::uint64_t kDefaultStateBytes = std::uint64_t{1} << 30;
   if (spec.limits.files_bytes == 0) spec.limits.files_bytes = kDefaultStateBytes;
-  if (sources.set)
-    fields.fail("segments",
-                "cannot be combined with set_id, because a segmented run creates its own set");
   if (spec.reuse) fields.fail("segments", "cannot be combined with reuse");
   const std::uint64_t seconds =
       *spec.segments * std::uint64_t{spec.requirements.max_execution_time_sec};
@@ -211,27 +209,44 @@ void set_privacy(Fields& fields, const Sources& sources, Submission& submission)
   submission.salt = *salt;
 }
 
-void set_place(Fields& fields, const Sources& sources, TaskSpec& spec) {
+void set_place(Fields& fields, const Sources& sources, Submission& submission) {
   if (!sources.set) {
     if (sources.set_index) fields.fail("set_index", "needs set_id");
     return;
   }
   const auto id = model::SetId::parse(*sources.set);
-  if (!id) return fields.fail("set_id", "there is no such set");
-  spec.set = model::SetPosition{.set = *id,
-                                .index = sources.set_index.value_or(model::SetPosition::kNext)};
+  if (!id) {
+    if (!server::is_short_id(*sources.set)) return fields.fail("set_id", "there is no such set");
+    submission.short_set_id = *sources.set;
+  }
+  submission.spec.set =
+      model::SetPosition{.set = id.value_or(model::SetId{}),
+                         .index = sources.set_index.value_or(model::SetPosition::kNext)};
 }
 
-void set_order(Fields& fields, const Sources& sources, TaskSpec& spec) {
+/// Replaces `{index}` at the start of a `from_path` with the task's own index.
+void fill_in_index(Fields& fields, Sources& sources) {
+  constexpr std::string_view kOwnIndex = "{index}";
+  for (GivenFile& file : sources.files) {
+    if (!file.from_path.starts_with(kOwnIndex)) continue;
+    if (!sources.set_index) return fields.fail("set_index", "missing: from_path has {index}");
+    file.from_path.replace(0, kOwnIndex.size(), std::to_string(*sources.set_index));
+  }
+}
+
+void set_order(Fields& fields, const Sources& sources, Submission& submission) {
   model::After after{.work = {}, .on_failure = sources.after_failure};
   for (std::size_t i = 0; i < sources.after.size(); ++i) {
     const auto id = model::WorkId::parse(sources.after[i]);
-    if (!id)
+    if (!id && server::is_short_id(sources.after[i])) {
+      submission.short_after.emplace_back(i, sources.after[i]);
+    } else if (!id) {
       fields.errors().add(json::pointer(fields.pointer("after"), i),
                           "is not the id of a task or set");
+    }
     after.work.push_back(id.value_or(model::WorkId{}));
   }
-  spec.after = std::move(after);
+  submission.spec.after = std::move(after);
 }
 
 void read_task(Fields& fields, Submission& submission) {
@@ -243,13 +258,14 @@ void read_task(Fields& fields, Submission& submission) {
   } else {
     check_program(fields, submission.spec);
   }
-  check_segments(fields, sources, submission.spec);
+  check_segments(fields, submission.spec);
   check_files(fields, sources.files);
   check_output_folder(fields, submission.spec, sources.files);
   check_verification(fields, submission.spec);
   set_privacy(fields, sources, submission);
-  set_place(fields, sources, submission.spec);
-  set_order(fields, sources, submission.spec);
+  set_place(fields, sources, submission);
+  set_order(fields, sources, submission);
+  fill_in_index(fields, sources);
 
   model::Payload& input = submission.spec.input;
   if (sources.inputs) input.bytes = std::move(*sources.inputs);

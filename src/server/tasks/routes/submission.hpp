@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "modules/routes/modules.hpp"
@@ -41,11 +42,14 @@ void describe(Visitor& visit, Is<GivenFile> auto& r) {
                  .help = "The task or set that writes the file to `/out`. The new task waits for "
                          "it as if it were in `after`.",
                  .greatest = 64});
-  visit(r.from_path,
-        {.name = "from_path",
-         .help = "The file's path in that `/out`. If omitted, `path` becomes a folder with "
-                 "everything that the task wrote, or with one folder for each task of the set.",
-         .greatest = 1'024});
+  visit(
+      r.from_path,
+      {.name = "from_path",
+       .help = "The file's path in that `/out`. If omitted, `path` becomes a folder with "
+               "everything that the task wrote, or with one folder for each task of the set. For a "
+               "set, "
+               "it begins with the index of a task, or with `{index}` for this task's `set_index`.",
+       .greatest = 1'024});
 }
 
 /// A parsed task submission. Its module has not been looked up yet, and its large parts are still
@@ -58,6 +62,9 @@ struct Submission {
   std::vector<GivenFile> files = {};
   bool keeps_private = false;       ///< reject the task unless some arguments stay private
   std::optional<zk::Fr> salt = {};  ///< for the commitment; unset if the server picks it
+  std::string short_set_id = {};    ///< `set_id`, if it is a short id
+  /// The short ids in `after`, each with its position there.
+  std::vector<std::pair<std::size_t, std::string>> short_after = {};
 };
 
 /// The members of a submission that are not read into the TaskSpec directly, such as the sources of
@@ -128,6 +135,12 @@ void describe(Visitor& visit, Is<Sources> auto& r) {
 
 /// Reconstructs the submission of a task, so that it can be submitted again.
 [[nodiscard]] Async<Result<Submission>> submission_of(State& api, const model::Task& task);
+
+/// Prepares the retry of an ended task outside any set. With `follows_retries`, the new task waits
+/// for the latest attempts of its predecessors.
+[[nodiscard]] Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who,
+                                                             model::TaskPtr task,
+                                                             bool follows_retries);
 
 /// The fast path for preparing submissions of one owner that need no disk access. It caches lookups
 /// between calls, so it must not be kept across a suspension point.

@@ -61,7 +61,7 @@ Result<ChosenFiles> find_given_files(State& api, const http::Request& request) {
   const model::TaskSpec& spec = *task->spec;
   if (spec.borrowed)
     return fail(Code::conflict, "the task has not received all of its input files");
-  if (task->next && !spec.keep_state && spec.set->index > 0) {
+  if (task->next && !spec.keep_state && spec.segment_index() > 0) {
     return fail(Code::conflict,
                 "the run has continued, so the state of this segment is no longer kept");
   }

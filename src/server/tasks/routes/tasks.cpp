@@ -12,6 +12,7 @@
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "tasks/short_ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
@@ -151,7 +152,13 @@ Async<Result<>> get_input(State& api, http::Exchange& exchange) {
 }  // namespace
 
 Result<TaskPtr> find_task(State& api, const Request& request) {
-  const auto id = kTaskId.in_path(request);
+  auto id = kTaskId.in_path(request);
+  if (!id && server::is_short_id(request.param(kTaskId.name))) {
+    const server::IdScope scope{.owner = visible_owner(request.principal), .sets = false};
+    VCP_TRY_ASSIGN(const auto whole,
+                   server::expand_id(api.views(), request.param(kTaskId.name), scope));
+    id = TaskId{whole.bytes};
+  }
   if (!id) return not_found("task");
   auto task = api.views().tasks.find(*id);
   VCP_TRY(task);

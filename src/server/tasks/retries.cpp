@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "retries.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "vcp/base/try.hpp"
+#include "vcp/scheduler/predecessors.hpp"
+
+namespace vcp::server {
+
+using model::TaskPtr;
+using model::WorkId;
+
+namespace {
+
+/// Returns the key in Table::meta whose value is the id of the task's retry.
+std::string retry_key(const TaskId& task) { return std::string("retry/").append(task.view()); }
+
+/// Returns the id that `note_retry` recorded for a task, if any.
+Result<std::optional<TaskId>> noted_retry(const Views& views, const TaskId& task) {
+  VCP_TRY_ASSIGN(const auto stored, views.store.get(store::Table::meta, retry_key(task)));
+  TaskId retry;
+  if (!stored || stored->size() != retry.bytes.size()) return std::nullopt;
+  std::ranges::copy(*stored, retry.bytes.begin());
+  return std::optional(retry);
+}
+
+/// Returns the latest attempt of the task with this id, or null if it names a set or nothing.
+Result<TaskPtr> find_latest_attempt(const Views& views, const WorkId& id) {
+  if (views.sets.find({id.bytes})) return nullptr;
+  VCP_TRY_ASSIGN(TaskPtr task, views.tasks.find({id.bytes}));
+  if (!task) return nullptr;
+  return latest_attempt(views, std::move(task));
+}
+
+}  // namespace
+
+void note_retry(store::Batch& batch, const TaskId& task, const TaskId& retry) {
+  batch.put(store::Table::meta, retry_key(task), retry.view());
+}
+
+void forget_retry(store::Batch& batch, const TaskId& task) {
+  batch.erase(store::Table::meta, retry_key(task));
+}
+
+Result<TaskPtr> latest_attempt(const Views& views, TaskPtr task) {
+  if (task->spec->set && is_unsuccessful(*task)) {
+    VCP_TRY_ASSIGN(const TaskPtr member, views.tasks.find_in_set(*task->spec->set));
+    return member ? member : task;
+  }
+  while (is_retry_noted(*task)) {
+    VCP_TRY_ASSIGN(const auto id, noted_retry(views, task->id));
+    if (!id) break;
+    VCP_TRY_ASSIGN(TaskPtr retry, views.tasks.find(*id));
+    if (!retry) break;  // It has been deleted.
+    task = std::move(retry);
+  }
+  return task;
+}
+
+void replace_predecessor(model::TaskSpec& spec, const WorkId& from, const WorkId& to) {
+  model::After after = *spec.after;
+  std::ranges::replace(after.work, from, to);
+  spec.after = std::move(after);
+  if (!spec.borrowed) return;
+  std::vector<model::BorrowedFiles> borrowed = *spec.borrowed;
+  for (model::BorrowedFiles& files : borrowed) {
+    if (files.from == from) files.from = to;
+  }
+  spec.borrowed = std::move(borrowed);
+}
+
+Result<> follow_retries(const Views& views, model::TaskSpec& spec) {
+  const std::vector<WorkId> predecessors = spec.after->work;
+  for (const WorkId& id : predecessors) {
+    VCP_TRY_ASSIGN(const TaskPtr latest, find_latest_attempt(views, id));
+    if (latest && latest->id.bytes != id.bytes) replace_predecessor(spec, id, {latest->id.bytes});
+  }
+  return {};
+}
+
+// --- StoppedStages
+
+Result<> StoppedStages::add(const model::Task& task) {
+  if (!scheduler::was_stopped_by_predecessor(task)) return {};
+  VCP_TRY_ASSIGN(const bool is_outdated, has_been_retried(task));
+  if (is_outdated) return {};
+  const WorkId own{task.spec->set ? task.spec->set->set.bytes : task.id.bytes};
+  for (const WorkId& predecessor : task.spec->after->work) {
+    VCP_TRY_ASSIGN(const WorkId stage, stage_of(predecessor));
+    if (stage != own) successors_[stage].insert(own);
+  }
+  return {};
+}
+
+std::vector<WorkId> StoppedStages::dependents_of(const WorkId& first) const {
+  const auto for_each_successor = [&](const WorkId& stage, const auto& visit) {
+    const auto found = successors_.find(stage);
+    if (found == successors_.end()) return;
+    for (const WorkId& successor : found->second) {
+      if (successor != first) visit(successor);
+    }
+  };
+  // Count the predecessors of each stage that can be reached, then sort as in Kahn's algorithm.
+  std::unordered_map<WorkId, std::size_t> waits_for;
+  std::vector<WorkId> reached{first};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    for_each_successor(reached[i], [&](const WorkId& successor) {
+      if (waits_for[successor]++ == 0) reached.push_back(successor);
+    });
+  }
+  std::vector<WorkId> order{first};
+  for (std::size_t i = 0; i < order.size(); ++i) {
+    for_each_successor(order[i], [&](const WorkId& successor) {
+      if (--waits_for[successor] == 0) order.push_back(successor);
+    });
+  }
+  order.erase(order.begin());
+  return order;
+}
+
+Result<bool> StoppedStages::has_been_retried(const model::Task& task) const {
+  if (task.spec->set) {
+    VCP_TRY_ASSIGN(const TaskPtr member, views_.tasks.find_in_set(*task.spec->set));
+    return !member || member->id != task.id;
+  }
+  VCP_TRY_ASSIGN(const auto retry, noted_retry(views_, task.id));
+  return retry.has_value();
+}
+
+/// Returns the stage that now stands for a predecessor: its set, or its latest attempt.
+Result<WorkId> StoppedStages::stage_of(const WorkId& id) {
+  if (const auto known = stages_.find(id); known != stages_.end()) return known->second;
+  VCP_TRY_ASSIGN(const TaskPtr task, find_latest_attempt(views_, id));
+  WorkId stage = id;
+  if (task) stage = {task->spec->set ? task->spec->set->set.bytes : task->id.bytes};
+  stages_.emplace(id, stage);
+  return stage;
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <set>
+#include <unordered_map>
+#include <vector>
+
+#include "engine/services.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/model/task.hpp"
+#include "vcp/store/backend.hpp"
+
+/// Tracks which task has taken the place of a retried one, so that a pipeline can be resumed.
+namespace vcp::server {
+
+/// Returns whether the task has ended without completing.
+[[nodiscard]] inline bool is_unsuccessful(const model::Task& task) {
+  return task.status == model::TaskStatus::failed || task.status == model::TaskStatus::cancelled;
+}
+
+/// Returns whether a retry of the task is recorded with `note_retry`. A set has its own index.
+[[nodiscard]] inline bool is_retry_noted(const model::Task& task) {
+  return !task.spec->set && is_unsuccessful(task);
+}
+
+/// Records that `retry` runs `task` again. `forget_retry` erases that record.
+void note_retry(store::Batch& batch, const TaskId& task, const TaskId& retry);
+void forget_retry(store::Batch& batch, const TaskId& task);
+
+/// Returns the latest task that has taken the place of `task`, or `task` itself.
+[[nodiscard]] Result<model::TaskPtr> latest_attempt(const Views& views, model::TaskPtr task);
+
+/// Makes a task wait for `to` instead of `from`, and read its files.
+void replace_predecessor(model::TaskSpec& spec, const model::WorkId& from, const model::WorkId& to);
+
+/// Replaces each predecessor of a task with its latest attempt.
+[[nodiscard]] Result<> follow_retries(const Views& views, model::TaskSpec& spec);
+
+/// The stages that were cancelled because of their predecessors, and have not been retried. A stage
+/// is a set, or a task outside any set. Its methods block on disk I/O.
+class StoppedStages {
+ public:
+  explicit StoppedStages(const Views& views) : views_(views) {}
+
+  /// Adds the stage of a task, if the task is such a cancelled one.
+  [[nodiscard]] Result<> add(const model::Task& task);
+
+  /// Returns the stages that depend on `first`, directly or not, each after those that it needs.
+  [[nodiscard]] std::vector<model::WorkId> dependents_of(const model::WorkId& first) const;
+
+ private:
+  [[nodiscard]] Result<bool> has_been_retried(const model::Task& task) const;
+  [[nodiscard]] Result<model::WorkId> stage_of(const model::WorkId& id);
+
+  const Views& views_;
+  std::map<model::WorkId, std::set<model::WorkId>> successors_;
+  std::unordered_map<model::WorkId, model::WorkId> stages_;  // Caches `stage_of`.
+};
+
+}  // namespace vcp::server
