@@ -59,7 +59,7 @@ class ReceiptSource:
         first_id = task._first_id or task.id
         asked: Json = {"task_id": first_id}
         if task._request is not None:
-            asked.update(await self._asked(task._request, linked))
+            asked.update(await self._asked(task._request, linked, task.data.get("after", [])))
         elif first_id != task.id:
             asked["segments"] = True
         context = Context(
@@ -95,20 +95,23 @@ class ReceiptSource:
                     linked[id] = found
         return linked
 
-    async def _asked(self, request: Request, linked: dict[str, Json]) -> Json:
+    async def _asked(self, request: Request, linked: dict[str, Json], after: list[str]) -> Json:
         # A blob's hash determines its size, so it is safe to get the size from the server.
         blobs = {id: await self._get(f"/blobs/{id}") for id in request.blobs}
         sizes = {id: blob["size"] for id, blob in blobs.items() if blob is not None}
         asked = request.asked(sizes)
         if not request.borrowed:
             return asked
-        tasks = {file["from"] for file in request.borrowed}
+        # The server has expanded short ids, and lists the whole ones in `after`.
+        given = {file["from"] for file in request.borrowed}
+        whole = {id: next((each for each in after if each.startswith(id)), id) for id in given}
+        tasks = set(whole.values())
         written = {id: await self._written(id, linked.get(id)) for id in tasks}
         # An id can also refer to a set, whose tasks only the server knows.
         asked["sources"] = [id for id in tasks if id in linked or await self._get(f"/tasks/{id}")]
         own = request.own_files(sizes)
         if own is not None and None not in written.values():
-            borrowed = (lent(file, written[file["from"]] or {}) for file in request.borrowed)
+            borrowed = (lent(file, written[whole[file["from"]]] or {}) for file in request.borrowed)
             asked["files"] = own + [file for files in borrowed for file in files]
         return asked
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -17,14 +18,21 @@ from .claims import Request
 from .errors import ApiError, MeshError
 from .storage import before, delete_many, delete_one
 from .submission import Input, Prepared, Program, submission
+from .sweeps.parameters import Parameters
+from .sweeps.results import result_rows
+from .sweeps.stages import RETRY_SECONDS, retry_stages
+from .sweeps.tasks import Sweep, SweepTask
 from .tables import Row, Table
 from .transport import once
-from .work import BATCH, Stream, Work
+from .uploads.uploader import for_each
+from .work import BATCH, NAME, Stream, Work
 
 if TYPE_CHECKING:
     from .mesh import AsyncMesh
 
 WAIT = 60  # seconds that one request waits for the end of a set
+
+Rows = list[dict[str, Any]]  # An alias, because AsyncSets has a method named `list`.
 
 
 @dataclass(frozen=True)
@@ -91,6 +99,42 @@ class AsyncSets:
         terms = {"name": name or "", "tasks": len(tasks), "on_failure": on_failure}
         return await self.get(await self._create(terms, bodies))
 
+    async def sweep(
+        self,
+        /,
+        program: Program,
+        *args: Any,
+        parameters: Parameters,
+        input: Input = None,
+        name: str | None = "",
+        on_failure: str = "continue",
+        function: str | None = None,
+        time_limit: int = 3600,
+        **options: Any,
+    ) -> SetInfo:
+        """Submits a task for each combination of `parameters`, as one set.
+
+        `parameters` maps names to lists of values, or is a data frame or a list of mappings with a
+        row for each task. `{name}` and `{index}` are replaced in `args`, `input`, `env` and the
+        paths in `files`. If `program` is a module's name and the first argument is a local file,
+        that script is sent too.
+        """
+        is_named = isinstance(program, str) and NAME.fullmatch(program) is not None
+        sweep = Sweep(parameters, args, input, options, is_named and not os.path.isfile(program))
+        module = await self._mesh.upload(program)
+        shared = await self._work.with_files({**options, "files": sweep.shared or None})
+
+        async def prepare(task: SweepTask) -> Prepared:
+            members = {**shared, **task.options}
+            if task.files:
+                own = await self._work.with_files({"files": task.files})
+                members["files"] = [*shared.get("files", ()), *own["files"]]
+            return submission(module, function, task.args, time_limit, members), task.input
+
+        bodies = await for_each(sweep.tasks, prepare)
+        terms = {"name": name or "", "tasks": len(bodies), "on_failure": on_failure}
+        return await self.get(await self._create(terms, warn_of_replicates(bodies, options)))
+
     async def _create(
         self,
         terms: dict[str, Any],
@@ -146,8 +190,22 @@ class AsyncSets:
 
     async def retry(self, /, id: str) -> SetInfo:
         """Runs a set's failed and cancelled tasks again. The new tasks take their places."""
-        answer = await self._mesh.request("POST", f"/sets/{id}/retry", headers=once(), timeout=3600)
+        answer = await self._mesh.request(
+            "POST", f"/sets/{id}/retry", headers=once(), timeout=RETRY_SECONDS
+        )
         return SetInfo.read(answer.json())
+
+    async def retry_with_dependents(self, /, id: str) -> dict[str, str]:
+        """Like `retry`, but also retries the tasks and sets that were cancelled because of this
+        set. Maps the id of each stage to the id to follow, which for a set is the same."""
+        return await retry_stages(self._mesh, f"/sets/{id}")
+
+    async def table(self, /, id: str) -> Rows:
+        """Waits for a set, and returns a row for each task, as `pandas.DataFrame` accepts them: the
+        index, the parameters as text, the status, the failure, the output and, if that is a JSON
+        object, its members."""
+        info = await self.wait(id)
+        return result_rows([task async for task in self.tasks(info.id)])
 
     async def delete(self, /, id: str) -> None:
         """Deletes an ended set with its tasks. Their input files occupy space until
