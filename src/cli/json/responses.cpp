@@ -79,9 +79,9 @@ void from_json(const Json& object, TaskInfo::Failure& r) {
 void from_json(const Json& object, TaskInfo& r) {
   read_members(object, "task_id", r.task_id, "status", r.status, "proof_id", r.proof_id, "set_id",
                r.set_id, "run_progress", r.run_progress, "next_segment", r.next_segment,
-               "set_index", r.set_index, "segments", r.segments, "parameters", r.parameters,
-               "assigned_nodes", r.assigned_nodes, "answers", r.answers, "result", r.result,
-               "failure", r.failure);
+               "set_index", r.set_index, "segments", r.segments, "segment_index", r.segment_index,
+               "parameters", r.parameters, "assigned_nodes", r.assigned_nodes, "answers", r.answers,
+               "result", r.result, "failure", r.failure);
 }
 
 void from_json(const Json& object, TaskPage& r) {
@@ -111,8 +111,16 @@ void from_json(const Json& object, BatchLine& r) { read_members(object, "problem
 
 void from_json(const Json& object, SetInfo& r) {
   read_members(object, "status", r.status, "tasks", r.tasks, "completed", r.completed, "failed",
-               r.failed, "cancelled", r.cancelled, "seconds_left", r.seconds_left);
+               r.failed, "cancelled", r.cancelled, "seconds_left", r.seconds_left, "given_up",
+               r.given_up);
 }
+
+void from_json(const Json& object, RetriedStages::Stage& r) {
+  read_members(object, "id", r.id, "is_set", r.is_set, "retry_id", r.retry_id, "refusal",
+               r.refusal);
+}
+
+void from_json(const Json& object, RetriedStages& r) { read_members(object, "stages", r.stages); }
 
 void from_json(const Json& object, ModuleSummary& r) {
   read_members(object, "module_id", r.module_id, "abi", r.abi, "imports", r.imports);
@@ -166,6 +174,7 @@ template Result<TaskExplanation> parse_response(std::string_view);
 template Result<TaskEvent> parse_response(std::string_view);
 template Result<BatchLine> parse_response(std::string_view);
 template Result<SetInfo> parse_response(std::string_view);
+template Result<RetriedStages> parse_response(std::string_view);
 template Result<ModuleSummary> parse_response(std::string_view);
 template Result<CircuitInfo> parse_response(std::string_view);
 template Result<JobInfo> parse_response(std::string_view);
@@ -177,6 +186,15 @@ Result<std::string> string_member(const Result<std::string>& response, std::stri
   VCP_TRY_ASSIGN(const Json object, parse_json(*response));
   const Json* const member = find_member(object, name);
   return member != nullptr && member->is_string() ? member->get<std::string>() : std::string();
+}
+
+std::string TaskInfo::outcome() const {
+  // The reason of a cancelled task only repeats its status, and its detail may begin with it.
+  if (failure.reason == status && failure.detail.starts_with(status)) return failure.detail;
+  std::string text = status;
+  if (!failure.reason.empty() && failure.reason != status) text += ": " + failure.reason;
+  if (!failure.detail.empty()) text += ": " + failure.detail;
+  return text;
 }
 
 Result<std::string> TaskInfo::output() const {

@@ -59,6 +59,7 @@ struct TaskInfo {
   std::string next_segment;
   std::uint64_t set_index = 0;
   std::optional<std::uint64_t> segments;
+  std::optional<std::uint64_t> segment_index;  ///< only if the task's set is not the run itself
   Members<std::string> parameters;
   std::vector<std::string> assigned_nodes;
   std::vector<Answer> answers;
@@ -69,8 +70,14 @@ struct TaskInfo {
   [[nodiscard]] bool has_ended() const {
     return is_completed() || status == "failed" || status == "cancelled";
   }
+  /// Returns the number of a segment in its run, from 1.
+  [[nodiscard]] std::uint64_t segment_number() const {
+    return segment_index.value_or(set_index) + 1;
+  }
   /// Returns whether the files that the program writes are part of the result.
   [[nodiscard]] bool keeps_files() const { return result && !result->files_sha256.empty(); }
+  /// Says how the task ended, such as "failed: trap: unreachable" or "cancelled by the submitter".
+  [[nodiscard]] std::string outcome() const;
   /// Decodes the output. Fails with `malformed` if it is not base64.
   [[nodiscard]] Result<std::string> output() const;
 };
@@ -119,6 +126,19 @@ struct SetInfo {
   std::uint64_t failed = 0;
   std::uint64_t cancelled = 0;
   std::optional<double> seconds_left;
+  std::string given_up;
+};
+
+/// The response to a retry with dependents.
+struct RetriedStages {
+  struct Stage {
+    std::string id;
+    bool is_set = false;
+    std::string retry_id;
+    std::string refusal;
+  };
+
+  std::vector<Stage> stages;
 };
 
 struct ModuleSummary {
