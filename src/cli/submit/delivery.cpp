@@ -52,7 +52,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   VCP_TRY_ASSIGN(const auto ended,
                  wait_for_end(session, std::move(submitted), as_json ? nullptr : &log));
   const TaskInfo& task = ended.info;
-  const auto& [reason, detail] = task.failure;
+  const std::string& reason = task.failure.reason;
   if (as_json) {
     VCP_TRY(print(ended.text + "\n"));
   } else if (task.result) {
@@ -72,9 +72,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
     }
   }
   if (task.is_completed()) return Exit::success;
-  std::cerr << "vcp: task " << task.task_id << ' ' << task.status;
-  if (!reason.empty()) std::cerr << ": " << reason;
-  if (!detail.empty()) std::cerr << ": " << detail;
+  std::cerr << "vcp: task " << task.task_id << ' ' << task.outcome();
   if (const auto flag = flag_for(reason); !flag.empty())
     std::cerr << "; to allow more, use " << flag;
   if (task_wants_next(task)) {

@@ -21,6 +21,10 @@ constexpr int kNextSegmentExitCode = 75;
 /// The maximum number of tasks in a set.
 constexpr std::size_t kMaxRunSegments = 1'000'000;
 
+RunSegment as_segment(const TaskInfo& task) {
+  return {.task_id = task.task_id, .status = task.status, .wants_next = task_wants_next(task)};
+}
+
 }  // namespace
 
 bool task_wants_next(const TaskInfo& task) {
@@ -42,9 +46,8 @@ Result<std::vector<RunSegment>> list_segments(Session& session, const std::strin
     segments.clear();
     for (const std::string& item : *items) {
       VCP_TRY_ASSIGN(const auto task, parse_response<TaskInfo>(item));
-      if (!task.segments) break;
-      segments.push_back(
-          {.task_id = task.task_id, .status = task.status, .wants_next = task_wants_next(task)});
+      if (!task.segments || task.segment_index) break;
+      segments.push_back(as_segment(task));
     }
     if (segments.empty()) {
       return fail(Code::invalid, "set " + id + " is not a run of segments: name one of its tasks");
@@ -56,6 +59,12 @@ Result<std::vector<RunSegment>> list_segments(Session& session, const std::strin
 Result<std::optional<RunSegment>> find_next_segment(Session& session, const std::string& task) {
   VCP_TRY_ASSIGN(const auto info,
                  fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task)));
+  if (info.segment_index) {  // Its set lists only the latest segment.
+    if (info.next_segment.empty()) return std::nullopt;
+    const std::string target = "/tasks/" + client::percent_encode(info.next_segment);
+    VCP_TRY_ASSIGN(const auto next, fetch<TaskInfo>(session, target));
+    return as_segment(next);
+  }
   // The task's `next_segment` may have failed and been retried under another id.
   VCP_TRY_ASSIGN(const auto segments, list_segments(session, info.set_id));
   const auto own = std::ranges::find(segments, task, &RunSegment::task_id);
@@ -75,17 +84,20 @@ Result<> require_run_result(const std::vector<RunSegment>& segments) {
 void print_segment_note(Session& session, const std::string& task, bool or_last) {
   const auto info = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
   if (!info || !info->segments) return;
-  const std::uint64_t index = info->set_index;
+  const std::uint64_t number = info->segment_number();
   const bool continues = task_wants_next(*info);
-  if (!continues && (!or_last || index == 0)) return;
+  if (!continues && (!or_last || number == 1)) return;
+  const std::string run =
+      info->segment_index ? "task " + std::to_string(info->set_index) + " of set " : "the run ";
   std::string text =
-      "vcp: this is only segment " + std::to_string(index + 1) + " of the run " + info->set_id;
+      "vcp: this is only segment " + std::to_string(number) + " of " + run + info->set_id;
   if (continues) {
     const std::string& next = info->next_segment;
     text += next.empty() ? ", which was not continued" : ", which continues in task " + next;
   }
-  std::cerr << terminal::strip_controls(text)
-            << "\nvcp: `vcp tasks wait` gives a run's result, and `vcp receipts get` and `replay` "
+  std::cerr << terminal::strip_controls(text) << '\n';
+  if (info->segment_index) return;
+  std::cerr << "vcp: `vcp tasks wait` gives a run's result, and `vcp receipts get` and `replay` "
                "take the run's id\n";
 }
 

@@ -83,17 +83,28 @@ struct FilesFrom {
   std::string from_path;  ///< the path of one file, or empty for all files
 };
 
-/// Splits `[NAME=]TASK/PATH` or `NAME=ID`.
+/// Returns whether the text, up to its first slash, is an id or the start of one.
+bool begins_with_id(std::string_view text) {
+  constexpr std::size_t kShortestId = 8;
+  const std::string_view id = text.substr(0, text.find('/'));
+  return id.size() >= kShortestId &&
+         id.find_first_not_of("0123456789abcdefABCDEF-") == std::string_view::npos;
+}
+
+/// Splits `[NAME=]ID/PATH` or `NAME=ID`.
 std::optional<FilesFrom> split_files_from(const std::string& text) {
-  constexpr std::size_t kIdLength = 36;
-  const std::size_t id = TaskId::parse(text.substr(0, kIdLength)) ? 0 : text.find('=') + 1;
-  FilesFrom files{.path = {}, .from = text.substr(id, kIdLength), .from_path = {}};
-  const std::string rest = text.substr(std::min(id + kIdLength, text.size()));
-  if (!TaskId::parse(files.from) || rest == "/" || (!rest.empty() && rest.front() != '/')) {
-    return std::nullopt;
-  }
-  if (!rest.empty()) files.from_path = rest.substr(1);
-  files.path = id == 0 ? files.from_path : text.substr(0, id - 1);
+  // After a whole id, an equals sign is part of the path.
+  const std::size_t equals = text.find('=');
+  const bool is_named = equals != std::string::npos &&
+                        !TaskId::parse(text.substr(0, text.find('/'))) &&
+                        begins_with_id(text.substr(equals + 1));
+  const std::string source = is_named ? text.substr(equals + 1) : text;
+  const std::size_t slash = std::min(source.find('/'), source.size());
+  if (!begins_with_id(source) || slash + 1 == source.size()) return std::nullopt;
+  FilesFrom files{.path = {},
+                  .from = source.substr(0, slash),
+                  .from_path = source.substr(std::min(slash + 1, source.size()))};
+  files.path = is_named ? text.substr(0, equals) : files.from_path;
   return files.path.empty() ? std::nullopt : std::optional(std::move(files));
 }
 
@@ -163,13 +174,6 @@ void declare(CLI::App& app, Submission& task) {
                  "prove the input with this circuit, instead of running a module")
       ->type_name("CIRCUIT")
       ->excludes(module);
-  auto* segments =
-      add_count(app, "--segments", task.segments,
-                "run the program in up to this many segments, which keep their state under /state")
-          ->check(CLI::Range(1, 100'000));
-  app.add_flag("--keep-state", task.keep_state,
-               "keep the state of every segment, so that each can be replayed")
-      ->needs(segments);
   declare_options(app, task);
 }
 
@@ -197,14 +201,21 @@ void declare_options(CLI::App& app, Submission& task) {
   add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");
   add_count(app, "--output-bytes", task.output_bytes, "limit on the output, in bytes");
   add_list("--file-from", task.files_from,
-           "[NAME=]TASK/PATH for a file that another task writes under /out, or NAME=ID for all "
-           "files of a task or set; can be repeated");
+           "[NAME=]TASK/PATH for a file that another task writes under /out, NAME=SET/INDEX/PATH "
+           "for a task of a set, or no /PATH for all files; can be repeated");
   add_count(app, "--out-mb", task.out_mb,
             "keep the files that the program writes under /out, up to this many MiB")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
   declare_scratch(app, task.scratch_mb);
   add_count(app, "--max-time-sec", task.max_time_sec, "time limit in seconds")
       ->capture_default_str();
+  auto* segments =
+      add_count(app, "--segments", task.segments,
+                "run the program in up to this many segments, which keep their state under /state")
+          ->check(CLI::Range(1, 100'000));
+  app.add_flag("--keep-state", task.keep_state,
+               "keep the state of every segment, so that each can be replayed")
+      ->needs(segments);
   add_count(app, "--nodes", task.nodes, "run on this many nodes in parallel")
       ->capture_default_str();
   app.add_flag("--gpu", task.gpu, "only on nodes with a GPU");
@@ -248,7 +259,8 @@ Result<> check(const Submission& submission) {
   for (const std::string& file : submission.files_from) {
     if (!good || split_files_from(file)) continue;
     good = fail(Code::invalid, "--file-from: '" + file +
-                                   "' must be TASK/PATH, NAME=TASK/PATH, NAME=TASK or NAME=SET");
+                                   "' must be TASK/PATH, NAME=TASK/PATH, NAME=TASK or NAME=SET, "
+                                   "with at least 8 characters of the id");
   }
   return good;
 }

@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <optional>
 
@@ -80,25 +78,6 @@ Result<Input> read_input(Session& session, const Submission& submission, const P
                                      : read_file(submission.input, kMaxInputBytes));
   if (bytes.size() <= kMaxInlineInputBytes) return Input{.bytes = std::move(bytes)};
   return upload_input(session, bytes);
-}
-
-/// Adds the first argument to `files` if it is a local file and the module was given by name. A
-/// named module is usually an interpreter, and that file is its script.
-Result<> add_script(Submission& submission, std::vector<LocalFile>& files) {
-  const std::string& module = submission.module;
-  std::error_code ignored;
-  const bool is_named = !module.empty() && !Digest::parse(module) &&
-                        !std::filesystem::is_regular_file(module, ignored);
-  if (!is_named || submission.argv.empty() ||
-      !std::filesystem::is_regular_file(submission.argv.front(), ignored)) {
-    return {};
-  }
-  VCP_TRY_ASSIGN(auto script, map_files({submission.argv.front()}));
-  submission.argv.front() = script.front().path;
-  if (std::ranges::find(files, script.front().path, &LocalFile::path) == files.end()) {
-    files.push_back(std::move(script.front()));
-  }
-  return {};
 }
 
 Result<Exit> submit(Session& session, SubmitArguments& arguments) {

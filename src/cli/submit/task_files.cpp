@@ -128,6 +128,23 @@ Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& argumen
   return fail(Code::io, "--file: " + error.path1().string() + ": " + error.code().message());
 }
 
+Result<> add_script(Submission& submission, std::vector<LocalFile>& files, const FindPath& find) {
+  const std::string& module = submission.module;
+  std::error_code ignored;
+  const bool is_named =
+      !module.empty() && !Digest::parse(module) && !fs::is_regular_file(module, ignored);
+  if (!is_named || submission.argv.empty() ||
+      !fs::is_regular_file(find(submission.argv.front()), ignored)) {
+    return {};
+  }
+  VCP_TRY_ASSIGN(auto script, map_files({submission.argv.front()}, find));
+  submission.argv.front() = script.front().path;
+  if (std::ranges::find(files, script.front().path, &LocalFile::path) == files.end()) {
+    files.push_back(std::move(script.front()));
+  }
+  return {};
+}
+
 std::vector<wasm::InputFile> inputs_of(std::span<const LocalFile> files) {
   std::vector<wasm::InputFile> inputs;
   inputs.reserve(files.size());

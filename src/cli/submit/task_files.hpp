@@ -37,6 +37,11 @@ using FindPath = std::function<std::string(const std::string&)>;
 [[nodiscard]] Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& arguments,
                                                        const FindPath& find = std::identity());
 
+/// Adds the first argument to `files` if it is a local file and the module was given by name. A
+/// named module is usually an interpreter, and that file is its script.
+[[nodiscard]] Result<> add_script(Submission& submission, std::vector<LocalFile>& files,
+                                  const FindPath& find = std::identity());
+
 /// Returns the local paths of a task's files and of its input.
 [[nodiscard]] std::set<std::string> sources_of(std::span<const LocalFile> files,
                                                const std::string& input);

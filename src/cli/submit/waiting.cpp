@@ -37,7 +37,7 @@ std::optional<double> share_done(const TaskInfo& task) {
 /// Describes a task's stage, such as "running segment 3 of 40, epoch 12".
 std::string stage_of(const TaskInfo& task) {
   if (!task.segments) return task.status;
-  const std::string stage = task.status + " segment " + std::to_string(task.set_index + 1) +
+  const std::string stage = task.status + " segment " + std::to_string(task.segment_number()) +
                             " of " + std::to_string(*task.segments);
   return task.run_progress.empty() ? stage
                                    : stage + ", " + terminal::strip_controls(task.run_progress);
@@ -61,8 +61,9 @@ void show_lines(PrintedLog& printed, std::string_view log) {
 
 /// Returns the hint for a task that continues after vcp stops waiting. For a run, it names the set.
 std::string detach_hint_for(const TaskInfo& task) {
-  const std::string kind = task.segments ? "set" : "task";
-  const std::string& id = task.segments ? task.set_id : task.task_id;
+  const bool is_run = task.segments && !task.segment_index;
+  const std::string kind = is_run ? "set" : "task";
+  const std::string& id = is_run ? task.set_id : task.task_id;
   return "vcp: " + kind + " " + id + " continues; see `vcp " + kind + "s show " + id +
          "`, or cancel it with `vcp " + kind + "s cancel " + id + "`";
 }

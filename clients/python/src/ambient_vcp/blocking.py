@@ -205,11 +205,14 @@ class Sets:
         self._sets = sets
 
     submit = _of_sets(AsyncSets.submit)
+    sweep = _of_sets(AsyncSets.sweep)
     list: Callable[..., Table[SetInfo]] = _of_sets(AsyncSets.list)
     get = _of_sets(AsyncSets.get)
     wait = _of_sets(AsyncSets.wait)
     cancel = _of_sets(AsyncSets.cancel)
     retry = _of_sets(AsyncSets.retry)
+    retry_with_dependents = _of_sets(AsyncSets.retry_with_dependents)
+    table = _of_sets(AsyncSets.table)
     delete = _of_sets(AsyncSets.delete)
     delete_many = _of_sets(AsyncSets.delete_many)
 
@@ -330,6 +333,8 @@ class Mesh:
     map = _mapping(AsyncMesh.map)
     upload = _blocking(AsyncMesh.upload)
     task = _submitting(AsyncMesh.task)
+    retry = _submitting(AsyncMesh.retry)
+    retry_with_dependents = _blocking(AsyncMesh.retry_with_dependents)
     tasks = _blocking(AsyncMesh.tasks)
     delete_task = _blocking(AsyncMesh.delete_task)
     delete_tasks = _blocking(AsyncMesh.delete_tasks)

@@ -98,7 +98,10 @@ class TaskFailed(MeshError):
         task = self.task
         where = f" on {', '.join(self.nodes)}" if self.nodes else ""
         said = f"\n{task.shown_log.rstrip()}" if self.log else ""
-        return f"task {task.id} {task.status}{where}: {task.detail or task.reason}{item}{said}"
+        why = f": {task.detail or task.reason}"
+        if task.reason == "cancelled":
+            why = why.removeprefix(": cancelled")  # The status has said so.
+        return f"task {task.id} {task.status}{where}{why}{item}{said}"
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.task,), {"args": self.args, "index": self.index}

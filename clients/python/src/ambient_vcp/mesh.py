@@ -40,6 +40,7 @@ from .result_folder import ResultFolder, saved_path
 from .sets import AsyncSets
 from .storage import AsyncBlobs, before, delete_many, delete_one
 from .submission import Input, Prepared, Program, submission
+from .sweeps.stages import retry_stages
 from .tables import Table
 from .transport import Api
 from .waiting import AsyncTask, events_of
@@ -267,8 +268,20 @@ class AsyncMesh:
     # --- Inspecting the mesh
 
     async def task(self, /, task_id: str) -> AsyncTask[Answer]:
-        """Returns an existing task by its id."""
+        """Returns an existing task by its id, or by a unique prefix of at least 8 characters."""
+        if 8 <= len(task_id) < 36:
+            task_id = (await self.request("GET", f"/tasks/{task_id}")).json()["task_id"]
         return self._work.waiting.add(task_id, self._answer)
+
+    async def retry(self, /, task_id: str) -> AsyncTask[Answer]:
+        """Submits an ended task again, outside any set, and returns the new task."""
+        answer = await self.request("POST", f"/tasks/{task_id}/retry")
+        return await self.task(answer.json()["task_id"])
+
+    async def retry_with_dependents(self, /, task_id: str) -> dict[str, str]:
+        """Retries a failed or cancelled task, and the tasks and sets that were cancelled because of
+        it. Maps the id of each stage to the id to follow, which for a set is the same."""
+        return await retry_stages(self, f"/tasks/{task_id}")
 
     def _answer(self, task: TaskInfo) -> Answer:
         return Answer.read(task, self.receipt_of, self.file_of)
