@@ -54,6 +54,8 @@ void add_backup(CLI::App& app, Commands& commands);
 
 // These do the same within the group that the first parameter names.
 void add_set_submit(CLI::App& sets, Commands& commands);
+void add_sets_retry(CLI::App& sets, Commands& commands);
+void add_tasks_retry(CLI::App& tasks, Commands& commands);
 void add_sets_rm(CLI::App& sets, Commands& commands);
 void add_tasks_rm(CLI::App& tasks, Commands& commands);
 void add_blobs_rm(CLI::App& blobs, Commands& commands);

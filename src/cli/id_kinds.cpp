@@ -9,8 +9,9 @@ namespace vcp::cli {
 
 namespace {
 
-constexpr std::array<IdKind, 8> kKinds{{
+constexpr std::array<IdKind, 9> kKinds{{
     {"TASK", "/tasks", "task_id", "status"},
+    {"TASK_OR_RUN", "/tasks", "task_id", "status", "SET"},
     {"SET", "/sets", "set_id", "status"},
     {"NODE", "/nodes", "node_id", "status"},
     {"MODULE", "/modules", "module_id", "abi"},

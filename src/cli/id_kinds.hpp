@@ -13,10 +13,11 @@ namespace vcp::cli {
 
 /// A kind of resource that has ids, and how to list it.
 struct IdKind {
-  std::string_view type;         ///< the option's type name
-  std::string_view list;         ///< the route that lists the resources
-  std::string_view member;       ///< the JSON member that holds the id
-  std::string_view description;  ///< the JSON member shown next to a completion
+  std::string_view type;           ///< the option's type name
+  std::string_view list;           ///< the route that lists the resources
+  std::string_view member;         ///< the JSON member that holds the id
+  std::string_view description;    ///< the JSON member shown next to a completion
+  std::string_view fallback = {};  ///< the type to search if no id of this one matches
 };
 
 /// Returns the kind with this type name, or null if there is none.

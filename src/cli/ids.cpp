@@ -48,7 +48,7 @@ Result<std::string> id_of_file(const std::string& path, const wasm::CompilerProg
 Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
                                         std::string_view id_prefix) {
   std::string list(kind.list);
-  if (kind.type == "TASK") {
+  if (kind.list == "/tasks") {
     const auto span = creation_time_range(id_prefix);
     if (!span) return std::vector<std::string>();
     list += "?created_after=" + client::percent_encode(to_rfc3339(span->from)) +
@@ -68,7 +68,8 @@ Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
 
 std::string name_of(const IdKind& kind) {
   std::string name(kind.type);
-  std::ranges::transform(name, name.begin(), [](char c) { return static_cast<char>(c + 32); });
+  std::ranges::transform(name, name.begin(),
+                         [](char c) { return c == '_' ? ' ' : static_cast<char>(c + 32); });
   return name;
 }
 
@@ -96,6 +97,10 @@ Result<std::string> resolve_id(Session& session, const IdKind& kind, const std::
 
 Result<std::string> find_id(Session& session, const IdKind& kind, const std::string& typed) {
   VCP_TRY_ASSIGN(auto found, search(session, kind, typed));
+  if (found.empty() && !kind.fallback.empty()) {
+    VCP_TRY_ASSIGN(auto others, search(session, *id_kind(kind.fallback), typed));
+    found = std::move(others);
+  }
   if (found.empty()) {
     return fail(Code::not_found, "there is no " + name_of(kind) + " '" + typed + "'");
   }

@@ -4,6 +4,7 @@ set(tested signal_callback.cpp
            commands/completion.cpp
            sweep/csv.cpp
            sweep/csv_values.cpp
+           sweep/json_cells.cpp
            output/curve.cpp
            files/files.cpp
            id_kinds.cpp

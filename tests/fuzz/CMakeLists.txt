@@ -19,7 +19,8 @@ vcp_fuzz(circuit_manifest lib/circuit_manifest.cpp LINKS vcp::wasm2r1cs)
 vcp_fuzz(node_messages node_messages.cpp LINKS vcp::model)
 vcp_fuzz(tar lib/tar.cpp LINKS vcp::base)
 vcp_fuzz(kept_log lib/kept_log.cpp LINKS vcp::base)
-vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv_values.cpp" LINKS vcp::base)
+vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv_values.cpp"
+         "${CMAKE_SOURCE_DIR}/src/cli/sweep/json_cells.cpp" LINKS vcp::base)
 vcp_fuzz(placeholders placeholders.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/submit/submission.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/sweep.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base CLI11::CLI11 nlohmann_json::nlohmann_json)
 vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/result_record.cpp"

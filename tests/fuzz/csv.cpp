@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Every row of a table that can be read has a cell for each column, and reads back the same once it
-// is written.
+// is written. The same input is also split into cells as a task's output.
 #include "sweep/csv.hpp"
 
 #include <cstddef>
@@ -11,9 +11,13 @@
 #include <vector>
 
 #include "sweep/csv_values.hpp"
+#include "sweep/json_cells.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  auto csv = vcp::cli::read_csv({reinterpret_cast<const char*>(data), size});
+  const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+  const auto cells = vcp::cli::json_cells(bytes);
+  if (cells && cells->size() > vcp::cli::kMaxJsonColumns) std::abort();
+  auto csv = vcp::cli::read_csv(bytes);
   if (!csv || !vcp::cli::read_numbers(*csv)) return 0;
   static_cast<void>(vcp::cli::find_odd_rows(*csv));
   std::vector<std::string> names;
@@ -26,5 +30,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const auto again = vcp::cli::read_csv(text);
   if (!again || again->rows != csv->rows) std::abort();
+  vcp::cli::drop_row_numbers(*csv);
+  if (csv->names.empty() || csv->rows.back().size() != csv->names.size()) std::abort();
+  static_cast<void>(vcp::cli::find_odd_rows(*csv));
   return 0;
 }

@@ -15,5 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (filled && has_none && *filled != text) std::abort();
   const vcp::cli::Submission pattern{.module = "m", .inputs = text};
   static_cast<void>(vcp::cli::fill_in(pattern, parameters, 7));
+  const vcp::cli::Submission with_files{.module = "m", .files = {text}, .files_from = {text}};
+  static_cast<void>(vcp::cli::fill_in(with_files, parameters, 7));
   return 0;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 #include <array>
-#include <chrono>
 #include <memory>
 
 #include "command.hpp"
@@ -13,9 +12,6 @@
 namespace vcp::cli {
 
 namespace {
-
-/// Retrying a set of a million tasks takes several minutes.
-constexpr std::chrono::hours kRetryTimeout{1};
 
 struct SetArguments {
   std::string id;
@@ -77,12 +73,7 @@ void add_sets(CLI::App& app, Commands& commands) {
       {add_json_verb("cancel", "Cancel all tasks of a set"), [arguments](Session& s) {
          return print_object(s.post(path_of(*arguments) + "/cancel", {}, {}), arguments->json);
        }});
-  commands.push_back({add_json_verb("retry", "Run the failed and cancelled tasks of a set again"),
-                      [arguments](Session& s) {
-                        return print_object(
-                            s.post(path_of(*arguments) + "/retry", {}, {}, kRetryTimeout),
-                            arguments->json);
-                      }});
+  add_sets_retry(*sets, commands);
   commands.push_back({add_verb("wait", "Wait until a set has ended"),
                       [arguments](Session& s) { return wait_for_set(s, arguments->id); }});
 

@@ -102,7 +102,7 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
 }  // namespace
 
 void add_tasks(CLI::App& app, Commands& commands) {
-  CLI::App* tasks = app.add_subcommand("tasks", "List, show, cancel and delete tasks");
+  CLI::App* tasks = app.add_subcommand("tasks", "List, show, cancel, retry and delete tasks");
   auto arguments = std::make_shared<TaskArguments>();
   auto add_verb = [tasks, arguments](const char* name, const char* help) {
     CLI::App* verb = tasks->add_subcommand(name, help);
@@ -122,6 +122,7 @@ void add_tasks(CLI::App& app, Commands& commands) {
                         auto response = s.post(path_of(*arguments) + "/cancel", {}, {});
                         return print_object(response, arguments->json);
                       }});
+  add_tasks_retry(*tasks, commands);
   commands.push_back({add_json_verb("explain", "Show what a task is waiting for"),
                       [arguments](Session& s) { return explain(s, *arguments); }});
 

@@ -95,7 +95,7 @@ void add_receipts_get(CLI::App& group, Commands& commands) {
   CLI::App* const verb =
       group.add_subcommand("get", "Print a task's receipt, with proof that it is in the log");
   verb->add_option("id", arguments->task, "a completed task, or the set id of a run")
-      ->type_name("TASK")
+      ->type_name("TASK_OR_RUN")
       ->required();
   verb->add_flag("--no-chain", arguments->no_chain,
                  "omit the receipts of the tasks that this one depends on");

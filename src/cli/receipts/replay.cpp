@@ -232,7 +232,7 @@ void add_receipts_replay(CLI::App& group, Commands& commands,
   CLI::App* const verb = group.add_subcommand(
       "replay", "Run a task again on this machine, and compare the result with its receipt");
   verb->add_option("id", arguments->task, "a completed task, or the set id of a run")
-      ->type_name("TASK")
+      ->type_name("TASK_OR_RUN")
       ->required();
   declare_files(*verb, arguments->files);
   verb->add_option(

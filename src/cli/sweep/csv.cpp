@@ -189,11 +189,6 @@ bool are_names(const Cells& cells) {
 }
 
 Result<> check_names(const Cells& names, std::size_t line) {
-  if (names.front().empty()) {
-    return line_error(line,
-                      "column 1 has no name; name it, or leave it out if it only numbers the rows "
-                      "(in pandas, index=False; in R, row.names = FALSE)");
-  }
   std::unordered_map<std::string_view, std::size_t> uses;
   for (const std::string& name : names) ++uses[name];
   for (std::size_t i = 0; i < names.size(); ++i) {
@@ -239,6 +234,8 @@ Result<Csv> read_csv(std::string_view bytes) {
     const bool below_title = csv.names.size() == 1 && csv.rows.empty() && are_names(cells);
     if (csv.names.empty() || below_title) {
       while (cells.back().empty()) cells.pop_back();
+      csv.has_row_names = cells.front().empty();
+      if (csv.has_row_names) cells.front() = kRowName;
       VCP_TRY(check_names(cells, rows.line()));
       csv.names = std::move(cells);
       continue;

@@ -11,11 +11,15 @@
 /// Comma-separated values (RFC 4180), including the dialects that spreadsheets write.
 namespace vcp::cli {
 
+/// The name for a first column without a heading, in which pandas and R write the rows' labels.
+inline constexpr const char* kRowName = "row_name";
+
 struct Csv {
   std::vector<std::string> names;  ///< column names, from the first row
   std::vector<std::vector<std::string>> rows;
   std::vector<std::size_t> lines;  ///< the line on which each row begins
   char separator = ',';
+  bool has_row_names = false;  ///< whether the first column had no heading
 };
 
 /// Parses a table written by hand or saved by a spreadsheet. The separator is a comma, semicolon or

@@ -314,6 +314,18 @@ bool has_typographic_minus(std::string_view text) {
   return number != text && (is_plain_number(number) || has_decimal_comma(number));
 }
 
+void drop_row_numbers(Csv& csv) {
+  if (!csv.has_row_names) return;
+  const std::string& first = csv.rows.front().front();
+  const std::size_t start = first == "1" ? 1 : 0;
+  for (std::size_t row = 0; row < csv.rows.size(); ++row) {
+    if (csv.rows[row].front() != (first.empty() ? "" : std::to_string(start + row))) return;
+  }
+  csv.has_row_names = false;
+  csv.names.erase(csv.names.begin());
+  for (std::vector<std::string>& cells : csv.rows) cells.erase(cells.begin());
+}
+
 Result<std::vector<std::string>> read_numbers(Csv& csv) {
   CommaEvidence evidence;
   for (std::size_t row = 0; row < csv.rows.size(); ++row) {

@@ -14,6 +14,9 @@ namespace vcp::cli {
 /// Returns whether the text is a number written with a typographic minus or a dash instead of "-".
 [[nodiscard]] bool has_typographic_minus(std::string_view text);
 
+/// Removes a first column without a heading if it is empty, or only counts the rows from 0 or 1.
+void drop_row_numbers(Csv& csv);
+
 /// Converts numbers from the form that spreadsheets display to the form that programs parse. Unless
 /// commas separate the cells, "0,5" becomes "0.5". Returns warnings about ambiguous cells, at most
 /// one per column. Fails with `invalid` if a number cannot be interpreted.

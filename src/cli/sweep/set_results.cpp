@@ -13,6 +13,7 @@
 #include "csv.hpp"
 #include "files/output_file.hpp"
 #include "files/result_files.hpp"
+#include "json_columns.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -39,13 +40,17 @@ std::string with_final_newline(std::string output) {
 }
 
 /// A CSV table with a row per task: its index, parameters, status, failure and one more column.
+/// The members of outputs in JSON follow.
 class TaskTable {
  public:
   TaskTable(std::string last, bool raw) : last_(std::move(last)), raw_(raw) {}
 
-  void add(const TaskInfo& task, std::string value) {
+  /// Adds a row. With `is_output`, the value is split into columns if it is a JSON object.
+  void add(const TaskInfo& task, std::string value, bool is_output = false) {
+    JsonColumns::Row members = is_output ? json_.read(value, task.set_index) : JsonColumns::Row();
     Row row{.head = {{0, std::to_string(task.set_index)}},
-            .tail = {task.status, task.failure.reason, std::move(value)}};
+            .tail = {task.status, task.failure.reason, std::move(value)},
+            .members = std::move(members)};
     for (const auto& [name, text] : task.parameters) row.head.emplace_back(column_of(name), text);
     std::ranges::sort(row.head);
     filled_cells_ += row.head.size();
@@ -61,7 +66,7 @@ class TaskTable {
                       " different parameters, so their table would have more than a billion empty "
                       "cells; `vcp sets tasks` lists the parameters of each task");
     }
-    Row heading{.head = {}, .tail = {"status", "failure", last_}};
+    Row heading{.head = {}, .tail = {"status", "failure", last_}, .members = {}};
     for (const std::string& name : names_) {
       heading.head.emplace_back(heading.head.size(), name);
       // Every sweep over a folder has the parameter `file`, and cannot rename it.
@@ -69,9 +74,14 @@ class TaskTable {
       print_warning("the table of results has two columns called '" + name +
                     "': the first is the parameter");
     }
+    std::set<std::string> taken(names_.begin(), names_.end());
+    taken.insert(heading.tail.begin(), heading.tail.end());
+    const std::vector<std::string> members = json_.headings(taken, rows_.size());
+    for (const std::string& name : members)
+      heading.members.emplace_back(heading.members.size(), name);
     std::string text;
-    append(text, std::move(heading));
-    for (Row& row : rows_) append(text, std::move(row));
+    append(text, std::move(heading), members.size());
+    for (Row& row : rows_) append(text, std::move(row), members.size());
     rows_.clear();
     return text;
   }
@@ -84,6 +94,7 @@ class TaskTable {
     /// API may each have different parameters, so most columns can be empty.
     std::vector<std::pair<std::size_t, std::string>> head;
     std::vector<std::string> tail;
+    JsonColumns::Row members;
   };
 
   std::size_t column_of(std::string_view parameter) {
@@ -92,7 +103,7 @@ class TaskTable {
     return entry->second;
   }
 
-  void append(std::string& text, Row row) const {
+  void append(std::string& text, Row row, std::size_t member_columns) const {
     std::size_t column = 0;
     for (auto& [next, cell] : row.head) {
       text.append(next - column, ',');
@@ -100,6 +111,11 @@ class TaskTable {
       append_csv_cell(text, raw_ ? cell : escape_formula(std::move(cell)));
     }
     text.append(names_.size() - column, ',');
+    const std::size_t first_member = row.tail.size();
+    row.tail.resize(first_member + member_columns);
+    for (auto& [member, cell] : row.members) {
+      if (member < member_columns) row.tail[first_member + member] = std::move(cell);
+    }
     if (!raw_) {
       for (std::string& cell : row.tail) cell = escape_formula(std::move(cell));
     }
@@ -110,6 +126,7 @@ class TaskTable {
   bool raw_;
   std::vector<std::string> names_{"index"};
   std::unordered_map<std::string, std::size_t> columns_;  // each parameter's column
+  JsonColumns json_;
   std::vector<Row> rows_;
   std::uint64_t filled_cells_ = 0;  // total size of all `head` vectors
 };
@@ -164,7 +181,7 @@ Result<> write_table(Session& session, const std::string& set, const SetTarget& 
                                      " is not text; write the outputs into a folder with --out");
     }
     while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
-    table.add(task, std::move(text));
+    table.add(task, std::move(text), /*is_output=*/task.is_completed());
     return {};
   };
   VCP_TRY(for_each_task(session, set, "", add));
@@ -175,9 +192,10 @@ Result<> write_table(Session& session, const std::string& set, const SetTarget& 
 }  // namespace
 
 void declare(CLI::App& app, SetTarget& target) {
-  auto* csv =
-      app.add_option("--csv", target.csv, "write the outputs to this CSV file, one row per task")
-          ->type_name("FILE");
+  auto* csv = app.add_option("--csv", target.csv,
+                             "write the outputs to this CSV file, one row per task; the members of "
+                             "a JSON object get columns")
+                  ->type_name("FILE");
   app.add_option("-o,--out", target.folder,
                  "write the outputs to this folder, with the files of tasks that were submitted "
                  "with --out-mb")

@@ -17,6 +17,7 @@
 #include "output/warning.hpp"
 #include "set_results.hpp"
 #include "set_waiting.hpp"
+#include "submit/packages.hpp"
 #include "submit/task_files.hpp"
 #include "sweep.hpp"
 #include "sweep_checks.hpp"
@@ -39,6 +40,7 @@ Result<> add_table(Combinations& all, const std::string& path) {
   VCP_TRY_ASSIGN(const auto bytes, read_file(path, kMaxTableBytes));
   auto csv = read_csv(bytes);
   if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
+  drop_row_numbers(*csv);
   if (const Result<> room = all.check_room(csv->names.size()); !room) {
     return fail(Code::invalid, path + ": has too many columns: " + room.error().message);
   }
@@ -135,7 +137,8 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
   const auto exit = wait_for_set(session, set);
   VCP_TRY(exit);
   const bool may_want_out = !arguments.file.empty() && !arguments.target.folder.empty();
-  if (*exit == Exit::failure && may_want_out && !arguments.pattern.out_mb) {
+  if (*exit == Exit::failure && may_want_out && !arguments.pattern.out_mb &&
+      !arguments.pattern.segments) {
     print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
   }
   arguments.target.inputs = std::move(submitted.sources);
@@ -151,6 +154,9 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
   auto parameters = read_settings_file(app, arguments.file, "parameters");
   if (!parameters) return usage_error(parameters.error().message);
   if (arguments.pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
+  if (!arguments.packages.empty() && !starts_python_program(arguments.pattern.argv)) {
+    return usage_error("package: argv must begin with a script, -c CODE or -m MODULE");
+  }
   find_paths(arguments, paths);
   VCP_TRY_ASSIGN(const auto all,
                  combine(arguments, std::move(*parameters), app.count("--count") > 0));
@@ -204,6 +210,7 @@ void add_set_submit(CLI::App& sets, Commands& commands) {
                    "what to do with the other tasks when one fails")
       ->type_name("{continue,cancel}");
   declare_files(*run_app, arguments->pattern.files);
+  declare_packages(*run_app, arguments->packages);
   declare(*run_app, arguments->target);
   declare_options(*run_app, arguments->pattern);
   run_app->add_flag("--no-wait", arguments->no_wait, "print the set's id and exit");

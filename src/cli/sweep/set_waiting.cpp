@@ -28,7 +28,7 @@ using std::chrono::seconds;
 /// How long each long poll waits for a set to end.
 constexpr seconds kSetWait{10};
 
-/// The maximum number of failed tasks to list.
+/// The maximum number of failed tasks to list, and of cancelled ones.
 constexpr std::size_t kMaxListedFailures = 10;
 
 /// Returns an estimate such as "about 3 min left", or "" if there is none.
@@ -66,22 +66,34 @@ std::string fetch_last_line(Session& session, const std::string& task) {
   return info ? last_log_line(*info) : std::string();
 }
 
-/// Prints the first failed tasks and a summary of the set to standard error.
-Result<> print_failures(Session& session, const std::string& id, const SetInfo& set) {
-  std::size_t named = 0;
+/// Prints why the first tasks with this status have not completed. Leaves out a cancelled task if
+/// the one before it has the same reason.
+Result<> print_reasons(Session& session, const std::string& id, const std::string& status) {
+  std::size_t seen = 0;
+  std::string previous;
   const auto name = [&](const TaskInfo& task) -> Result<> {
-    if (++named > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
+    if (++seen > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
+    const std::string outcome = task.outcome();
+    if (status == "cancelled" && std::exchange(previous, outcome) == outcome) return {};
     std::cerr << "vcp: " << terminal::strip_controls(describe(task.parameters, task.set_index))
-              << " failed: " << task.failure.reason << ": "
-              << terminal::strip_controls(task.failure.detail);
+              << ' ' << terminal::strip_controls(outcome);
     const std::string words = fetch_last_line(session, task.task_id);
     if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
     std::cerr << '\n';
     return {};
   };
-  if (const Result<> printed = for_each_task(session, id, "failed", name);
-      !printed && named <= kMaxListedFailures) {
-    return printed;
+  const Result<> printed = for_each_task(session, id, status, name);
+  return seen > kMaxListedFailures ? Result<>() : printed;
+}
+
+/// Prints the first failed and cancelled tasks and a summary of the set to standard error.
+Result<> print_failures(Session& session, const std::string& id, const SetInfo& set) {
+  if (set.failed > 0) {
+    VCP_TRY(print_reasons(session, id, "failed"));
+  }
+  // If the whole set was stopped, the reason for its cancelled tasks is evident.
+  if (set.cancelled > 0 && set.given_up.empty()) {
+    VCP_TRY(print_reasons(session, id, "cancelled"));
   }
   std::cerr << "vcp: set " << id << ' ' << set.status << ": " << set.completed << " of "
             << set.tasks << " tasks completed, " << set.failed << " failed, " << set.cancelled

@@ -212,6 +212,7 @@ std::vector<std::string*> template_members(Submission& submission) {
                                   &submission.args};
   for (std::string& argument : submission.argv) texts.push_back(&argument);
   for (std::string& variable : submission.env) texts.push_back(&variable);
+  for (std::string& file : submission.files) texts.push_back(&file);
   for (std::string& file : submission.files_from) texts.push_back(&file);
   return texts;
 }

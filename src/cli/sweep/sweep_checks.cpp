@@ -34,8 +34,8 @@ std::string flag_named(std::string name) {
 
 /// Warns about placeholders in the settings that are the same for all tasks.
 void warn_about_fixed_settings(const CLI::App& app, const Parameters& parameters) {
-  constexpr std::array<const char*, 8> kFixed{"program", "file", "out",   "csv",
-                                              "name",    "tag",  "label", "region"};
+  constexpr std::array<const char*, 7> kFixed{"program", "out",   "csv",   "name",
+                                              "tag",     "label", "region"};
   for (const std::string setting : kFixed) {
     for (const std::string& value : app.get_option("--" + setting)->results()) {
       const std::vector<std::string> names = find_placeholders(value, parameters).names;
@@ -79,7 +79,8 @@ bool is_result_table(const std::string& path) {
       .read(start.data(), static_cast<std::streamsize>(start.size()));
   const std::string_view heading = std::string_view(start).substr(0, start.find('\n'));
   return heading.starts_with("index,") &&
-         (heading.ends_with(",status,failure,output") || heading.ends_with(",status,failure,file"));
+         (heading.ends_with(",status,failure,output") ||
+          heading.contains(",status,failure,output,") || heading.ends_with(",status,failure,file"));
 }
 
 bool is_verification_mode(std::string_view value) {
@@ -91,7 +92,8 @@ bool is_verification_mode(std::string_view value) {
 
 Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
                              const Parameters& parameters) {
-  std::set<std::string> used{"run"};  // `run` always affects the seed.
+  // `run` always affects the seed, and row names only label the results.
+  std::set<std::string> used{"run", kRowName};
   for (const std::string& text : templates_of(pattern)) {
     const Placeholders found = find_placeholders(text, parameters);
     used.insert(found.names.begin(), found.names.end());

@@ -19,6 +19,7 @@
 #include "signal_callback.hpp"
 #include "submit/task_files.hpp"
 #include "sweep_checks.hpp"
+#include "sweep_files.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -102,21 +103,28 @@ class SweepSubmitter {
         paths_(paths),
         all_(all),
         count_(count),
-        inputs_(session) {}
+        pattern_(arguments.pattern),
+        inputs_(session),
+        files_(session, paths) {}
 
   /// Checks that every task can be built, before any is submitted.
   [[nodiscard]] Result<> check() {
+    VCP_TRY(files_.take_shared(pattern_, all_.at(0)));
     ReplicateCheck replicates;
-    RoundingCheck roundings(arguments_.pattern, all_.at(0));
+    RoundingCheck roundings(pattern_, all_.at(0));
+    const bool writes_results = !arguments_.target.folder.empty() || !arguments_.target.csv.empty();
     bool lacks_input = false;
     for (std::uint32_t index = 0; index < count_; ++index) {
-      const auto task = task_at(index);
+      auto task = task_at(index);
       if (!task) return refused(index, task.error().message);
       if (const Result<> good = check_values(task->parameters); !good) {
         return refused(index, good.error().message);
       }
       roundings.add(task->parameters, index);
       replicates.add(*task, index);
+      const auto own = files_.map_own(*task);
+      if (!own) return refused(index, own.error().message);
+      if (writes_results && !own->empty()) sources_.merge(sources_of(*own, task->input));
       if (task->input.empty() && !arguments_.pattern.input.empty() &&
           !std::exchange(lacks_input, true)) {
         print_warning(describe(task->parameters, index) + " has no input: its path is empty");
@@ -126,9 +134,7 @@ class SweepSubmitter {
       if (!fs::exists(task->input, ignored)) {
         return refused(index, task->input + ": there is no such file");
       }
-      if (!arguments_.target.folder.empty() || !arguments_.target.csv.empty()) {
-        sources_.insert(task->input);
-      }
+      if (writes_results) sources_.insert(task->input);
     }
     has_twins_ = replicates.warn(all_);
     return {};
@@ -142,16 +148,11 @@ class SweepSubmitter {
     VCP_TRY_ASSIGN(const auto module, find_module(session_, arguments_.pattern.module));
     module_id_ = module.module_id;
     if (!has_twins_) warn_about_shared_seed(arguments_.pattern, module, count_, arguments_.count);
-    VCP_TRY_ASSIGN(const auto files,
-                   map_files(arguments_.pattern.files, [this](const std::string& path) {
-                     return paths_.find("file", path);
-                   }));
-    sources_.merge(sources_of(files, arguments_.table));
+    sources_.merge(sources_of(files_.shared(), arguments_.table));
     sources_.insert({arguments_.file, arguments_.pattern.module});
     VCP_TRY(check_target());
-    auto sent = send_files(session_, files, 0);  // once for all tasks
-    VCP_TRY(sent);
-    files_ = std::move(*sent);
+    VCP_TRY(files_.share_packages(arguments_.packages, module_id_, pattern_));
+    VCP_TRY(files_.send_shared());
     const SignalHold interruption(
         "\nvcp: cancelling the set, because not all of its tasks have been submitted\n");
     VCP_TRY(create());
@@ -193,7 +194,7 @@ class SweepSubmitter {
   }
 
   Result<Submission> task_at(std::uint32_t index) {
-    auto task = fill_in(arguments_.pattern, all_.at(index), index);
+    auto task = fill_in(pattern_, all_.at(index), index);
     VCP_TRY(task);
     task->input = arguments_.reads_folder ? (fs::path(arguments_.folder) / task->input).string()
                                           : paths_.find("input", task->input);
@@ -220,7 +221,8 @@ class SweepSubmitter {
       VCP_TRY_ASSIGN(auto task, task_at(index));
       task.set_id = set_;
       VCP_TRY_ASSIGN(const auto input, inputs_.read(task.input));
-      lines += submission_body(task, module_id_, input, files_) + '\n';
+      VCP_TRY_ASSIGN(const auto files, files_.send(task));
+      lines += submission_body(task, module_id_, input, files.sent) + '\n';
     }
     return submit_batch(session_, lines);
   }
@@ -238,10 +240,11 @@ class SweepSubmitter {
   SweepPaths& paths_;
   const Combinations& all_;
   const std::uint32_t count_;
+  Submission pattern_;  ///< without the files that all tasks share
   InputCache inputs_;
+  SweepFiles files_;
   std::set<std::string> sources_;
   bool has_twins_ = false;
-  std::vector<SentFile> files_;
   std::string module_id_;
   std::string set_;
 };

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "session.hpp"
 #include "set_results.hpp"
@@ -15,6 +16,7 @@ namespace vcp::cli {
 struct SweepArguments {
   std::string file;
   Submission pattern;
+  std::vector<std::string> packages;
   std::string on_failure;
   std::string table;
   std::string folder;

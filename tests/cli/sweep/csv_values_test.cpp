@@ -17,6 +17,7 @@ struct TableReading {
 
 TableReading read_table(std::string_view text) {
   Csv csv = read_csv(text).value();
+  drop_row_numbers(csv);
   const auto warnings = read_numbers(csv);
   if (!warnings) return {.messages = warnings.error().message};
   TableReading reading;
@@ -33,6 +34,19 @@ void expect_table(std::string_view text, std::string_view cells, std::string_vie
   EXPECT_EQ(message.empty() ? reading.messages : reading.messages.substr(0, message.size()),
             message)
       << text;
+}
+
+TEST(DropRowNumbers, DropsWhatPandasAndRWriteByDefault) {
+  expect_table(",a,b\n0,x,1\n1,y,2\n", "x|y|");
+  expect_table("\"\",\"a\"\n\"1\",0.5\n\"2\",1.5\n", "0.5|1.5|");
+  expect_table(",a\n,x\n,y\n", "x|y|");
+}
+
+TEST(DropRowNumbers, KeepsLabelsAndNamedColumns) {
+  expect_table(",a\nnorth,x\nsouth,y\n", "north|south|");
+  expect_table(",a\n0,x\n7,y\n", "0|7|");
+  expect_table("seed,a\n0,x\n1,y\n", "0|1|");
+  EXPECT_EQ(read_csv(",a\nnorth,x\n").value().names.front(), kRowName);
 }
 
 TEST(ReadNumbers, ReadsNumbersAsPeopleSeeThem) {

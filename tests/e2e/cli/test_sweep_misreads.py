@@ -214,7 +214,7 @@ def test_cells_are_read_as_meant_or_named(
 
 
 @pytest.mark.parametrize("table, advice", [
-    (",a,b\n0,1,2\n", "index=False"),
+    (",,a\nx,0,2\n", "column 2 has no name"),
     ('"a" "b"\n"1" 0.5 2\n', "write.csv"),
     ('"a"\t"b"\n"1"\t0.5\t2\n', "row.names = FALSE"),
     ("a,b\nx,1\ny,0,5\n", "if 0,5 has a decimal comma, write it with a point"),

@@ -35,6 +35,11 @@ def prepare_rest(reader):
     reader.has("update.safetensors", models.model(w=[1, 2]))
 
 
+def prepare_many_tasks(reader):
+    reader.has_programs("fit", "split", "compare")
+    reader.has_python_package()
+
+
 def prepare_verification(reader):
     reader.has_python_package()
     reader.has_another_node("second")
@@ -43,7 +48,7 @@ def prepare_verification(reader):
 PREPARE = {
     "README.md": lambda reader: reader.has_python_package(),
     "docs/guides/command-line.md": lambda reader: reader.has_programs("report"),
-    "docs/guides/many-tasks.md": lambda reader: reader.has_programs("fit", "split", "compare"),
+    "docs/guides/many-tasks.md": prepare_many_tasks,
     "docs/guides/receipts.md":
         lambda reader: reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body),
     "docs/guides/rest.md": prepare_rest,

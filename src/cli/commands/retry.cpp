@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// `vcp tasks retry` and `vcp sets retry`.
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <string>
+
+#include "command.hpp"
+#include "json/responses.hpp"
+#include "output/print.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/client/url.hpp"
+#include "vcp/terminal/terminal.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// Retrying a set of a million tasks takes several minutes.
+constexpr std::chrono::hours kRetryTimeout{1};
+
+struct RetryArguments {
+  std::string id;
+  bool dependents = false;
+  bool json = false;
+};
+
+/// Describes what has become of a stage, for standard error.
+std::string outcome_of(const RetriedStages::Stage& stage) {
+  const std::string name = (stage.is_set ? "set " : "task ") + stage.id;
+  if (!stage.refusal.empty()) return name + " cannot be retried: " + stage.refusal;
+  return name + " is retried" + (stage.is_set ? "" : " as " + stage.retry_id);
+}
+
+/// Prints the id to follow for each stage, one per line. Fails if a stage was refused.
+Result<Exit> retry_with_dependents(Session& session, const std::string& target, bool as_json) {
+  VCP_TRY_ASSIGN(const auto response, session.post(target + "/dependents", {}, {}, kRetryTimeout));
+  VCP_TRY_ASSIGN(const auto retried, parse_response<RetriedStages>(response));
+  Exit exit = Exit::success;
+  std::string ids;
+  for (const RetriedStages::Stage& stage : retried.stages) {
+    std::cerr << "vcp: " << terminal::strip_controls(outcome_of(stage)) << '\n';
+    if (stage.refusal.empty()) {
+      ids += terminal::strip_controls(stage.retry_id) + '\n';
+    } else {
+      exit = Exit::failure;
+    }
+  }
+  VCP_TRY(print(as_json ? response + '\n' : ids));
+  return exit;
+}
+
+Result<Exit> retry(Session& session, const RetryArguments& arguments, bool is_set) {
+  const std::string target =
+      (is_set ? "/sets/" : "/tasks/") + client::percent_encode(arguments.id) + "/retry";
+  if (arguments.dependents) return retry_with_dependents(session, target, arguments.json);
+  const auto response = session.post(target, {}, {}, kRetryTimeout);
+  return is_set ? print_object(response, arguments.json)
+                : print_member(response, "task_id", arguments.json);
+}
+
+void add_retry(CLI::App& group, Commands& commands, bool is_set, const std::string& help) {
+  const auto arguments = std::make_shared<RetryArguments>();
+  CLI::App* const verb = group.add_subcommand("retry", help);
+  verb->add_option("id", arguments->id, is_set ? "the set" : "the task")
+      ->type_name(is_set ? "SET" : "TASK")
+      ->required();
+  verb->add_flag("--dependents", arguments->dependents,
+                 "also retry the tasks and sets that were cancelled because of it, and print the "
+                 "id of each stage");
+  verb->add_flag("--json", arguments->json, "print JSON");
+  commands.push_back(
+      {verb, [arguments, is_set](Session& s) { return retry(s, *arguments, is_set); }});
+}
+
+}  // namespace
+
+void add_tasks_retry(CLI::App& tasks, Commands& commands) {
+  add_retry(tasks, commands, /*is_set=*/false, "Run an ended task again, and print its new id");
+}
+
+void add_sets_retry(CLI::App& sets, Commands& commands) {
+  add_retry(sets, commands, /*is_set=*/true, "Run the failed and cancelled tasks of a set again");
+}
+
+}  // namespace vcp::cli
