@@ -89,6 +89,15 @@ def test_a_script_imports_packages_and_the_modules_beside_it(vcp, tmp_path):
     assert json.loads(ran.stdout) == ["__main__", ["main.py", "one"], "typed", "beside", REPORT]
 
 
+def test_the_script_of_a_sweep_imports_packages(vcp, tmp_path):
+    (tmp_path / "main.py").write_text("import atlas, sys; print(atlas.POLE + int(sys.argv[1]))")
+    (tmp_path / "sweep.toml").write_text(
+        'program = "python"\nargv = ["main.py", "{n}"]\npackage = ["atlas"]\n'
+        "[parameters]\nn = [1, 2]")
+    ran = vcp("sets", "submit", "sweep.toml", cwd=tmp_path)
+    assert ran.stdout == b"91\n92\n", ran.stderr
+
+
 def test_a_file_that_a_script_leaves_open_is_written(vcp, tmp_path):
     (tmp_path / "main.py").write_text(
         "def cycle(): pass\nfile = open('/out/result', 'w')\nfile.write('kept')")
