@@ -22,6 +22,7 @@ T& at(const Matrix<T>& matrix, Index i, Index j) {
 template <class T>
 void multiply(const Product<T>& product) {
   const auto& [alpha, a, b, beta, c] = product;
+  if (c.columns == 0) return;  // Billions of empty rows cost no gas, but would take minutes here.
   for (Index i = 0; i < c.rows; ++i) {
     for (Index j = 0; j < c.columns; ++j) {
       T sum = 0;
