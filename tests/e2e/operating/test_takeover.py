@@ -10,7 +10,7 @@ import pytest
 import ambient_vcp
 from harness import modules, tasks
 from harness.expect import ok, problem
-from harness.postgresql.shared import Database, Pair, ready, stands_by_for, status_of
+from harness.postgresql.shared import Database, Pair, ready, stands_by, stands_by_for, status_of
 from harness.programs import Daemon, NodeAgent
 from harness.wait import eventually
 
@@ -123,8 +123,11 @@ def test_all_goes_on_by_itself_after_the_database_was_away(pair, database):
     module_id = tasks.upload(pair.leader.admin, modules.echo())
     database.crash()
     eventually(lambda: status_of(pair.leader, "/readyz") == 503, "the leader is not ready")
-    eventually(lambda: status_of(pair.leader, "tasks") == 503, "the leader gives up")
-    assert pair.leader.anonymous.get("tasks").header("Retry-After")
+    # A leader that gives up closes its connections, so only the next role answers reliably.
+    eventually(lambda: stands_by(pair.leader), "the leader gives up")
+    refused = pair.leader.anonymous.get("tasks")
+    assert refused.status == 503
+    assert refused.header("Retry-After")
     database.start()
     both = (pair.leader, pair.other)
     eventually(lambda: 200 in [status_of(daemon, "/readyz") for daemon in both], "one leads", 30)

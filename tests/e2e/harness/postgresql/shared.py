@@ -142,6 +142,14 @@ def status_of(daemon, path):
         return None
 
 
+def stands_by(daemon):
+    """Returns whether the daemon listens as a standby."""
+    try:
+        return b"vcp_leads 0" in daemon.anonymous.get("/metrics").body
+    except OSError:
+        return False
+
+
 def stands_by_for(daemon, leader):
     """Returns whether the daemon reports that it is standing by for `leader`."""
     try:
