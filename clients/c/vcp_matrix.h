@@ -39,7 +39,9 @@ enum {
 #define VCP_TRAP(name) \
   __attribute__((noinline, noreturn, unused)) static void name(void) { __builtin_trap(); }
 VCP_TRAP(vcp_blas_unknown_layout_or_transpose)
-VCP_TRAP(vcp_blas_leading_dimension_too_small)
+VCP_TRAP(vcp_blas_lda_too_small)
+VCP_TRAP(vcp_blas_ldb_too_small)
+VCP_TRAP(vcp_blas_ldc_too_small)
 VCP_TRAP(vcp_blas_null_pointer)
 #undef VCP_TRAP
 
@@ -48,15 +50,16 @@ struct vcp_strides {
 };
 
 /// Returns the strides of a BLAS matrix that has this many rows and columns after `transpose`.
+/// Calls `too_small` if its leading dimension cannot hold a row or a column.
 static inline struct vcp_strides vcp_blas_strides(int layout, int transpose, int rows, int columns,
-                                                  int leading) {
+                                                  int leading, void (*too_small)(void)) {
   const int by_rows = (layout == VCP_ROW_MAJOR) == (transpose == VCP_NO_TRANS);
   const struct vcp_strides strides = {by_rows ? leading : 1, by_rows ? 1 : leading};
   if (layout < VCP_ROW_MAJOR || layout > VCP_COL_MAJOR || transpose < VCP_NO_TRANS ||
       transpose > VCP_CONJ_TRANS) {
     vcp_blas_unknown_layout_or_transpose();
   }
-  if (leading < (by_rows ? columns : rows)) vcp_blas_leading_dimension_too_small();
+  if (leading < (by_rows ? columns : rows)) too_small();
   return strides;
 }
 
@@ -64,9 +67,12 @@ static inline struct vcp_strides vcp_blas_strides(int layout, int transpose, int
 static inline void vcp_blas_gemm(int bits, int layout, int transpose_a, int transpose_b, int m,
                                  int n, int k, double alpha, const void* a, int lda, const void* b,
                                  int ldb, double beta, void* c, int ldc) {
-  const struct vcp_strides sa = vcp_blas_strides(layout, transpose_a, m, k, lda);
-  const struct vcp_strides sb = vcp_blas_strides(layout, transpose_b, k, n, ldb);
-  const struct vcp_strides sc = vcp_blas_strides(layout, VCP_NO_TRANS, m, n, ldc);
+  const struct vcp_strides sa =
+      vcp_blas_strides(layout, transpose_a, m, k, lda, vcp_blas_lda_too_small);
+  const struct vcp_strides sb =
+      vcp_blas_strides(layout, transpose_b, k, n, ldb, vcp_blas_ldb_too_small);
+  const struct vcp_strides sc =
+      vcp_blas_strides(layout, VCP_NO_TRANS, m, n, ldc, vcp_blas_ldc_too_small);
   // The address 0 is valid in WebAssembly, so the result of a failed malloc would go unnoticed.
   if (m > 0 && n > 0 && (!c || (k > 0 && alpha != 0 && (!a || !b)))) vcp_blas_null_pointer();
   vcp_matrix_product(bits, m, n, k, alpha, a, sa.row, sa.column, b, sb.row, sb.column, beta, c,
@@ -79,7 +85,8 @@ static inline void vcp_blas_gemv(int bits, int layout, int transpose, int m, int
                                  void* y, int incy) {
   const int rows = transpose == VCP_NO_TRANS ? m : n;
   const int columns = transpose == VCP_NO_TRANS ? n : m;
-  const struct vcp_strides sa = vcp_blas_strides(layout, transpose, rows, columns, lda);
+  const struct vcp_strides sa =
+      vcp_blas_strides(layout, transpose, rows, columns, lda, vcp_blas_lda_too_small);
   if (m == 0 || n == 0) return;  // BLAS leaves y unchanged.
   if (!y || (alpha != 0 && (!a || !x))) vcp_blas_null_pointer();
   // In BLAS, a vector with a negative increment begins at its highest address.

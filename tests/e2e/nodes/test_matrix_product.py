@@ -42,7 +42,7 @@ def test_the_wrappers_follow_blas_on_a_node_and_in_a_recheck(
 
 
 @pytest.mark.parametrize("mistake, cause", [
-    ("leading", "vcp_blas_leading_dimension_too_small"),
+    ("leading", "vcp_blas_lda_too_small"),
     ("transpose", "vcp_blas_unknown_layout_or_transpose"),
     ("null", "vcp_blas_null_pointer"),
     ("in-place", "overlaps A (2 x 2 at address"),
