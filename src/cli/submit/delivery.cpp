@@ -6,6 +6,7 @@
 #include <iostream>
 #include <string_view>
 
+#include "advice.hpp"
 #include "files/output_file.hpp"
 #include "files/result_files.hpp"
 #include "output/print.hpp"
@@ -18,15 +19,6 @@
 namespace vcp::cli {
 
 namespace {
-
-/// Returns the flag that raises the limit behind a failure reason, or "" if there is no such flag.
-std::string_view flag_for(std::string_view reason) {
-  if (reason == "out_of_gas") return "--gas";
-  if (reason == "timeout") return "--max-time-sec";
-  if (reason == "out_of_memory") return "--memory-mb";
-  if (reason == "output_too_large") return "--output-bytes or --out-mb";
-  return {};
-}
 
 Result<Exit> write_output(Session& session, const TaskInfo& task) {
   if (!task.result->output) return save(session, "/tasks/" + task.task_id + "/output", {});
@@ -72,9 +64,8 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
     }
   }
   if (task.is_completed()) return Exit::success;
-  std::cerr << "vcp: task " << task.task_id << ' ' << task.outcome();
-  if (const auto flag = flag_for(reason); !flag.empty())
-    std::cerr << "; to allow more, use " << flag;
+  std::cerr << "vcp: task " << task.task_id << ' ' << task.outcome()
+            << advice_for(reason, task.result ? shown_log(task) : "");
   if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "advice.hpp"
 #include "cache_directory.hpp"
 #include "command.hpp"
 #include "count_option.hpp"
@@ -83,8 +84,9 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& fo
   if (outcome.status == RunStatus::ok) return Exit::success;
   // No node is involved in a local run, so a fault of the machine has a different name here.
   const bool is_host_failure = outcome.status == RunStatus::node_error;
-  std::cerr << "vcp: " << (is_host_failure ? "host_failure" : to_string(outcome.status)) << ": "
-            << outcome.detail << '\n';
+  const std::string_view reason = is_host_failure ? "host_failure" : to_string(outcome.status);
+  std::cerr << "vcp: " << reason << ": " << outcome.detail << advice_for(reason, outcome.log)
+            << '\n';
   return Exit::failure;
 }
 

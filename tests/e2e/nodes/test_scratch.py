@@ -65,6 +65,28 @@ def test_the_flag_gives_room_to_write(
 
 
 @pytest.mark.usefixtures("real_node")
+@pytest.mark.parametrize("command", ["submit", "run"])
+@pytest.mark.parametrize(
+    ("log", "advice"),
+    [
+        ("a: Read-only file system", b"; to let it write outside /out, use --scratch-mb"),
+        ("a: No space left on device", b"; to allow more, use --scratch-mb"),
+        ("a: Is a directory", b""),
+    ],
+)
+def test_a_program_that_could_not_write_is_pointed_to_the_flag(
+    vcp: Any, wat: Wat, command: str, log: str, advice: bytes
+) -> None:
+    body = f"""(i32.store (i32.const 0) (i32.const 64))
+      (i32.store (i32.const 4) (i32.const {len(log)}))
+      (drop (call $fd_write (i32.const 2) (i32.const 0) (i32.const 1) (i32.const 8)))
+      (call $proc_exit (i32.const 7))"""
+    data = f'(data (i32.const 64) "{log}")'
+    run = vcp(command, wat(modules.command(body, ["fd_write", "proc_exit"], data=data)))
+    assert run.stderr.endswith(b"7" + advice + b"\n"), run
+
+
+@pytest.mark.usefixtures("real_node")
 def test_every_task_of_a_set_gets_the_original_of_a_large_input(
     vcp: Any, wat: Wat, tmp_path: Path
 ) -> None:

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "advice.hpp"
+
+namespace vcp::cli {
+
+std::string_view advice_for(std::string_view reason, std::string_view log) {
+  if (reason == "out_of_gas") return "; to allow more, use --gas";
+  if (reason == "timeout") return "; to allow more, use --max-time-sec";
+  if (reason == "out_of_memory") return "; to allow more, use --memory-mb";
+  if (reason == "output_too_large") return "; to allow more, use --output-bytes or --out-mb";
+  if (reason != "exit_code" && reason != "trap") return {};
+  // The program itself gets these errors, so only its log shows them. The C library, Rust, Go and
+  // Python all word them in this way.
+  if (log.contains("No space left on device")) return "; to allow more, use --scratch-mb";
+  if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
+    return "; to let it write outside /out, use --scratch-mb";
+  }
+  return {};
+}
+
+}  // namespace vcp::cli
