@@ -255,7 +255,6 @@ bool is_inconclusive(const Task& task) {
     if (node_result.judgement == Judgement::inconclusive) return true;
     // Each excusable difference involves one of these, which saves comparing all pairs of a gang.
     const bool may_be_excused = node_result.rules.has_other_nans ||
-                                node_result.outcome == RunStatus::module_invalid ||
                                 node_result.outcome == RunStatus::stack_overflow ||
                                 node_result.outcome == RunStatus::out_of_gas;
     const auto differs = [&](const NodeResult& other) {
