@@ -11,14 +11,9 @@
 namespace vcp::wasm {
 namespace {
 
-bool accesses_memory(const Instruction& instruction) {
-  if (instruction.opcode == op::vector) return op::accesses_memory(instruction.immediate);
-  return instruction.opcode >= op::i32_load && instruction.opcode <= op::i64_store32;
-}
-
 /// Returns false for results that stay where they are written, or that cost nothing to repeat.
 bool may_be_delayed(const Instruction& producer) {
-  return !accesses_memory(producer) && producer.opcode != op::call &&
+  return !op::accesses_memory(producer) && producer.opcode != op::call &&
          producer.opcode != op::call_indirect && producer.opcode != op::i32_const &&
          producer.opcode != op::i64_const;
 }
@@ -53,7 +48,7 @@ class InvariantFinder {
     } else if (instruction.opcode == op::local_set || instruction.opcode == op::local_tee) {
       note_assignment(locals_[instruction.immediate], index);
     } else if (!open_.empty()) {
-      if (accesses_memory(instruction)) loops_[open_.front()].uses_memory = true;
+      if (op::accesses_memory(instruction)) loops_[open_.front()].uses_memory = true;
       if (end_of(open_.back()) == index) open_.pop_back();
     }
   }

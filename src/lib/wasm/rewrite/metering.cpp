@@ -32,12 +32,8 @@ bool never_continues(std::uint16_t opcode) {
 /// Returns the constant offset of a load or a store, and nullopt for any other instruction.
 std::optional<std::uint64_t> memory_offset(const DecodedFunction& function, std::size_t index) {
   const Instruction& instruction = function.code[index];
-  if (instruction.opcode >= op::i32_load && instruction.opcode <= op::i64_store32) {
-    return instruction.immediate;
-  }
-  if (instruction.opcode != op::vector || !op::accesses_memory(instruction.immediate)) {
-    return std::nullopt;
-  }
+  if (!op::accesses_memory(instruction)) return std::nullopt;
+  if (instruction.opcode != op::vector) return instruction.immediate;
   Reader in(function.encoding_of(index).substr(1));
   in.u32();  // the opcode
   in.u32();  // the alignment

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include "vcp/wasm/decoder.hpp"
+
 /// The opcodes that the pass looks for or writes, numbered as in Instruction::opcode.
 namespace vcp::wasm::op {
 
@@ -73,11 +75,17 @@ enum : std::uint8_t {
   f32x4_eq = 0x41,
   f64x2_eq = 0x47,
   v128_bitselect = 0x52,
+  v128_load8_lane = 0x54,
+  v128_load64_zero = 0x5d,
 };
 
-/// Returns true if an opcode that follows the prefix `vector` is that of a load or a store.
-constexpr bool accesses_memory(std::uint64_t vector_opcode) {
-  return vector_opcode <= 0x0b || (vector_opcode >= 0x54 && vector_opcode <= 0x5d);
+/// Returns true for a load or a store.
+constexpr bool accesses_memory(const Instruction& instruction) {
+  if (instruction.opcode != vector) {
+    return instruction.opcode >= i32_load && instruction.opcode <= i64_store32;
+  }
+  const std::uint64_t opcode = instruction.immediate;
+  return opcode <= v128_store || (opcode >= v128_load8_lane && opcode <= v128_load64_zero);
 }
 
 }  // namespace vcp::wasm::op
