@@ -13,6 +13,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <future>
 #include <string_view>
 #include <utility>
 
@@ -21,6 +22,7 @@
 #include "rewrite/rewrite.hpp"
 #include "run/stack.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -186,8 +188,9 @@ std::vector<std::string> child_environment(const CompileLimits& limits) {
       fmt::format("{}=1", kChildVariable),
       fmt::format("RAYON_NUM_THREADS={}", std::min(cores, limits.threads)),
       "MALLOC_ARENA_MAX=2",  // each arena uses address space, which is limited
-      // The only threads here are Wasmtime's, whose locks ThreadSanitizer does not see.
-      "TSAN_OPTIONS=report_bugs=0",
+      // The only threads here are Wasmtime's, whose locks ThreadSanitizer does not see. It would
+      // also wait a second for them at the end.
+      "TSAN_OPTIONS=report_bugs=0:atexit_sleep_ms=0",
   };
   for (const char* name : kKept) {
     if (const char* value = std::getenv(name)) {
@@ -210,7 +213,11 @@ void run_compiler_child(int argc, char** argv) {
                              .parent = static_cast<pid_t>(number(argv[7]))};
   confine(options);
   set_thread_stacks();
-  with_enough_stack([&options] { run(options, read_exactly(options.input_bytes)); });
+  const auto work = [&options] { run(options, read_exactly(options.input_bytes)); };
+  // A new thread is used only if `ulimit -s` requires it, because its stack counts as memory.
+  constexpr std::size_t kEnoughStackBytes = std::size_t{2} << 20;
+  const bool has_room = limit_on(Resource::stack).value_or(kEnoughStackBytes) >= kEnoughStackBytes;
+  std::async(has_room ? std::launch::deferred : std::launch::async, work).get();
   _exit(EXIT_SUCCESS);
 }
 

@@ -2,9 +2,6 @@
 #include "stack.hpp"
 
 #include <pthread.h>
-#include <unistd.h>
-
-#include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
 
@@ -14,13 +11,6 @@ void set_thread_stacks() {
   pthread_attr_setstacksize(&attributes, kThreadStackBytes);
   pthread_setattr_default_np(&attributes);
   pthread_attr_destroy(&attributes);
-}
-
-bool has_enough_stack() {
-  constexpr std::size_t kEnoughBytes = std::size_t{2} << 20;
-  static thread_local const bool kEnough =
-      gettid() != getpid() || limit_on(Resource::stack).value_or(kEnoughBytes) >= kEnoughBytes;
-  return kEnough;
 }
 
 }  // namespace vcp::wasm
