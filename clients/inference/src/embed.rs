@@ -2,13 +2,13 @@
 //! `infer embed`: turns texts into vectors, as sentence-transformers does with a BERT model.
 
 use anyhow::{Context, Error, Result, bail, ensure};
-use candle_core::{Device, IndexOp, Tensor};
-use candle_transformers::models::bert::{BertModel, Config};
+use candle_core::{IndexOp, Tensor};
 use lexopt::{Arg, Parser};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokenizers::{Tokenizer, TruncationParams};
 
+use crate::bert::{Bert, Config};
 use crate::model::{self, Settings};
 use crate::{read_text, weights};
 
@@ -46,7 +46,7 @@ struct Embedding {
 }
 
 struct Embedder {
-    network: BertModel,
+    network: Bert,
     tokenizer: Tokenizer,
     pooling: Pooling,
     lowers_case: bool,
@@ -75,15 +75,14 @@ impl Embedder {
             .with_truncation(Some(TruncationParams { max_length, ..Default::default() }))
             .map_err(Error::from_boxed)?;
 
-        let network = BertModel::load(weights::load()?, &config).context(weights::MISMATCH)?;
+        let network = Bert::load(weights::load()?, &config).context(weights::MISMATCH)?;
         Ok(Self { network, tokenizer, pooling, lowers_case: sentences["do_lower_case"] == true })
     }
 
     fn embed(&self, text: &str) -> Result<Embedding> {
         let text = if self.lowers_case { &text.to_lowercase() } else { text };
         let encoding = self.tokenizer.encode_fast(text.trim(), true).map_err(Error::from_boxed)?;
-        let ids = Tensor::new(encoding.get_ids(), &Device::Cpu)?.unsqueeze(0)?;
-        let states = self.network.forward(&ids, &ids.zeros_like()?, None)?.squeeze(0)?;
+        let states = self.network.states(encoding.get_ids())?;
         let vector: Vec<f32> = self.pooling.apply(&states)?.to_vec1()?;
         ensure!(vector.iter().all(|value| value.is_finite()), weights::OVERFLOW);
         let truncated = !encoding.get_overflowing().is_empty();

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs the model in the folder `model` on standard input. candle computes the networks and
-//! `tokenizers` splits the texts; this program only connects them to files and arguments.
+//! `tokenizers` splits the texts; this program connects them to files and arguments.
 
+mod bert;
 mod classify;
 mod embed;
 mod generate;
 mod model;
+mod softmax;
 mod weights;
 
 use std::io::{Read, stdin};
