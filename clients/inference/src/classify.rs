@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //! `infer classify`: names the most probable classes of an image, with a ResNet from timm.
 
-use std::io::Cursor;
 use std::num::NonZeroUsize;
 
 use anyhow::{Context, Result, bail, ensure};
 use candle_core::{DType, Device, Module, Tensor};
 use candle_nn::ops::softmax_last_dim;
 use candle_transformers::models::resnet;
+use image::RgbImage;
 use image::imageops::{self, FilterType};
-use image::{DynamicImage, ImageDecoder, ImageReader, ImageResult, RgbImage};
 use lexopt::{Arg, Parser};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::model::{self, Settings};
-use crate::{read_input, value_of, weights};
+use crate::{picture, read_input, value_of, weights};
 
 #[derive(Serialize)]
 struct Class<'a> {
@@ -63,7 +62,7 @@ fn classify(settings: &Settings, file: &[u8]) -> Result<Vec<f32>> {
     settings.allow_only("/global_pool", &[json!("avg")])?;
     settings.allow_only("/pretrained_cfg/crop_mode", &[json!("center")])?;
     let preparation: Preparation = settings.get("/pretrained_cfg")?;
-    let image = decode(file).context("the input is not a readable JPEG or PNG image")?;
+    let image = picture::decode(file).context("the input is not a readable JPEG or PNG image")?;
     let pixels = preparation.apply(&image)?;
     drop(image);
     let network =
@@ -83,15 +82,6 @@ fn read_labels(settings: &Settings, classes: usize) -> Result<Vec<String>> {
     let count = labels.len();
     ensure!(count == 0 || count == classes, "there are {count} labels for {classes} classes");
     Ok(labels)
-}
-
-/// Decodes an image, and turns it upright if its Exif data says so.
-fn decode(file: &[u8]) -> ImageResult<RgbImage> {
-    let mut decoder = ImageReader::new(Cursor::new(file)).with_guessed_format()?.into_decoder()?;
-    let orientation = decoder.orientation()?;
-    let mut image = DynamicImage::from_decoder(decoder)?;
-    image.apply_orientation(orientation);
-    Ok(image.into_rgb8())
 }
 
 /// The way that timm prepares an image for this model.

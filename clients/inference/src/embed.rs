@@ -3,7 +3,7 @@
 
 use anyhow::{Context, Error, Result, bail, ensure};
 use candle_core::{IndexOp, Tensor};
-use lexopt::{Arg, Parser};
+use lexopt::{Arg, Parser, ValueExt};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokenizers::{Tokenizer, TruncationParams};
@@ -15,9 +15,11 @@ use crate::{read_text, weights};
 /// Prints a line of JSON for the input or, with `--lines`, for the JSON string on each of its lines.
 pub fn run(mut arguments: Parser) -> Result<()> {
     let mut has_lines = false;
+    let mut prefix = String::new();
     while let Some(argument) = arguments.next()? {
         match argument {
             Arg::Long("lines") => has_lines = true,
+            Arg::Long("prefix") => prefix = arguments.value()?.string()?,
             _ => bail!(argument.unexpected()),
         }
     }
@@ -26,7 +28,7 @@ pub fn run(mut arguments: Parser) -> Result<()> {
     let embedder = Embedder::load()?;
     // Texts are not padded into a batch, so a vector's bits do not depend on the other texts.
     for text in texts {
-        println!("{}", serde_json::to_string(&embedder.embed(&text)?)?);
+        println!("{}", serde_json::to_string(&embedder.embed(&format!("{prefix}{text}"))?)?);
     }
     Ok(())
 }
@@ -65,6 +67,11 @@ impl Embedder {
             .allow_only("/default_prompt_name", &[])?;
         let config: Config = settings.get("")?;
         let pooling = Pooling::read()?;
+        let head = settings.json["architectures"][0].as_str().unwrap_or_default();
+        ensure!(
+            pooling.is_listed || !head.ends_with("ForSequenceClassification"),
+            "unsupported model: it scores texts or pairs of texts ({head}), and has no embeddings"
+        );
 
         let sentences = Settings::optional("sentence_bert_config.json")?.json;
         let tokens = Settings::optional("tokenizer_config.json")?.json;
@@ -94,6 +101,7 @@ impl Embedder {
 /// steps, and gets the mean.
 #[derive(Default)]
 struct Pooling {
+    is_listed: bool,
     takes_first_token: bool,
     normalizes: bool,
 }
@@ -110,7 +118,10 @@ impl Pooling {
         for module in modules.unwrap_or_default() {
             match module.r#type.rsplit('.').next() {
                 Some("Transformer") => {}
-                Some("Pooling") => pooling.takes_first_token = takes_first_token(&module.path)?,
+                Some("Pooling") => {
+                    pooling.is_listed = true;
+                    pooling.takes_first_token = takes_first_token(&module.path)?;
+                }
                 Some("Normalize") => pooling.normalizes = true,
                 _ => bail!("unsupported operator: modules.json lists {}", module.r#type),
             }

@@ -7,6 +7,7 @@ mod classify;
 mod embed;
 mod generate;
 mod model;
+mod picture;
 mod softmax;
 mod weights;
 
@@ -17,7 +18,7 @@ use std::str::FromStr;
 use anyhow::{Context, Result, anyhow, bail};
 use lexopt::{Parser, ValueExt};
 
-const USAGE: &str = "usage: infer embed [--lines]
+const USAGE: &str = "usage: infer embed [--lines] [--prefix TEXT]
        infer classify [--top N]
        infer generate [--max-tokens N] [--temperature T] [--system TEXT] [--raw]";
 

@@ -33,6 +33,9 @@ struct ModelArguments {
   std::string model;
   SweepArguments sweep = {};  ///< `generate` uses only its `pattern` and `no_wait`
 
+  // Only for `embed`.
+  std::string prefix = {};
+
   // Only for `classify`.
   std::uint32_t top = 5;
   std::string labels = {};
@@ -128,8 +131,13 @@ void add_embed(CLI::App& models, Commands& commands) {
   auto arguments = std::make_shared<ModelArguments>();
   arguments->model = "sentence-transformers/all-MiniLM-L6-v2";
   declare_model_set(*app, *arguments, "folder of UTF-8 text files");
+  app->add_option("--prefix", arguments->prefix, "text to put before each text, such as 'query: '")
+      ->check(check_utf8);
   commands.push_back({app, [app, arguments](Session& s) {
-                        return run_model_on_folder(s, *app, *arguments, {"embed"});
+                        std::vector<std::string> argv{"embed"};
+                        if (!arguments->prefix.empty())
+                          argv.push_back("--prefix=" + arguments->prefix);
+                        return run_model_on_folder(s, *app, *arguments, std::move(argv));
                       }});
 }
 

@@ -116,9 +116,11 @@ Result<std::vector<LocalFile>> files_to_replay(Session& session, const json::Val
     std::ranges::sort(*files, {}, &LocalFile::path);
     if (files_match_receipt(receipt, list_local_files(*files))) return files;
   }
-  return fail(Code::invalid, local.empty()
-                                 ? "the task had input files: pass the same files with --file"
-                                 : "these files do not match the task's input files");
+  return fail(
+      Code::invalid,
+      local.empty()
+          ? "the task had input files: pass the same files with --file, or its model with --model"
+          : "these files do not match the task's input files");
 }
 
 }  // namespace vcp::cli

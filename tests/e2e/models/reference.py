@@ -4,7 +4,7 @@
     reference.py FOLDER
 
 FOLDER has `texts/` and `prompts/`. This script adds `images/`: two photographs as JPEG, and a PNG
-that needs no scaling.
+that needs no scaling. It also adds `grounds/`: one picture on a transparent and on a white ground.
 """
 
 import json
@@ -61,8 +61,17 @@ def make_images(folder):
     Image.open(folder / "flower.jpg").resize((352, 235)).save(folder / "unscaled.png")
 
 
+def make_grounds(folder, picture):
+    folder.mkdir()
+    for name, colour in (("transparent", (0, 0, 0, 0)), ("white", "white")):
+        ground = Image.new("RGBA", (500, 500), colour)
+        ground.paste(picture)
+        ground.save(folder / f"{name}.png")
+
+
 def main(folder):
     make_images(folder / "images")
+    make_grounds(folder / "grounds", Image.open(folder / "images/unscaled.png"))
     torch.set_num_threads(1)
     with torch.no_grad():
         json.dump({"texts": dict(embed((folder / "texts").iterdir())),

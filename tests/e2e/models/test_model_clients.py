@@ -133,6 +133,13 @@ def test_python_embeds_a_folder_in_order_with_several_texts_in_a_task(mesh, mode
     assert len({each.answer.task.data["set_id"] for each in found}) == 1
 
 
+def test_both_clients_pass_on_a_prefix(vcp, mesh, model, texts):
+    made = output(vcp("models", "embed", texts, "--model", model, "--prefix", "q: ", "--no-wait"))
+    [found] = mesh.models.embed(["one"], model=model, prefix="q: ")
+    for task in (next(mesh.sets.tasks(made.strip())).id, found.answer):
+        assert recorded(mesh, task)["argv"][-1] == "--prefix=q: "
+
+
 def test_a_receipt_is_compared_with_the_texts_and_the_model(mesh, model):
     for each in mesh.models.embed(["one", "three"], model=model, per_task=1):
         left_out = each.answer.receipt.check().not_compared
@@ -146,7 +153,7 @@ def test_python_warns_of_texts_that_were_cut(mesh, model):
 
 
 def test_labels_travel_as_a_file_of_the_model(vcp, mesh, model, texts):
-    [found] = mesh.models.classify([b"1234"], model=model, top=1, labels=["cat", "dog"])
+    [found] = mesh.models.classify([b"1234"], model=model, top=1, labels=["cat\n", "dog"])
     assert found.classes == [ambient_vcp.ImageClass(index=4, label=None, probability=1)]
     labels = make_folder(model, {"names": b"cat\ndog\n"}) / "names"
     made = output(vcp("models", "classify", texts, "--model", model, "--top", 1, "--labels", labels,
@@ -168,7 +175,8 @@ def test_a_failure_in_a_set_shows_the_message_of_the_program(vcp, mesh, model, t
 
 
 @pytest.mark.parametrize(("given", "error"), [
-    ("a text", "there is no folder 'a text'"), ([b"\xff"], "not UTF-8"), (b"text", "into a list")])
+    ("a text", "there is no folder 'a text'"), ([b"\xff"], "not UTF-8"), (b"text", "into a list"),
+    ({"key": "text"}, "a dictionary's values")])
 def test_python_refuses_what_is_neither_a_folder_nor_texts(mesh, model, given, error):
     with pytest.raises((OSError, TypeError, ValueError), match=error):
         mesh.models.embed(given, model=model)

@@ -161,6 +161,17 @@ def test_a_vector_does_not_depend_on_the_other_texts_of_its_task(mesh, folders):
     assert [each.vector for each in together] == [each.vector for each in apart]
 
 
+def test_a_prefix_is_part_of_the_text(mesh, folders):
+    [given] = mesh.models.embed(["A cat."], model=folders[MINILM], prefix="query: ")
+    [written] = mesh.models.embed(["query: A cat."], model=folders[MINILM])
+    assert given.vector == written.vector
+
+
+def test_transparent_parts_count_as_white(mesh, folders, inputs, expected):
+    first, second = mesh.models.classify(inputs / "grounds", model=folders[RESNET])
+    assert first.classes == second.classes
+
+
 def test_probabilities_agree_with_pytorch(models, inputs, expected, tmp_path):
     models("classify", inputs / "images", "--top", 1000, "--out", tmp_path)
     assert len(expected["images"]) == 3
@@ -233,6 +244,9 @@ def test_another_processor_gives_the_same_bits(mesh, emulated_run, folders, chan
     (MINILM, {"model_type": "mpnet"}, "unsupported model: its architecture is mpnet"),
     (SMOLLM, {"model_type": "gpt2"}, "unsupported model: its architecture is gpt2"),
     (RESNET, {"architecture": "vit_base"}, "unsupported model: its architecture is vit_base"),
+    (MINILM, {"architectures": ["BertForSequenceClassification"], "files": {"modules.json": b"[]"}},
+     "unsupported model: it scores texts"),
+    (MINILM, {"num_attention_heads": 0}, "0 attention heads cannot share"),
     (MINILM, {"hidden_act": "mish"}, 'unsupported operator: config.json sets hidden_act to "mish"'),
     (SMOLLM, {"attention_bias": True}, "unsupported operator: config.json sets attention_bias"),
     (MINILM, {"files": {"modules.json": b'[{"type": "Dense", "path": ""}]'}},
@@ -273,6 +287,13 @@ def test_too_little_memory_is_named(vcp, mesh, tools):
 def test_an_input_that_is_no_image_is_named(mesh, folders):
     with pytest.raises(TaskFailed, match="not a readable JPEG or PNG image"):
         mesh.models.classify([b"GIF89a"], model=folders[RESNET])
+
+
+@pytest.mark.parametrize("length", [100, 60_000, -2])
+def test_a_photograph_that_is_cut_off_is_refused(mesh, folders, inputs, expected, length):
+    whole = (inputs / "images/flower.jpg").read_bytes()
+    with pytest.raises(TaskFailed, match="image: it is cut off"):
+        mesh.models.classify([whole[:length]], model=folders[RESNET])
 
 
 # --- The manual

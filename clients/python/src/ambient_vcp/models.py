@@ -6,7 +6,7 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -77,19 +77,22 @@ class AsyncModels:
         texts: LocalPath | Iterable[Input],
         *,
         model: LocalPath = "sentence-transformers/all-MiniLM-L6-v2",
+        prefix: str = "",
         per_task: int = 32,
         program: Program = PROGRAM,
         **options: Any,
     ) -> list[Embedding]:
         """Turns texts into vectors, as a set. `texts` is a folder, or a list of texts and paths.
-        Each task loads the model once for `per_task` texts, which does not affect the vectors."""
+        `prefix` is put before each text. Each task loads the model once for `per_task` texts, which
+        does not affect the vectors."""
         if per_task < 1:
             raise ValueError("per_task must be at least 1")
         items = _items_of("texts", texts)
         lines = [json.dumps(_text_of(item)) + "\n" for item in items]
         inputs = ["".join(lines[i : i + per_task]) for i in range(0, len(lines), per_task)]
         module, options = await self._prepare(program, model, options)
-        answers = await self._run_set(module, ["embed", "--lines"], inputs, options)
+        argv = ["embed", "--lines", *([f"--prefix={prefix}"] if prefix else [])]
+        answers = await self._run_set(module, argv, inputs, options)
         outputs = [(line, answer) for answer in answers for line in answer.text.splitlines()]
         embeddings = [
             Embedding(_name_of(item), **json.loads(line), answer=answer)
@@ -118,7 +121,8 @@ class AsyncModels:
         items = [Path(item) if isinstance(item, str) else item for item in given]
         module, options = await self._prepare(program, model, options)
         if labels is not None:
-            options["files"]["model/labels.txt"] = "".join(f"{label}\n" for label in labels)
+            lines = (" ".join(str(label).splitlines()) + "\n" for label in labels)
+            options["files"]["model/labels.txt"] = "".join(lines)
         answers = await self._run_set(module, ["classify", f"--top={top}"], items, options)
         return [
             Classification(_name_of(item), [ImageClass(**each) for each in answer.json()], answer)
@@ -141,6 +145,8 @@ class AsyncModels:
         """Answers a prompt with a language model. A `temperature` of 0 takes the most probable
         tokens; above 0, they are drawn using the task's `seed`. `raw` continues the prompt instead
         of putting it into a chat."""
+        if isinstance(prompt, list):
+            raise TypeError("prompt is one text, not a list of messages; see also system=")
         argv = ["generate", f"--max-tokens={max_tokens}", f"--temperature={temperature}"]
         if system is not None:
             argv.append(f"--system={system}")
@@ -199,6 +205,8 @@ def _items_of(what: str, given: LocalPath | Iterable[Input]) -> list[Input]:
     """Returns the given items, or a folder's files except the hidden ones, sorted by name."""
     if isinstance(given, bytes):
         raise TypeError(f"{what} is a folder or a list; put a single item into a list")
+    if isinstance(given, Mapping) or hasattr(given, "columns"):  # These would give their keys.
+        raise TypeError(f"{what} is a folder or a list; pass one column, or a dictionary's values")
     if not isinstance(given, (str, os.PathLike)):
         return list(given)
     if not os.path.isdir(given):
