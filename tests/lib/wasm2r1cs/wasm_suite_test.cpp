@@ -264,6 +264,11 @@ class Script {
       std::string proved =
           traps ? refusal.substr(kTrapsAlways.size()) : prove(*circuit, type, arguments);
       if (proved.starts_with("a loop that goes on")) return proved;
+      // A circuit does not enter a call that is followed by `unreachable`, and names the call.
+      if (proved.contains("which does not return")) {
+        EXPECT_TRUE(result.starts_with("unreachable executed")) << result;
+        return "";
+      }
       const bool has_one_reason = !proved.starts_with("in ");
       EXPECT_EQ(without_name(proved), has_one_reason ? result : without_name(proved));
       return "";
