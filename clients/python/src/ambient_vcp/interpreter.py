@@ -1,25 +1,89 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The interpreter that runs functions on nodes: CPython in one WebAssembly module."""
+"""The interpreters that run functions on nodes: each is CPython in one WebAssembly module."""
 
 from __future__ import annotations
 
+import json
+import subprocess
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
 from hashlib import sha256
+from importlib import metadata
 from pathlib import Path
+from urllib.parse import unquote, urlsplit
 
 from .errors import MeshError
 
-SHA256 = "f92684395d55d77dddffe907550f5704d1d0cc5b43913ccd5cfc30ef1d1db1e8"
-FILE = Path(__file__).parent / "python.wasm"  # shipped in wheels; built by interpreter/build
+PACKAGE = Path(__file__).parent
+OTHER_HASH = 3  # The build script's exit status if other tools than Debian 12's built the module.
 
 
-def read() -> bytes:
-    """Reads the interpreter included in this package."""
-    if not FILE.exists():
-        raise MeshError(
-            "this installation has no interpreter for functions: install the package from a wheel, "
-            "run interpreter/build in its source, or name one with Mesh(python=...)"
+class Unavailable(MeshError):
+    """This installation has no copy of an interpreter, and cannot build one."""
+
+
+@dataclass(frozen=True)
+class Interpreter:
+    """One of the modules that `interpreter/build` makes."""
+
+    name: str
+    sha256: str
+    provides: frozenset[str] = frozenset()  # packages beyond the standard library
+    build_options: tuple[str, ...] = ()
+
+    @property
+    def file(self) -> Path:
+        """Returns where a wheel has the module."""
+        return PACKAGE / f"{self.name}.wasm"
+
+    def read(self) -> bytes:
+        """Returns the module. If the package comes from a checkout, builds it when necessary,
+        which takes minutes."""
+        checkouts = list(_checkouts())
+        built = [folder / "src" / PACKAGE.name / self.file.name for folder in checkouts]
+        for file in [self.file, *built]:
+            if file.exists() and sha256(content := file.read_bytes()).hexdigest() == self.sha256:
+                return content
+        if checkouts:
+            self._build(checkouts[0])
+            return built[0].read_bytes()
+        if self.file.exists():
+            raise Unavailable(
+                f"{self.file} is not the interpreter that this version of the package expects"
+            )
+        raise Unavailable(
+            f"this installation has no interpreter {self.file.name}: install the package from a "
+            "wheel or a checkout, or name an interpreter with Mesh(python=...)"
         )
-    content = FILE.read_bytes()
-    if sha256(content).hexdigest() != SHA256:
-        raise MeshError(f"{FILE} is not the interpreter that this version of the package expects")
-    return content
+
+    def _build(self, checkout: Path) -> None:
+        command = [str(checkout / "interpreter" / "build"), *self.build_options]
+        notice = f"ambient_vcp: running {' '.join(command)}; the first build takes minutes"
+        print(notice, file=sys.stderr, flush=True)
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        if done.returncode not in (0, OTHER_HASH):
+            raise Unavailable(f"cannot build the interpreter {self.name}:\n{done.stderr[-3000:]}")
+
+
+PLAIN = Interpreter("python", "dcbcd31cb22f2fa510add68210d7c4198eda53c18d03e24dc63c315a9e184e57")
+
+# The names from the time when there was one interpreter.
+SHA256, FILE, read = PLAIN.sha256, PLAIN.file, PLAIN.read
+
+
+def _checkouts() -> Iterator[Path]:
+    """Yields `clients/python` of the checkout that this package is in or was installed from."""
+    for folder in (PACKAGE.parent.parent, _installed_from()):
+        # A source distribution has the build script, but not the scripts that it needs.
+        if folder and (folder / "interpreter/../../../scripts/wasi.sh").exists():
+            yield folder
+
+
+def _installed_from() -> Path | None:
+    """Returns the local folder from which pip installed this package (PEP 610)."""
+    for found in metadata.distributions(name="ambient-vcp", path=[str(PACKAGE.parent)]):
+        origin = json.loads(found.read_text("direct_url.json") or "{}")
+        if "dir_info" in origin:
+            return Path(unquote(urlsplit(origin["url"]).path))
+    return None

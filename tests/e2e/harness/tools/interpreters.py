@@ -24,36 +24,41 @@ def python_interpreter():
     The package accepts its bundled copy only if it has the pinned SHA-256. To avoid depending on
     the tools that built it, pass the path as `Mesh(python=...)` or in VCP_PYTHON.
     """
-    work = CACHE / "interpreter"
-    with locked(work):
-        built = _build(ROOT / "clients" / "python" / "interpreter", work, "python.wasm",
-                       statuses=(0, NOT_THE_PINNED_BYTES))
-        packaged = PACKAGE / "python.wasm"
-        if not packaged.exists() or not filecmp.cmp(built, packaged, shallow=False):
-            _copy_atomically(built, packaged)
-    return built
+    return _build_python("python.wasm", ["*", "library/**/*"])
 
 
 def javascript_interpreter():
     """Returns the path of QuickJS for WASI."""
     work = CACHE / "javascript"
     with locked(work):
-        return _build(ROOT / "examples" / "javascript", work, "js.wasm")
+        return _build(ROOT / "examples" / "javascript", ["*"], work, "js.wasm")
 
 
-def _build(sources, work, name, statuses=(0,)):
-    built = work / "built" / _hash_of(sources) / name
+def _build_python(name, inputs, *options):
+    work = CACHE / "interpreter"
+    with locked(work):
+        built = _build(ROOT / "clients" / "python" / "interpreter", inputs, work, name, *options,
+                       statuses=(0, NOT_THE_PINNED_BYTES))
+        packaged = PACKAGE / name
+        if not packaged.exists() or not filecmp.cmp(built, packaged, shallow=False):
+            _copy_atomically(built, packaged)
+    return built
+
+
+def _build(sources, inputs, work, name, *options, statuses=(0,)):
+    built = work / "built" / _hash_of(sources, inputs) / name
     if not built.exists():
         (work / name).unlink(missing_ok=True)
-        succeed(sources / "build", work, statuses=statuses, timeout=BUILD_SECONDS)
+        succeed(sources / "build", *options, work, statuses=statuses, timeout=BUILD_SECONDS)
         built.parent.mkdir(parents=True, exist_ok=True)
         _copy_atomically(work / name, built)
     return built
 
 
-def _hash_of(sources):
-    """Hashes the inputs of a build: its files and the compiler."""
-    files = [file for file in sorted(sources.iterdir()) if file.is_file() and file.suffix != ".md"]
+def _hash_of(sources, inputs):
+    """Hashes the inputs of a build: the files that match these patterns, and the compiler."""
+    matches = sorted(file for pattern in inputs for file in sources.glob(pattern))
+    files = [file for file in matches if file.is_file() and file.suffix not in (".md", ".pyc")]
     digest = hashlib.sha256(succeed("clang-19", "--version").encode())
     for file in [*files, ROOT / "scripts" / "wasi.sh"]:
         digest.update(file.name.encode() + hashlib.sha256(file.read_bytes()).digest())
