@@ -5,7 +5,7 @@
 
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
-         installed javascript litewitness lost_commits manual_slow outages page python_packages
+         installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          startup_matrix timeouts wheel witnesses_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)

@@ -11,7 +11,8 @@ QUICK = ["README.md", "SECURITY.md", "examples/README.md",
          *_in("docs", "README concepts release-notes tutorial"),
          *_in("docs/guides", "command-line many-tasks receipts rest verification web-page"),
          *_in("docs/operating", "security witnesses"),
-         *_in("docs/reference", "errors limits proof-formats receipts rest sandbox")]
+         *_in("docs/reference",
+              "errors limits proof-formats python-interpreter receipts rest sandbox")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["clients/python/README.md", "docs/reference/libraries.md",

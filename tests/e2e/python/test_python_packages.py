@@ -123,8 +123,8 @@ def test_vcp_says_why_it_cannot_bring_a_package(vcp, tmp_path):
 def test_an_installation_without_an_interpreter_uses_the_published_one(server, start_daemon,
                                                                        published, monkeypatch,
                                                                        tmp_path):
-    monkeypatch.setattr("ambient_vcp.interpreter.FILE", tmp_path / "python.wasm")
-    monkeypatch.setattr("ambient_vcp.interpreter.SHA256", "0" * 64)
+    monkeypatch.setattr("ambient_vcp.interpreter.PACKAGE", tmp_path / "site/ambient_vcp")
+    monkeypatch.setitem(vars(ambient_vcp.interpreter.PLAIN), "sha256", "0" * 64)
 
     def answer():
         return 42

@@ -21,12 +21,13 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
-from . import interpreter, waiting
+from . import waiting
 from .answers import TaskInfo
 from .arguments import names_a_file
 from .claims import Request
 from .errors import ApiError, MeshError, warn
 from .files import listed
+from .interpreter import PLAIN, Interpreter, Unavailable
 from .packages.remote import Packages
 from .submission import INLINE_BYTES, Input, Program, batches, read_program, with_input
 from .transport import BUSY, LATER, SOON, Api, once
@@ -73,6 +74,7 @@ class Work:
         self.packages = Packages(self, api)
         self._api = api
         self._python = python
+        self._saw_new_node = False
         self._uploader = Uploader(api)
         self._shared_files = SharedFiles(self._uploader)
         self._modules: dict[bytes, asyncio.Future[str]] = {}
@@ -109,32 +111,50 @@ class Work:
         self._named_by_server.add(id)
         return id
 
-    async def interpreter(self) -> str:
+    async def interpreter(self, wanted: Interpreter = PLAIN) -> str:
         """Returns the module that runs functions. Uploads it if the coordinator does not have
-        it. An installation without a copy uses the module that the mesh calls `python`."""
+        it. An installation without a copy uses the module that the mesh has under its name."""
         if self._python is not None:
             return await self.upload(self._python)
-        id = f"sha256:{interpreter.SHA256}"
+        if wanted is not PLAIN and await self._has_only_old_nodes():
+            # The tasks would wait for ever, even if they never reach their import.
+            missing = ", ".join(sorted(wanted.provides))
+            warn(f"functions run without {missing} until a node is upgraded from release 0.2.0")
+            wanted = PLAIN
+        id = f"sha256:{wanted.sha256}"
 
         async def upload() -> str:
             # An administrator also sees the modules of other owners, but cannot run them.
             if await self._uploader.exists(f"/modules/{id}", own="true"):
                 return id
-            if not interpreter.FILE.exists():
-                return await self._published_interpreter("python")
-            return await self.upload(interpreter.read())
+            try:
+                content = await asyncio.to_thread(wanted.read)
+            except Unavailable as error:
+                return await self._published_interpreter(wanted, error)
+            return await self.upload(content)
 
-        return await self._once(b"interpreter", upload)
+        return await self._once(wanted.name.encode(), upload)
 
-    async def _published_interpreter(self, name: str) -> str:
+    async def _has_only_old_nodes(self) -> bool:
+        """Returns whether nodes are online, and all of them lack the matrix product."""
+        if self._saw_new_node:
+            return False
+        response = await self._api.request(
+            "GET", "/nodes", params={"status": "online", "limit": "1000"}
+        )
+        page = response.json()
+        self._saw_new_node = any(node.get("rules") for node in page["items"])
+        return bool(page["items"]) and not self._saw_new_node and page["next_cursor"] is None
+
+    async def _published_interpreter(self, wanted: Interpreter, error: Unavailable) -> str:
         try:
-            return await self._find(name)
+            return await self._find(wanted.name)
         except FileNotFoundError:
+            build = " ".join(["clients/python/interpreter/build", *wanted.build_options])
             raise MeshError(
-                "this installation has no interpreter for functions, and the mesh has no module "
-                f"called {name}. Its operator can build one with clients/python/interpreter/build "
-                f"and run `vcp modules publish clients/python/src/ambient_vcp/{name}.wasm --name "
-                f"{name}`. Or install the package from a wheel, which contains the interpreter"
+                f"{error}\nThe mesh has no module called {wanted.name} either. Its operator can "
+                f"run `{build}` and then `vcp modules publish "
+                f"clients/python/src/ambient_vcp/{wanted.file.name} --name {wanted.name}`"
             ) from None
 
     async def _once(self, key: bytes, upload: Callable[[], Coroutine[Any, Any, str]]) -> str:
