@@ -64,7 +64,7 @@ def await_tasks(daemon, count):
 
 def complete_first(daemon, of=3):
     await_tasks(daemon, of)
-    node = FakeNode(daemon, "played")
+    node = FakeNode(daemon, "played", features=["files"])
     ok(node.result(node.lease_one(), b"7"))
 
 

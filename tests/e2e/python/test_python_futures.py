@@ -36,6 +36,14 @@ def mesh(access):
 
 
 @pytest.fixture
+def node(server, names):
+    """A played node that can take calls of functions, which have input files."""
+    played = FakeNode(server, names("node"), features=["files"])
+    yield played
+    server.admin.delete(f"nodes/{played.node_id}")
+
+
+@pytest.fixture
 def here(node):
     """The options for tasks that only this test's node can run."""
     return {"requirements": node.requirements()}
