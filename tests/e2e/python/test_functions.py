@@ -1,13 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """Python functions that run on nodes."""
 
+import dataclasses
+import datetime
 import decimal
+import enum
+import functools
 import hashlib
 import importlib.util
 import io
 import math
-from collections import Counter
+import re
+import sys
+import threading
+from collections import Counter, defaultdict
 from pathlib import Path
+from typing import NamedTuple
 
 import pytest
 
@@ -15,7 +23,7 @@ import ambient_vcp
 from ambient_vcp.interpreter import FILE, SHA256
 from harness.tools.interpreters import python_interpreter
 
-OUTSIDE = 3
+LOCK = threading.Lock()
 
 
 @pytest.fixture(scope="session")
@@ -104,12 +112,17 @@ def test_an_exception_shows_its_line(mesh):
 def test_a_result_that_cannot_travel_is_an_error(mesh):
     @mesh.function
     def gives(what):
-        return {1} if what == "set" else object()
+        class Inside:
+            pass
 
-    with pytest.raises(ambient_vcp.TaskFailed, match="builtins.set is neither JSON nor bytes"):
-        gives("set")
-    with pytest.raises(TypeError, match="argument of gives cannot be sent: builtins.set"):
-        gives({1})
+        return Inside() if what == "instance" else iter([])
+
+    with pytest.raises(ambient_vcp.TaskFailed, match="builtins.list_iterator cannot be returned"):
+        gives("iterator")
+    with pytest.raises(ambient_vcp.TaskFailed, match="Inside cannot be .*outside the function"):
+        gives("instance")
+    with pytest.raises(TypeError, match="argument of gives cannot be sent: a _thread.lock"):
+        gives([LOCK])
 
 
 def test_equal_calls_give_equal_answers_on_all_nodes(mesh):
@@ -133,10 +146,14 @@ def load(tmp_path, monkeypatch):
         spec = importlib.util.spec_from_file_location(file.stem, file)
         module = importlib.util.module_from_spec(spec)
         module.mesh = mesh
+        sys.modules[file.stem] = module
         spec.loader.exec_module(module)
         return module
 
-    return load
+    yield load
+    for name, module in list(sys.modules.items()):
+        if str(tmp_path) in str(vars(module).get("__spec__")):
+            del sys.modules[name]
 
 
 SAME_MEANING = {
@@ -191,6 +208,203 @@ def f():
     class Tools:
         pow = pow
     return repr(Tools.pow(2, 3))""",
+    "a helper that hides a built-in": """
+def round(x): return int(x + 0.5)
+def f(): return round(2.5)""",
+    "a constant that hides a built-in": "def f(): return max == 5\nmax = 5",
+    "the module's text": "'Text.'\ndef f(): return __doc__",
+    "a wrapper with another function's name": """
+import functools
+def g(): return 1
+@functools.wraps(g)
+def f(): return [2, f.__name__, f.__wrapped__()]""",
+    "a name that was given to another function": """
+def g(n=1): return n and g(0)
+f = g
+def g(n): return 7""",
+    "helpers that call each other": """
+def even(n): return n == 0 or odd(n - 1)
+def odd(n): return n != 0 and even(n - 1)
+def numbers(): yield from range(4)
+def f(): return [even(n) for n in numbers()]""",
+    "an undefined name": """
+def f():
+    try: return nowhere
+    except NameError as error: return str(error)""",
+    "closures that share a variable": """
+def make():
+    count = 10
+    def add():
+        nonlocal count
+        count += 1
+    def f(n=2):
+        before = count
+        add()
+        return count - before + (n and f(n - 1))
+    return f
+f = make()""",
+    "lambdas": """
+steps = [(lambda x, k=k: x * k) for k in (2, 3)]
+late = (
+    lambda x: '''a
+  b''' * x)
+f = lambda: [step(5) for step in steps] + [late(1)]""",
+    "lambdas on one line": """
+import math
+a, b, c = (lambda: 1), (lambda: 2), lambda x: lambda: x
+d, up, down = c(3), (lambda x: x and math.fabs(x + 1)), (lambda x: x and math.fabs(x - 1))
+def f(): return [a(), b(), c(4)(), d(), up(5), down(5)]""",
+    "decorated helpers": """
+import contextlib, functools
+def doubled(function):
+    @functools.wraps(function)
+    def wrapper(*args): return 2 * function(*args)
+    return wrapper
+@functools.lru_cache(maxsize=None)
+def fib(n): return n if n < 2 else fib(n - 1) + fib(n - 2)
+@contextlib.contextmanager
+def five(): yield 5
+@doubled
+def f():
+    with five() as n: return fib(80) + n""",
+    "constants of many types": """
+import collections, functools, operator, pathlib, re
+from math import pi
+from os.path import join
+WORD = re.compile("[a-z]+", re.I)
+GROUPS = collections.defaultdict(lambda: [0], a=[1])
+SECOND = functools.partial(operator.itemgetter(1), "xyz")
+PLACE = pathlib.PurePosixPath("a/b")
+def f():
+    return repr([WORD.findall("A b"), GROUPS["b"], SECOND(), PLACE.name, pi, join("a", "b")])""",
+    "one object with several names": """
+MISSING = object()
+ROWS = []
+TABLE = {"rows": ROWS}
+ROWS.append(TABLE)
+def f(given=MISSING, rows=ROWS):
+    return [given is MISSING, TABLE["rows"] is ROWS is rows, ROWS[0] is TABLE]""",
+    "classes as they are now": """
+import abc, functools, itertools
+tickets = itertools.count(1)
+class Shape(abc.ABC):
+    kinds = []
+    ticket = next(tickets)
+    def __init_subclass__(cls): Shape.kinds.append(cls.__name__)
+    def __init__(self, size): self.__size = size
+    @property
+    def size(self): return self.__size
+    @abc.abstractmethod
+    def area(self): ...
+@functools.total_ordering
+class Square(Shape):
+    def __init__(self, size): super().__init__(size + 1)
+    def area(self): return self.size ** 2
+    def __lt__(self, other): return self.size < other.size
+    @functools.cached_property
+    def edge(self): return 4 * self.size
+    @classmethod
+    def unit(cls): return cls(0)
+Square.added = "later"
+BIG = Square(4)
+def f():
+    return repr([Shape.kinds, Shape.ticket, Square.added, BIG.area(), BIG.edge, vars(Square.unit()),
+                 BIG >= Square(1), Shape.__abstractmethods__])""",
+    "a class in a function": """
+def make(scale):
+    class Base:
+        __slots__ = ("__value",)
+        def __init__(self): self.__value = scale
+        def get(self): return self.__value * scale
+    class Derived(Base):
+        def get(self): return super().get() + scale + isinstance(self, Derived)
+    return Derived().get
+f = make(3)""",
+    "a metaclass": """
+class Counting(type):
+    made = 0
+    def __init__(cls, *args): Counting.made += 1
+    def __len__(cls): return 7
+class A(metaclass=Counting): pass
+def f(): return [Counting.made, len(A)]""",
+    "dataclasses": """
+from dataclasses import InitVar, asdict, dataclass, field, fields, replace
+from typing import ClassVar, Generic, Optional, TypeVar
+import pytest
+T = TypeVar("T")
+@dataclass(frozen=True, order=True, slots=True)
+class Point:
+    x: float
+    y: float = 0.0
+@dataclass
+class Base(Generic[T]):
+    count: ClassVar[int] = 3
+    start: Point = Point(1)
+    tags: list[str] = field(default_factory=lambda: ["new"], metadata={"unit": "m"})
+@dataclass(kw_only=True)
+class Trip(Base[int]):
+    speed: InitVar[int] = 1
+    item: Optional[pytest.Item] = field(default=None, repr=False)
+    def __post_init__(self, speed): self.tags.append(speed * self.count)
+NAMES = {Point(1): "one"}
+def f():
+    trip = Trip(speed=2)
+    return repr([trip, asdict(trip), NAMES[trip.start], replace(trip.start, y=2) > Point(1),
+                 [(it.type, dict(it.metadata)) for it in fields(Base)], Trip.__match_args__])""",
+    "a dataclass inside, with annotations as text": """
+from __future__ import annotations
+import dataclasses
+from typing import ClassVar
+def f():
+    @dataclasses.dataclass
+    class Point:
+        count: ClassVar[int] = 0
+        x: float = 1.0
+    return dataclasses.asdict(Point())""",
+    "named tuples and typed dictionaries": """
+import collections, typing
+Pair = collections.namedtuple("Pair", "a b", defaults=[2])
+class Row(typing.NamedTuple):
+    name: str
+    size: int = 1
+    def twice(self): return 2 * self.size
+class Options(typing.TypedDict, total=False):
+    depth: int
+class Sized(typing.Protocol):
+    def size(self): ...
+class Box(Sized):
+    def __init__(self): self.n = 1
+def f(): return repr([Pair(1), Row("a")._replace(size=4).twice(), Options(depth=1), Box().n])""",
+    "enumerations": """
+import enum
+class Planet(enum.Enum):
+    EARTH = (6, 1)
+    HOME = (6, 1)
+    def __init__(self, mass, moons): self.mass = mass
+    @property
+    def heavy(self): return self.mass > 5
+class Mode(enum.IntFlag):
+    READ = enum.auto()
+    WRITE = enum.auto()
+class Unit(str, enum.Enum):
+    METRE = "m"
+BOTH = Mode.READ | Mode.WRITE
+def f():
+    return repr([Planet.HOME is Planet((6, 1)), Planet.EARTH.heavy, len(Planet), int(BOTH),
+                 Mode.READ in BOTH, Unit("m").name, Unit.METRE == "m"])""",
+    "an exception class": """
+class Diverged(ArithmeticError):
+    def __init__(self, step): super().__init__(f"at {step}")
+def f():
+    try: raise Diverged(3)
+    except ArithmeticError as error: return repr(error)""",
+    "dotted imports": """
+import os.path, xml.dom.minidom
+import xml.etree.ElementTree as tree
+def f():
+    import email.utils
+    return [os.path.basename("a/b"), xml.dom.minidom.parseString("<a/>").firstChild.tagName,
+            tree.fromstring("<b/>").tag, email.utils.unquote("<c>")]""",
 }
 
 
@@ -202,36 +416,25 @@ def test_a_function_means_the_same_on_a_node(mesh, load, case):
 
 
 OTHER_MEANING = {
-    "round, which is defined outside of it and hides the built-in": """
-def round(x): return int(x + 0.5)
-@mesh.function
-def f(): return round(2.5)""",
-    "max, which is defined outside": """
-@mesh.function
-def f(): return max == 5
-max = 5""",
-    "abs of _pytest": """
+    "it uses abs, which needs (_)?pytest; name the package that provides it in .*packages=": """
 from pytest import approx as abs
 @mesh.function
 def f(): return abs(1)""",
-    "min, which is defined outside": """
-min = 0
+    "it uses g, which uses httpx, which needs httpx": """
+def g(): import httpx
 @mesh.function
-def f():
-    global min
-    min = str(min)
-    return min""",
-    "__doc__, which is defined outside": "'Text.'\n@mesh.function\ndef f(): return __doc__",
-    "another decorator has replaced it": """
-import functools
-def g(): return 1
+def f(): return g()""",
+    "it uses Log, which uses Log.file: a _io.TextIOWrapper cannot be copied": """
+class Log:
+    with open(__file__) as file: pass
 @mesh.function
-@functools.wraps(g)
-def f(): return 2""",
-    "it uses g, which is defined outside": """
-def g(n=1): return n and g(0)
-f = mesh.function(g)
-def g(n): return 7""",
+def f(): return Log""",
+    "it uses g: its source cannot be read": """
+g = eval("lambda: 1")
+@mesh.function
+def f(): return g()""",
+    "it uses mesh: a Mesh belongs to the caller": "@mesh.function\ndef f(): return mesh.nodes()",
+    "it uses __file__, .* send data with files=": "@mesh.function\ndef f(): return __file__",
     "is a generator or a coroutine": "@mesh.function\nasync def f(): yield 1",
 }
 
@@ -250,6 +453,85 @@ def test_names_are_looked_up_when_the_function_is_called(mesh, load):
 @pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 def test_a_decorated_function_can_call_itself(mesh, load):
     assert load("@mesh.function\ndef f(n): return n and n + f(n - 1)", mesh).f(3) == 6
+
+
+def test_each_call_sees_the_current_constants_and_other_functions_of_the_mesh(mesh, load):
+    module = load("""
+SCALE = [2]
+@mesh.function
+def scaled(x): return SCALE[0] * x
+@mesh.function
+def f(x): return scaled(x) + 1""", mesh)
+    assert module.f(1) == 3
+    module.SCALE[0] = 5
+    assert module.f(1) == 6
+
+
+def test_any_callable_can_be_sent(mesh):
+    assert mesh.function(functools.partial(pow, 2))(5) == 32
+    assert mesh.function(math.sqrt)(4) == 2
+    assert list(mesh.function(lambda step: step(3)).map([abs, lambda x: -x])) == [3, -3]
+
+
+LOCAL_MODULES = {
+    "settings.py": "RATE = 1\nNAME = 'a'",
+    "lab/__init__.py": "import threading\nLOCK = threading.Lock()",
+    "lab/units.py": "print('importing')\nSCALE = 10\ndef scaled(x): return SCALE * x",
+    "lab/model.py": """
+import pytest, settings
+SCALE = 1000
+def unused(): return pytest
+def predict(x):
+    from .units import scaled
+    return scaled(x) * settings.RATE + SCALE""",
+}
+
+
+@pytest.mark.parametrize("source", [
+    "import lab.model\ndef f(): return lab.model.predict(2)",
+    "from lab.model import predict\ndef f(): return predict(2)",
+    "def f():\n import lab.model\n return lab.model.predict(2)",
+    "def f():\n from lab import model as m\n return m.predict(2)",
+    "def f(): return getattr(settings, 'RATE', 0) * 20 + 1000",
+])
+def test_the_used_parts_of_local_modules_travel_as_they_are_now(mesh, load, tmp_path, source):
+    (tmp_path / "lab").mkdir()
+    for name, text in LOCAL_MODULES.items():
+        (tmp_path / name).write_text(text)
+    call = mesh.function(load(f"import settings\nsettings.RATE = 3\n{source}").f).submit()
+    assert (call.result(), call.info().log) == (1060, "")
+
+
+def test_a_module_among_the_files_is_imported_on_the_node(mesh, load, tmp_path):
+    (tmp_path / "given.py").write_text("PLACE = 'caller'")
+    function = load("def f():\n import given\n return given.PLACE").f
+    assert mesh.function(files={"given.py": b"PLACE = 'node'"})(function)() == "node"
+
+
+def test_an_optional_import_that_nodes_lack_gets_a_warning(mesh, load):
+    function = load("def f():\n try: import httpx\n except ImportError: return 'without'").f
+    with pytest.warns(ambient_vcp.MeshWarning, match="f runs without httpx on nodes"):
+        assert mesh.function(function)() == "without"
+
+
+def test_a_traceback_shows_the_lines_of_helpers(mesh, load):
+    module = load("class A:\n\n    def g(self):\n        return 1 / 0\ndef f(): A().g()")
+    with pytest.raises(ambient_vcp.TaskFailed) as failure:
+        mesh.function(module.f)()
+    assert re.search(r'line 5, in f\n    def f.*"users_module.py", line 4, in g\n    return 1 / 0',
+                     failure.value.log, re.DOTALL)
+
+
+def test_large_constants_and_keywords_are_stored_once(mesh, load):
+    function = load("TEXT = 'c' * 70_001\ndef f(i, **more): return [len(TEXT) + i, *more]").f
+    known = {blob.id for blob in mesh.blobs.list()}
+    remote = mesh.function(function)
+    keywords = {"first": 1, "table": "k" * 90_001, "last": 2}
+    assert list(remote.map(range(3), **keywords)) == [[70_001 + i, *keywords] for i in range(3)]
+    assert remote(3, **keywords) == [70_004, *keywords]
+    sizes = [blob.size for blob in mesh.blobs.list() if blob.id not in known]
+    for least in (70_000, 90_000):
+        assert sum(least < size < least + 2000 for size in sizes) == 1
 
 
 def test_an_edited_file_is_refused(mesh, load):
@@ -272,11 +554,12 @@ def test_the_open_of_a_notebook_counts_as_the_built_in(mesh, load):
 
 
 @pytest.mark.parametrize("source, why", [
-    ("import datetime\ndef f(day=datetime.date.today()): pass", "evaluates datetime.date.today"),
+    ("import threading\ndef f(lock=threading.Lock()): pass", "evaluates threading.Lock"),
+    ("import random\nRNG = random.Random()\ndef f(): RNG.random()", "RNG, and draws the same"),
     ("def f():\n global total\n total = 1", "sets the global total on the node only"),
     ("def f(): return eval('round(2.5)')", "uses eval"),
     ("import decimal\ndecimal.getcontext().prec = 50\ndef f(): decimal.Decimal", "decimal context"),
-], ids=["default", "global", "eval", "decimal"])
+], ids=["default", "random", "global", "eval", "decimal"])
 def test_what_may_differ_on_a_node_gets_a_warning(mesh, load, source, why):
     with decimal.localcontext(), pytest.warns(ambient_vcp.MeshWarning, match=why):
         mesh.function(load(source).f)
@@ -294,17 +577,69 @@ def test_arguments_arrive_as_they_are(mesh):
     assert shows(value, [[]] * 2, 10**5000) == [repr(value), [[1], [1]], 10**5000 + 1]
 
 
-def test_a_subclass_arrives_as_its_base_with_a_warning(mesh):
+def test_a_subclass_keeps_its_type_as_an_argument_and_becomes_its_base_as_a_result(mesh):
     @mesh.function
     def kind(value):
-        return type(value).__name__
+        return [type(value).__name__, value]
 
     with pytest.warns(ambient_vcp.MeshWarning, match="contains a Counter that arrives as dict"):
-        assert kind(Counter("aa")) == "dict"
+        assert kind(Counter("aa")) == ["Counter", {"a": 2}]
+    with pytest.warns(ambient_vcp.MeshWarning, match="a defaultdict that arrives as dict"):
+        assert kind(defaultdict(list)) == ["defaultdict", {}]
     endless = []
     endless.append(endless)
-    with pytest.raises(TypeError, match="a list contains itself"):
+    with pytest.raises(ambient_vcp.TaskFailed, match="a list contains itself"):
         kind(endless)
+
+
+class Colour(enum.Enum):
+    RED = 1
+
+
+class Span(NamedTuple):
+    start: int
+    end: int
+
+
+@dataclasses.dataclass(frozen=True)
+class Sample:
+    day: datetime.date
+    size: tuple = (1, 2)
+
+
+class Tree:
+    def __init__(self, parent=None):
+        self.parent, self.children = parent, []
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_sets_dates_and_instances_of_sent_classes_travel_both_ways(mesh):
+    @mesh.function
+    def same(value):
+        return value
+
+    day = datetime.date(2026, 2, 28)
+    values = [{1, (2, "3")}, frozenset("ab"), day, datetime.timedelta(-1, 2), 1 - 2j,
+              datetime.datetime(2026, 1, 2, 3, tzinfo=datetime.UTC), decimal.Decimal("1.10"),
+              Colour.RED, Span(1, 2), Sample(day), {Sample(day): 1, 2: 3}]
+    results = list(same.map(values))
+    assert (results, [*map(type, results)]) == (values, [*map(type, values)])
+    root = Tree()
+    root.children.append(Tree(root))
+    copy = same(root)
+    assert type(copy) is Tree and copy.children[0].parent is copy
+
+
+def test_equal_calls_are_reused_whatever_the_order_of_their_sets(mesh):
+    @mesh.function(reuse=True)
+    def total(numbers):
+        return sum(numbers)
+
+    assert list({0, 8}) != list({8, 0})
+    first = total.submit({0, 8})
+    assert first.result() == 8
+    second = total.submit({8, 0})
+    assert second.result() == 8 and second.info().data["reused_from"] == first.id
 
 
 @pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -371,25 +706,12 @@ def test_a_call_has_a_receipt(mesh):
     assert (mesh.receipt(call).check().not_compared, call.result()) == (("owner",), 42)
 
 
-def closure(mesh):
-    inside = 1
-
-    def uses_a_closure():
-        return inside
-
-    return uses_a_closure
-
-
-def uses_a_global():
-    return OUTSIDE
+def uses_a_lock():
+    return LOCK
 
 
 def uses_a_neighbour():
-    return uses_a_global()
-
-
-def uses_a_package():
-    return pytest.approx(1)
+    return uses_a_lock()
 
 
 def yields():
@@ -401,14 +723,10 @@ async def waits():
 
 
 @pytest.mark.parametrize("function, why", [
-    (closure(None), "it uses inside from the enclosing function; pass that as an argument"),
-    (uses_a_global, "it uses OUTSIDE, which is defined outside of it"),
-    (uses_a_neighbour, "it uses uses_a_global, which is defined outside of it"),
-    (uses_a_package, "it uses pytest, and nodes have the standard library only"),
+    (uses_a_lock, "it uses LOCK: a _thread.lock cannot be copied"),
+    (uses_a_neighbour, "it uses uses_a_lock, which uses LOCK: a _thread.lock"),
     (yields, "is a generator or a coroutine"),
     (waits, "is a generator or a coroutine"),
-    (lambda: 1, "only functions defined with def"),
-    (len, "only functions defined with def"),
 ], ids=lambda value: getattr(value, "__name__", ""))
 def test_what_cannot_travel_is_refused_at_once(function, why):
     mesh = ambient_vcp.Mesh("http://127.0.0.1:1")

@@ -1,55 +1,68 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the source code of a function that will run on nodes."""
+"""Reads the source code of the functions that will run on nodes."""
 
 from __future__ import annotations
 import __future__
 
 import ast
+import dis
+import functools
 import inspect
-from collections.abc import Callable, Iterator
+import itertools
+from collections.abc import Iterator
 from dataclasses import dataclass
 from importlib.machinery import SourceFileLoader
 from types import CodeType, FunctionType
-from typing import Any
-
-from . import guest
 
 LAZY_ANNOTATIONS = __future__.annotations.compiler_flag
+NODES_PYTHON = (3, 11)
+FILLERS = {"EXTENDED_ARG", "NOP", "PUSH_NULL"}
+
+Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
 
 
-def refusal(function: Callable[..., Any], reason: str) -> TypeError:
-    """Returns the error for a function that would behave differently on a node."""
-    return TypeError(f"{getattr(function, '__name__', repr(function))} cannot be sent: {reason}")
-
-
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Source:
-    """A function's definition as written in its file, without decorators."""
+    """A function's definition as written in its file, without decorators.
 
-    function: FunctionType
+    The text keeps its indentation, because removing that would change multi-line strings. `head`
+    and `tail` enclose it in scopes that give its free variables and private names their meaning.
+    """
+
+    node: Definition
+    head: str
     text: str
-    line: int
+    tail: str
+    depth: int  # of the function's code among the nested scopes
     flags: int  # for compile()
-    code: CodeType  # as a node compiles it
-    defaults: dict[str, ast.expr]
 
     @staticmethod
-    def of(function: Callable[..., Any]) -> Source:
-        """Reads a function's source. Raises TypeError if the function cannot be sent."""
-        plain = _plain(function)
-        try:
-            # Given the function itself, inspect would follow __wrapped__ to another one.
-            lines, first = inspect.getsourcelines(plain.__code__)
-            _check_unchanged(plain, "".join(inspect.findsource(plain.__code__)[0]))
-            first = max(first, 1)
-            node = _definition(ast.parse(guest.in_place("".join(lines), first)), plain)
-        except (OSError, SyntaxError) as error:
-            raise refusal(function, "its source cannot be read") from error
-        text = "".join(lines[node.lineno - first :])
-        flags = _flags(plain, node)
-        whole = compile(guest.in_place(text, node.lineno), node.name, "exec", flags, True)
-        code = next(part for part in codes_in(whole) if part.co_name == node.name)
-        return Source(plain, text, node.lineno, flags, code, _defaults(node.args))
+    def of(function: FunctionType) -> Source:
+        """Reads a function's source. Raises TypeError if it is unknown, or nodes cannot run it."""
+        code, loader = function.__code__, function.__globals__.get("__loader__")
+        # Other loaders, such as pytest's, rewrite the code, so it cannot be compared with the file.
+        is_comparable = type(loader) is SourceFileLoader and loader.path == code.co_filename
+        return _source(code, code.co_filename, is_comparable)
+
+    @functools.cached_property
+    def code(self) -> CodeType:
+        """The function's code as a node compiles it."""
+        text = self.head + self.text + self.tail
+        code: CodeType = compile(text, "<function>", "exec", self.flags, True)
+        for _ in range(self.depth):
+            code = [part for part in code.co_consts if isinstance(part, CodeType)][-1]
+        return code
+
+    @property
+    def defaults(self) -> dict[str, ast.expr]:
+        """The expressions for the default values, by parameter."""
+        parameters = self.node.args
+        positional = [*parameters.posonlyargs, *parameters.args]
+        pairs = [
+            *zip(reversed(positional), reversed(parameters.defaults), strict=False),
+            *zip(parameters.kwonlyargs, parameters.kw_defaults, strict=True),
+        ]
+        return {parameter.arg: default for parameter, default in pairs if default is not None}
 
 
 def codes_in(code: CodeType) -> Iterator[CodeType]:
@@ -60,52 +73,102 @@ def codes_in(code: CodeType) -> Iterator[CodeType]:
             yield from codes_in(part)
 
 
-def _plain(function: Callable[..., Any]) -> FunctionType:
-    if not isinstance(function, FunctionType) or function.__code__.co_name == "<lambda>":
-        raise refusal(function, "only functions defined with def are supported")
-    suspends = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
-    if function.__code__.co_flags & suspends:
-        raise refusal(function, "it is a generator or a coroutine")
-    if hasattr(function, "__wrapped__") and function.__code__.co_name != function.__name__:
-        raise refusal(function, "another decorator has replaced it; put @mesh.function below that")
-    if free := function.__code__.co_freevars:
-        raise refusal(
-            function,
-            f"it uses {', '.join(free)} from the enclosing function; pass that as an argument",
-        )
-    return function
+@functools.lru_cache(maxsize=4096)
+def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
+    try:
+        lines = inspect.findsource(code)[0]
+        whole = "".join(lines)
+        if is_comparable and code not in _compiled(whole, file):
+            raise TypeError(f"{file} has changed since it was loaded")
+        source = next(_candidates(code, lines))
+    except (OSError, SyntaxError, StopIteration) as error:
+        raise TypeError("its source cannot be read") from error
+    try:
+        ast.parse(source.head + source.text + source.tail, feature_version=NODES_PYTHON)
+    except SyntaxError as error:
+        raise TypeError(f"nodes run Python 3.11: {error.msg}") from None
+    return source
 
 
-def _check_unchanged(function: FunctionType, file: str) -> None:
-    """Rejects a function whose file was edited after it was loaded. Skips the check for custom
-    loaders, such as pytest's, because they rewrite the code."""
-    code, loader = function.__code__, function.__globals__.get("__loader__")
-    if type(loader) is not SourceFileLoader or loader.path != code.co_filename:
-        return
-    if code not in codes_in(compile(file, code.co_filename, "exec", dont_inherit=True)):
-        raise refusal(function, f"{code.co_filename} has changed since it was loaded")
+def _candidates(code: CodeType, lines: list[str]) -> Iterator[Source]:
+    """Yields the definitions in a file that can be the source of a function's code."""
+    whole = "".join(lines)
+    for node, owner in _definitions(whole):
+        first = min(each.lineno for each in [*getattr(node, "decorator_list", ()), node])
+        if (getattr(node, "name", "<lambda>"), first) != (code.co_name, code.co_firstlineno):
+            continue
+        if isinstance(node, ast.Lambda):
+            text = " " * node.col_offset + str(ast.get_source_segment(whole, node))
+            head, depth = _scopes(code, owner, "  ")
+            source = Source(node, head + "  (\n", text, "\n)", depth, LAZY_ANNOTATIONS)
+            if _meaning(source.code) == _meaning(code):  # A line can have several lambdas.
+                yield source
+        else:
+            text = "".join(lines[node.lineno - 1 : node.end_lineno]).removesuffix("\n")
+            head, depth = _scopes(code, owner, text[: node.col_offset])
+            yield Source(node, head, text, "\n", depth, _flags(code, node))
 
 
-def _definition(tree: ast.Module, function: FunctionType) -> ast.FunctionDef:
-    node = tree.body[0].body[0] if isinstance(tree.body[0], ast.If) else tree.body[0]
-    if not isinstance(node, ast.FunctionDef) or node.name != function.__code__.co_name:
-        raise refusal(function, "its source cannot be read")
-    return node
+def _meaning(code: CodeType) -> list[object]:
+    """Describes what code does, without the details that depend on the code around it."""
+    stars = code.co_flags & (inspect.CO_VARARGS | inspect.CO_VARKEYWORDS)
+    counts = code.co_argcount, code.co_posonlyargcount, code.co_kwonlyargcount
+    steps = [step for step in dis.get_instructions(code) if step.opname not in FILLERS]
+    meaning: list[object] = [code.co_varnames, counts, stars]
+    for step, following in itertools.pairwise([*steps, steps[0]]):
+        if isinstance(step.argval, CodeType):
+            operand: object = _meaning(step.argval)
+        elif following.opname == "MAKE_FUNCTION":  # Python 3.10 loads a qualified name here.
+            operand = None
+        elif step.opcode in dis.hasjrel or step.opcode in dis.hasjabs:
+            operand = sum(other.offset < step.argval for other in steps)
+        else:
+            operand = step.argval if isinstance(step.argval, frozenset) else repr(step.argval)
+        meaning.append((step.opname.replace("LOAD_METHOD", "LOAD_ATTR"), operand))
+    return meaning
 
 
-def _flags(function: FunctionType, node: ast.FunctionDef) -> int:
+@functools.lru_cache(maxsize=32)
+def _compiled(whole: str, file: str) -> list[CodeType]:
+    return list(codes_in(compile(whole, file, "exec", dont_inherit=True)))
+
+
+@functools.lru_cache(maxsize=32)
+def _definitions(whole: str) -> list[tuple[Definition, str | None]]:
+    """Returns a file's functions, each with the name of the nearest class around it."""
+    found: list[tuple[Definition, str | None]] = []
+    pending: list[tuple[ast.AST, str | None]] = [(ast.parse(whole), None)]
+    while pending:
+        node, owner = pending.pop()
+        if isinstance(node, Definition):
+            found.append((node, owner))
+        inner = node.name if isinstance(node, ast.ClassDef) else owner
+        pending += [(child, inner) for child in ast.iter_child_nodes(node)]
+    return found
+
+
+def _scopes(code: CodeType, owner: str | None, indent: str) -> tuple[str, int]:
+    """Returns the lines that open the scopes around a definition, and the depth of its code."""
+    free = [name for name in code.co_freevars if name != "__class__"]
+    if not indent:
+        return "", 1
+    if owner and not free:
+        return f"class {owner}:\n", 2
+    # The wrapper must not turn the name that it defines into a free variable.
+    name, inner = (owner, indent[0]) if owner else (code.co_name, indent)
+    head = f"def _({', '.join(free)}):\n"
+    if name not in free and name.isidentifier():
+        head += f"{inner}global {name}\n"
+    return (head + f"{inner}class {owner}:\n", 3) if owner else (head, 2)
+
+
+def _flags(code: CodeType, node: ast.AST) -> int:
     """Returns the flags for compile(). Annotations may use names that nodes lack, so they are
     evaluated only if a class has annotated fields, which dataclasses and NamedTuple need."""
+    return code.co_flags & LAZY_ANNOTATIONS if field_annotations(node) else LAZY_ANNOTATIONS
+
+
+def field_annotations(node: ast.AST) -> list[ast.expr]:
+    """Returns the annotations of the fields of all classes that are defined inside a node."""
     classes = (each for each in ast.walk(node) if isinstance(each, ast.ClassDef))
-    if any(isinstance(member, ast.AnnAssign) for each in classes for member in each.body):
-        return function.__code__.co_flags & LAZY_ANNOTATIONS
-    return LAZY_ANNOTATIONS
-
-
-def _defaults(parameters: ast.arguments) -> dict[str, ast.expr]:
-    positional = [*parameters.posonlyargs, *parameters.args]
-    pairs = [
-        *zip(reversed(positional), reversed(parameters.defaults), strict=False),
-        *zip(parameters.kwonlyargs, parameters.kw_defaults, strict=True),
-    ]
-    return {parameter.arg: default for parameter, default in pairs if default is not None}
+    return [it.annotation for each in classes for it in each.body if isinstance(it, ast.AnnAssign)]

@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Recreates the caller's modules, functions and objects on a node.
+
+The tags that this module adds can run any code, so it must never see a result.
+"""
+
+from __future__ import annotations
+
+import sys
+
+from .decoding import Decoder
+from .encoding import extension
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from types import CodeType
+    from typing import Any
+
+# A layer's steps. Each stage runs for all layers before the next begins: code is created empty,
+# then gets the code and simple values that it refers to, and finally all other values.
+STAGES = ("create", "link", "fill")
+
+Module: Any = type(sys)
+Function: Any = type(lambda: None)
+Cell: Any = type((lambda value: lambda: value)(0).__closure__[0])  # type: ignore[index]
+
+
+class Rebuilder:
+    """The code of one call."""
+
+    def __init__(self) -> None:
+        self.sent: dict[str, Any] = {}
+        self.sources: dict[str, dict[int, str]] = {}  # by file and first line, for tracebacks
+
+    def load(self, layers: list[dict[str, Any]]) -> list[Any]:
+        """Runs the steps of all layers, and returns the value of each."""
+        read = [(layer, _TrustingDecoder(self.sent, layer.get("shared", []))) for layer in layers]
+        for stage in STAGES:
+            for layer, decoder in read:
+                for step, *arguments in layer.get(stage, ()):
+                    getattr(self, f"_{step}")(*decoder.items(arguments))
+        return [decoder.decode(layer["value"]) for layer, decoder in read]
+
+    def returnable(self) -> dict[int, str]:
+        """Returns the keys of the classes and sentinels, by their ids."""
+        sent = self.sent.items()
+        return {id(it): key for key, it in sent if isinstance(it, type) or type(it) is object}
+
+    def _module(self, key: str, name: str, is_importable: bool, attributes: dict[str, Any]) -> None:
+        module = self.sent[key] = Module(name)
+        vars(module).update(attributes)
+        if is_importable:
+            sys.modules[name] = module
+
+    def _function(self, key: str, module: Any, cells: dict[str, str], source: Any) -> None:
+        file, line, head = source["file"], source["line"], source["head"]
+        self.sources.setdefault(file, {})[line] = source["text"]
+        shift = line - 1 - head.count("\n")
+        try:
+            text = head + source["text"] + source["tail"]
+            code = compile(text, file, "exec", source["flags"], True, source["optimize"])
+        except SyntaxError as error:
+            where = f"{file}, line {(error.lineno or 1) + shift}"
+            version = sys.version.split()[0]
+            raise SyntaxError(f"{where}: {error.msg} (nodes run Python {version})") from None
+        for _ in range(source["depth"]):
+            code = [part for part in code.co_consts if type(part) is type(code)][-1]
+        closure = tuple(self.sent.setdefault(cells[name], Cell()) for name in code.co_freevars)
+        self.sent[key] = Function(_moved(code, shift), vars(module), None, None, closure)
+
+    def _class(self, key: str, description: dict[str, Any]) -> None:
+        self.sent[key] = extension("rebuilding_classes").create(**description)
+
+    def _annotate(self, kind: type, annotations: dict[str, Any]) -> None:
+        extension("rebuilding_classes").annotate(kind, annotations)
+
+    def _sentinel(self, key: str) -> None:
+        self.sent[key] = object()
+
+    def _import(self, module: str) -> None:
+        __import__(module)
+
+    def _set(self, target: Any, name: str, value: Any) -> None:
+        owner: Any = type if isinstance(target, type) else object
+        owner.__setattr__(target, name, value)
+
+
+def _moved(code: CodeType, lines: int) -> CodeType:
+    parts = tuple(_moved(it, lines) if type(it) is type(code) else it for it in code.co_consts)
+    return code.replace(co_firstlineno=code.co_firstlineno + lines, co_consts=parts)
+
+
+class _TrustingDecoder(Decoder):
+    def _tagged(self, tag: str, content: Any, index: int | None) -> Any:
+        if tag == "__sent__":
+            return self.sent[content]
+        if tag == "__import__":
+            found = __import__(content[0], fromlist=["__name__"])
+            for name in content[1:]:
+                found = getattr(found, name)
+            return found
+        if tag == "__reduce__":
+            return self._reduced(index, *content)
+        if tag == "__evaluate__":
+            return eval(content[1], vars(self.decode(content[0])))
+        if tag == "__either__":
+            try:
+                return self.decode(content[0])
+            except ModuleNotFoundError:
+                return content[1]
+        return super()._tagged(tag, content, index)
+
+    def _reduced(self, index: int | None, create: Any, args: Any, *contents: Any) -> Any:
+        """Creates an object from the parts that its `__reduce__` returned."""
+        value = self.keep(index, self.decode(create)(*self.items(args)))
+        state, items, pairs = self.items(list(contents))
+        for item in items or ():
+            value.append(item)
+        for key, item in pairs or ():
+            value[key] = item
+        if state is not None and hasattr(type(value), "__setstate__"):
+            value.__setstate__(state)
+        elif state is not None:
+            attributes, slots = state if type(state) is tuple else (state, {})
+            if attributes:
+                vars(value).update(attributes)
+            for name, item in slots.items():
+                object.__setattr__(value, name, item)
+        return value

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs calls of the Python package in a process of this machine, in place of a node."""
+
+import os
+import subprocess
+import sys
+
+from ambient_vcp.calls.definition import Definition
+from ambient_vcp.calls.runtime import arguments
+
+
+def call_natively(folder, function, *args, exact=False, path=(), python=sys.executable, **keywords):
+    """Returns a function's result. It sees only the standard library and the folders `path`."""
+    definition = Definition(function, exact, ["any"] if path else [], ())
+    definition.bind(keywords, is_shared=False)
+    for name, content in definition.files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content)
+    ran = subprocess.run([python, "-I", "-S", *arguments([*map(os.fspath, path)], [])], cwd=folder,
+                         input=definition.call(args).input, capture_output=True, check=False)
+    assert ran.returncode == 0, ran.stderr.decode()
+    return definition.result(ran.stdout)

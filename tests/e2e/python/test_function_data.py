@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Arrays, frames and notebooks. A native Python with numpy and pandas stands in for the node."""
+
+import datetime
+import importlib
+import json
+import random
+import sys
+
+import pytest
+
+from ambient_vcp.calls.definition import Definition
+from ambient_vcp.calls.results import decode_result
+from harness.calls.native import call_natively
+from harness.calls.values import decode_damaged, encode
+from harness.tools.packages import CACHE, installed
+
+PACKAGES = ["numpy==2.4.6", "pandas==3.1.2", "ipython==9.19.1"]
+
+
+@pytest.fixture(scope="module")
+def site():
+    place = CACHE / "function-data"
+    installed(place, PACKAGES, [sys.executable, "-m", "venv", "venv"],
+              [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *PACKAGES])
+    [folder] = place.glob("venv/lib/*/site-packages")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(folder)
+        yield folder
+
+
+@pytest.fixture
+def np(site):
+    return importlib.import_module("numpy")
+
+
+@pytest.fixture
+def pd(site):
+    return importlib.import_module("pandas")
+
+
+@pytest.fixture
+def call(site, tmp_path):
+    return lambda *args, **keywords: call_natively(tmp_path, *args, path=[site], **keywords)
+
+
+@pytest.fixture
+def arrays(np):
+    grid = np.arange(6).reshape(2, 3)
+    records = np.array([(1, [2.5, 3], "a")], [("n", "u1"), ("at", "f4", (2,)), ("name", "U2")])
+    return [grid, grid.T, grid[:, ::2], grid.astype(">f8"), np.zeros((0, 4)), np.array(5), grid > 1,
+            np.array([1j, np.nan]), np.array(["é", "abc"]), np.array([b"a"]), records,
+            np.array(["2026-01", "NaT"], "M8[M]"), np.array([None, (1, 2), {3}], object),
+            np.ma.masked_less(grid, 2), np.float32(0.1), np.float64(0.1), np.int64(2**40), np.True_,
+            np.str_("a"), np.timedelta64(3, "h"), np.float16(1), np.uint64(2**63), records[0]]
+
+
+@pytest.fixture
+def frames(np, pd):
+    days = pd.date_range("2026-03-28", periods=3, tz=datetime.UTC, name="day")
+    frame = pd.DataFrame({
+        "int": [1, 2, 3], "float": [0.5, np.nan, 1], "text": ["a", None, "c"], "zoned": days,
+        "object": pd.Series([(1, 2), None, "x"], dtype=object), "bins": pd.cut([1, 5, 9], 2),
+        "kind": pd.Categorical(["b", None, "a"], ["b", "a"], ordered=True),
+        "nullable": pd.array([1, None, 3], "Int32"), "flag": pd.array([True, None, False]),
+        "string": pd.array(["a", None, ""], "string"), "naive": days.tz_localize(None),
+        "month": pd.period_range("2026-01", periods=3, freq="M"), "gap": days - days[0]})
+    frame.attrs["unit"] = "m"
+    twins = pd.DataFrame([[1, 2.0], [3, 4.0]], [7, 7], ["a", "a"])
+    return [frame, frame.set_index(days), frame.set_index(["text", "int"]), frame.iloc[:0], twins,
+            frame[[]], pd.DataFrame(), frame.groupby("kind")[["int"]].agg(["min", "max"]),
+            frame["bins"], frame["object"].rename(("a", 1)), days, frame.columns,
+            frame["kind"].array, days[0], pd.Timedelta(1), pd.Period("2026Q1"), pd.Interval(0, 1),
+            pd.NA, pd.NaT]
+
+
+def same(value):
+    return value
+
+
+def test_arrays_and_scalars_travel_both_ways(np, call, arrays):
+    for sent, back in zip(arrays, call(same, arrays), strict=True):
+        assert (type(back), back.dtype, back.shape) == (type(sent), sent.dtype, sent.shape)
+        assert repr(back) == repr(sent)
+        if type(sent) is np.ndarray:
+            assert back.flags.writeable and back.flags.f_contiguous >= sent.flags.f_contiguous
+
+
+def test_frames_travel_both_ways(pd, call, frames):
+    for sent, back in zip(frames, call(same, frames), strict=True):
+        assert (type(back), repr(back)) == (type(sent), repr(sent))
+        if isinstance(sent, pd.DataFrame):
+            pd.testing.assert_frame_equal(back, sent, check_exact=True)
+            assert back.attrs == sent.attrs
+        elif isinstance(sent, pd.Series):
+            pd.testing.assert_series_equal(back, sent, check_exact=True)
+
+
+def test_a_function_uses_numpys_functions_types_and_objects(np, call):
+    from numpy import sin
+    from numpy.linalg import norm
+
+    weights, kind = np.array([3.0, 4.0]), np.dtype("f4")
+
+    def compute(generator, scale):
+        return [norm(weights) * scale, sin(0), weights.astype(kind).nbytes, generator.integers(99)]
+
+    expected = compute(np.random.default_rng(1), np.int8(2))
+    assert call(compute, np.random.default_rng(1), scale=np.int8(2)) == expected
+
+
+def test_an_array_that_differs_between_machines_is_refused(np):
+    with pytest.raises(TypeError, match="an array of float128 cannot travel; convert it"):
+        Definition(same, False, (), ()).call([np.zeros(1, np.longdouble)])
+
+
+def test_an_argument_can_need_a_package(np, pd):
+    definition = Definition(same, False, (), ())
+    assert definition.call([1]).imports == set()
+    assert definition.call([pd.Series([1])]).imports == {"numpy", "pandas"}
+    with pytest.raises(TypeError, match="an argument needs numpy; the interpreter in use does not"):
+        definition.check(definition.call([np.int64(1)]), ())
+
+
+def test_numpys_floats_become_plain_ones_where_numpy_is_missing(np, tmp_path):
+    assert repr(call_natively(tmp_path, same, np.float64(0.5))) == "0.5"
+
+
+@pytest.mark.filterwarnings("ignore")
+def test_damaged_arrays_and_frames_are_refused_or_decoded(arrays, frames):
+    encodings = [encode(value, {}) for value in arrays + frames]
+    accepted = sum(1 for _ in decode_damaged(random.Random(4), encodings, {}, 5000))
+    assert 100 < accepted < 4500
+
+
+@pytest.mark.parametrize("parts", [
+    [[1], "C", "|O", "AAAAAAAAAAA="],
+    [[10**12], "C", "|V0", ""],
+    [[10**12], "C", "<f8", "AAAAAAAAAAA="],
+    [[10**12], "C", "fields", [["a", [10**12, 0], "C", "<f8", ""]]],
+    [[1], "C", "<U1", "/////w=="],
+], ids=["pointers", "empty elements", "short content", "empty fields", "no character"])
+def test_an_array_is_never_larger_or_other_than_its_content(np, parts):
+    with pytest.raises(ValueError, match="an array"):
+        decode_result(json.dumps({"__arrays__": ["array", *parts]}).encode(), {})
+
+
+CELLS = [
+    "import numpy as np\nfrom dataclasses import dataclass\nSCALE = 1",
+    "@dataclass\nclass Fit:\n    slope: float\n    def doubled(self): return Fit(2 * self.slope)",
+    "def helper(x): return 0",
+    "%config InteractiveShell.cache_size = 0\ndef helper(x): return SCALE * np.sum(x)",
+    "def fit(x):\n    assert callable(open)\n    return Fit(helper(x)).doubled()",
+    "SCALE = 5",
+]
+
+
+def test_a_function_travels_from_the_cells_of_a_notebook(np, call, tmp_path, monkeypatch):
+    monkeypatch.setenv("IPYTHONDIR", str(tmp_path))
+    monkeypatch.setitem(sys.modules, "__main__", sys.modules["__main__"])
+    shell = importlib.import_module("IPython").InteractiveShell.instance()
+    for cell in CELLS:
+        shell.run_cell(cell, store_history=True).raise_error()
+    assert call(shell.user_ns["fit"], np.arange(3)) == shell.user_ns["Fit"](30)
