@@ -209,7 +209,7 @@ step_models() {
 
 step_wheels() {
   build release
-  "$python" -B -m pytest -q "$root/tests/e2e/python/test_real_packages.py" \
+  "$python" -B -m pytest -q "$root"/tests/e2e/python/test_{real_packages,function_data}.py \
     --bin-dir "$root/build/release/bin"
 }
 

@@ -71,10 +71,16 @@ class Sandbox:
         self.cache.mkdir(parents=True, exist_ok=True)
 
     def execute(
-        self, module: Path, arguments: Sequence[str], gas: int | None = None, stdin: str = ""
+        self,
+        module: Path,
+        arguments: Sequence[str],
+        gas: int | None = None,
+        stdin: str = "",
+        files: Sequence[str] = (),
     ) -> Run:
-        limit = [] if gas is None else ["--gas", str(gas)]
-        command = [str(self.vcp), "run", str(module), *limit, "--", *arguments]
+        flags = [] if gas is None else ["--gas", str(gas)]
+        flags += [f"--file={file}" for file in files]
+        command = [str(self.vcp), "run", str(module), *flags, "--", *arguments]
         return timed(command, {**os.environ, "XDG_CACHE_HOME": str(self.cache)}, stdin)
 
     def run(self, workload: Workload, size: int) -> Run:

@@ -17,16 +17,19 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from runners import Native, Runner, Sandbox, StockWasmtime
-from workloads import C_SIZES, PYTHON_SIZES, ROOT, WASM_FLAGS, Workload, c_workload, python_workload
+from workloads import (
+    BUILD,
+    C_SIZES,
+    PYTHON_SIZES,
+    ROOT,
+    WASM_FLAGS,
+    Workload,
+    c_workload,
+    python_workload,
+)
 
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
 GROUPS = {"c": list(C_SIZES), "python": [*PYTHON_SIZES, "start"]}
-
-# The request that the Python package sends for a call of a function that does nothing.
-EMPTY_CALL = r"""{"source": "def empty():\n    pass\n", "file": "empty.py", "line": 1,
-  "name": "empty", "module": "__main__", "flags": 0, "optimize": 0, "defaults": {},
-  "expressions": {}, "imports": {}, "submodules": [], "aliases": [], "exact": false,
-  "args": [], "options": {}}"""
 
 
 def print_row(title: str, cells: Iterable[str]) -> None:
@@ -70,15 +73,33 @@ def report_compiling(title: str, modules: set[Path], sandboxes: Sequence[Sandbox
     print_row(title, ["", *(f"{seconds:.2f} s" for seconds in totals)])
 
 
+def empty() -> None:
+    pass
+
+
+def empty_call() -> tuple[list[str], str, list[str]]:
+    """Returns the arguments, input and files with which the Python package calls `empty`."""
+    sys.path.insert(0, str(PACKAGE.parent))
+    from ambient_vcp.calls.definition import Definition
+    from ambient_vcp.calls.runtime import arguments
+
+    definition = Definition(empty, False, (), ())
+    for name, content in definition.files.items():
+        (BUILD / name).parent.mkdir(parents=True, exist_ok=True)
+        (BUILD / name).write_bytes(content)
+    files = [f"{name}={BUILD / name}" for name in definition.files]
+    return arguments([], []), definition.call([]).input.decode(), files
+
+
 def report_start(interpreter: Path, sandboxes: Sequence[Sandbox], rounds: int) -> None:
     """Prints the time of an empty call apart from that of loading, which a node does only once."""
-    arguments = ["-c", (PACKAGE / "guest.py").read_text()]
+    arguments, stdin, files = empty_call()
     loads: dict[Sandbox, list[float]] = {sandbox: [] for sandbox in sandboxes}
     calls: dict[Sandbox, list[float]] = {sandbox: [] for sandbox in sandboxes}
     for _ in range(3 * rounds):  # The difference is small, so it needs more samples.
         for sandbox in sandboxes:
             loads[sandbox].append(sandbox.load_seconds(interpreter))
-            call = sandbox.execute(interpreter, arguments, stdin=EMPTY_CALL)
+            call = sandbox.execute(interpreter, arguments, stdin=stdin, files=files)
             calls[sandbox].append(call.checked(f"the empty call on {sandbox.name}").seconds)
     print_row("loading CPython", ["", *(f"{min(loads[s]) * 1000:.0f} ms" for s in sandboxes)])
     starts = [min(calls[sandbox]) - min(loads[sandbox]) for sandbox in sandboxes]

@@ -385,18 +385,17 @@ class Mesh:
 class Function(Generic[P, T]):
     """A function whose calls run on nodes, in CPython for WASI.
 
-    The function is sent as source code, its arguments and results as JSON with bytes. It can use
-    the standard library, imported inside it or in its file. Printed output goes to the log, and
-    exceptions become TaskFailed. `__wrapped__` is the original function.
+    The function is sent as source code, with the helpers, classes and constants that it uses.
+    Printed output goes to the log, and exceptions become TaskFailed. `__wrapped__` is the original
+    function.
     """
 
     def __init__(
         self, mesh: Mesh, function: Callable[P, T], time_limit: int, options: dict[str, Any]
     ) -> None:
+        functools.update_wrapper(self, function)  # This copies attributes, so it comes first.
         self._loop = mesh._loop
         self._function = mesh._mesh.function(time_limit=time_limit, **options)(function)
-        self._function._stand_in = self
-        functools.update_wrapper(self, function)
 
     def __call__(self, *args: P.args, **options: P.kwargs) -> T:
         return self._loop.run(self._function(*args, **options))
