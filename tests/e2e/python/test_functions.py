@@ -398,6 +398,23 @@ class Diverged(ArithmeticError):
 def f():
     try: raise Diverged(3)
     except ArithmeticError as error: return repr(error)""",
+    "annotations that are read": """
+import typing
+def g(x: list[int]) -> float: pass
+def f(): return repr(typing.get_type_hints(g))""",
+    "a virtual subclass": """
+import abc
+class Number(abc.ABC): pass
+Number.register(int)
+def f(): return [isinstance(1, Number), isinstance("1", Number)]""",
+    "the names of nested definitions": """
+def make():
+    def f():
+        class Point:
+            def move(self): pass
+        return [f.__qualname__, Point.__qualname__, Point.move.__qualname__]
+    return f
+f = make()""",
     "dotted imports": """
 import os.path, xml.dom.minidom
 import xml.etree.ElementTree as tree

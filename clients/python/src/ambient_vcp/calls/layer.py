@@ -66,6 +66,8 @@ class Layer(Encoder):
         self.optional: dict[str, tuple[str, ...]] = dict(below.optional) if below else {}
         # Further modules that the interpreter should have if it can.
         self.wanted: set[str] = set(below.wanted) if below else set()
+        self.reads_annotations: bool = below.reads_annotations if below else False
+        self.unannotated: list[FunctionType] = list(below.unannotated) if below else []
         self.warnings: list[str] = []
         self.random_generators: list[tuple[str, ...]] = []
         self.done: set[object] = set(below.done) if below else set()  # see `is_new`

@@ -13,12 +13,12 @@ from .encoding import extension
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from types import CodeType
     from typing import Any
 
 # A layer's steps. Each stage runs for all layers before the next begins: code is created empty,
 # then gets the code and simple values that it refers to, and finally all other values.
 STAGES = ("create", "link", "fill")
+IS_FUNCTION = 1  # inspect.CO_OPTIMIZED
 
 Module: Any = type(sys)
 Function: Any = type(lambda: None)
@@ -66,13 +66,19 @@ class Rebuilder:
         for _ in range(source["depth"]):
             code = [part for part in code.co_consts if type(part) is type(code)][-1]
         closure = tuple(self.sent.setdefault(cells[name], Cell()) for name in code.co_freevars)
-        self.sent[key] = Function(_moved(code, shift), vars(module), None, None, closure)
+        code = _moved(code, shift, source["qualname"])
+        self.sent[key] = Function(code, vars(module), None, None, closure)
 
     def _class(self, key: str, description: dict[str, Any]) -> None:
         self.sent[key] = extension("rebuilding_classes").create(**description)
 
-    def _annotate(self, kind: type, annotations: dict[str, Any]) -> None:
-        extension("rebuilding_classes").annotate(kind, annotations)
+    def _annotate(self, owner: Any, annotations: dict[str, Any]) -> None:
+        self._set(owner, "__annotations__", annotations)
+        for name, field in vars(owner).get("__dataclass_fields__", {}).items():
+            field.type = annotations.get(name, field.type)
+
+    def _register(self, abstract: Any, kind: type) -> None:
+        abstract.register(kind)
 
     def _sentinel(self, key: str) -> None:
         self.sent[key] = object()
@@ -85,9 +91,18 @@ class Rebuilder:
         owner.__setattr__(target, name, value)
 
 
-def _moved(code: CodeType, lines: int) -> CodeType:
-    parts = tuple(_moved(it, lines) if type(it) is type(code) else it for it in code.co_consts)
-    return code.replace(co_firstlineno=code.co_firstlineno + lines, co_consts=parts)
+def _moved(code: Any, lines: int, qualname: str) -> Any:
+    """Gives code the lines and qualified names that it has in the caller's file."""
+    old = getattr(code, "co_qualname", None)  # Python 3.10 lacks it.
+    parts = list(code.co_consts)
+    for i, part in enumerate(parts):
+        if type(part) is type(code):
+            inner = getattr(part, "co_qualname", "")
+            parts[i] = _moved(part, lines, inner.replace(old or "", qualname, 1))
+    if not code.co_flags & IS_FUNCTION and parts[0] == old:  # A class body begins with its name.
+        parts[0] = qualname
+    names = {"co_qualname": qualname} if old else {}
+    return code.replace(co_firstlineno=code.co_firstlineno + lines, co_consts=tuple(parts), **names)
 
 
 class _TrustingDecoder(Decoder):

@@ -37,12 +37,6 @@ def create(
     return kind
 
 
-def annotate(kind: type, annotations: dict[str, Any]) -> None:
-    type.__setattr__(kind, "__annotations__", annotations)
-    for name, field in vars(kind).get("__dataclass_fields__", {}).items():
-        field.type = annotations.get(name, field.type)
-
-
 def _named_tuple(name: str, members: dict[str, Any], fields: list[str], defaults: Any) -> type:
     import collections
 

@@ -7,19 +7,19 @@ record where the statement was.
 
 from __future__ import annotations
 
-import contextlib
+import abc
 import dataclasses
 import enum
 import functools
-import inspect
 import sys
 import types
 import typing
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
-from .encoding import PLAIN, type_name
-from .origins import THIS_PACKAGE, Origin, top_level
+from .encoding import type_name
+from .origins import THIS_PACKAGE, top_level
+from .sending_annotations import send_annotations
 from .sending_functions import send_namespace
 
 if TYPE_CHECKING:
@@ -70,7 +70,9 @@ def send_class(layer: Layer, key: str, kind: type) -> None:
         layer.assign(tree, name, value, f"{kind.__name__}.{name}")
     if issubclass(kind, enum.Enum):
         _send_enum_attributes(layer, kind)
-    layer.later(functools.partial(_send_annotations, layer, tree, kind))
+    if isinstance(kind, abc.ABCMeta):
+        layer.later(functools.partial(_send_virtual_subclasses, layer, tree, kind))
+    layer.later(functools.partial(send_annotations, layer, tree, kind))
 
 
 def _described(kind: Any, first: dict[str, Any]) -> dict[str, Any]:
@@ -161,23 +163,7 @@ def _send_enum_attributes(layer: Layer, kind: Any) -> None:
                 layer.assign(layer.encode(member), name, value, shown)
 
 
-def _send_annotations(layer: Layer, tree: Any, kind: type) -> None:
-    """Sends the types of fields. Those that would need a package travel as text."""
-    with contextlib.suppress(NameError):  # Python 3.14 evaluates them only now.
-        annotations = {
-            name: it if _needs_no_package(layer, it) else inspect.formatannotation(it)
-            for name, it in inspect.get_annotations(kind).items()
-        }
-        if annotations:
-            layer.step("fill", "annotate", tree, layer.encode(annotations))
-
-
-def _needs_no_package(layer: Layer, annotation: Any) -> bool:
-    if type(annotation) in (*PLAIN, int, typing.TypeVar) or annotation in (..., typing.Any):
-        return True
-    if (origin := typing.get_origin(annotation)) is not None:
-        is_special = origin in (typing.Union, typing.Literal, typing.ClassVar)
-        parts = [*([] if is_special else [origin]), *typing.get_args(annotation)]
-        return all(_needs_no_package(layer, part) for part in parts)
-    is_class = isinstance(annotation, type)
-    return is_class and layer.origins.of(annotation.__module__) is not Origin.PACKAGE
+def _send_virtual_subclasses(layer: Layer, tree: Any, kind: type) -> None:
+    registry = abc._get_dump(kind)[0]  # type: ignore[attr-defined]
+    for subclass in sorted(filter(None, (reference() for reference in registry)), key=type_name):
+        layer.step("link", "register", tree, layer.encode(subclass))

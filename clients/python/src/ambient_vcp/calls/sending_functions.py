@@ -26,6 +26,7 @@ from ..function_names import Chain, Import, Usage, is_built_in, usage_of
 from ..function_source import Source
 from .encoding import PLAIN
 from .origins import THIS_PACKAGE, Origin, is_ours, location, submodules, top_level
+from .sending_annotations import send_annotations
 
 if TYPE_CHECKING:
     from .layer import Layer
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
 Namespace = dict[str, Any]
 
 DYNAMIC = {"eval", "exec", "globals"}
+# The annotations of functions are sent only to code that asks for them, since they cost imports.
+READS_ANNOTATIONS = {"__annotations__", "get_annotations", "get_type_hints", "signature"}
 WHOLE: set[Chain] = {()}
 CONTEXT_MANAGER = contextlib.contextmanager(iter).__code__
 
@@ -70,6 +73,7 @@ def _described(function: FunctionType, source: Source) -> dict[str, Any]:
     return {
         "file": "/".join(path.parts[-depth:]),  # Do not reveal the local folder.
         "line": source.node.lineno,
+        "qualname": getattr(function.__code__, "co_qualname", function.__qualname__),
         "optimize": sys.flags.optimize,
         **{name: getattr(source, name) for name in ("head", "text", "tail", "depth", "flags")},
     }
@@ -88,12 +92,17 @@ def _send_parts(
     for statement in usage.imports:
         _send_import(layer, function.__globals__, statement, usage)
     _send_defaults(layer, tree, function, source)
-    is_wrapper = "__wrapped__" in vars(function)
-    for name in ("__qualname__", *(("__name__", "__module__", "__doc__") if is_wrapper else ())):
-        layer.assign(tree, name, getattr(function, name))
+    if "__wrapped__" in vars(function) or function.__name__ != function.__code__.co_name:
+        for name in ("__name__", "__qualname__", "__module__", "__doc__"):
+            layer.assign(tree, name, getattr(function, name))
     for name, value in vars(function).items():
         layer.assign(tree, name, value, None if name == "__wrapped__" else f"its attribute {name}")
     layer.warnings += _differences(function.__name__, usage)
+    layer.unannotated.append(function)
+    layer.reads_annotations |= bool(usage.mentioned & READS_ANNOTATIONS)
+    while layer.reads_annotations and layer.unannotated:
+        each = layer.unannotated.pop()
+        send_annotations(layer, layer.encode(each), each)
 
 
 def _differences(function: str, usage: Usage) -> Iterable[str]:
