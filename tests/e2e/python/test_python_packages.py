@@ -2,6 +2,7 @@
 """Packages in the sandbox, and the interpreter that a mesh publishes. The wheels are made here."""
 
 import json
+import os
 
 import pytest
 
@@ -75,6 +76,17 @@ def test_a_traceback_shows_the_source_of_a_package(mesh):
 
     with pytest.raises(ambient_vcp.TaskFailed, match=r'raise ValueError\("off the map"\)'):
         fail()
+
+
+def test_a_client_notices_a_rebuilt_wheel(mesh, tmp_path):
+    def value():
+        import mine
+        return mine.VALUE
+
+    for number in (1, 2):
+        wheel = make_wheel(tmp_path, "mine", files={"mine.py": f"VALUE = {number}"})
+        os.utime(wheel, (number, number))
+        assert mesh.function(packages=[wheel])(value)() == number
 
 
 def test_a_script_imports_packages_and_the_modules_beside_it(vcp, tmp_path):

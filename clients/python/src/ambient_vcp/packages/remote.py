@@ -32,18 +32,21 @@ class Packages:
         self._work = work
         self._api = api
         self._lock = asyncio.Lock()  # Concurrent calls must not all resolve and compile.
-        self._bundles: dict[tuple[str, ...], Bundle] = {}
+        self._bundles: dict[tuple[str | int, ...], Bundle] = {}
         self._files: dict[str, dict[str, Content]] = {}
 
     async def resolve(self, packages: Requirement | Iterable[Requirement]) -> Bundle:
         """Returns the bundle for one requirement or several."""
         each = [packages] if isinstance(packages, (str, os.PathLike)) else packages
         requirements = tuple(os.fspath(requirement) for requirement in each)
-        if requirements not in self._bundles:
+        # A notebook may outlast several builds of the user's own wheel.
+        wheels = filter(os.path.isfile, requirements)
+        key: tuple[str | int, ...] = (*requirements, *(os.stat(at).st_mtime_ns for at in wheels))
+        if key not in self._bundles:
             async with self._lock:
-                if requirements not in self._bundles:
-                    self._bundles[requirements] = await asyncio.to_thread(_prepare, requirements)
-        return self._bundles[requirements]
+                if key not in self._bundles:
+                    self._bundles[key] = await asyncio.to_thread(_prepare, requirements)
+        return self._bundles[key]
 
     async def files(
         self, packages: Bundle, interpreter: str, requirements: Mapping[str, Any]
