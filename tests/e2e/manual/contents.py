@@ -31,4 +31,4 @@ GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
     aggregation architecture circuit-compiler contributing dependencies groth16 http json
-    performance placement sandbox simulation storage transparency-log verification""")
+    performance placement python-calls sandbox simulation storage transparency-log verification""")
