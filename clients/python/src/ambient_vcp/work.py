@@ -24,6 +24,7 @@ from typing import Any, Generic, TypeVar
 from . import waiting
 from .answers import TaskInfo
 from .arguments import names_a_file
+from .calls.delivery import Delivery
 from .claims import Request
 from .errors import ApiError, MeshError, warn
 from .files import listed
@@ -72,6 +73,7 @@ class Work:
     def __init__(self, api: Api, python: Program | None) -> None:
         self.waiting = Waiting(api)
         self.packages = Packages(self, api)
+        self.delivery = Delivery(api)
         self._api = api
         self._python = python
         self._saw_new_node = False
