@@ -7,7 +7,7 @@ from hashlib import sha256
 import pytest
 
 from ambient_vcp import interpreter
-from ambient_vcp.interpreter import Interpreter, Unavailable
+from ambient_vcp.interpreter import NUMPY, PLAIN, Interpreter, Unavailable, choose
 from harness.tools.interpreters import python_interpreter
 
 MODULE = Interpreter("python-test", sha256(b"module").hexdigest(), build_options=("--test",))
@@ -15,6 +15,11 @@ MODULE = Interpreter("python-test", sha256(b"module").hexdigest(), build_options
 
 def test_the_standard_library_works(check_standard_library):
     check_standard_library(python_interpreter())
+
+
+def test_only_code_that_imports_numpy_gets_the_larger_interpreter():
+    assert choose([]) is choose(["networkx"]) is PLAIN
+    assert choose(["networkx", "numpy"]) is NUMPY
 
 
 @pytest.fixture

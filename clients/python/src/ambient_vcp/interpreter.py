@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from hashlib import sha256
 from importlib import metadata
@@ -67,9 +67,21 @@ class Interpreter:
 
 
 PLAIN = Interpreter("python", "dcbcd31cb22f2fa510add68210d7c4198eda53c18d03e24dc63c315a9e184e57")
+NUMPY = Interpreter(
+    "python-numpy",
+    "ebf7d426335c7261cd0cb550ce1a22b2e4e2e7521659794415afed83d1147d01",
+    frozenset({"numpy"}),
+    ("--numpy",),
+)
 
 # The names from the time when there was one interpreter.
 SHA256, FILE, read = PLAIN.sha256, PLAIN.file, PLAIN.read
+
+
+def choose(imports: Iterable[str]) -> Interpreter:
+    """Returns the interpreter for code that imports these top-level modules. The plain one is
+    preferred: it compiles sooner, and nodes of release 0.2.0 can run it."""
+    return PLAIN if NUMPY.provides.isdisjoint(imports) else NUMPY
 
 
 def _checkouts() -> Iterator[Path]:

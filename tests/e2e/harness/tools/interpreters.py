@@ -8,9 +8,10 @@ takes a few minutes.
 import filecmp
 import hashlib
 import shutil
+import sys
 from pathlib import Path
 
-from harness.tools.packages import CACHE, locked, succeed
+from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, locked, succeed
 
 ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
@@ -25,6 +26,25 @@ def python_interpreter():
     the tools that built it, pass the path as `Mesh(python=...)` or in VCP_PYTHON.
     """
     return _build_python("python.wasm", ["*", "library/**/*"])
+
+
+def numpy_interpreter():
+    """Does the same as python_interpreter for the interpreter with numpy."""
+    return _build_python("python-numpy.wasm", ["**/*", "../../c/*"], "--numpy")
+
+
+def numpy_sources():
+    """Returns the folder with the Python files and tests of that interpreter's numpy."""
+    return CACHE / "interpreter" / "wasm64" / "site" / "numpy"
+
+
+def native_numpy():
+    """Returns a Python for this machine with the same version of numpy."""
+    wanted = [package for package in FOR_THE_PACKAGE if package.startswith("numpy==")]
+    place = CACHE / "native-numpy"
+    installed(place, wanted, [sys.executable, "-m", "venv", "."],
+              [place / "bin" / "pip", "install", "--quiet", *wanted])
+    return place / "bin" / "python"
 
 
 def javascript_interpreter():

@@ -1,0 +1,158 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Turns a wasm64 module into a wasm32 module that still computes with 64-bit pointers.
+
+    python3 lower.py IN OUT
+
+numpy's default integer and its indices are as wide as a pointer, so only a 64-bit build computes
+what a desktop does. The sandbox has 32-bit memories, which need no bounds checks. As the memory
+never exceeds 4 GiB, it is enough to drop the upper half of each address where it is used.
+"""
+
+import re
+import sys
+from pathlib import Path
+
+import binary
+from binary import Reader, number, sized, vector
+
+I32, I64, F32, F64, V128 = b"\x7f", b"\x7e", b"\x7d", b"\x7c", b"\x7b"
+WRAP, EXTEND_SIGNED, SELECT, I64_BELOW = b"\xa7", b"\xac", b"\x1b", b"\x54"
+GET, SET, TEE = b"\x20", b"\x21", b"\x22"
+BR_TABLE, CALL_INDIRECT, MEMORY_SIZE, MEMORY_GROW = b"\x0e", b"\x11", b"\x3f", b"\x40"
+MEMORY_COPY, MEMORY_FILL = b"\xfc\x0a", b"\xfc\x0b"
+IS_64_BIT = 4  # A flag in the limits of a memory or table.
+
+LOADS = {bytes([code]) for code in range(0x28, 0x36)}
+LOADS |= {bytes([0xFD, code]) for code in [*range(0x0B), 0x5C, 0x5D]}
+LANE_ACCESSES = {bytes([0xFD, code]) for code in range(0x54, 0x5C)}
+# The accesses that have an operand above the address, and the type of that operand.
+STORES = dict.fromkeys([b"\xfd\x0b", *LANE_ACCESSES], V128) | {
+    bytes([0x36 + i]): kind for i, kind in enumerate([I32, I64, F32, F64, I32, I32, I64, I64, I64])
+}
+
+# Matches a run of instructions that take no address.
+UNCHANGED = re.compile(
+    rb"""(?: [\x02-\x04\x0c\x0d\x10\x20-\x24\x41\x42] [\x80-\xff]* [\x00-\x7f]  # with a number
+           | [\x00\x01\x05\x0b\x0f\x1a\x1b\x45-\xc4] | \xfc [\x00-\x07]         # without one
+           | \x43 .{4} | \x44 .{8}                                              # float constants
+           | \xfd (?: [\x0c\x0d] .{16} | [\x15-\x22] .                          # vectors
+                    | [\x0e-\x14\x23-\x53\x5e-\x7f] | [\x80-\xff] \x01 )
+         )*+""",
+    re.VERBOSE | re.DOTALL,
+)
+
+
+class Function:
+    """Lowers one function. Operands above an address wait in new locals while it is wrapped."""
+
+    def __init__(self, body: bytes, parameters: int) -> None:
+        self._reader = reader = Reader(body)
+        self._groups = [(reader.number(), reader.take(1)) for _ in range(reader.number())]
+        self._locals = parameters + sum(count for count, _ in self._groups)
+        self._spares: dict[bytes, bytes] = {}
+
+    def lowered(self) -> bytes:
+        reader, code = self._reader, bytearray()
+        while run := UNCHANGED.match(reader.content, reader.position):
+            code += reader.take(run.end() - run.start())
+            if reader.position == len(reader.content):
+                break
+            code += self._instruction()
+        groups = [*self._groups, *((1, kind) for kind in self._spares)]
+        return vector(number(count) + kind for count, kind in groups) + code
+
+    def _instruction(self) -> bytes:
+        reader = self._reader
+        opcode = reader.take(2 if reader.content[reader.position] >= 0xFC else 1)
+        if opcode in LOADS:
+            return WRAP + opcode + self._numbers(2)
+        if opcode in STORES:
+            access = opcode + self._numbers(3 if opcode in LANE_ACCESSES else 2)
+            return self._below(STORES[opcode], WRAP) + access
+        if opcode == CALL_INDIRECT:
+            return WRAP + opcode + self._numbers(2)
+        if opcode == BR_TABLE:
+            count = reader.number()
+            return opcode + number(count) + self._numbers(count + 1)
+        if opcode == MEMORY_SIZE:
+            return opcode + self._numbers(1) + EXTEND_SIGNED
+        if opcode == MEMORY_GROW:
+            return self._saturate_pages() + opcode + self._numbers(1) + EXTEND_SIGNED
+        if opcode == MEMORY_COPY:
+            return (
+                WRAP + self._below(I32, self._below(I64, WRAP) + WRAP) + opcode + self._numbers(2)
+            )
+        if opcode == MEMORY_FILL:
+            return self._below(I64, self._below(I32, WRAP)) + WRAP + opcode + self._numbers(1)
+        raise ValueError(f"cannot lower the instruction {opcode.hex()}")
+
+    def _numbers(self, count: int) -> bytes:
+        """Copies the instruction's immediate operands."""
+        return b"".join(number(self._reader.number()) for _ in range(count))
+
+    def _spare(self, kind: bytes) -> bytes:
+        return self._spares.setdefault(kind, number(self._locals + len(self._spares)))
+
+    def _below(self, kind: bytes, code: bytes) -> bytes:
+        """Returns code that applies `code` below the stack's top, whose type is `kind`."""
+        return SET + self._spare(kind) + code + GET + self._spare(kind)
+
+    def _saturate_pages(self) -> bytes:
+        """Returns code that narrows a number of pages, so that a huge request still fails."""
+        pages, too_many = self._spare(I64), binary.i32_const(1 << 17)
+        fits = GET + pages + binary.I64_CONST + too_many[1:] + I64_BELOW
+        return TEE + pages + WRAP + too_many + fits + SELECT
+
+
+def parameter_counts(sections: dict[int, bytes]) -> list[int]:
+    """Returns the number of parameters of each function that the module defines."""
+    types, counts = Reader(sections[binary.TYPE]), []
+    for _ in range(types.number()):
+        types.expect(b"\x60")
+        counts.append(len(types.sized()))
+        types.sized()
+    functions = Reader(sections[binary.FUNCTION])
+    return [counts[functions.number()] for _ in range(functions.number())]
+
+
+def lower_limits(reader: Reader) -> bytes:
+    flags = reader.number()
+    if not flags & IS_64_BIT:
+        raise ValueError("the module's memory and table must have 64-bit indices")
+    return number(flags - IS_64_BIT) + reader.rest()
+
+
+def lower_segment(reader: Reader, is_data: bool) -> bytes:
+    reader.expect(b"\0" + binary.I64_CONST)
+    offset = reader.number()
+    reader.expect(binary.END)
+    # The linker writes a single segment of elements.
+    return binary.segment(offset, sized(reader.sized()) if is_data else reader.rest())
+
+
+def lower_section(kind: int, content: bytes, parameters: list[int]) -> bytes:
+    reader = Reader(content)
+    if kind == binary.MEMORY:
+        return reader.take(1) + lower_limits(reader)
+    if kind == binary.TABLE:
+        return reader.take(2) + lower_limits(reader)
+    if kind in (binary.ELEMENT, binary.DATA):
+        return vector(lower_segment(reader, kind == binary.DATA) for _ in range(reader.number()))
+    if kind == binary.CODE:
+        bodies = [reader.sized() for _ in range(reader.number())]
+        return vector(
+            sized(Function(*one).lowered()) for one in zip(bodies, parameters, strict=True)
+        )
+    return content
+
+
+def lower(module: bytes) -> bytes:
+    sections = binary.read_sections(module)
+    parameters = parameter_counts(dict(sections))
+    return binary.write_sections(
+        [(kind, lower_section(kind, content, parameters)) for kind, content in sections]
+    )
+
+
+if __name__ == "__main__":
+    Path(sys.argv[2]).write_bytes(lower(Path(sys.argv[1]).read_bytes()))

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A build backend that only reports the metadata of a source archive.
+
+`pip download` asks an archive's backend for its metadata, and numpy's own would compile the whole
+package to answer.
+"""
+
+import shutil
+from pathlib import Path
+
+
+def prepare_metadata_for_build_wheel(directory: str, config_settings: object = None) -> str:
+    """Copies the metadata that the archive contains, and returns the name of their folder."""
+    folder = Path(directory, f"{Path.cwd().name.partition('_')[0]}.dist-info")
+    folder.mkdir()
+    shutil.copy("PKG-INFO", folder / "METADATA")
+    return folder.name
