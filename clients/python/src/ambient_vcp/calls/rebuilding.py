@@ -48,7 +48,8 @@ class Rebuilder:
 
     def _module(self, key: str, name: str, is_importable: bool, attributes: dict[str, Any]) -> None:
         module = self.sent[key] = Module(name)
-        vars(module).update(attributes)
+        # C code that imports a module looks for the built-ins among its caller's globals.
+        vars(module).update(attributes, __builtins__=sys.modules["builtins"])
         if is_importable:
             sys.modules[name] = module
 
