@@ -6,7 +6,7 @@
 
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
-long_steps=("${all_steps[@]}" cmake suites peers calls models wheels asan-api tsan-api pgo)
+long_steps=("${all_steps[@]}" cmake suites peers calls models wheels science asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -26,6 +26,7 @@ declare -A titles=(
   [suites]="WebAssembly's own test suites"
   [peers]='Proofs compared with snarkjs, arkworks and gnark'
   [calls]='Python calls compared with Dask and Ray'
+  [science]='numpy in the sandbox, beside native numpy'
   [models]='Real models compared with onnxruntime and PyTorch'
   [wheels]='Python packages from PyPI in the sandbox'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
@@ -199,6 +200,12 @@ step_calls() {
   build release vcpd vcp-node
   interpreter=$(built_interpreter)
   "$peers/bin/python" -B "$root/bench/peers/calls.py" --python "$interpreter"
+}
+
+step_science() {
+  local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin")
+  build release vcpd vcp vcp-node
+  "$python" -B -m pytest -q "$tests/test_numpy.py" "${programs[@]}"
 }
 
 step_models() {

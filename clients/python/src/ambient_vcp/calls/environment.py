@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from ..interpreter import choose
 from ..packages.bundle import FOLDER, INSTALLER
 
 if TYPE_CHECKING:
@@ -44,15 +45,17 @@ async def environment(
     the top-level modules `imports`. The caller reports those that are not provided.
     `requirements` is the calls' option of that name."""
     if not packages:
-        return Environment(await work.interpreter())
+        interpreter = choose(imports)
+        return Environment(await work.interpreter(interpreter), provides=interpreter.provides)
     bundle = await work.packages.resolve(packages)
-    module = await work.interpreter()
+    interpreter = choose(imports | bundle.linked)
+    module = await work.interpreter(interpreter)
     files = await work.packages.files(bundle, module, requirements or {})
     return Environment(
         module,
         files=[*files.items()],
         path=[f"/{FOLDER}"],
-        provides=bundle.modules,
+        provides=bundle.modules | interpreter.provides,
         installers=[INSTALLER],
         scratch_bytes=bundle.unpacked_mb << 20,
     )
