@@ -20,7 +20,9 @@ from typing import NamedTuple
 import pytest
 
 import ambient_vcp
+from ambient_vcp.calls.loader import IN_INPUT
 from ambient_vcp.interpreter import FILE, SHA256
+from harness.node import FakeNode
 from harness.tools.interpreters import python_interpreter
 
 LOCK = threading.Lock()
@@ -48,6 +50,25 @@ def test_a_function_runs_on_nodes(mesh):
 
     assert areas([1, 2]) == [3.14, 12.57] == areas.__wrapped__([1, 2])
     assert areas.submit([1], digits=0).result() == [3.0]
+
+
+def test_a_call_without_files_runs_on_nodes(server, real_node, interpreter, names):
+    def pick(at, *, text):
+        return text[at], math.floor(2.5), datetime.date(2026, 1, 2)
+
+    text = "abc" * 2000  # large enough to be shared
+    old = FakeNode(server, names("old"))  # It never asks for work, so the real node runs the calls.
+    try:
+        with ambient_vcp.Mesh(server.url, server.token("submitter"), ca_file=server.ca_file,
+                              python=interpreter) as mixed:
+            function = mixed.function(exact=True)(pick)
+            assert list(function.map([0, 1], text=text)) == [pick(at, text=text) for at in (0, 1)]
+            task = function.submit(0, text="")
+            with pytest.raises(ambient_vcp.TaskFailed, match="IndexError"):
+                task.result()
+            assert IN_INPUT in task.info().data["argv"]
+    finally:
+        server.admin.delete(f"nodes/{old.node_id}")
 
 
 def test_recursion_through_c_code_reaches_the_usual_limit(mesh):

@@ -15,7 +15,7 @@ from .answers import Answer, TaskInfo
 from .arguments import side_by_side, warn_of_replicates
 from .calls.definition import Call, Definition
 from .calls.environment import Environment, environment
-from .calls.runtime import arguments
+from .calls.runtime import arguments, preamble
 from .errors import warn
 from .files import repeatable
 from .many.maps import Map, Plan, Prepare, take_return_exceptions
@@ -67,7 +67,7 @@ class AsyncFunction(Generic[P, T]):
     ) -> list[AsyncTask[T]]:
         """Submits a call for each tuple of arguments, in one batch."""
         calls = _Calls(self)
-        calls.start(keywords or {}, is_shared=False)
+        await calls.start(keywords or {}, is_shared=False)
         return await self._work.submit(await calls.finish(map(calls.prepare, rows)), calls.result)
 
     def map(
@@ -87,7 +87,7 @@ class AsyncFunction(Generic[P, T]):
             return warn_of_replicates(side_by_side(named), self._options)
 
         async def preparer() -> Prepare:
-            calls.start(same, is_shared=True)
+            await calls.start(same, is_shared=True)
             return calls.prepare
 
         plan = Plan(each, rows, preparer, calls.result, progress, return_exceptions, calls.finish)
@@ -111,14 +111,22 @@ class _Calls:
         self._function = function
         self._submissions: dict[frozenset[str], tuple[Environment, dict[str, Any]]] = {}
 
-    def start(self, keywords: Mapping[str, Any], *, is_shared: bool) -> None:
+    async def start(self, keywords: Mapping[str, Any], *, is_shared: bool) -> None:
         """Looks up the function's variables, which may have changed since it was decorated."""
-        self._definition = self._function._define()
+        function = self._function
+        self._definition = function._define()
         self._definition.bind(keywords, is_shared=is_shared)
+        files = self._definition.files
+        uses_files = (
+            function._options["files"]
+            or function._packages
+            or await function._work.delivery.uses_files(len(files[guest.DEFINITION]))
+        )
+        self._files, self._preamble = (files, b"") if uses_files else ({}, preamble(files))
 
     def prepare(self, args: tuple[Any, ...]) -> tuple[Call, bytes]:
         call = self._definition.call(args)
-        return call, call.input
+        return call, self._preamble + call.input
 
     async def finish(self, batch: Iterable[tuple[Call, Any]]) -> list[Prepared]:
         """Turns calls into submissions. An argument can need another interpreter than the rest."""
@@ -137,9 +145,9 @@ class _Calls:
         needs = options.get("requirements")
         found = await environment(work, function._packages, call.imports, needs)
         self._definition.check(call, found.provides)
-        files = [*options["files"], *self._definition.files.items()]
+        files = [*options["files"], *self._files.items()]
         terms = await work.with_files(found.added_to({**options, "files": files}))
-        argv = arguments(found.path, found.installers)
+        argv = arguments(found.path, found.installers, has_preamble=bool(self._preamble))
         return found, submission(found.module, None, argv, function._time_limit, terms)
 
     def result(self, task: TaskInfo) -> Any:

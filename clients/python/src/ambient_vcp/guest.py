@@ -11,6 +11,7 @@ from .calls.rebuilding import Rebuilder
 
 TYPE_CHECKING = False  # Importing typing would slow down every call.
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from typing import Any
 
 DEFINITION = ".ambient_vcp/function"
@@ -38,11 +39,6 @@ def unpack(content: bytes) -> Any:
     return _json.make_scanner(syntax)(content.decode(), 0)[0]
 
 
-def _read(path: str) -> Any:
-    with open(path, "rb") as file:
-        return unpack(file.read())
-
-
 def _install_packages() -> None:
     """Follows the command line, which has entries for sys.path, "--", and modules to run."""
     words, sys.argv[1:] = sys.argv[1:], []
@@ -52,11 +48,11 @@ def _install_packages() -> None:
         __import__(installer).install()
 
 
-def _run(rebuilder: Rebuilder) -> tuple[bytes, list[str]]:
+def _run(rebuilder: Rebuilder, read: Callable[[str], bytes]) -> tuple[bytes, list[str]]:
     """Returns the encoded result, and how it will differ when it is decoded."""
     call = unpack(sys.stdin.buffer.read())
-    shared = [_read(KEYWORDS)] if call.get("keywords") else []
-    values = rebuilder.load([_read(DEFINITION), *shared, call])
+    shared = [unpack(read(KEYWORDS))] if call.get("keywords") else []
+    values = rebuilder.load([unpack(read(DEFINITION)), *shared, call])
     (function, exact), (args, keywords) = values[0], values[-1]
     if shared:
         keywords.update(values[1])
@@ -82,12 +78,13 @@ def _print_traceback(error: BaseException, sources: dict[str, dict[int, str]]) -
     traceback.print_exception(type(error), error, trace, file=sys.__stderr__)
 
 
-def main() -> None:
+def main(read: Callable[[str], bytes]) -> None:
+    """Runs the call. `read` returns one of the files that calls share."""
     answer, sys.stdout = sys.stdout.buffer, sys.stderr  # Printed text goes to the log.
     rebuilder = Rebuilder()
     try:
         _install_packages()
-        content, changes = _run(rebuilder)
+        content, changes = _run(rebuilder, read)
     except BaseException as error:  # After sys.exit(0), too, there is no result.
         _print_traceback(error, rebuilder.sources)
         sys.exit(1)

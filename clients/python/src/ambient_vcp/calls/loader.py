@@ -5,12 +5,23 @@ import marshal
 import sys
 
 FILE = ".ambient_vcp/runtime"
+IN_INPUT = "--files-in-input"
 
 
 class Loader:
     def __init__(self) -> None:
-        with open(FILE, "rb") as file:
-            self.modules = marshal.loads(file.read())
+        self.files: dict[str, bytes] = {}
+        if sys.argv[1] == IN_INPUT:
+            del sys.argv[1]
+            self.files = marshal.load(sys.stdin.buffer)
+            self.files[FILE] = __import__("zlib").decompress(self.files[FILE])
+        self.modules = marshal.loads(self.read(FILE))
+
+    def read(self, path: str) -> bytes:
+        if self.files:
+            return self.files.pop(path)
+        with open(path, "rb") as file:
+            return file.read()
 
     def find_spec(self, name: str, *_: object) -> object:
         spec: type = type(sys.__spec__)  # Importing importlib would slow down every call.
@@ -28,5 +39,6 @@ class Loader:
 
 
 if __name__ == "__main__":
-    sys.meta_path.insert(0, Loader())  # type: ignore[arg-type]
-    __import__("ambient_vcp.guest").guest.main()
+    loader = Loader()
+    sys.meta_path.insert(0, loader)  # type: ignore[arg-type]
+    __import__("ambient_vcp.guest").guest.main(loader.read)
