@@ -447,4 +447,4 @@ def test_a_wrong_file_is_named(server, vcp, tmp_path):
           "evidence: r.json is not a receipt")
     fails(vcp("receipts", "verify", "r.json", "--key", "log.pbu", cwd=tmp_path),
           "--key: 'log.pbu' is neither a file nor a key")
-    fails(vcp("receipts", "replay", "r.json", cwd=tmp_path), "takes a task id, not a file")
+    fails(vcp("receipts", "replay", "r.json", cwd=tmp_path), "task or run id, not a file")
