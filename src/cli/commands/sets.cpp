@@ -7,6 +7,7 @@
 #include "output/print.hpp"
 #include "sweep/set_results.hpp"
 #include "sweep/set_waiting.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {
@@ -49,6 +50,12 @@ Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
   return print_list(session, target, arguments.list, kSetTaskColumns);
 }
 
+Result<Exit> write_outputs(Session& session, const SetArguments& arguments) {
+  // The check comes first, so that it cannot miss a set that ends while its outputs are written.
+  VCP_TRY(warn_of_missing_outputs(session, arguments.id));
+  return to_exit(collect(session, arguments.id, arguments.target));
+}
+
 }  // namespace
 
 void add_sets(CLI::App& app, Commands& commands) {
@@ -79,9 +86,8 @@ void add_sets(CLI::App& app, Commands& commands) {
 
   CLI::App* output_app = add_verb("output", "Write the outputs of a set, in order");
   declare(*output_app, arguments->target);
-  commands.push_back({output_app, [arguments](Session& s) {
-                        return to_exit(collect(s, arguments->id, arguments->target));
-                      }});
+  commands.push_back(
+      {output_app, [arguments](Session& s) { return write_outputs(s, *arguments); }});
 
   CLI::App* tasks_app = add_verb("tasks", "List the tasks of a set, in order");
   tasks_app->add_option("--status", arguments->status, "only tasks in this state")

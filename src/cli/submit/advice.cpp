@@ -15,6 +15,10 @@ std::string_view advice_for(std::string_view reason, std::string_view log) {
   if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
     return "; to let it write outside /out, use --scratch-mb";
   }
+  if (log.contains("MemoryError")) return "; to allow more, use --memory-mb";
+  if (log.contains("No module named 'numpy'")) {
+    return "; for numpy, use the interpreter python-numpy in place of python";
+  }
   return {};
 }
 

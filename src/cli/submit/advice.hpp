@@ -5,8 +5,8 @@
 
 namespace vcp::cli {
 
-/// Returns a clause that names the flag against a failure, such as "; to allow more, use --gas", or
-/// "" if no flag helps. `reason` is the name of a RunStatus, and `log` is the program's log.
+/// Returns a clause that names the remedy for a failure, such as "; to allow more, use --gas", or
+/// "" if none is known. `reason` is the name of a RunStatus, and `log` is the program's log.
 [[nodiscard]] std::string_view advice_for(std::string_view reason, std::string_view log);
 
 }  // namespace vcp::cli

@@ -96,13 +96,14 @@ class RowReader {
       : text_(text), separator_(separator), next_line_(first_line) {}
 
   [[nodiscard]] bool done() const { return text_.empty(); }
+  [[nodiscard]] bool at_quote() const { return text_.starts_with('"'); }
   [[nodiscard]] std::size_t line() const { return line_; }  ///< where the last row read began
 
   Result<Cells> next() {
     line_ = next_line_;
     Cells cells;
     do {
-      VCP_TRY_ASSIGN(std::string cell, text_.starts_with('"') ? quoted() : plain());
+      VCP_TRY_ASSIGN(std::string cell, at_quote() ? quoted() : plain());
       cells.push_back(std::move(cell));
     } while (take(separator_));
     take('\r');
@@ -229,10 +230,15 @@ Result<Csv> read_csv(std::string_view bytes) {
   Csv csv;
   csv.separator = declared ? *declared : separator_of(text);
   for (RowReader rows(text, csv.separator, declared ? 2 : 1); !rows.done();) {
+    // In a single column, pandas and others write a missing value as "", unlike a blank line.
+    const bool is_quoted_value = csv.names.size() == 1 && rows.at_quote();
     VCP_TRY_ASSIGN(Cells cells, rows.next());
-    if (is_empty(cells)) continue;
-    const bool below_title = csv.names.size() == 1 && csv.rows.empty() && are_names(cells);
+    if (is_empty(cells) && !is_quoted_value) continue;
+    const bool below_title =
+        csv.names.size() == 1 && are_names(cells) && std::ranges::all_of(csv.rows, is_empty);
     if (csv.names.empty() || below_title) {
+      csv.rows.clear();
+      csv.lines.clear();
       while (cells.back().empty()) cells.pop_back();
       csv.has_row_names = cells.front().empty();
       if (csv.has_row_names) cells.front() = kRowName;

@@ -145,14 +145,20 @@ std::string file_name(const TaskInfo& task, std::size_t digits) {
   return read.empty() ? name : name + "-" + read;
 }
 
+Result<SetInfo> fetch_set_info(Session& session, const std::string& set) {
+  return fetch<SetInfo>(session, "/sets/" + client::percent_encode(set));
+}
+
 /// Returns how many digits the last index of a set has.
-Result<std::size_t> index_digits(Session& session, const std::string& set) {
-  VCP_TRY_ASSIGN(const auto info, fetch<SetInfo>(session, "/sets/" + client::percent_encode(set)));
-  return std::to_string(std::max<std::uint64_t>(info.tasks, 1) - 1).size();
+std::size_t index_digits(const SetInfo& set) {
+  return std::to_string(std::max<std::uint64_t>(set.tasks, 1) - 1).size();
 }
 
 Result<> write_folder(Session& session, const std::string& set, const SetTarget& target) {
-  VCP_TRY_ASSIGN(const auto digits, index_digits(session, set));
+  // The state is read first, because a set that ends during the listing is not written in full.
+  VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
+  const bool supersedes_earlier = info.status != "running" && info.completed > 0;
+  const std::size_t digits = index_digits(info);
   ResultFolder folder(target.folder, target.inputs);
   TaskTable table("file", target.raw);
   const auto write = [&](const TaskInfo& task) -> Result<> {
@@ -165,11 +171,10 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
     if (!fetched || output.empty()) return fetched;
     return folder.write_file(name.append(kOutputExtension), output);
   };
-  Result<> written = for_each_task(session, set, "", write);
-  VCP_TRY(written);
+  VCP_TRY(for_each_task(session, set, "", write));
   VCP_TRY_ASSIGN(const std::string index, table.take_text());
-  written = folder.write_file(kIndexFile, index);
-  return written ? folder.finish(EarlierResults::remove) : written;
+  VCP_TRY(folder.write_file(kIndexFile, index));
+  return folder.finish(supersedes_earlier ? EarlierResults::remove : EarlierResults::keep);
 }
 
 Result<> write_table(Session& session, const std::string& set, const SetTarget& target) {
@@ -217,6 +222,22 @@ Result<> for_each_task(Session& session, const std::string& set, const std::stri
     if (page.next_cursor.empty()) return {};
     cursor = "&cursor=" + client::percent_encode(page.next_cursor);
   }
+}
+
+Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
+  VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
+  if (info.status == "completed") return {};
+  const std::string unfinished =
+      info.status == "running"
+          ? ", " + std::to_string(info.tasks - info.completed - info.failed - info.cancelled) +
+                " unfinished"
+          : "";
+  print_warning("the set's status is " + info.status +
+                ", so outputs are missing: " + std::to_string(info.completed) + " of " +
+                std::to_string(info.tasks) + " tasks completed, " + std::to_string(info.failed) +
+                " failed, " + std::to_string(info.cancelled) + " cancelled" + unfinished +
+                "; see `vcp sets tasks " + set + "`");
+  return {};
 }
 
 Result<> collect(Session& session, const std::string& set, const SetTarget& target) {

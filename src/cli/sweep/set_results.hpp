@@ -30,7 +30,11 @@ void declare(CLI::App& app, SetTarget& target);
                                      const std::string& status,
                                      const std::function<Result<>(const TaskInfo&)>& visit);
 
-/// Writes the outputs of a set's completed tasks to `target`.
+/// Prints a warning with the counts of a set's tasks, unless all of them have completed.
+[[nodiscard]] Result<> warn_of_missing_outputs(Session& session, const std::string& set);
+
+/// Writes the outputs of a set's completed tasks to `target`. Removes the results of an earlier run
+/// from the folder only if the set has ended, and at least one task has completed.
 [[nodiscard]] Result<> collect(Session& session, const std::string& set, const SetTarget& target);
 
 }  // namespace vcp::cli

@@ -12,6 +12,7 @@
 #include "output/progress.hpp"
 #include "set_results.hpp"
 #include "signal_callback.hpp"
+#include "submit/advice.hpp"
 #include "submit/task_log.hpp"
 #include "submit/waiting.hpp"
 #include "sweep.hpp"
@@ -79,7 +80,7 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
               << ' ' << terminal::strip_controls(outcome);
     const std::string words = fetch_last_line(session, task.task_id);
     if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
-    std::cerr << '\n';
+    std::cerr << advice_for(task.failure.reason, words) << '\n';
     return {};
   };
   const Result<> printed = for_each_task(session, id, status, name);

@@ -36,6 +36,11 @@ void expect_table(std::string_view text, std::string_view cells, std::string_vie
       << text;
 }
 
+TEST(ReadCsv, KeepsAQuotedEmptyCellOfASingleColumn) {
+  expect_table("a\n0.1\n\"\"\n\n0.3\n", "0.1||0.3|", "line 3: a is passed on as ''");
+  expect_table("\"Title\"\n\"\"\n\"a\",\"b\"\n1,2\n\"\",\"\"\n", "1|");
+}
+
 TEST(DropRowNumbers, DropsWhatPandasAndRWriteByDefault) {
   expect_table(",a,b\n0,x,1\n1,y,2\n", "x|y|");
   expect_table("\"\",\"a\"\n\"1\",0.5\n\"2\",1.5\n", "0.5|1.5|");

@@ -7,10 +7,12 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 from subprocess import CompletedProcess
+from typing import Any
 
 import pytest
 
-from harness import modules
+from harness import modules, tasks
+from harness.expect import ok
 
 Vcp = Callable[..., CompletedProcess[bytes]]
 Write = Callable[..., str]
@@ -83,6 +85,33 @@ def test_a_set_may_change_its_size_and_shape(sweep: Write, out: Path) -> None:
     assert names(out) == {"0", "1", "0.stdout", "1.stdout", "index.csv"}
     assert "warning" not in sweep(1)
     assert names(out) == {"0", "index.csv"} and (out / "0").read_text() == "0"
+
+
+def test_a_set_without_results_removes_nothing(
+        vcp: Vcp, sweep: Write, here: Write, out: Path, tmp_path: Path) -> None:
+    sweep(2)
+    of = vcp("sets", "submit", "s.toml", "--no-wait", "--label", "no=node",
+             cwd=tmp_path).stdout.decode().strip()
+    told = here("sets", "output", of, "--out", "out")
+    assert "0 of 2 tasks completed, 0 failed, 0 cancelled, 2 unfinished" in told
+    assert names(out) == {"0", "1", "index.csv"} and "not from this run: '0', '1'" in told
+    here("sets", "cancel", of)
+    assert "0 failed, 2 cancelled;" in here("sets", "output", of, "--out", "out")
+    assert names(out) == {"0", "1", "index.csv"}
+
+
+def test_a_set_removes_earlier_results_only_once_it_has_ended(
+        sweep: Write, here: Write, client: Any, out: Path) -> None:
+    sweep(2)
+    of = ok(client.post("sets", json={"tasks": 2}), 201)["set_id"]
+    first = tasks.submit(client, tasks.upload(client, modules.echo()), set_id=of, set_index=0)
+    here("tasks", "wait", first["task_id"])
+    assert "1 of 2 tasks completed" in here("sets", "output", of, "--out", "out")
+    assert names(out) == {"0", "1", "index.csv"}
+    here("sets", "cancel", of)
+    assert "status is cancelled, so outputs are missing" in here("sets", "output", of)
+    here("sets", "output", of, "--out", "out")
+    assert names(out) == {"0", "index.csv"}
 
 
 def test_changed_results_are_kept(write: Write, out: Path) -> None:

@@ -145,6 +145,12 @@ def test_tables_of_results_hold_no_formulas(
     assert [row[1] for row in index] == [mark + "@g", mark + "+/-", "-5"]
 
 
+def test_a_missing_value_in_a_single_column_is_a_row(sweep: Sweep, job: Path) -> None:
+    (job / "t.csv").write_text('a\n0.1\n""\n\n0.3\n')
+    printed, told = sweep('inputs = \'"x{a}"\'\nparameters_file = "t.csv"')
+    assert printed.split() == ['"x0.1"', '"x"', '"x0.3"'] and "line 3: a is passed on as ''" in told
+
+
 def test_a_table_has_the_parameters_of_all_tasks(vcp: Vcp, client: Any, tmp_path: Path) -> None:
     module = tasks.upload(client, modules.echo())
     of = ok(client.post("sets", json={"tasks": 2}), 201)["set_id"]

@@ -71,6 +71,7 @@ def test_the_flag_gives_room_to_write(
     [
         ("a: Read-only file system", b"; to let it write outside /out, use --scratch-mb"),
         ("a: No space left on device", b"; to allow more, use --scratch-mb"),
+        ("MemoryError", b"; to allow more, use --memory-mb"),
         ("a: Is a directory", b""),
     ],
 )

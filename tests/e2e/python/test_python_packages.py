@@ -132,6 +132,15 @@ def test_vcp_says_why_it_cannot_bring_a_package(vcp, tmp_path):
     assert ran.returncode == 2 and b"must begin with a script" in ran.stderr
 
 
+def test_vcp_names_the_interpreter_that_has_numpy(vcp, tmp_path):
+    (tmp_path / "sweep.toml").write_text(
+        'program = "python"\nargv = ["-c", "import numpy"]\ncount = 1')
+    for command in (["submit", "python", "--package", "atlas", "--", "-c", "import numpy"],
+                    ["sets", "submit", "sweep.toml"]):
+        ran = vcp(*command, cwd=tmp_path)
+        assert ran.returncode == 1 and b"use the interpreter python-numpy" in ran.stderr
+
+
 def test_an_installation_without_an_interpreter_uses_the_published_one(server, start_daemon,
                                                                        published, monkeypatch,
                                                                        tmp_path):
