@@ -4,11 +4,13 @@
 import datetime
 import importlib
 import json
+import math
 import random
 import sys
 
 import pytest
 
+from ambient_vcp import MeshWarning
 from ambient_vcp.calls.definition import Definition
 from ambient_vcp.calls.results import decode_result
 from harness.calls.native import call_natively
@@ -126,6 +128,23 @@ def test_numpys_floats_become_plain_ones_where_numpy_is_missing(np, tmp_path):
     assert repr(call_natively(tmp_path, same, np.float64(0.5))) == "0.5"
 
 
+def test_the_named_nans_keep_their_identity(np, call, tmp_path):
+    def identify(values, one):
+        return [[x is np.nan, x is math.nan] for x in [*values, one]]
+
+    values = [np.nan, "a", math.nan, float("nan"), np.nan]
+    for each in (values, [*values, ()], np.array(values, object)):
+        assert call(identify, each, one=np.nan) == identify(each, np.nan)
+    assert call_natively(tmp_path, lambda xs: len(set(xs)), [np.nan, np.nan, float("nan")]) == 2
+
+
+def test_a_generator_of_numpy_in_two_calls_gets_a_warning(np):
+    definition, generator = Definition(same, False, (), ()), np.random.default_rng(0)
+    definition.call([generator])
+    with pytest.warns(MeshWarning, match="same random generator as an earlier call"):
+        definition.call([generator])
+
+
 @pytest.mark.filterwarnings("ignore")
 def test_damaged_arrays_and_frames_are_refused_or_decoded(arrays, frames):
     encodings = [encode(value, {}) for value in arrays + frames]
@@ -155,10 +174,32 @@ CELLS = [
 ]
 
 
-def test_a_function_travels_from_the_cells_of_a_notebook(np, call, tmp_path, monkeypatch):
+@pytest.fixture
+def shell(site, tmp_path, monkeypatch):
     monkeypatch.setenv("IPYTHONDIR", str(tmp_path))
     monkeypatch.setitem(sys.modules, "__main__", sys.modules["__main__"])
-    shell = importlib.import_module("IPython").InteractiveShell.instance()
+    kind = importlib.import_module("IPython").InteractiveShell
+    yield kind.instance()
+    kind.clear_instance()
+
+
+def test_a_function_travels_from_the_cells_of_a_notebook(np, call, shell):
     for cell in CELLS:
         shell.run_cell(cell, store_history=True).raise_error()
     assert call(shell.user_ns["fit"], np.arange(3)) == shell.user_ns["Fit"](30)
+
+
+TIMED_CELLS = [
+    "%%time\nimport math\nclass Half:\n    def of(self, x): return math.floor(x / 2)",
+    "%%time\ndef first(x): return Half().of(x) + 1\nearlier = first\nfirst(2)",
+    "%%time\ndef first(x): return Half().of(x) + 2\nboth = lambda x: [earlier(x), first(x)]",
+]
+
+
+def test_a_function_travels_from_a_timed_cell(shell, call):
+    for cell in TIMED_CELLS:
+        shell.run_cell(cell, store_history=True).raise_error()
+    assert call(shell.user_ns["both"], 10) == [6, 7]
+    shell.run_cell_magic("time", "", "def hidden(): pass")
+    with pytest.raises(TypeError, match="%%time hide its source"):
+        call(shell.user_ns["hidden"])

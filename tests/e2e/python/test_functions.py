@@ -10,6 +10,7 @@ import hashlib
 import importlib.util
 import io
 import math
+import random
 import re
 import sys
 import threading
@@ -601,6 +602,74 @@ def test_the_open_of_a_notebook_counts_as_the_built_in(mesh, load):
 def test_what_may_differ_on_a_node_gets_a_warning(mesh, load, source, why):
     with decimal.localcontext(), pytest.warns(ambient_vcp.MeshWarning, match=why):
         mesh.function(load(source).f)
+
+
+def test_a_map_captures_variables_and_keywords_when_it_is_called(mesh):
+    @mesh.function
+    def report(item, **keywords):
+        return [item, scale, [[name, value[0]] for name, value in keywords.items()]]
+
+    maps, small, large = [], [0], [0] * 5000
+    for scale in (1, 2):
+        small[0] = large[0] = scale
+        maps.append(report.map([7], small=small, large=large, text="t"))
+    small.append(LOCK)
+    assert [list(each) for each in maps] == [
+        [[7, n, [["small", n], ["large", n], ["text", "t"]]]] for n in (1, 2)]
+
+
+def test_an_item_of_a_map_can_be_part_of_a_keyword_argument(mesh):
+    trees = [Tree(), Tree()]
+    assert list(mesh.function(lambda tree, among: among.index(tree)).map(trees, among=trees)) == [
+        0, 1]
+
+
+def test_an_executor_encodes_each_item_when_it_reads_it(mesh):
+    def reused():
+        item = {}
+        for item["n"] in (1, 2):
+            yield item
+
+    with mesh.executor() as executor:
+        assert list(executor.map(lambda item: item["n"], reused())) == [1, 2]
+
+
+def draw(generator):
+    return generator.random()
+
+
+@pytest.mark.parametrize("call_twice", [
+    lambda mesh, it: list(mesh.function(draw).map([it, it])),
+    lambda mesh, it: [mesh.function(draw).submit(generator=it).cancel() for _ in range(2)],
+    lambda mesh, it: [mesh.executor().submit(draw, it).cancel() for _ in range(2)],
+], ids=["map", "keyword", "executor"])
+def test_a_random_generator_in_two_calls_gets_a_warning(mesh, call_twice):
+    with pytest.warns(ambient_vcp.MeshWarning, match="same random generator as an earlier call"):
+        call_twice(mesh, random.Random(1))
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_separate_or_reseeded_random_generators_get_no_warning(mesh):
+    reseeded = random.Random()
+    for seed in range(2):
+        reseeded.seed(seed)
+        mesh.function(draw).submit(generator=reseeded).cancel()
+        mesh.function(draw).submit(random.Random(0)).cancel()
+
+
+def test_a_memory_error_names_the_limit(mesh):
+    with pytest.raises(ambient_vcp.TaskFailed, match=r'MemoryError\n.*limits={"memory_mb": '):
+        mesh.function(lambda: len(bytearray(1 << 30)))()
+    with pytest.raises(ambient_vcp.TaskFailed, match='limits={"memory_mb": ') as failed:
+        mesh.function(limits={"memory_mb": 1})(lambda: 0)()
+    assert failed.value.reason == "out_of_memory"
+
+
+@pytest.mark.parametrize("option, member", [
+    ("memory_mb", "memory_mb"), ("gas", "gas"), ("scratch_mb", "scratch_bytes")])
+def test_a_limit_that_is_given_as_an_option_is_pointed_to_limits(mesh, option, member):
+    with pytest.raises(ambient_vcp.ApiError, match=f'{option}: .*; use limits={{"{member}": '):
+        mesh.function(**{option: 512})(lambda: 0)()
 
 
 @pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")

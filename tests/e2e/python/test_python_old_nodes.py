@@ -6,7 +6,7 @@ import asyncio
 import httpx
 import pytest
 
-from ambient_vcp import AsyncMesh, Mesh
+from ambient_vcp import AsyncMesh, Mesh, MeshWarning, interpreter
 from ambient_vcp.calls import delivery
 from harness import modules
 from harness.expect import ok
@@ -108,7 +108,8 @@ def test_a_large_definition_is_repeated_only_if_all_nodes_are_old(access, join):
             assert bool(take(node).get("files")) == (kind == "new")
 
 
-def test_a_client_that_may_not_list_nodes_reaches_old_ones(mesh, join, monkeypatch):
+@pytest.fixture
+def refused_listings(monkeypatch):
     send = httpx.AsyncClient.send
 
     async def refusing(self, request, **options):
@@ -118,10 +119,37 @@ def test_a_client_that_may_not_list_nodes_reaches_old_ones(mesh, join, monkeypat
         return httpx.Response(403, json=problem, request=request)
 
     monkeypatch.setattr(httpx.AsyncClient, "send", refusing)
+
+
+def test_a_client_that_may_not_list_nodes_reaches_old_ones(mesh, join, refused_listings):
     node = join("old")
     task = call(mesh, node)
     take(node)
     assert task.result() == 7
+
+
+@pytest.fixture
+def submit_with_numpy(access, monkeypatch):
+    """Submits a call that imports numpy, through a client that chooses its interpreter."""
+    monkeypatch.setattr(interpreter.Interpreter, "read", lambda self: PROGRAM)
+
+    def needs_numpy():
+        import numpy  # noqa: F401
+
+    with Mesh(**{**access, "python": None}) as mesh:
+        yield lambda: mesh.function(needs_numpy).submit().cancel()
+
+
+def test_calls_with_numpy_list_old_nodes_once(submit_with_numpy, join, listings):
+    join("new")  # This is a node of release 0.2.0.
+    with pytest.warns(MeshWarning, match="without numpy"):
+        assert submit_with_numpy() and submit_with_numpy()
+    assert len(listings) == 1
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_a_call_with_numpy_needs_no_list_of_nodes(submit_with_numpy, refused_listings):
+    assert submit_with_numpy()
 
 
 def test_concurrent_calls_list_the_nodes_once(access, join, listings):

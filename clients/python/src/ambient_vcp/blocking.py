@@ -13,7 +13,9 @@ from types import TracebackType
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 
 from .answers import Answer, TaskInfo
+from .calls.definition import Call
 from .files import repeatable
+from .functions import Calls
 from .loop import Loop, pass_on
 from .many.executor import Executor
 from .many.maps import Map
@@ -404,8 +406,13 @@ class Function(Generic[P, T]):
         """Calls the function without waiting for its result."""
         return _submit(self._loop, lambda: self._function.submit(*args, **options))
 
-    def _submit_all(self, rows: list[tuple[Any, ...]]) -> list[Task[T]]:
-        return _submit_all(self._loop, lambda: self._function._submit_all(rows))
+    def _start_calls(self) -> Calls:
+        calls = Calls(self._function, {}, is_shared=True)
+        self._loop.call(calls.start)
+        return calls
+
+    def _submit_all(self, calls: Calls, batch: Iterable[tuple[Call, bytes]]) -> list[Task[T]]:
+        return _submit_all(self._loop, lambda: calls.submit(batch))
 
     def map(self, *each: Iterable[Any], progress: bool | None = None, **same: Any) -> Iterator[T]:
         """Calls the function for each item, like the built-in `map`. `same` are keyword

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import warnings
 from typing import TYPE_CHECKING, Any
 
@@ -11,6 +12,14 @@ if TYPE_CHECKING:
 
 CLOSED = "the mesh was closed"
 FORKED = "a mesh cannot be used after a fork: create one in the child process"
+
+# The members of `limits`, by the names under which they are mistaken for options.
+LIMITS = {
+    **{name: name for name in ("gas", "memory_mb", "output_bytes", "files_bytes", "scratch_bytes")},
+    "out_mb": "files_bytes",
+    "scratch_mb": "scratch_bytes",
+}
+MEMORY_ERROR = re.compile(r"[\w.]*MemoryError\b")  # the last line of Python's traceback
 
 _WARNED: dict[Any, Any] = {}
 
@@ -38,6 +47,13 @@ class Unreachable(MeshError):
     """The coordinator could not be reached."""
 
 
+def _advice_on_limits(fields: dict[str, str]) -> str:
+    unknown = (pointer for pointer, detail in fields.items() if detail == "unknown member")
+    names = (pointer.removeprefix("/limits").removeprefix("/") for pointer in unknown)
+    members = ", ".join(f'"{LIMITS[name]}": ...' for name in names if name in LIMITS)
+    return f"; use limits={{{members}}}" if members else ""
+
+
 class ApiError(MeshError):
     """The coordinator refused a request.
 
@@ -51,7 +67,7 @@ class ApiError(MeshError):
         self.fields: dict[str, str] = {
             wrong.get("pointer", ""): wrong["detail"] for wrong in problem.get("errors", [])
         }
-        super().__init__(problem["detail"])
+        super().__init__(problem["detail"] + _advice_on_limits(self.fields))
 
     def __reduce__(self) -> tuple[Any, ...]:
         problem = {"status": self.status, "error": self.kind, "detail": str(self)}
@@ -78,7 +94,7 @@ class TaskFailed(MeshError):
     """A task failed.
 
     `reason` is one word, such as "trap". `nodes` are the nodes that ran the task, `log` is the
-    program's standard error, and `task` is the task's final state. The message ends with the log,
+    program's standard error, and `task` is the task's final state. The message includes the log,
     and shows where a long log was cut.
     """
 
@@ -101,7 +117,13 @@ class TaskFailed(MeshError):
         why = f": {task.detail or task.reason}"
         if task.reason == "cancelled":
             why = why.removeprefix(": cancelled")  # The status has said so.
-        return f"task {task.id} {task.status}{where}{why}{item}{said}"
+        return f"task {task.id} {task.status}{where}{why}{item}{said}{self._advice()}"
+
+    def _advice(self) -> str:
+        last_line = self.log.rstrip().rpartition("\n")[2]
+        if self.reason == "out_of_memory" or MEMORY_ERROR.match(last_line):
+            return '\nTo allow more memory, use limits={"memory_mb": ...}.'
+        return ""
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.task,), {"args": self.args, "index": self.index}

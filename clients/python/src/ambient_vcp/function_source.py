@@ -5,10 +5,12 @@ from __future__ import annotations
 import __future__
 
 import ast
+import contextlib
 import dis
 import functools
 import inspect
 import itertools
+import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from importlib.machinery import SourceFileLoader
@@ -17,6 +19,7 @@ from types import CodeType, FunctionType
 LAZY_ANNOTATIONS = __future__.annotations.compiler_flag
 NODES_PYTHON = (3, 11)
 FILLERS = {"EXTENDED_ARG", "NOP", "PUSH_NULL"}
+TIMED_CELL = "<timed exec>"  # the file name of code that IPython runs under %%time
 
 Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
 
@@ -76,7 +79,7 @@ def codes_in(code: CodeType) -> Iterator[CodeType]:
 @functools.lru_cache(maxsize=4096)
 def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
     try:
-        lines = inspect.findsource(code)[0]
+        lines = _timed_cell(code) if file == TIMED_CELL else inspect.findsource(code)[0]
         whole = "".join(lines)
         if is_comparable and code not in _compiled(whole, file):
             raise TypeError(f"{file} has changed since it was loaded")
@@ -88,6 +91,21 @@ def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
     except SyntaxError as error:
         raise TypeError(f"nodes run Python 3.11: {error.msg}") from None
     return source
+
+
+def _timed_cell(code: CodeType) -> list[str]:
+    """Returns the lines of the %%time cell that compiles to this code. IPython keeps them only in
+    its history."""
+    shell = sys.modules["IPython"].get_ipython()
+    flags = code.co_flags & LAZY_ANNOTATIONS
+    for cell in reversed(shell.history_manager.input_hist_raw):
+        magic, _, body = cell.lstrip().partition("\n")
+        if magic.startswith("%%time"):
+            with contextlib.suppress(SyntaxError):
+                text: str = shell.transform_cell(body)
+                if code in codes_in(compile(text, TIMED_CELL, "exec", flags, dont_inherit=True)):
+                    return text.splitlines(keepends=True)
+    raise TypeError("%time and %%time hide its source; define it in a cell without them")
 
 
 def _candidates(code: CodeType, lines: list[str]) -> Iterator[Source]:

@@ -6,7 +6,7 @@ from __future__ import annotations
 import functools
 import re
 import weakref
-from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
 from types import CodeType, FunctionType
 from typing import Any, Generic, ParamSpec, TypeVar
 
@@ -59,16 +59,10 @@ class AsyncFunction(Generic[P, T]):
 
     async def submit(self, *args: P.args, **options: P.kwargs) -> AsyncTask[T]:
         """Calls the function without waiting for its result."""
-        [task] = await self._submit_all([args], options)
+        calls = Calls(self, options, is_shared=False)
+        await calls.start()
+        [task] = await calls.submit([calls.prepare(args)])
         return task
-
-    async def _submit_all(
-        self, rows: Sequence[tuple[Any, ...]], keywords: Mapping[str, Any] | None = None
-    ) -> list[AsyncTask[T]]:
-        """Submits a call for each tuple of arguments, in one batch."""
-        calls = _Calls(self)
-        await calls.start(keywords or {}, is_shared=False)
-        return await self._work.submit(await calls.finish(map(calls.prepare, rows)), calls.result)
 
     def map(
         self, *each: Iterable[Any] | AsyncIterable[Any], progress: bool | None = None, **same: Any
@@ -80,14 +74,14 @@ class AsyncFunction(Generic[P, T]):
         if progress is not None and isinstance(self._function, FunctionType):
             _warn_of_progress(self._function.__code__, len(each))
         return_exceptions = take_return_exceptions(self._function, len(each), same)
-        calls = _Calls(self)
+        calls = Calls(self, same, is_shared=True)
 
         def rows(*columns: Iterable[Any]) -> Iterator[tuple[Any, ...]]:
             named = {f"iterable {i + 1}": one for i, one in enumerate(columns)}
             return warn_of_replicates(side_by_side(named), self._options)
 
         async def preparer() -> Prepare:
-            await calls.start(same, is_shared=True)
+            await calls.start()
             return calls.prepare
 
         plan = Plan(each, rows, preparer, calls.result, progress, return_exceptions, calls.finish)
@@ -96,7 +90,9 @@ class AsyncFunction(Generic[P, T]):
     def _define(self) -> Definition:
         paths = (it["path"] if isinstance(it, dict) else it[0] for it in self._options["files"])
         modules = {str(path).partition("/")[0].removesuffix(".py") for path in paths}
-        return Definition(self._function, self._exact, self._packages, modules)
+        return Definition(
+            self._function, self._exact, self._packages, modules, self._work.generators
+        )
 
 
 def _warn_of_progress(code: CodeType, positional: int) -> None:
@@ -104,18 +100,21 @@ def _warn_of_progress(code: CodeType, positional: int) -> None:
         warn(f"map takes `progress` for its progress bar, so {code.co_name} does not get it")
 
 
-class _Calls:
-    """The calls of one `submit` or `map`, which share a definition."""
+class Calls:
+    """The calls of one `submit` or `map`. They share the function's variables and the keyword
+    arguments as these are when this object is created."""
 
-    def __init__(self, function: AsyncFunction[Any, Any]) -> None:
+    def __init__(
+        self, function: AsyncFunction[Any, Any], keywords: Mapping[str, Any], *, is_shared: bool
+    ) -> None:
         self._function = function
-        self._submissions: dict[frozenset[str], tuple[Environment, dict[str, Any]]] = {}
-
-    async def start(self, keywords: Mapping[str, Any], *, is_shared: bool) -> None:
-        """Looks up the function's variables, which may have changed since it was decorated."""
-        function = self._function
         self._definition = function._define()
         self._definition.bind(keywords, is_shared=is_shared)
+        self._submissions: dict[frozenset[str], tuple[Environment, dict[str, Any]]] = {}
+
+    async def start(self) -> None:
+        """Decides how the shared parts travel. This must precede `prepare`."""
+        function = self._function
         files = self._definition.files
         uses_files = (
             function._options["files"]
@@ -138,6 +137,10 @@ class _Calls:
             self._definition.check(call, found.provides)
             prepared.append((body, content))
         return prepared
+
+    async def submit(self, batch: Iterable[tuple[Call, bytes]]) -> list[AsyncTask[Any]]:
+        """Submits prepared calls together."""
+        return await self._function._work.submit(await self.finish(batch), self.result)
 
     async def _submission(self, call: Call) -> tuple[Environment, dict[str, Any]]:
         function = self._function

@@ -52,10 +52,11 @@ def _run(rebuilder: Rebuilder, read: Callable[[str], bytes]) -> tuple[bytes, lis
     """Returns the encoded result, and how it will differ when it is decoded."""
     call = unpack(sys.stdin.buffer.read())
     shared = [unpack(read(KEYWORDS))] if call.get("keywords") else []
+    shared += call.get("captured", ())
     values = rebuilder.load([unpack(read(DEFINITION)), *shared, call])
     (function, exact), (args, keywords) = values[0], values[-1]
-    if shared:
-        keywords.update(values[1])
+    for more in values[1:-1]:
+        keywords.update(more)
     result = function(*args, **keywords)
     encoder = Encoder(rebuilder.returnable())
     tree = encoder.encode(result) if exact else encoder.encode_like_json(result)

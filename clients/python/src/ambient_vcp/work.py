@@ -25,6 +25,7 @@ from . import waiting
 from .answers import TaskInfo
 from .arguments import names_a_file
 from .calls.delivery import Delivery
+from .calls.random_generators import SentGenerators
 from .claims import Request
 from .errors import ApiError, MeshError, warn
 from .files import listed
@@ -74,9 +75,9 @@ class Work:
         self.waiting = Waiting(api)
         self.packages = Packages(self, api)
         self.delivery = Delivery(api)
+        self.generators = SentGenerators()
         self._api = api
         self._python = python
-        self._saw_new_node = False
         self._uploader = Uploader(api)
         self._shared_files = SharedFiles(self._uploader)
         self._modules: dict[bytes, asyncio.Future[str]] = {}
@@ -118,7 +119,7 @@ class Work:
         it. An installation without a copy uses the module that the mesh has under its name."""
         if self._python is not None:
             return await self.upload(self._python)
-        if wanted is not PLAIN and await self._has_only_old_nodes():
+        if wanted is not PLAIN and await self.delivery.lacks_numpy():
             # The tasks would wait for ever, even if they never reach their import.
             missing = ", ".join(sorted(wanted.provides))
             warn(f"functions run without {missing} until a node is upgraded from release 0.2.0")
@@ -136,17 +137,6 @@ class Work:
             return await self.upload(content)
 
         return await self._once(wanted.name.encode(), upload)
-
-    async def _has_only_old_nodes(self) -> bool:
-        """Returns whether nodes are online, and all of them lack the matrix product."""
-        if self._saw_new_node:
-            return False
-        response = await self._api.request(
-            "GET", "/nodes", params={"status": "online", "limit": "1000"}
-        )
-        page = response.json()
-        self._saw_new_node = any(node.get("rules") for node in page["items"])
-        return bool(page["items"]) and not self._saw_new_node and page["next_cursor"] is None
 
     async def _published_interpreter(self, wanted: Interpreter, error: Unavailable) -> str:
         try:

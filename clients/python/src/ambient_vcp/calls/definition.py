@@ -5,9 +5,10 @@ from __future__ import annotations
 
 import decimal
 import inspect
+import json
 import os
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -17,6 +18,7 @@ from . import loader
 from .encoding import PLAIN
 from .layer import Context, Layer, Unsendable, describe
 from .origins import Origin, Origins, top_level
+from .random_generators import SentGenerators
 from .results import decode_result
 from .runtime import runtime
 
@@ -35,17 +37,36 @@ class Call:
     optional: Mapping[str, Sequence[str]]
 
 
+@dataclass
+class _Snapshot:
+    """The small keyword arguments of a map that can change, encoded when the map was created."""
+
+    values: dict[str, Any]
+    layer: Layer
+    content: bytes
+    is_needed: bool = False  # whether the values have changed since
+
+
 class Definition:
     """A function and everything that it uses, as they are now. Raises TypeError if a part cannot
-    be sent. `modules` are the top-level modules that the caller sends as files."""
+    be sent. `modules` are the top-level modules that the caller sends as files, and `generators`
+    are those of its earlier calls."""
 
     def __init__(
-        self, function: Any, exact: bool, packages: Sequence[Any], modules: Collection[str]
+        self,
+        function: Any,
+        exact: bool,
+        packages: Sequence[Any],
+        modules: Collection[str],
+        generators: SentGenerators | None = None,
     ) -> None:
         self.name: str = getattr(function, "__name__", type(function).__name__)
         self._context = Context(function, _origins(function, packages), bool(packages), modules)
         self._layer = Layer(self._context)
         self._keywords: dict[str, Any] = {}
+        self._snapshot: _Snapshot | None = None
+        self._sent_generators = generators or SentGenerators()
+        self._bound_generators: dict[int, object] = {}  # those in the keyword arguments, by id
         try:
             if _suspends(function):
                 raise Unsendable((), "it is a generator or a coroutine")
@@ -59,20 +80,39 @@ class Definition:
 
     def bind(self, keywords: Mapping[str, Any], *, is_shared: bool) -> None:
         """Sets the keyword arguments of all calls, and moves the large ones into a file."""
-        large = {}
+        large: dict[str, Any] = {}
+        small: dict[str, Any] = {}
         for name, value in keywords.items():
             if isinstance(value, str) or type(value) not in (*PLAIN, int):
                 layer, content = self._arguments(value, name)
                 self._warn(layer, "an argument", is_shared=is_shared)
+                self._bound_generators.update((id(it), it) for it, _ in layer.random_generators)
                 if len(content) > SHARED_BYTES:
                     large[name] = value
+                elif type(value) not in (str, bytes):
+                    small[name] = value
         self._keywords = {name: None if name in large else it for name, it in keywords.items()}
         if large:
             self._layer, self.files[guest.KEYWORDS] = self._arguments(large)
+        if not is_shared:
+            self._warn_of_repeats(self._bound_generators.values())
+        elif small:
+            self._snapshot = _Snapshot(small, *self._arguments(small))
 
     def call(self, args: Sequence[Any]) -> Call:
-        layer, content = self._arguments([[*args], self._keywords], keywords=self._has_keywords())
+        """Encodes a call. Small keyword arguments are encoded with the positional ones, because
+        they may refer to the same objects. Once they have changed, their snapshot replaces them."""
+        keywords, below, captured = self._keywords, self._layer, []
+        if self._snapshot and self._has_changed(self._snapshot):
+            keywords = {**keywords, **dict.fromkeys(self._snapshot.values)}
+            below, captured = self._snapshot.layer, [json.loads(self._snapshot.content)]
+        layer, content = self._arguments(
+            [[*args], keywords], below=below, keywords=self._has_keywords(), captured=captured
+        )
         self._warn(layer, "an argument", is_shared=False)
+        self._warn_of_repeats(
+            it for it, _ in layer.random_generators if id(it) not in self._bound_generators
+        )
         imports = frozenset({*layer.required, *layer.wanted})
         return Call(content, imports, layer.required, layer.optional)
 
@@ -96,8 +136,18 @@ class Definition:
     def _has_keywords(self) -> bool:
         return guest.KEYWORDS in self.files
 
-    def _arguments(self, value: Any, name: str | None = None, **more: Any) -> tuple[Layer, bytes]:
-        layer = Layer(self._context, self._layer)
+    def _has_changed(self, snapshot: _Snapshot) -> bool:
+        if not snapshot.is_needed:
+            try:
+                snapshot.is_needed = self._arguments(snapshot.values)[1] != snapshot.content
+            except TypeError:  # They now contain something that cannot be sent.
+                snapshot.is_needed = True
+        return snapshot.is_needed
+
+    def _arguments(
+        self, value: Any, name: str | None = None, below: Layer | None = None, **more: Any
+    ) -> tuple[Layer, bytes]:
+        layer = Layer(self._context, below or self._layer)
         try:
             return layer, layer.write(value, **more)
         except Unsendable as error:
@@ -109,12 +159,20 @@ class Definition:
             warn(message)
         for change in layer.changes:
             warn(f"{holder} of {self.name} contains {change}")
-        for trail in layer.random_generators if is_shared else ():
+        for _, trail in layer.random_generators if is_shared else ():
             warn(
                 f"every call of {self.name} gets a copy of the random generator in "
                 f"{trail[-1] if trail else holder}, and draws the same numbers; "
                 "create it inside the function"
             )
+
+    def _warn_of_repeats(self, generators: Iterable[object]) -> None:
+        for generator in generators:
+            if self._sent_generators.repeats(generator):
+                warn(
+                    f"{self.name} gets a copy of the same random generator as an earlier call, and "
+                    "draws the same numbers; give each call its own generator or seed"
+                )
 
 
 def _origins(function: Any, packages: Sequence[Any]) -> Origins:

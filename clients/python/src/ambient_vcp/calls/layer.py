@@ -4,10 +4,11 @@
 from __future__ import annotations
 
 import json
+import math
 import re
 import sys
 from collections import deque
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from types import FunctionType, ModuleType
 from typing import Any
@@ -32,6 +33,17 @@ class Unsendable(TypeError):
 
 def describe(trail: Sequence[str]) -> str:
     return ", which uses ".join(trail)
+
+
+def _numpys_nan() -> float:
+    return getattr(sys.modules.get("numpy"), "nan", math.nan)
+
+
+def _float_tree(value: float) -> Any:
+    """Keeps the identity of `math.nan` and `numpy.nan`, on which `is`, `in` and sets depend."""
+    if value is math.nan:
+        return {"__nan__": "math"}
+    return {"__nan__": "numpy"} if value is _numpys_nan() else value
 
 
 @dataclass
@@ -69,7 +81,7 @@ class Layer(Encoder):
         self.reads_annotations: bool = below.reads_annotations if below else False
         self.unannotated: list[FunctionType] = list(below.unannotated) if below else []
         self.warnings: list[str] = []
-        self.random_generators: list[tuple[str, ...]] = []
+        self.random_generators: list[tuple[object, tuple[str, ...]]] = []  # with their trails
         self.done: set[object] = set(below.done) if below else set()  # see `is_new`
         self._names: dict[int, tuple[str, object]] = dict(below._names) if below else {}
         self._steps: dict[str, list[Any]] = {stage: [] for stage in STAGES}
@@ -124,6 +136,8 @@ class Layer(Encoder):
 
     def encode(self, value: Any) -> Any:
         kind = type(value)
+        if kind is float:
+            return _float_tree(value)
         if kind in PLAIN or kind is int:
             return super().encode(value)
         if kind is Result:
@@ -135,6 +149,12 @@ class Layer(Encoder):
         if kind is FunctionType or issubclass(kind, (type, ModuleType)) or kind is object:
             return self._code(value)
         return super().encode(value)
+
+    def items(self, values: Iterable[Any], encode: Callable[[Any], Any] | None = None) -> list[Any]:
+        trees = super().items(values, encode)
+        if math.nan in trees or _numpys_nan() in trees:  # `in` finds a NaN by its identity.
+            return [_float_tree(tree) if type(tree) is float else tree for tree in trees]
+        return trees
 
     def _code(self, value: Any) -> Any:
         if isinstance(value, ModuleType):
@@ -178,7 +198,7 @@ class Layer(Encoder):
         if (is_unavailable or kind is memoryview) and (tree := self._as_base(value)) is not None:
             return tree
         if RANDOM_GENERATORS.fullmatch(type_name(kind)):
-            self.random_generators.append(self.trail)
+            self.random_generators.append((value, self.trail))
         return self.reduce(*reduced(value))
 
     def _with_packages(self, tree: dict[str, Any], value: Any) -> Any:

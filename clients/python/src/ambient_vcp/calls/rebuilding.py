@@ -115,6 +115,8 @@ class _TrustingDecoder(Decoder):
             for name in content[1:]:
                 found = getattr(found, name)
             return found
+        if tag == "__nan__":  # An interpreter that has numpy has already imported it.
+            return (sys.modules.get(content) or __import__("math")).nan
         if tag == "__reduce__":
             return self._reduced(index, *content)
         if tag == "__evaluate__":

@@ -19,6 +19,7 @@ from .items import name_item, shown
 
 if TYPE_CHECKING:
     from ..blocking import Function, Mesh, Task
+    from ..functions import Calls
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -61,7 +62,8 @@ class Executor(concurrent.futures.Executor):
             raise ValueError("buffersize must be None or > 0")
         deadline = None if timeout is None else time.monotonic() + timeout
         rows = zip(*iterables, strict=False)
-        submit = functools.partial(self._submit_rows, self._remote(fn), rows)
+        function = self._remote(fn)
+        submit = functools.partial(self._submit_rows, function, function._start_calls(), rows)
         return self._results(deque(submit(buffersize)), submit if buffersize else None, deadline)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
@@ -107,16 +109,22 @@ class Executor(concurrent.futures.Executor):
         self._unfinished.discard(task)
 
     def _submit_rows(
-        self, function: Function[Any, T], rows: Iterator[tuple[Any, ...]], limit: int | None
+        self,
+        function: Function[Any, T],
+        shared: Calls,
+        rows: Iterator[tuple[Any, ...]],
+        limit: int | None,
     ) -> list[tuple[Task[T], str]]:
         """Submits up to `limit` calls, and returns them with descriptions of their arguments."""
-        rows = islice(rows, limit)
+        # Each item is encoded as soon as it is read, because a generator may reuse the object.
+        items = ((shared.prepare(row), shown(row)) for row in islice(rows, limit))
         calls: list[tuple[Task[T], str]] = []
         try:
-            while batch := list(islice(rows, BATCH)):
+            while batch := list(islice(items, BATCH)):
+                prepared, descriptions = zip(*batch, strict=True)
                 with self._submission() as tasks:
-                    tasks += function._submit_all(batch)
-                calls += zip(tasks, map(shown, batch), strict=True)
+                    tasks += function._submit_all(shared, prepared)
+                calls += zip(tasks, descriptions, strict=True)
         except BaseException:
             self._cancel([task for task, _ in calls])
             raise
