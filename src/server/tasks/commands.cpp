@@ -45,7 +45,7 @@ Result<TaskPtr> SubmitTask::run(Transaction& transaction) {
 }
 
 Result<TaskPtr> RetryTask::run(Transaction& transaction) {
-  VCP_TRY_ASSIGN(const TaskPtr retry, submit.run(transaction));
+  VCP_TRY_ASSIGN(TaskPtr retry, submit.run(transaction));
   if (replaced && transaction.views.tasks.is_kept(*replaced).value_or(false)) {
     note_retry(transaction.batch, *replaced, retry->id);
   }
