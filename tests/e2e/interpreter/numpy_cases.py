@@ -5,7 +5,9 @@
 test_numpy.py runs this natively and in the sandbox, and compares the two.
 """
 
+import copy  # noqa: F401
 import json
+import pickle  # noqa: F401
 import warnings
 
 import numpy as np
@@ -24,6 +26,7 @@ np.arange(3)[np.array([2**32 + 1])]
 np.broadcast_to(1, (2**20, 2**20)).size, hash((1, 2**40)), list({(1, 2), (3, 4), (5, 6), (7, 8)})
 np.int64(2**62) * 2, np.array([2**62]) * 2, np.array([1]) // 0, np.int8(1) % 0
 np.array([1], np.int8) + 300
+copy.copy(np.int64(1)), copy.deepcopy(np.arange(2)), pickle.loads(pickle.dumps(np.arange(2)))
 np.array(["2024-03-01"], "M8[ns]") - np.datetime64("1970-01-01"), np.strings.str_len(["abc"])
 """
 
@@ -50,6 +53,9 @@ np.sum([1e308, 1e308]), np.sum([inf, -inf]), np.sum([nan, inf]), np.prod(np.full
 np.cumsum([1e308, 1e308, 1]), np.cumprod([inf, 0, 1]), np.cumsum([nan, 1, 2])
 np.mean([]), np.std([1.0], ddof=1), np.corrcoef([1, 1], [1, 2])
 in_place(np.divide, [1.0] * 3000 + [0.0], 0), in_place(np.add, [nan, inf], 1), in_place(np.log, [-1.0])
+1 / np.arange(-2000.0, 70), np.float32(3e38) + np.arange(99, dtype="f4") * 1e36, np.full(99, 1e308) * 1
+a - a[::-1], 2 - a, a / 3, np.float32(whole) * np.float32(whole), np.add(a[0, 1:], 1, out=a[0, :-1])
+np.cumsum(a[1]), np.subtract(b, b[0, :1], out=b), np.multiply(square, square, out=square)
 np.divide([1.0, 2.0], [0.0, 1.0], out=np.zeros(2), where=[False, True])
 np.full((2, 2), 1e200) @ np.full((2, 2), 1e200), np.dot([inf, 1], [0, 1]), np.dot([nan, 1], [0, 1])
 np.array([1e300]).astype(np.float32), np.array([-1.0, 300.5]).astype(np.uint8)
@@ -72,6 +78,8 @@ linalg.lstsq(np.full((5, 2), nan), np.ones(5))[0]
 np.isnan(linalg.inv(with_nan(5))).any(), np.isnan(linalg.inv(with_nan(40) + 0j)).any()
 under(dict(all="ignore"), lambda: linalg.det(with_nan(5)))
 linalg.det(np.zeros((30, 30))), linalg.slogdet(np.zeros((2, 2)))
+np.concatenate([np.ones((1, 2)), np.ones((1, 3))])
+np.empty([1] * 65)
 np.empty(2**50, np.uint8)
 """
 

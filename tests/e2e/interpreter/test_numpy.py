@@ -98,6 +98,22 @@ def test_files_that_were_left_open_are_complete(run_python, interpreter, tmp_pat
     assert gzip.decompress((tmp_path / "out/b").read_bytes()) == b"zip"
 
 
+def test_arrays_are_loaded_and_saved(run_python, interpreter, tmp_path):
+    (tmp_path / "in").write_bytes(bytes(range(6)))
+    code = """
+import numpy as np
+with open("in", "rb") as file:
+    parts = [file.read(1), np.fromfile(file, "u1", 3).tolist(), file.read()]
+for _ in range(2000):  # This would run out of descriptors if they stayed open.
+    np.save("/out/a.npy", parts[1])
+np.load("/out/a.npy").astype("u1").tofile("/out/raw")
+print(parts)
+"""
+    ran = run_python(interpreter, "-c", code, options=["--file", "in", "--out", "out"])
+    assert ran.stdout == rb"[b'\x00', [1, 2, 3], b'\x04\x05']" + b"\n", ran.stderr.decode()
+    assert (tmp_path / "out/raw").read_bytes() == bytes([1, 2, 3])
+
+
 def test_random_numbers_follow_the_seed_of_the_task(run_python, interpreter):
     code = "import numpy as np; print(np.random.random(), np.random.default_rng().random())"
     runs = [run_python(interpreter, "-c", code, options=["--seed", seed]) for seed in (1, 1, 2)]

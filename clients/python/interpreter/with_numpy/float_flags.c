@@ -6,6 +6,7 @@
 #include <numpy/ufuncobject.h>
 #include <stdbool.h>
 
+#include "arithmetic.h"
 #include "float_kinds.h"
 
 int float_flags;
@@ -32,21 +33,29 @@ struct Operation {
   const char* name;
   enum Pole pole;
   bool can_underflow;
+  char symbol;  // for `finite_prefix`, or 0
 };
 
 // clang-format off
 static const struct Operation OPERATIONS[] = {
-    {"add"}, {"subtract"}, {"remainder"}, {"fmod"}, {"sqrt"}, {"hypot"}, {"expm1"}, {"nextafter"},
+    {"add", NO_POLE, false, '+'}, {"subtract", NO_POLE, false, '-'},
+    {"multiply", NO_POLE, true, '*'}, {"divide", SECOND_IS_ZERO, true, '/'},
+    {"remainder"}, {"fmod"}, {"sqrt"}, {"hypot"}, {"expm1"}, {"nextafter"},
     {"sin"}, {"cos"}, {"tan"}, {"sinh"}, {"cosh"}, {"arcsin"}, {"arccos"}, {"arccosh"},
     {"degrees"}, {"rad2deg"},
-    {"multiply", NO_POLE, true}, {"square", NO_POLE, true}, {"ldexp", NO_POLE, true},
+    {"square", NO_POLE, true}, {"ldexp", NO_POLE, true},
     {"exp", NO_POLE, true}, {"exp2", NO_POLE, true},
-    {"divide", SECOND_IS_ZERO, true}, {"floor_divide", SECOND_IS_ZERO}, {"divmod", SECOND_IS_ZERO},
+    {"floor_divide", SECOND_IS_ZERO}, {"divmod", SECOND_IS_ZERO},
     {"reciprocal", FIRST_IS_ZERO, true}, {"power", FIRST_IS_ZERO, true},
     {"float_power", FIRST_IS_ZERO, true},
     {"log", ALWAYS}, {"log2", ALWAYS}, {"log10", ALWAYS}, {"log1p", ALWAYS}, {"arctanh", ALWAYS},
     {0}};
 // clang-format on
+
+/// Returns whether a result of these kinds may have raised a flag.
+static bool is_suspect(Kinds result) {
+  return result & (underflow_is_watched ? NOT_FINITE | TINY : NOT_FINITE);
+}
 
 /// Raises the flags that an operation has caused, given the kinds of its operands and results.
 static void infer_flags(const struct Operation* operation, Kinds first, Kinds second,
@@ -67,7 +76,7 @@ static void infer_flags(const struct Operation* operation, Kinds first, Kinds se
 
 void check_scalars(const char* name, int type, const void* a, const void* b, const void* result) {
   const Kinds kinds = kinds_of(type, result);
-  if (!(kinds & (underflow_is_watched ? NOT_FINITE | TINY : NOT_FINITE))) return;
+  if (!is_suspect(kinds)) return;
   for (const struct Operation* operation = OPERATIONS; operation->name; ++operation) {
     if (strcmp(operation->name, name) == 0) {
       infer_flags(operation, kinds_of(type, a), kinds_of(type, b), kinds);
@@ -117,8 +126,10 @@ static void run_block(const struct Loop* loop, char** arguments, npy_intp count,
   for (int i = 0; i < loop->outputs; ++i) {
     if (!underflow_is_watched && all_finite(outputs[i])) continue;
     for (npy_intp at = 0; at < count; ++at) {
+      const Kinds result = kinds_at(outputs[i], at);
+      if (!is_suspect(result)) continue;
       const Kinds second = loop->inputs == 2 ? kinds_at(inputs[1], at) : 0;
-      infer_flags(loop->operation, kinds_at(inputs[0], at), second, kinds_at(outputs[i], at));
+      infer_flags(loop->operation, kinds_at(inputs[0], at), second, result);
     }
   }
 }
@@ -131,7 +142,7 @@ static void run_reduction(const struct Loop* loop, char** arguments, npy_intp co
   const Kinds before = kinds_at(total, 0);
   loop->function(arguments, &count, steps, loop->data);
   const Kinds after = kinds_at(total, 0);
-  if (after & (underflow_is_watched ? NOT_FINITE | TINY : NOT_FINITE)) {
+  if (is_suspect(after)) {
     infer_flags(loop->operation, before, kinds_among(terms), after);
   }
 }
@@ -144,11 +155,18 @@ static void watched_loop(char** arguments, const npy_intp* size, const npy_intp*
     run_reduction(loop, arguments, *size, steps);
     return;
   }
-  for (npy_intp done = 0; done < *size; done += BLOCK) {
+  const char symbol = underflow_is_watched ? 0 : loop->operation->symbol;
+  for (npy_intp done = 0, count; done < *size; done += count) {
     char* starts[MAX_OPERANDS];
-    for (int i = 0; i < loop->inputs + loop->outputs; ++i)
+    for (int i = 0; i < loop->inputs + loop->outputs; ++i) {
       starts[i] = arguments[i] + done * steps[i];
-    run_block(loop, starts, Py_MIN(BLOCK, *size - done), steps);
+    }
+    const npy_intp left = *size - done;
+    count = !symbol ? 0
+                    : finite_prefix(symbol, operand(loop, 0, starts, steps, left),
+                                    operand(loop, 1, starts, steps, left),
+                                    operand(loop, 2, starts, steps, left));
+    if (count == 0) run_block(loop, starts, count = Py_MIN(BLOCK, left), steps);
   }
 }
 

@@ -7,13 +7,22 @@ install_tools() {
   from_pypi install "$here/with_numpy/requirements.txt" --only-binary :all:
 }
 
-fetch_numpy() {
-  echo 'numpy==2.4.6 --hash=sha256:f3a3570c4a2a16746ac2c31a7c7c7b0c186b95ce902e33db6f28094ed7387dda' >numpy.txt
-  PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$here/with_numpy from_pypi download numpy.txt --no-binary :all: --no-build-isolation
-  rm -rf numpy && tar -xf numpy-2.4.6.tar.gz && mv numpy-2.4.6 numpy
+# Corrects mismatches of types that processors forgive, but WebAssembly does not.
+correct_types() {
+  # Python passes one more argument than these functions declare.
+  local short='gentype___copy__|array_converter_get_scalar_input|boundarraymethod__supports_unaligned'
+  sed -i -E "/^($short|_get_castingimpl|sfloat___reduce__)\(/s/\)(;?)$/, void *unused)\1/" \
+    multiarray/{scalartypes.c.src,array_converter.c,array_method.c,convert_datatype.[ch]} \
+    umath/_scaled_float_dtype.c
+  sed -i '/^printf_float_g(/s/, PyObject \*kwds//' multiarray/_multiarray_tests.c.src
+  # These messages print 64-bit numbers as int.
+  sed -i -E 's/(%d, found |dtype %c item size |%d\], got |requires (alignment of )?)%d/\1%zd/
+    s/"size %d (and the array at index %d has size) %d/"size %zd \1 %zd/' \
+    multiarray/{conversion_utils,ctors,descriptor,multiarraymodule}.c
+}
 
-  # These are the only changes to numpy: calls to the functions in float_flags.h.
-  cd numpy/numpy/_core/src
+# Adds calls to the functions in float_flags.h.
+raise_flags() {
   local casts=multiarray/lowlevel_strided_loops.c.src scalars=umath/scalarmath.c.src
   sed -i '/#include <Python.h>/a #include "float_flags.h"' $casts $scalars umath/extobj.c
   sed -i -E 's/(define _CONVERT_FN\(x\)) \(\(_TYPE2\)(.*)\)$/\1 CONVERT(_TYPE2, \2)/' $casts
@@ -23,12 +32,21 @@ fetch_numpy() {
   sed -i '/errmask |= under_mode/a if (under_mode != UFUNC_ERR_IGNORE) watch_underflow();' umath/extobj.c
 }
 
+fetch_numpy() {
+  echo 'numpy==2.4.6 --hash=sha256:f3a3570c4a2a16746ac2c31a7c7c7b0c186b95ce902e33db6f28094ed7387dda' >numpy.txt
+  PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$here/with_numpy from_pypi download numpy.txt --no-binary :all: --no-build-isolation
+  rm -rf numpy && tar -xf numpy-2.4.6.tar.gz && mv numpy-2.4.6 numpy
+  cd numpy/numpy/_core/src
+  correct_types
+  raise_flags
+}
+
 # Describes the compilers to Meson. Our Python headers must come before those of this machine.
 write_cross_file() {
   local flags="${cc#* } -msimd128 -I$work/wasm64 -I$work/python/Include -iquote $here/with_numpy
     -Wno-unused-command-line-argument"
   mkdir -p pkgconfig
-  printf '%s\n' 'Name: host' 'Description: the functions in blas.c' 'Version: 1' >pkgconfig/host.pc
+  printf '%s\n' 'Name: host' 'Description: the functions in cblas.c' 'Version: 1' >pkgconfig/host.pc
   cat >cross.ini <<END
 [binaries]
 c = [$(printf "'%s', " clang-19 $flags)]
@@ -98,8 +116,8 @@ build_with_numpy() {
   build_sysroot
   build_python
   once tools install_tools "$here/with_numpy/requirements.txt"
-  once numpy-source fetch_numpy
-  once numpy-configure configure_numpy steps/numpy-source
+  once numpy-source fetch_numpy <(declare -f correct_types raise_flags)
+  once numpy-configure configure_numpy steps/numpy-source <(declare -f write_cross_file)
   once numpy compile_numpy steps/numpy-configure "$here"/with_numpy/{collect.py,float_flags.h}
   once python-numpy.wasm link_with_numpy steps/numpy "$here"/{,with_numpy/}*.{c,h,py,sh,txt} \
     "$here"/library/{,*/}*.py "$here"/with_numpy/library/*.py

@@ -69,7 +69,7 @@ class Interpreter:
 PLAIN = Interpreter("python", "dcbcd31cb22f2fa510add68210d7c4198eda53c18d03e24dc63c315a9e184e57")
 NUMPY = Interpreter(
     "python-numpy",
-    "ebf7d426335c7261cd0cb550ce1a22b2e4e2e7521659794415afed83d1147d01",
+    "53b6099b69731e1a1d3711a096d613fef13f81b880bde133675db7ec390f370c",
     frozenset({"numpy"}),
     ("--numpy",),
 )

@@ -21,8 +21,6 @@ PRELOADED = """
     numpy.ctypeslib numpy.fft numpy.linalg numpy.ma numpy.polynomial numpy.random numpy.rec
     """.split()
 
-in_snapshot: set[str] = set()
-
 
 class ExtensionFinder:
     """Finds built-in modules inside packages, which Python 3.11 does not look for."""
@@ -32,8 +30,8 @@ class ExtensionFinder:
         return BuiltinImporter.find_spec(name)
 
 
-def prepare() -> None:
-    """Imports the modules of the snapshot."""
+def prepare() -> object:
+    """Imports the modules of the snapshot. Returns the capsule of numpy's global generator."""
     sys.meta_path.insert(0, ExtensionFinder)
     # numpy works without ctypes, but would try to use our stand-in.
     sys.modules["ctypes"] = None  # type: ignore[assignment]
@@ -41,10 +39,12 @@ def prepare() -> None:
         importlib.import_module(name)
     sys.modules["numpy"].__file__ = "<frozen>/numpy/__init__.py"  # numpy.testing needs a name.
     del sys.modules["ctypes"], sys.modules["__main__"]
-    in_snapshot.update(sys.modules)
+    sys.modules[__name__] = sys.modules.pop(__name__)  # The task's modules follow this one.
+    sys.modules["numpy.random"].seed(0)  # This drops the seed sequence, which tasks would share.
     # A collection that visited these objects would make each task copy all their pages.
     gc.collect()
     gc.freeze()
+    return sys.modules["numpy.random"].get_bit_generator().capsule
 
 
 def text_stream(
@@ -73,7 +73,6 @@ def resume(environment: list[bytes], buffered: int, encoding: str, errors: str) 
     main = sys.modules["__main__"] = ModuleType("__main__")
     vars(main).update(__builtins__=builtins, __loader__=BuiltinImporter, __annotations__={})
     random.seed()
-    sys.modules["numpy.random"].seed()
 
 
 def flush_files() -> None:
@@ -90,8 +89,8 @@ def finish() -> None:
     atexit._run_exitfuncs()
     flush_files()
     sys.last_type = sys.last_value = sys.last_traceback = None
-    for name in [name for name in sys.modules if name not in in_snapshot]:
-        del sys.modules[name]
+    while next(reversed(sys.modules), __name__) != __name__:
+        sys.modules.popitem()
     gc.collect()
     for stream in (sys.stdout, sys.stderr):
         if stream is not None and not getattr(stream, "closed", False):
