@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Compares numpy in the sandbox with native numpy on one thread.
+
+    bench/peers/numpy_speed.py --bin-dir build/release/bin
+
+Each figure is processor time: the difference between a run that repeats the work and one that does
+not, which leaves out loading the interpreter. The two sides take turns, and the least time counts.
+The start is measured on a node, because only there does the interpreter stay loaded.
+"""
+
+import argparse
+import os
+import resource
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests" / "e2e"), str(ROOT / "clients" / "python" / "src")]
+
+from ambient_vcp import Mesh  # noqa: E402
+from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
+from harness.tools.interpreters import native_numpy, numpy_interpreter  # noqa: E402
+
+SETUP = """
+import numpy as np
+rng = np.random.default_rng(0)
+a, b = rng.random((2, 400, 400))
+x, y = rng.random((2, 100_000))
+"""
+
+# Each statement, and how often to repeat it.
+WORK = {
+    "matmul, 400 x 400": ("a @ b", 200),
+    "solve, 400 x 400": ("np.linalg.solve(a, b[0])", 200),
+    "elementwise, 100,000": ("x * y + x", 4000),
+    "exp, 100,000": ("np.exp(x)", 500),
+    "sort, 100,000": ("np.sort(x)", 100),
+    "FFT, 100,000": ("np.fft.rfft(x)", 200),
+}
+STARTS = 300
+
+
+def seconds(command: Sequence[str | Path]) -> float:
+    """Runs a command, and returns its processor time."""
+    # glibc would otherwise give large arrays back to the kernel, which slows the native side.
+    settings = {"OPENBLAS_NUM_THREADS": "1", "MALLOC_MMAP_THRESHOLD_": str(1 << 25),
+                "MALLOC_TRIM_THRESHOLD_": str(1 << 30)}  # fmt: skip
+    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    subprocess.run(command, env=os.environ | settings, check=True)
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+
+
+def least_seconds(pythons: Sequence[Sequence[str | Path]], code: str, rounds: int) -> list[float]:
+    turns = [[seconds([*python, "-c", code]) for python in pythons] for _ in range(rounds)]
+    return [min(times) for times in zip(*turns, strict=True)]
+
+
+def process_seconds(pid: int) -> float:
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def start_seconds(bin_dir: Path, interpreter: Path) -> float:
+    """Returns all that a node spends on a task that only imports numpy."""
+    programs = Programs(bin_dir, None)
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            daemon = Daemon(programs, Path(folder, "vcpd"))
+            daemon.start()
+            node = NodeAgent(programs, Path(folder, "node"), daemon, threads=1).start()
+            with Mesh(daemon.url, daemon.token("submitter")) as mesh:
+                module, arguments = mesh.upload(interpreter), ["-c", "import numpy"]
+                mesh.run(module, *arguments)  # The node compiles the interpreter.
+                before = process_seconds(node.process.pid)
+                list(mesh.map(module, [arguments] * STARTS))
+                return (process_seconds(node.process.pid) - before) / STARTS
+        finally:
+            for process in list(programs.started):
+                programs.end(process)
+
+
+def print_row(title: str, native: float, sandbox: float) -> None:
+    print(f"{title:24}{native * 1e3:10.3f}{sandbox * 1e3:12.3f}{sandbox / native:8.2f}", flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--bin-dir", type=Path, required=True)
+    parser.add_argument("--rounds", type=int, default=3)
+    options = parser.parse_args()
+    interpreter = numpy_interpreter()
+    sandbox = [options.bin_dir / "vcp", "run", interpreter, "--"]
+    pythons: list[Sequence[str | Path]] = [[native_numpy()], sandbox]
+
+    print(f"{'':24}{'native ms':>10}{'sandbox ms':>12}{'ratio':>8}")
+    idle = least_seconds(pythons, SETUP, options.rounds + 1)  # The first run may compile.
+    for title, (statement, count) in WORK.items():
+        busy = least_seconds(
+            pythons, f"{SETUP}for _ in range({count}): {statement}", options.rounds
+        )
+        print_row(title, *((full - empty) / count for full, empty in zip(busy, idle, strict=True)))
+    [native] = least_seconds(pythons[:1], "import numpy", options.rounds)
+    print_row("start", native, start_seconds(options.bin_dir, interpreter))
+
+
+if __name__ == "__main__":
+    main()

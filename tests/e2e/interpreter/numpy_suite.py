@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Runs numpy's own tests in the sandbox, except the slow ones, and reports the share that passes.
+
+  tests/e2e/interpreter/numpy_suite.py --bin-dir build/release/bin [PATTERN...]
+
+A pattern selects test files, such as 'linalg/*', or '*' for all. The default is the files whose
+failures numpy_failures.txt lists. Exits with 1 if a test fails that it does not list.
+"""
+
+import argparse
+import json
+import subprocess
+import sys
+from collections import Counter
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent))
+
+from harness.tools.interpreters import numpy_interpreter, numpy_sources  # noqa: E402
+from harness.tools.packages import CACHE, installed  # noqa: E402
+
+TOOLS = ["pytest==8.4.2", "hypothesis==6.142.2"]
+# These test tools for compilers and type checkers, and numpy's wrappers for vector instructions.
+LEFT_OUT = ("f2py/*", "typing/*", "*/test_simd*")
+REVIEWED = ["linalg/*", "fft/*", *(f"{name}.py" for name in """
+    _core/tests/test_dtype _core/tests/test_multiarray _core/tests/test_numeric
+    _core/tests/test_ufunc _core/tests/test_umath lib/tests/test_format lib/tests/test_io
+    random/tests/test_generator_mt19937 random/tests/test_randomstate""".split())]
+FILES_PER_RUN = 8
+
+
+def install_tools():
+    place = CACHE / "numpy-suite"
+    installed(place, TOOLS, [sys.executable, "-m", "venv", "venv"],
+              [place / "venv/bin/pip", "install", "-q", "--no-compile", "--target=tools", *TOOLS],
+              [sys.executable, "-m", "compileall", "--invalidation-mode=unchecked-hash", "tools"])
+    return place / "tools"
+
+
+def run_files(command, files):
+    """Returns the outcome and message of each test. Starts again after a test that traps."""
+    outcomes = {}
+    while True:
+        ran = subprocess.run([*command, *files], input=json.dumps(list(outcomes)), text=True,
+                             capture_output=True, check=False)
+        reports = [json.loads(line[5:]) for line in ran.stdout.splitlines() if line[:5] == "test "]
+        outcomes |= {name: (outcome, message) for name, outcome, message in reports}
+        if ran.returncode == 0:
+            return outcomes
+        trapped = [name for name, (outcome, _) in outcomes.items() if outcome == "started"]
+        log = " ".join(ran.stderr.split())[-300:]
+        if not trapped:
+            sys.exit(f"FAILED: pytest on {' '.join(files)}: {ran.stdout[-2000:]} {log}")
+        outcomes |= dict.fromkeys(trapped, ("failed", log))
+        files = files[files.index(trapped[0].partition("::")[0]):]
+
+
+def selected_files(patterns):
+    files = (str(path.relative_to(numpy_sources())) for path in numpy_sources().rglob("test_*.py"))
+    return sorted(file for file in files if matches(file, patterns) and not matches(file, LEFT_OUT))
+
+
+def matches(name, patterns):
+    return any(fnmatchcase(name, pattern) for pattern in patterns)
+
+
+def is_known(name, message):
+    if "::" not in name:  # A file that cannot be imported would hide all its tests.
+        return False
+    lines = (HERE / "numpy_failures.txt").read_text().splitlines()
+    return matches(f"{name}: {message}", (line for line in lines if line[:1] != "#"))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--bin-dir", type=Path, required=True)
+    parser.add_argument("patterns", nargs="*", default=REVIEWED)
+    options = parser.parse_args()
+    command = [options.bin_dir / "vcp", "run", numpy_interpreter(), "--input", "-",
+               "--file", f"tools={install_tools()}", "--file", f"site/numpy={numpy_sources()}",
+               "--scratch-mb", "1024", "--memory-mb", "4000",
+               "--", "-c", (HERE / "numpy_suite_guest.py").read_text()]
+    total, unknown = Counter(), 0
+    files = selected_files(options.patterns)
+    for batch in (files[i:i + FILES_PER_RUN] for i in range(0, len(files), FILES_PER_RUN)):
+        outcomes = run_files(command, batch)
+        counts = Counter(outcome for outcome, _ in outcomes.values())
+        total += counts
+        print(f"{batch[0]} to {batch[-1]}: {dict(counts)}", flush=True)
+        for name, (outcome, message) in outcomes.items():
+            if outcome == "failed" and not is_known(name, message):
+                unknown += 1
+                print(f"FAILED: {name}: {message}", flush=True)
+    ran = total["passed"] + total["failed"]
+    if ran == 0:
+        sys.exit("no test ran")
+    print(f"{total['passed']} of {ran} passed ({total['passed'] / ran:.2%}), and "
+          f"{total['skipped']} were skipped; {unknown} failures are not listed")
+    sys.exit(1 if unknown else 0)
+
+
+if __name__ == "__main__":
+    main()

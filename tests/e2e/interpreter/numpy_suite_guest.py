@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs some of numpy's test files inside the sandbox, for numpy_suite.py.
+
+Standard input lists the tests to leave out. Each report is a line on standard output.
+"""
+
+import importlib
+import json
+import os
+import sys
+
+sys.path += ["/tools", "/site"]
+
+import numpy.testing._private.utils  # noqa: E402
+import pytest  # noqa: E402
+
+DONE = set(json.load(sys.stdin))
+FILES = [f"/site/numpy/{file}" for file in sys.argv[1:]]
+
+
+def tell(name, outcome, message=""):
+    os.write(1, f"\ntest {json.dumps([name, outcome, message])}\n".encode())
+
+
+class Reporter:
+    def pytest_collection_modifyitems(self, items):
+        # Once capfd has failed, pytest fails all later tests too.
+        unable = {item.nodeid for item in items if "capfd" in item.fixturenames}
+        for name in unable:
+            tell(name, "failed", "capfd needs os.dup2")
+        left_out = DONE | unable
+        items[:] = [item for item in items if item.nodeid not in left_out]
+
+    def pytest_runtest_logstart(self, nodeid):
+        tell(nodeid, "started")
+
+    def pytest_runtest_logreport(self, report):
+        if report.when == "call" or not report.passed:
+            self.pytest_collectreport(report, always=True)
+
+    def pytest_collectreport(self, report, always=False):
+        if always or not report.passed:
+            message = " ".join(report.longreprtext.split())[-300:] if report.failed else ""
+            tell(report.nodeid, report.outcome, message)
+
+
+os.getuid = lambda: 0  # pytest needs these for its temporary folders.
+os.chmod = lambda *_, **__: None
+sys.modules["mmap"] = type(sys)("mmap")  # Some files import it for a few of their tests.
+# On WebAssembly numpy skips its tests of floating-point errors, which should pass here.
+numpy.testing.IS_WASM = numpy.testing._private.utils.IS_WASM = False
+# The interpreter has no tests, so its packages must find them among the files.
+for package in ("", *"_core fft lib linalg ma matrixlib polynomial random testing".split()):
+    module = importlib.import_module(f"numpy.{package}".rstrip("."))
+    module.__path__.append(f"/site/numpy/{package}".rstrip("/"))
+    module.__file__ = f"{module.__path__[-1]}/__init__.py"
+sys.modules["numpy.conftest"] = conftest = type(sys)("numpy.conftest")
+importlib.import_module("numpy.core").__file__ = "core.py"  # hypothesis asks every module for it.
+conftest.__file__ = "/site/numpy/conftest.py"
+exec(compile(open(conftest.__file__).read(), conftest.__file__, "exec"), vars(conftest))
+
+status = pytest.main(
+    [*FILES, "--rootdir=/site/numpy", "-m", "not slow", "-qq", "--capture=sys",
+     "--assert=plain", "--tb=native", "--no-summary", "-Werror", "-Wignore::pytest.PytestWarning",
+     "-Wignore:the matrix subclass is not", "-Wignore:Importing from numpy.matlib",
+     "--continue-on-collection-errors", "--log-file=/tmp/log", "--basetemp=/tmp/pytest",
+     "-p", "no:cacheprovider", "-p", "no:faulthandler", "--disable-plugin-autoload"], [Reporter()])
+sys.exit(status if status in (pytest.ExitCode.INTERNAL_ERROR, pytest.ExitCode.USAGE_ERROR) else 0)
