@@ -206,6 +206,8 @@ step_science() {
   local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin")
   build release vcpd vcp vcp-node
   "$python" -B -m pytest -q "$tests/test_numpy.py" "${programs[@]}"
+  "$python" -B "$tests/numpy_suite.py" "${programs[@]}"
+  "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
 }
 
 step_models() {
