@@ -270,6 +270,8 @@ void append_csv(std::string& out, const std::vector<std::string>& cells) {
     if (i > 0) out.push_back(',');
     append_csv_cell(out, cells[i]);
   }
+  // A blank line would be skipped when it is read.
+  if (cells.size() == 1 && cells.front().empty()) out.append(R"("")");
   out.push_back('\n');
 }
 
