@@ -29,6 +29,7 @@ from .tables import Table
 from .waiting import AsyncTask
 from .work import Stream
 
+A = TypeVar("A")
 P = ParamSpec("P")
 T = TypeVar("T")
 
@@ -189,83 +190,70 @@ def _streaming(
     return call
 
 
-def _of_sets(
-    method: Callable[Concatenate[AsyncSets, P], Coroutine[Any, Any, T]],
-) -> Callable[Concatenate[Sets, P], T]:
+class _Part(Generic[A]):
+    """The blocking form of a part of AsyncMesh, such as its sets."""
+
+    _loop: Loop
+    _part: A
+
+
+def _of_part(
+    method: Callable[Concatenate[A, P], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate[_Part[A], P], T]:
     @functools.wraps(method)
-    def call(self: Sets, /, *args: P.args, **options: P.kwargs) -> T:
-        return self._loop.run(method(self._sets, *args, **options))
+    def call(self: _Part[A], /, *args: P.args, **options: P.kwargs) -> T:
+        return self._loop.run(method(self._part, *args, **options))
 
     return call
 
 
-class Sets:
+class Sets(_Part[AsyncSets]):
     __doc__ = AsyncSets.__doc__
 
     def __init__(self, loop: Loop, sets: AsyncSets) -> None:
         self._loop = loop
-        self._sets = sets
+        self._part = sets
 
-    submit = _of_sets(AsyncSets.submit)
-    sweep = _of_sets(AsyncSets.sweep)
-    list: Callable[..., Table[SetInfo]] = _of_sets(AsyncSets.list)
-    get = _of_sets(AsyncSets.get)
-    wait = _of_sets(AsyncSets.wait)
-    cancel = _of_sets(AsyncSets.cancel)
-    retry = _of_sets(AsyncSets.retry)
-    retry_with_dependents = _of_sets(AsyncSets.retry_with_dependents)
-    table = _of_sets(AsyncSets.table)
-    delete = _of_sets(AsyncSets.delete)
-    delete_many = _of_sets(AsyncSets.delete_many)
+    submit = _of_part(AsyncSets.submit)
+    sweep = _of_part(AsyncSets.sweep)
+    list: Callable[..., Table[SetInfo]] = _of_part(AsyncSets.list)
+    get = _of_part(AsyncSets.get)
+    wait = _of_part(AsyncSets.wait)
+    cancel = _of_part(AsyncSets.cancel)
+    retry = _of_part(AsyncSets.retry)
+    retry_with_dependents = _of_part(AsyncSets.retry_with_dependents)
+    table = _of_part(AsyncSets.table)
+    delete = _of_part(AsyncSets.delete)
+    delete_many = _of_part(AsyncSets.delete_many)
 
     def tasks(self, /, id: str, status: str | None = None) -> Iterator[TaskInfo]:
         """Yields a set's tasks and their results in order, optionally filtered by status."""
-        return self._loop.iterate(self._sets.tasks(id, status))
+        return self._loop.iterate(self._part.tasks(id, status))
 
 
-def _of_blobs(
-    method: Callable[Concatenate[AsyncBlobs, P], Coroutine[Any, Any, T]],
-) -> Callable[Concatenate[Blobs, P], T]:
-    @functools.wraps(method)
-    def call(self: Blobs, /, *args: P.args, **options: P.kwargs) -> T:
-        return self._loop.run(method(self._blobs, *args, **options))
-
-    return call
-
-
-class Blobs:
+class Blobs(_Part[AsyncBlobs]):
     __doc__ = AsyncBlobs.__doc__
 
     def __init__(self, loop: Loop, blobs: AsyncBlobs) -> None:
         self._loop = loop
-        self._blobs = blobs
+        self._part = blobs
 
-    list: Callable[..., Table[BlobInfo]] = _of_blobs(AsyncBlobs.list)
-    delete = _of_blobs(AsyncBlobs.delete)
-    delete_orphaned = _of_blobs(AsyncBlobs.delete_orphaned)
-    delete_unused = _of_blobs(AsyncBlobs.delete_unused)
-
-
-def _of_models(
-    method: Callable[Concatenate[AsyncModels, P], Coroutine[Any, Any, T]],
-) -> Callable[Concatenate[Models, P], T]:
-    @functools.wraps(method)
-    def call(self: Models, /, *args: P.args, **options: P.kwargs) -> T:
-        return self._loop.run(method(self._models, *args, **options))
-
-    return call
+    list: Callable[..., Table[BlobInfo]] = _of_part(AsyncBlobs.list)
+    delete = _of_part(AsyncBlobs.delete)
+    delete_orphaned = _of_part(AsyncBlobs.delete_orphaned)
+    delete_unused = _of_part(AsyncBlobs.delete_unused)
 
 
-class Models:
+class Models(_Part[AsyncModels]):
     __doc__ = AsyncModels.__doc__
 
     def __init__(self, loop: Loop, models: AsyncModels) -> None:
         self._loop = loop
-        self._models = models
+        self._part = models
 
-    embed = _of_models(AsyncModels.embed)
-    classify = _of_models(AsyncModels.classify)
-    generate = _of_models(AsyncModels.generate)
+    embed = _of_part(AsyncModels.embed)
+    classify = _of_part(AsyncModels.classify)
+    generate = _of_part(AsyncModels.generate)
 
 
 class Mesh:
