@@ -120,7 +120,7 @@ class Work:
         if self._python is not None:
             return await self.upload(self._python)
         if wanted is not PLAIN and await self.delivery.lacks_numpy():
-            # The tasks would wait for ever, even if they never reach their import.
+            # No node could take these tasks, even those that never execute the import.
             missing = ", ".join(sorted(wanted.provides))
             warn(f"functions run without {missing} until a node is upgraded from release 0.2.0")
             wanted = PLAIN
