@@ -71,12 +71,21 @@ build_cpython() {
 
 fetch_time_zones() {
   rm -f tzdata-*.whl
-  from_pypi download "$here/requirements.txt"
+  from_pypi download "$here/time-zones.txt"
 }
 
-# freeze OUT [FOLDER...]: compiles the standard library and the folders' modules for start.c.
+install_engine() {
+  from_pypi install "$here/requirements.txt" --only-binary :all:
+}
+
+# freeze OUT [FOLDER...]: compiles the standard library and the folders' modules for main.c.
 freeze() {
   "$native" "$here/freeze.py" "$1" python/Lib tzdata-*.whl "$here/library" "${@:2}"
+}
+
+# take_snapshot MODULE: initialises the linked module, which gives the finished interpreter.
+take_snapshot() {
+  environment/bin/python -B "$here/snapshot.py" "$1" "$target/module.wasm"
 }
 
 # Sets $cpython to the arguments with which $cc compiles and links a program that embeds CPython.
@@ -88,7 +97,8 @@ build_python() {
     once native build_native_python
   fi
   once environment make_environment "$python"
-  once time-zones fetch_time_zones "$here/requirements.txt"
+  once time-zones fetch_time_zones "$here/time-zones.txt"
+  once engine install_engine "$here/requirements.txt" steps/environment
   once sqlite join_sqlite
   # CPython's configure script leaves the other cores idle.
   once "$target-libraries" build_libraries "$here/sqlite.h" &
@@ -98,5 +108,6 @@ build_python() {
   wait $libraries
   cpython=(-Wno-c23-extensions -Wno-unused-command-line-argument "-I$target" -Ipython/Include
     "$target"/{libpython3.11.a,Modules/expat/*.o,Modules/_decimal/libmpdec/*.o,libraries.a}
-    -lwasi-emulated-{signal,getpid,process-clocks} -ldl -lm)
+    -lwasi-emulated-{signal,getpid,process-clocks} -ldl -lm -nostartfiles
+    "-Wl,--stack-first,--export=__stack_high,--wrap=Py_FinalizeEx")
 }

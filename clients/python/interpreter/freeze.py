@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compiles Python modules into two files that start.c includes.
+"""Compiles Python modules into two files that main.c includes.
 
     python3.11 freeze.py OUT STANDARD_LIBRARY TZDATA_WHEEL [FOLDER...]
 

@@ -92,7 +92,7 @@ link_with_numpy() {
   freeze "$target" "$here/with_numpy/library" "$target/site"
   rm -rf "$target/own" && mkdir "$target/own"
   local source flags
-  for source in "$here"/start.c "$here"/with_numpy/*.c; do
+  for source in "$here"/main.c "$here"/with_numpy/*.c; do
     flags=-msimd128
     [ "${source##*/}" != memory.c ] || flags='-fno-builtin -mbulk-memory'
     $cc -O2 -DNDEBUG $flags -Wno-{c23-extensions,macro-redefined} "--embed-dir=$target" "-I$target" -Ipython/Include \
@@ -100,12 +100,11 @@ link_with_numpy() {
       -c "$source" -o "$target/own/$(basename "$source" .c).o"
   done
   # shellcheck disable=SC2046
-  $cc -nostartfiles "$target"/own/*.o "@$target/objects" $(wraps "$target"/own/*.o) \
+  $cc "$target"/own/*.o "@$target/objects" $(wraps "$target"/own/*.o) \
     -lc-printscan-long-double "${cpython[@]}" -lc++ -lc++abi -o "$target/wide.wasm" \
-    -Wl,-z,stack-size=8388608,--stack-first,--export=__stack_high \
-    -Wl,--strip-debug,--compress-relocations,--fatal-warnings
-  environment/bin/python -B "$here/with_numpy/lower.py" "$target"/{wide,narrow}.wasm
-  environment/bin/python -B "$here/with_numpy/snapshot.py" "$target"/{narrow,module}.wasm
+    -Wl,-z,stack-size=8388608,--strip-debug,--compress-relocations,--fatal-warnings
+  PYTHONPATH=$here environment/bin/python -B "$here/with_numpy/lower.py" "$target"/{wide,narrow}.wasm
+  take_snapshot "$target/narrow.wasm"
 }
 
 build_with_numpy() {

@@ -22,8 +22,6 @@ build_libc() {
   sed -i -E '/PTR|SIZE_MAX/s/INT32/INT64/' wasi-libc/libc-top-half/musl/arch/wasm32/bits/stdint.h
   echo '#define a_cas_p(p, t, s) __sync_val_compare_and_swap((void**)(p), t, s)' \
     >>wasi-libc/libc-top-half/musl/arch/wasm32/atomic_arch.h
-  # A task reads its directories after the snapshot was taken.
-  sed -i 's/^static \(void __wasilibc_populate_preopens\)/\1/' wasi-libc/libc-bottom-half/sources/preopens.c
   make --quiet -j "$jobs" -C wasi-libc startup_files libc CC=clang-19 AR=llvm-ar-19 \
     TARGET_TRIPLE=wasm64-wasi MULTIARCH_TRIPLE=wasm64-wasi SYSROOT="$work/sysroot" \
     EXTRA_CFLAGS="-O2 -DNDEBUG -w -ffile-prefix-map=$work=."

@@ -9,42 +9,33 @@ import gc
 import importlib
 import io
 import os
-import random
 import sys
 import warnings
-from importlib.machinery import BuiltinImporter, ModuleSpec
+from importlib.machinery import BuiltinImporter
 from types import ModuleType
 
-# These take no time to import in a task. The first ones are needed to call a function.
+# These take no time to import in a task. `random` is missing, because it would have to be seeded
+# for every task.
 PRELOADED = """
-    base64 dataclasses datetime decimal json linecache pickle traceback typing zlib
-    numpy.ctypeslib numpy.fft numpy.linalg numpy.ma numpy.polynomial numpy.random numpy.rec
+    __future__ _json base64 bisect collections dataclasses datetime functools hashlib heapq
+    itertools json linecache math pickle re traceback typing zlib
     """.split()
 
 
-class ExtensionFinder:
-    """Finds built-in modules inside packages, which Python 3.11 does not look for."""
-
-    @staticmethod
-    def find_spec(name: str, *_: object) -> ModuleSpec | None:
-        return BuiltinImporter.find_spec(name)
-
-
-def prepare() -> object:
-    """Imports the modules of the snapshot. Returns the capsule of numpy's global generator."""
-    sys.meta_path.insert(0, ExtensionFinder)
-    # numpy works without ctypes, but would try to use our stand-in.
-    sys.modules["ctypes"] = None  # type: ignore[assignment]
+def preload() -> None:
     for name in PRELOADED:
         importlib.import_module(name)
-    sys.modules["numpy"].__file__ = "<frozen>/numpy/__init__.py"  # numpy.testing needs a name.
-    del sys.modules["ctypes"], sys.modules["__main__"]
+    # The compiler creates the types of syntax trees when it is first used.
+    compile("", "", "exec")
+
+
+def seal() -> None:
+    """Ends the preparation. Whatever is created from now on belongs to a task."""
+    del sys.modules["__main__"]
     sys.modules[__name__] = sys.modules.pop(__name__)  # The task's modules follow this one.
-    sys.modules["numpy.random"].seed(0)  # This drops the seed sequence, which tasks would share.
     # A collection that visited these objects would make each task copy all their pages.
     gc.collect()
     gc.freeze()
-    return sys.modules["numpy.random"].get_bit_generator().capsule
 
 
 def text_stream(
@@ -59,7 +50,9 @@ def text_stream(
     return stream
 
 
-def resume(environment: list[bytes], buffered: int, encoding: str, errors: str) -> None:
+def resume(
+    environment: list[bytes], buffered: int, encoding: str, errors: str, traced_frames: int
+) -> None:
     """Gives the interpreter the task's environment, streams, options and random numbers."""
     for entry in environment:
         name, _, value = entry.partition(b"=")
@@ -70,9 +63,14 @@ def resume(environment: list[bytes], buffered: int, encoding: str, errors: str) 
         setattr(sys, name_of_stream, stream)
         setattr(sys, f"__{name_of_stream}__", stream)
     warnings._processoptions(sys.warnoptions)  # type: ignore[attr-defined]
+    if sys.flags.int_max_str_digits >= 0:
+        sys.set_int_max_str_digits(sys.flags.int_max_str_digits)
+    if traced_frames:
+        importlib.import_module("tracemalloc").start(traced_frames)
     main = sys.modules["__main__"] = ModuleType("__main__")
     vars(main).update(__builtins__=builtins, __loader__=BuiltinImporter, __annotations__={})
-    random.seed()
+    if random := sys.modules.get("random"):  # A package has imported it.
+        random.seed()
 
 
 def flush_files() -> None:
