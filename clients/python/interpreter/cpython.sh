@@ -85,11 +85,11 @@ freeze() {
 
 # take_snapshot MODULE: initialises the linked module, which gives the finished interpreter.
 take_snapshot() {
-  environment/bin/python -B "$here/snapshot.py" "$1" "$target/module.wasm"
+  environment/bin/python -B "$here/snapshot.py" "$1" "$target/$module"
 }
 
-# Sets $cpython to the arguments with which $cc compiles and links a program that embeds CPython.
-build_python() {
+# Gets the sources and tools that all interpreters need.
+prepare_python() {
   fetch_sources
   native=/usr/bin/python3.11
   if [ ! -x $native ]; then
@@ -100,6 +100,10 @@ build_python() {
   once time-zones fetch_time_zones "$here/time-zones.txt"
   once engine install_engine "$here/requirements.txt" steps/environment
   once sqlite join_sqlite
+}
+
+# Sets $cpython to the arguments with which $cc compiles and links a program that embeds CPython.
+build_python() {
   # CPython's configure script leaves the other cores idle.
   once "$target-libraries" build_libraries "$here/sqlite.h" &
   local libraries=$!

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs numpy's own tests in the sandbox, except the slow ones, and reports the share that passes.
 
-  tests/e2e/interpreter/numpy_suite.py --bin-dir build/release/bin [PATTERN...]
+  tests/e2e/interpreter/numpy_suite.py --bin-dir build/release/bin [--pandas] [PATTERN...]
 
-A pattern selects test files, such as 'linalg/*', or '*' for all. The default is the files whose
-failures numpy_failures.txt lists. Exits with 1 if a test fails that it does not list.
+A pattern selects test files, such as 'linalg/*'. The default is all of numpy's, or with --pandas a
+sample of pandas'. Exits with 1 if a test fails that PACKAGE_failures.txt does not list.
 """
 
 import argparse
@@ -19,16 +19,19 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 
-from harness.tools.interpreters import numpy_interpreter, numpy_sources  # noqa: E402
+from harness.tools import interpreters  # noqa: E402
 from harness.tools.packages import CACHE, installed  # noqa: E402
 
 TOOLS = ["pytest==8.4.2", "hypothesis==6.142.2"]
 # These test tools for compilers and type checkers, and numpy's wrappers for vector instructions.
 LEFT_OUT = ("f2py/*", "typing/*", "*/test_simd*")
-REVIEWED = ["linalg/*", "fft/*", *(f"{name}.py" for name in """
-    _core/tests/test_dtype _core/tests/test_multiarray _core/tests/test_numeric
-    _core/tests/test_ufunc _core/tests/test_umath lib/tests/test_format lib/tests/test_io
-    random/tests/test_generator_mt19937 random/tests/test_randomstate""".split())]
+# pandas has over 150,000 tests. These files use each of its larger extension modules.
+PANDAS_SAMPLE = [f"tests/{name}.py" for name in """
+    frame/test_query_eval groupby/test_groupby groupby/test_libgroupby indexes/interval/test_interval_tree
+    indexes/test_engines io/json/test_ujson io/parser/test_c_parser_only libs/test_* arrays/sparse/test_libsparse
+    reshape/merge/test_merge resample/test_resample_api scalar/timestamp/test_timestamp
+    scalar/period/test_period test_algos test_nanops tslibs/test_* window/test_rolling
+    """.split()]
 FILES_PER_RUN = 8
 
 
@@ -58,8 +61,8 @@ def run_files(command, files):
         files = files[files.index(trapped[0].partition("::")[0]):]
 
 
-def selected_files(patterns):
-    files = (str(path.relative_to(numpy_sources())) for path in numpy_sources().rglob("test_*.py"))
+def selected_files(sources, patterns):
+    files = (str(path.relative_to(sources)) for path in sources.rglob("test_*.py"))
     return sorted(file for file in files if matches(file, patterns) and not matches(file, LEFT_OUT))
 
 
@@ -67,31 +70,36 @@ def matches(name, patterns):
     return any(fnmatchcase(name, pattern) for pattern in patterns)
 
 
-def is_known(name, message):
+def is_known(package, name, message):
     if "::" not in name:  # A file that cannot be imported would hide all its tests.
         return False
-    lines = (HERE / "numpy_failures.txt").read_text().splitlines()
+    lines = (HERE / f"{package}_failures.txt").read_text().splitlines()
     return matches(f"{name}: {message}", (line for line in lines if line[:1] != "#"))
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--bin-dir", type=Path, required=True)
-    parser.add_argument("patterns", nargs="*", default=REVIEWED)
+    parser.add_argument("--pandas", action="store_true")
+    parser.add_argument("patterns", nargs="*")
     options = parser.parse_args()
-    command = [options.bin_dir / "vcp", "run", numpy_interpreter(), "--input", "-",
-               "--file", f"tools={install_tools()}", "--file", f"site/numpy={numpy_sources()}",
+    package, interpreter, default = (
+        ("pandas", interpreters.pandas_interpreter(), PANDAS_SAMPLE) if options.pandas
+        else ("numpy", interpreters.numpy_interpreter(), ["*"]))
+    sources = interpreters.package_sources(package)
+    command = [options.bin_dir / "vcp", "run", interpreter, "--input", "-",
+               "--file", f"tools={install_tools()}", "--file", f"site/{package}={sources}",
                "--scratch-mb", "1024", "--memory-mb", "4000",
-               "--", "-c", (HERE / "numpy_suite_guest.py").read_text()]
+               "--", "-c", (HERE / "numpy_suite_guest.py").read_text(), package]
     total, unknown = Counter(), 0
-    files = selected_files(options.patterns)
+    files = selected_files(sources, options.patterns or default)
     for batch in (files[i:i + FILES_PER_RUN] for i in range(0, len(files), FILES_PER_RUN)):
         outcomes = run_files(command, batch)
         counts = Counter(outcome for outcome, _ in outcomes.values())
         total += counts
         print(f"{batch[0]} to {batch[-1]}: {dict(counts)}", flush=True)
         for name, (outcome, message) in outcomes.items():
-            if outcome == "failed" and not is_known(name, message):
+            if outcome == "failed" and not is_known(package, name, message):
                 unknown += 1
                 print(f"FAILED: {name}: {message}", flush=True)
     ran = total["passed"] + total["failed"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs some of numpy's test files inside the sandbox, for numpy_suite.py.
+"""Runs some test files of numpy or pandas inside the sandbox, for numpy_suite.py.
 
 Standard input lists the tests to leave out. Each report is a line on standard output.
 """
@@ -15,7 +15,14 @@ import numpy.testing._private.utils  # noqa: E402
 import pytest  # noqa: E402
 
 DONE = set(json.load(sys.stdin))
-FILES = [f"/site/numpy/{file}" for file in sys.argv[1:]]
+PACKAGE = sys.argv[1]
+FILES = [f"/site/{PACKAGE}/{file}" for file in sys.argv[2:]]
+# The packages that have a folder of tests, and the options for pytest.
+PARENTS, OPTIONS = {
+    "numpy": (["", *"_core fft lib linalg ma matrixlib polynomial random testing".split()],
+              ["-Wignore:the matrix subclass is not", "-Wignore:Importing from numpy.matlib"]),
+    "pandas": ([""], ["--no-strict-data-files"]),
+}[PACKAGE]
 
 
 def tell(name, outcome, message=""):
@@ -46,23 +53,22 @@ class Reporter:
 
 os.getuid = lambda: 0  # pytest needs these for its temporary folders.
 os.chmod = lambda *_, **__: None
-sys.modules["mmap"] = type(sys)("mmap")  # Some files import it for a few of their tests.
+sys.modules.setdefault("mmap", type(sys)("mmap"))  # Some files import it for a few of their tests.
 # On WebAssembly numpy skips its tests of floating-point errors, which should pass here.
 numpy.testing.IS_WASM = numpy.testing._private.utils.IS_WASM = False
 # The interpreter has no tests, so its packages must find them among the files.
-for package in ("", *"_core fft lib linalg ma matrixlib polynomial random testing".split()):
-    module = importlib.import_module(f"numpy.{package}".rstrip("."))
-    module.__path__.append(f"/site/numpy/{package}".rstrip("/"))
+for parent in PARENTS:
+    module = importlib.import_module(f"{PACKAGE}.{parent}".rstrip("."))
+    module.__path__.append(f"/site/{PACKAGE}/{parent}".rstrip("/"))
     module.__file__ = f"{module.__path__[-1]}/__init__.py"
-sys.modules["numpy.conftest"] = conftest = type(sys)("numpy.conftest")
+sys.modules[f"{PACKAGE}.conftest"] = conftest = type(sys)(f"{PACKAGE}.conftest")
 importlib.import_module("numpy.core").__file__ = "core.py"  # hypothesis asks every module for it.
-conftest.__file__ = "/site/numpy/conftest.py"
+conftest.__file__ = f"/site/{PACKAGE}/conftest.py"
 exec(compile(open(conftest.__file__).read(), conftest.__file__, "exec"), vars(conftest))
 
 status = pytest.main(
-    [*FILES, "--rootdir=/site/numpy", "-m", "not slow", "-qq", "--capture=sys",
+    [*FILES, f"--rootdir=/site/{PACKAGE}", "-m", "not slow", "-qq", "--capture=sys",
      "--assert=plain", "--tb=native", "--no-summary", "-Werror", "-Wignore::pytest.PytestWarning",
-     "-Wignore:the matrix subclass is not", "-Wignore:Importing from numpy.matlib",
-     "--continue-on-collection-errors", "--log-file=/tmp/log", "--basetemp=/tmp/pytest",
+     *OPTIONS, "--continue-on-collection-errors", "--log-file=/tmp/log", "--basetemp=/tmp/pytest",
      "-p", "no:cacheprovider", "-p", "no:faulthandler", "--disable-plugin-autoload"], [Reporter()])
 sys.exit(status if status in (pytest.ExitCode.INTERNAL_ERROR, pytest.ExitCode.USAGE_ERROR) else 0)

@@ -4,7 +4,7 @@
     python3 collect.py BUILD OUT JOBS
 
 Meson would link shared libraries, which WASI lacks. This writes three things into OUT instead:
-`objects` lists the linker's inputs, `extensions.inc` names the modules for main.c, and `site/` has
+`objects` lists the linker's inputs, `extensions.inc` names the modules for packages.c, and `site/` has
 the package's Python files and tests.
 """
 
@@ -44,7 +44,7 @@ def main(build: Path, out: Path, jobs: str) -> None:
     }
     # Modules compile some sources again, such as all of LAPACK. One object of each name is enough.
     inputs = {Path(one).name: one for file in modules.values() for one in link_inputs(build, file)}
-    del inputs["src_common_python_xerbla.c.o"]  # LAPACK has the same error handler.
+    inputs.pop("src_common_python_xerbla.c.o", None)  # LAPACK has the same error handler.
     python = [(source, place) for source, place in files if place.suffix not in (".so", ".a")]
     generated = [str(path.relative_to(build)) for path, _ in python if path.is_relative_to(build)]
     ninja = ["ninja", "-C", str(build), "-j", jobs, *inputs.values()]
@@ -52,11 +52,12 @@ def main(build: Path, out: Path, jobs: str) -> None:
         [*ninja, *(name for name in generated if not (build / name).exists())], check=True
     )
 
+    shutil.rmtree(out, ignore_errors=True)
+    out.mkdir()
     archives_last = sorted(inputs.values(), key=lambda name: name.endswith(".a"))
     (out / "objects").write_text("".join(f"{build / name}\n" for name in archives_last))
     table = [f'EXTENSION("{".".join(parts)}", PyInit_{parts[-1]})\n' for parts in modules]
     (out / "extensions.inc").write_text("".join(table))
-    shutil.rmtree(out / "site", ignore_errors=True)
     for source, place in python:
         copy = out / "site" / place
         if source.is_dir():

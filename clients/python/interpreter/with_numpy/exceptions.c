@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The C++ library here cannot throw. numpy throws only when its FFT runs out of memory.
+// The C++ library here cannot throw. numpy's FFT and pandas' rolling windows throw only when they
+// run out of memory.
 #include <stdio.h>
 #include <stdlib.h>
 
 _Noreturn static void fail(void) {
-  fputs("numpy cannot continue after a C++ exception; it probably ran out of memory\n", stderr);
+  fputs("Python cannot continue after a C++ exception; it probably ran out of memory\n", stderr);
   abort();
 }
 

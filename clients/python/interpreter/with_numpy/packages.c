@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Adds numpy to the interpreter. The module `_snapshot_packages` has the Python half.
+// Adds numpy and the other packages to the interpreter. The module `_snapshot_packages` has the
+// Python half.
 #include "../packages.h"
 
 #include <numpy/random/bitgen.h>

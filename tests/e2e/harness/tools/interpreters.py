@@ -17,6 +17,8 @@ ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
 NOT_THE_PINNED_BYTES = 3  # The exit status of a successful build with tools other than Debian 12's.
 BUILD_SECONDS = 3600
+PLAIN_INPUTS = ["*", "library/**/*"]
+NUMPY_INPUTS = [*PLAIN_INPUTS, "with_numpy/**/*", "../../c/*"]
 
 
 def python_interpreter():
@@ -25,17 +27,22 @@ def python_interpreter():
     The package accepts its bundled copy only if it has the pinned SHA-256. To avoid depending on
     the tools that built it, pass the path as `Mesh(python=...)` or in VCP_PYTHON.
     """
-    return _build_python("python.wasm", ["*", "library/**/*"])
+    return _build_python("python.wasm", PLAIN_INPUTS)
 
 
 def numpy_interpreter():
     """Does the same as python_interpreter for the interpreter with numpy."""
-    return _build_python("python-numpy.wasm", ["**/*", "../../c/*"], "--numpy")
+    return _build_python("python-numpy.wasm", NUMPY_INPUTS, "--numpy")
 
 
-def numpy_sources():
-    """Returns the folder with the Python files and tests of that interpreter's numpy."""
-    return CACHE / "interpreter" / "wasm64" / "site" / "numpy"
+def pandas_interpreter():
+    """Does the same for the interpreter with pandas."""
+    return _build_python("python-pandas.wasm", [*NUMPY_INPUTS, "with_pandas/**/*"], "--pandas")
+
+
+def package_sources(name):
+    """Returns the folder with the Python files and tests of an interpreter's numpy or pandas."""
+    return CACHE / "interpreter" / "wasm64" / name / "site" / name
 
 
 def native_numpy():
@@ -56,7 +63,7 @@ def javascript_interpreter():
 
 def _build_python(name, inputs, *options):
     work = CACHE / "interpreter"
-    with locked(work):
+    with locked(work / name):  # The build has its own locks for what the interpreters share.
         built = _build(ROOT / "clients" / "python" / "interpreter", inputs, work, name, *options,
                        statuses=(0, NOT_THE_PINNED_BYTES))
         packaged = PACKAGE / name

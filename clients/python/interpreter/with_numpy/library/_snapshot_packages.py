@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Imports numpy for the interpreter's snapshot."""
+"""Imports numpy, and pandas if it is present, for the interpreter's snapshot."""
 
-import importlib
+import importlib.util
 import sys
 from importlib.machinery import BuiltinImporter, ModuleSpec
 
@@ -26,6 +26,8 @@ def preload() -> object:
     for name in PRELOADED:
         importlib.import_module(name)
     del sys.modules["ctypes"]
+    if importlib.util.find_spec("_snapshot_pandas"):
+        importlib.import_module("_snapshot_pandas")
     sys.modules["numpy"].__file__ = "<frozen>/numpy/__init__.py"  # numpy.testing needs a name.
     sys.modules["numpy.random"].seed(0)  # This drops the seed sequence, which tasks would share.
     return sys.modules["numpy.random"].get_bit_generator().capsule
