@@ -80,7 +80,15 @@ install_engine() {
 
 # freeze OUT [FOLDER...]: compiles the standard library and the folders' modules for main.c.
 freeze() {
-  "$native" "$here/freeze.py" "$1" python/Lib tzdata-*.whl "$here/library" "${@:2}"
+  "$native" "$here/freeze.py" "$1" python/Lib tzdata-*.whl "$here/library" "$target/calls" "${@:2}"
+}
+
+# The package itself needs libraries, so this imports only its folder `calls`.
+write_call_runtime() {
+  mkdir -p "$target/calls"
+  "$native" -B -c 'import sys; sys.path.append(sys.argv[1])
+from calls.runtime import runtime
+sys.stdout.buffer.write(runtime())' "$package" >"$target/calls/_ambient_vcp.py"
 }
 
 # take_snapshot MODULE: initialises the linked module, which gives the finished interpreter.
@@ -102,7 +110,8 @@ prepare_python() {
   once sqlite join_sqlite
 }
 
-# Sets $cpython to the arguments with which $cc compiles and links a program that embeds CPython.
+# Sets $cpython to the arguments with which $cc compiles and links a program that embeds CPython,
+# and $python_inputs to the files that such a program depends on.
 build_python() {
   # CPython's configure script leaves the other cores idle.
   once "$target-libraries" build_libraries "$here/sqlite.h" &
@@ -110,8 +119,10 @@ build_python() {
   [ "$jobs" != 1 ] || wait $libraries
   once "$target-cpython" build_cpython "$here/config.site"
   wait $libraries
+  write_call_runtime
   cpython=(-Wno-c23-extensions -Wno-unused-command-line-argument "-I$target" -Ipython/Include
     "$target"/{libpython3.11.a,Modules/expat/*.o,Modules/_decimal/libmpdec/*.o,libraries.a}
     -lwasi-emulated-{signal,getpid,process-clocks} -ldl -lm -nostartfiles
     "-Wl,--stack-first,--export=__stack_high,--wrap=Py_FinalizeEx")
+  python_inputs=("$here"/*.{c,h,py,sh,txt} "$here"/library/{,*/}*.py "$target"/calls/*.py)
 }

@@ -21,7 +21,7 @@ from typing import NamedTuple
 import pytest
 
 import ambient_vcp
-from ambient_vcp.calls.loader import IN_INPUT
+from ambient_vcp.calls.runtime import arguments
 from ambient_vcp.interpreter import FILE, SHA256
 from harness.calls.sources import OTHER_MEANING, SAME_MEANING
 from harness.node import FakeNode
@@ -68,7 +68,7 @@ def test_a_call_without_files_runs_on_nodes(server, real_node, interpreter, name
             task = function.submit(0, text="")
             with pytest.raises(ambient_vcp.TaskFailed, match="IndexError"):
                 task.result()
-            assert IN_INPUT in task.info().data["argv"]
+            assert task.info().data["argv"] == arguments([], [], has_preamble=True)
     finally:
         server.admin.delete(f"nodes/{old.node_id}")
 

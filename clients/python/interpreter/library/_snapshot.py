@@ -31,6 +31,7 @@ def preload() -> None:
 
 def seal() -> None:
     """Ends the preparation. Whatever is created from now on belongs to a task."""
+    importlib.import_module("_ambient_vcp").preload()  # It uses the packages, if there are any.
     del sys.modules["__main__"]
     sys.modules[__name__] = sys.modules.pop(__name__)  # The task's modules follow this one.
     # A collection that visited these objects would make each task copy all their pages.

@@ -56,8 +56,7 @@ build_numpy() {
   once numpy-source fetch_numpy <(declare -f correct_types raise_flags)
   once numpy-configure configure_numpy steps/numpy-source <(declare -f configure_package print_cross_file)
   once numpy compile_numpy steps/numpy-configure "$here"/with_numpy/{collect.py,float_flags.h}
-  numpy_inputs=(steps/numpy "$here"/{,with_numpy/}*.{c,h,py,sh,txt} "$here"/library/{,*/}*.py
-    "$here"/with_numpy/library/*.py)
+  numpy_inputs=(steps/numpy "${python_inputs[@]}" "$here"/with_numpy/{*.{c,h,py,sh,txt},library/*.py})
 }
 
 link_with_numpy() {

@@ -17,7 +17,7 @@ ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
 NOT_THE_PINNED_BYTES = 3  # The exit status of a successful build with tools other than Debian 12's.
 BUILD_SECONDS = 3600
-PLAIN_INPUTS = ["*", "library/**/*"]
+PLAIN_INPUTS = ["*", "library/**/*", "../src/*/guest.py", "../src/*/calls/*.py"]
 NUMPY_INPUTS = [*PLAIN_INPUTS, "with_numpy/**/*", "../../c/*"]
 
 

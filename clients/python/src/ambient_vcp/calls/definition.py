@@ -14,13 +14,12 @@ from typing import Any
 
 from .. import guest
 from ..errors import warn
-from . import loader
 from .encoding import PLAIN
 from .layer import Context, Layer, Unsendable, describe
 from .origins import Origin, Origins, top_level
 from .random_generators import SentGenerators
 from .results import decode_result
-from .runtime import runtime
+from .runtime import FILE, runtime
 
 SHARED_BYTES = 4096  # Larger keyword arguments are stored once, in a file.
 PROJECT = re.compile(r"\w+(-[A-Za-z]\w*)*")  # the start of a requirement or of a wheel's name
@@ -73,7 +72,7 @@ class Definition:
             content = self._layer.write((function, exact))
         except Unsendable as error:
             raise TypeError(f"{self.name} cannot be sent: {error}") from error.__cause__
-        self.files = {loader.FILE: runtime(), guest.DEFINITION: content}
+        self.files = {FILE: runtime(), guest.DEFINITION: content}
         self._warn(self._layer, "a variable", is_shared=True)
         if b"decimal" in content.lower() and _decimal_is_adjusted():
             warn(f"{self.name} runs with the default decimal context, not with yours")

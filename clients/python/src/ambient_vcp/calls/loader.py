@@ -1,44 +1,57 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Imports the runtime from its file. This is a call's `-c` argument, so keep it short."""
+"""Imports the runtime's modules on a node. `runtime` makes one script of this file and their
+sources, which is also the module `_ambient_vcp` of our interpreters."""
 
-import marshal
 import sys
+from collections.abc import Callable
+from functools import cache
+from importlib import import_module
+from importlib.machinery import ModuleSpec
+from types import CodeType, ModuleType
 
-FILE = ".ambient_vcp/runtime"
-IN_INPUT = "--files-in-input"
+SOURCES: dict[str, str] = {}  # by module name; empty for a package
+
+_preloaded: dict[str, ModuleType] = {}
+
+
+@cache
+def _code(name: str) -> CodeType:
+    return compile(SOURCES[name], name, "exec", dont_inherit=True, optimize=2)
 
 
 class Loader:
-    def __init__(self) -> None:
-        self.files: dict[str, bytes] = {}
-        if sys.argv[1] == IN_INPUT:
-            del sys.argv[1]
-            self.files = marshal.load(sys.stdin.buffer)
-            self.files[FILE] = __import__("zlib").decompress(self.files[FILE])
-        self.modules = marshal.loads(self.read(FILE))
+    def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
+        if name not in SOURCES:
+            return None
+        return ModuleSpec(name, self, is_package=not SOURCES[name])  # type: ignore[arg-type]
 
-    def read(self, path: str) -> bytes:
-        if self.files:
-            return self.files.pop(path)
-        with open(path, "rb") as file:
-            return file.read()
-
-    def find_spec(self, name: str, *_: object) -> object:
-        spec: type = type(sys.__spec__)  # Importing importlib would slow down every call.
-        found = self.modules.get(name)
-        return found and spec(name, self, is_package=not found[0])  # Packages have no source.
-
-    def create_module(self, spec: object) -> None:
+    def create_module(self, spec: ModuleSpec) -> None:
         return None
 
-    def exec_module(self, module: object) -> None:
-        names = vars(module)
-        source, compiled = self.modules[names["__name__"]]
-        code = compiled.get(sys.implementation.cache_tag)
-        exec(marshal.loads(code) if code else compile(source, names["__name__"], "exec"), names)
+    def exec_module(self, module: ModuleType) -> None:
+        exec(_code(module.__name__), vars(module))
 
 
-if __name__ == "__main__":
-    loader = Loader()
-    sys.meta_path.insert(0, loader)  # type: ignore[arg-type]
-    __import__("ambient_vcp.guest").guest.main(loader.read)
+def preload() -> None:
+    """Imports the modules for an interpreter's snapshot, and hides them from other programs."""
+    sys.meta_path.insert(0, Loader())
+    for name in SOURCES:
+        try:
+            import_module(name)
+        except ModuleNotFoundError as error:
+            if error.name not in ("numpy", "pandas"):
+                raise
+    del sys.meta_path[0]
+    _preloaded.update((name, sys.modules.pop(name)) for name in SOURCES if name in sys.modules)
+
+
+def _read_file(path: str) -> bytes:
+    with open(path, "rb", buffering=0) as file:
+        return file.read()
+
+
+def main(read: Callable[[str], bytes] = _read_file) -> None:
+    """Runs a call. `read` returns one of the files that calls share."""
+    sys.meta_path.insert(0, Loader())
+    sys.modules.update(_preloaded)
+    import_module("ambient_vcp.guest").main(read)
