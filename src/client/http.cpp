@@ -62,10 +62,12 @@ bool is_idempotent(const Request& request) {
 
 class Http::Impl {
  public:
-  Impl(Executor executor, std::vector<Url> servers, std::string ca_file)
+  Impl(Executor executor, std::vector<Url> servers, std::string ca_file,
+       const std::optional<Digest>& fingerprint)
       : executor_(executor),
         servers_(std::make_shared<Servers>(Servers{.urls = std::move(servers)})),
         ca_file_(std::move(ca_file)),
+        fingerprint_(fingerprint),
         multi_(std::make_shared<Multi>(executor)) {}
 
   /// Creates a client that trusts the same certificate authorities as `other`.
@@ -73,6 +75,7 @@ class Http::Impl {
       : executor_(other.executor_),
         servers_(std::move(servers)),
         ca_file_(other.ca_file_),
+        fingerprint_(other.fingerprint_),
         authorities_(other.authorities_),
         multi_(std::move(multi)) {}
 
@@ -82,7 +85,7 @@ class Http::Impl {
 
   Result<> trust() {
     if (authorities_ != nullptr) return {};
-    VCP_TRY_ASSIGN(auto authorities, load_authorities(ca_file_));
+    VCP_TRY_ASSIGN(auto authorities, load_authorities(ca_file_, fingerprint_));
     authorities_ = std::move(authorities);
     return {};
   }
@@ -149,7 +152,7 @@ class Http::Impl {
                                   TakeoverProbe* probe, std::string& redirect) {
     Transfer transfer(multi_, executor_, to, request, sink);
     transfer.use_proxy(find_proxy(to, std::getenv));
-    if (to.tls) transfer.trust(authorities_);
+    if (to.tls) transfer.trust(*authorities_);
     if (probe != nullptr) transfer.watch_with(*probe);
     active_.push_back(&transfer);
     auto response = co_await transfer.run();
@@ -172,7 +175,8 @@ class Http::Impl {
   Executor executor_;
   std::shared_ptr<Servers> servers_;  // shared with siblings
   std::string ca_file_;
-  Authorities authorities_;  // loaded on first use
+  std::optional<Digest> fingerprint_;
+  std::shared_ptr<Authorities> authorities_;  // loaded on first use
   std::shared_ptr<Multi> multi_;
   std::vector<Transfer*> active_;
   std::uint64_t closed_ = 0;  // number of calls to close()
@@ -184,9 +188,16 @@ Result<std::unique_ptr<Http>> Http::open(asio::io_context& io, Url server,
 }
 
 Result<std::unique_ptr<Http>> Http::open(asio::io_context& io, std::vector<Url> servers,
-                                         const std::string& ca_file) {
+                                         const std::string& ca_file,
+                                         const std::optional<Digest>& authority) {
+  for (const Url& server : servers) {
+    if (!authority || server.tls) continue;
+    return fail(Code::invalid, server.origin() +
+                                   " is not encrypted, so it cannot be checked against the "
+                                   "fingerprint of the mesh's authority; use https://");
+  }
   const bool tls = std::ranges::any_of(servers, &Url::tls);
-  auto impl = std::make_unique<Impl>(io.get_executor(), std::move(servers), ca_file);
+  auto impl = std::make_unique<Impl>(io.get_executor(), std::move(servers), ca_file, authority);
   if (tls) {
     VCP_TRY(impl->trust());
   }

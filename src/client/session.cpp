@@ -9,6 +9,7 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/client/blocking.hpp"
+#include "vcp/client/token.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::client {
@@ -30,11 +31,14 @@ Retries retries_for(std::size_t servers, int attempts) {
 Result<std::unique_ptr<Session>> Session::open(const SessionOptions& options) {
   VCP_TRY_ASSIGN(auto servers, parse_urls(options.server));
   const Retries retries = retries_for(servers.size(), options.attempts);
+  VCP_TRY_ASSIGN(const Token token, parse_token(options.token));
   std::unique_ptr<Session> session(new Session());
-  VCP_TRY_ASSIGN(auto http, Http::open(session->io_, std::move(servers), options.ca_file));
+  session->authority_ = options.authority ? options.authority : token.authority;
+  VCP_TRY_ASSIGN(auto http, Http::open(session->io_, std::move(servers), options.ca_file,
+                                       session->authority_));
   session->http_ = std::move(http);
-  session->api_ = std::make_unique<Api>(session->io_, *session->http_, options.token,
-                                        session->random_, retries);
+  session->api_ =
+      std::make_unique<Api>(session->io_, *session->http_, token.secret, session->random_, retries);
   return session;
 }
 

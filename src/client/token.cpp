@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -11,6 +12,11 @@ namespace vcp::client {
 namespace {
 
 constexpr std::size_t kMaxFileBytes = 64 << 10;
+
+constexpr std::string_view kTokenPrefix = "vcpca_";
+constexpr std::size_t kFingerprintDigits = 2 * sizeof(Digest::bytes);
+constexpr std::size_t kSecretOffset = kTokenPrefix.size() + kFingerprintDigits + 1;
+constexpr std::size_t kCheckDigits = 8;
 
 /// Removes the next word from `text` and returns it.
 std::string_view next_word(std::string_view& text) {
@@ -21,7 +27,31 @@ std::string_view next_word(std::string_view& text) {
   return word;
 }
 
+std::unexpected<Error> bad_token(std::string_view what) {
+  return fail(Code::invalid, "the token is " + std::string(what) +
+                                 "; copy it again, all of it and without line breaks");
+}
+
 }  // namespace
+
+std::string to_text(const Token& token) {
+  if (!token.authority) return token.secret;
+  const std::string text = std::string(kTokenPrefix) + token.authority->hex() + '_' + token.secret;
+  return text + '_' + sha256(text).hex().substr(0, kCheckDigits);
+}
+
+Result<Token> parse_token(std::string_view text) {
+  if (!text.starts_with(kTokenPrefix)) return Token{.secret = std::string(text)};
+  const std::size_t end = text.rfind('_');
+  if (end <= kSecretOffset || text.size() - end - 1 != kCheckDigits) return bad_token("cut off");
+  Digest authority;
+  const bool is_hex =
+      read_lower_hex(text.substr(kTokenPrefix.size(), kFingerprintDigits), authority.bytes);
+  Token token{.secret = std::string(text.substr(kSecretOffset, end - kSecretOffset)),
+              .authority = authority};
+  if (!is_hex || !equal_constant_time(to_text(token), text)) return bad_token("cut off or damaged");
+  return token;
+}
 
 std::string find_token(std::string_view text) {
   std::string converted;
@@ -35,6 +65,9 @@ Result<std::string> read_token_file(const std::string& path) {
   VCP_TRY_ASSIGN(const std::string text, read_text_file(path, kMaxFileBytes));
   std::string token = find_token(text);
   if (token.empty()) return fail(Code::invalid, path + ": contains no token");
+  if (const Result<Token> parsed = parse_token(token); !parsed) {
+    return fail(Code::invalid, path + ": " + parsed.error().message);
+  }
   return token;
 }
 

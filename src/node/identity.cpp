@@ -16,6 +16,7 @@ namespace {
 
 constexpr const char* kNameFile = "node.id";
 constexpr const char* kTokenFile = "node.token";
+constexpr const char* kAuthorityFile = "authority";
 constexpr const char* kNonceFile = "registration.nonce";
 
 Result<> write_line(const fs::path& path, const std::string& line) {
@@ -32,6 +33,14 @@ Result<Identity> Identity::open(fs::path data_dir) {
   identity.name_ = std::move(name);
   identity.token_ = std::move(token);
   identity.nonce_ = std::move(nonce);
+  const fs::path authority_file = identity.data_dir_ / kAuthorityFile;
+  VCP_TRY_ASSIGN(const auto authority, first_line(authority_file));
+  identity.authority_ = Digest::parse(authority);
+  if (!authority.empty() && !identity.authority_) {
+    return fail(Code::corrupt, authority_file.string() +
+                                   " does not hold a fingerprint; remove it, and start the node "
+                                   "with --ca-fingerprint");
+  }
   return identity;
 }
 
@@ -62,6 +71,13 @@ Result<> Identity::save_token(std::string token) {
   token_ = std::move(token);
   nonce_.clear();
   ::unlink((data_dir_ / kNonceFile).c_str());
+  return {};
+}
+
+Result<> Identity::save_authority(const Digest& fingerprint) {
+  if (authority_ == fingerprint) return {};
+  VCP_TRY(write_line(data_dir_ / kAuthorityFile, fingerprint.to_string()));
+  authority_ = fingerprint;
   return {};
 }
 

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 
@@ -15,6 +17,7 @@ namespace vcp::node {
 ///
 /// - `node.id`: the node's name, which stays the same if the host is renamed;
 /// - `node.token`: the node's own token, once it has one;
+/// - `authority`: the fingerprint of the mesh's authority, if the node trusts only that one;
 /// - `registration.nonce`: exists from just before the first registration until the node has a
 ///   token. That registration's Idempotency-Key is derived from it, so if the response is lost,
 ///   even in a crash, a retry gets the same response instead of a conflict.
@@ -38,6 +41,11 @@ class Identity {
   /// Writes the token durably and deletes the nonce.
   [[nodiscard]] Result<> save_token(std::string token);
 
+  /// Returns the stored fingerprint, if there is one.
+  [[nodiscard]] const std::optional<Digest>& authority() const { return authority_; }
+
+  [[nodiscard]] Result<> save_authority(const Digest& fingerprint);
+
   /// Returns the Idempotency-Key for a registration. The same body gets the same key until a token
   /// is saved.
   [[nodiscard]] Result<std::string> registration_key(std::string_view body, Random& random);
@@ -49,6 +57,7 @@ class Identity {
   std::string name_;
   std::string token_;
   std::string nonce_;
+  std::optional<Digest> authority_;
 };
 
 }  // namespace vcp::node

@@ -19,6 +19,7 @@
 #include "program/status.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/client/authority.hpp"
 #include "vcp/client/token.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/node/agent.hpp"
@@ -67,8 +68,20 @@ Result<> enter_data_dir(const node::Settings& settings) {
                                            ? node::default_data_dir(settings.node_id)
                                            : Result<std::filesystem::path>(settings.data_dir));
   return vcp::ownership::enter_data_dir(
-      directory, {"content", "compiled", "checked-zkeys", "lock", "machine", "node.id",
+      directory, {"authority", "content", "compiled", "checked-zkeys", "lock", "machine", "node.id",
                   "node.token", "registration.nonce", node::Recorder::kFile});
+}
+
+/// Returns the join token, if there is one, and the fingerprint from the flag or from that token.
+Result<vcp::client::Token> read_join_token(const node::Settings& settings) {
+  VCP_TRY_ASSIGN(const auto text, settings.token_file.empty()
+                                      ? Result<std::string>("")
+                                      : vcp::client::read_token_file(settings.token_file));
+  VCP_TRY_ASSIGN(auto token, vcp::client::parse_token(text));
+  if (!settings.ca_fingerprint.empty()) {
+    VCP_TRY_ASSIGN(token.authority, vcp::client::parse_fingerprint(settings.ca_fingerprint));
+  }
+  return token;
 }
 
 Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
@@ -77,9 +90,7 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
   keep_freed_memory();
   warn_of_missing_sensors(settings);
   VCP_TRY_ASSIGN(auto coordinators, vcp::client::parse_urls(settings.coordinator));
-  VCP_TRY_ASSIGN(auto join_token, settings.token_file.empty()
-                                      ? Result<std::string>("")
-                                      : vcp::client::read_token_file(settings.token_file));
+  VCP_TRY_ASSIGN(const auto join_token, read_join_token(settings));
   VCP_TRY_ASSIGN(auto data_dir, node::lock_node_dir(settings.data_dir, settings.node_id));
   options.cache_directory = data_dir / "content";
 
@@ -111,8 +122,9 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
                                          .ca_file = settings.ca_file,
                                          .node_id = settings.node_id,
                                          .host_name = node::default_node_id(),
-                                         .join_token = join_token,
-                                         .data_dir = data_dir},
+                                         .join_token = join_token.secret,
+                                         .data_dir = data_dir,
+                                         .authority = join_token.authority},
                                         random);
   VCP_TRY(link);
   VCP_TRY_ASSIGN(auto proofs, vcp::node::Proofs::open(engine, compiler,

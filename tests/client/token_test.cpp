@@ -18,6 +18,38 @@ TEST(Token, IsFoundHoweverItIsKept) {
   }
 }
 
+TEST(Token, WithoutAFingerprintIsItsSecret) {
+  EXPECT_EQ(parse_token("vcp_1f"), Token{.secret = "vcp_1f"});
+  EXPECT_EQ(to_text(Token{.secret = "vcp_1f"}), "vcp_1f");
+}
+
+TEST(Token, CarriesAFingerprint) {
+  const Token token{.secret = "vcp_1f", .authority = sha256("")};
+  const std::string text = to_text(token);
+  EXPECT_EQ(
+      text,
+      "vcpca_e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855_vcp_1f_8c047302");
+  EXPECT_EQ(parse_token(text), token);
+}
+
+TEST(Token, IsRefusedWhereverItIsCutOff) {
+  const std::string text = to_text({.secret = "vcp_" + sha256("").hex(), .authority = sha256("a")});
+  for (std::size_t size = "vcpca_"sv.size(); size < text.size(); ++size) {
+    const auto parsed = parse_token(text.substr(0, size));
+    ASSERT_FALSE(parsed) << size;
+    EXPECT_TRUE(parsed.error().message.starts_with("the token is cut off")) << size;
+  }
+}
+
+TEST(Token, IsRefusedWhereverItIsDamaged) {
+  const std::string text = to_text({.secret = "vcp_1f", .authority = sha256("a")});
+  for (std::size_t at = "vcpca_"sv.size(); at < text.size(); ++at) {
+    std::string damaged = text;
+    damaged[at] = text[at] == '0' ? '1' : '0';
+    EXPECT_FALSE(parse_token(damaged)) << at;
+  }
+}
+
 TEST(Token, OfNothingIsNone) {
   EXPECT_EQ(find_token(""), "");
   EXPECT_EQ(find_token("\xef\xbb\xbf\r\n"), "");

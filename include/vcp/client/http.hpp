@@ -13,6 +13,7 @@
 
 #include "vcp/base/async.hpp"
 #include "vcp/base/byte_source.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/client/url.hpp"
 
@@ -63,9 +64,12 @@ class Http {
   /// (PEM) if given. Does not connect yet. When a server fails to serve a request (see is_served),
   /// later requests go to the next server. A stalled request fails early if another server has
   /// taken over.
-  [[nodiscard]] static Result<std::unique_ptr<Http>> open(asio::io_context& io,
-                                                          std::vector<Url> servers,
-                                                          const std::string& ca_file = {});
+  ///
+  /// With the fingerprint of an `authority`, trusts only that one, and fails unless all URLs are
+  /// https.
+  [[nodiscard]] static Result<std::unique_ptr<Http>> open(
+      asio::io_context& io, std::vector<Url> servers, const std::string& ca_file = {},
+      const std::optional<Digest>& authority = {});
   [[nodiscard]] static Result<std::unique_ptr<Http>> open(asio::io_context& io, Url server,
                                                           const std::string& ca_file = {});
   ~Http();

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,14 +20,21 @@ namespace vcp::client {
 struct SessionOptions {
   std::string server = "http://127.0.0.1:8080";  ///< one or more URLs; see parse_urls
   std::string ca_file;
-  std::string token;
-  int attempts = 5;  ///< applies to idempotent requests
+  std::string token;                     ///< may carry a fingerprint; see parse_token
+  int attempts = 5;                      ///< applies to idempotent requests
+  std::optional<Digest> authority = {};  ///< a fingerprint that overrides the token's
 };
 
 /// Calls the server, one request at a time. Idempotent requests are retried for a limited time.
 class Session {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Session>> open(const SessionOptions& options);
+
+  /// Returns the fingerprint of the only authority that this session trusts, if it has one.
+  [[nodiscard]] const std::optional<Digest>& authority() const { return authority_; }
+
+  /// Returns the server that the next request will go to.
+  [[nodiscard]] const Url& url() const { return http_->url(); }
 
   /// Makes later calls wait for an unreachable coordinator instead of failing. `on_wait` is called
   /// with the error when such a wait begins, and with null when it ends.
@@ -73,6 +81,7 @@ class Session {
 
   asio::io_context io_{1};
   SystemRandom random_;
+  std::optional<Digest> authority_;
   std::unique_ptr<Http> http_;
   std::unique_ptr<Api> api_;
   std::function<void(const Error*)> on_wait_;  // if empty, calls fail instead of waiting

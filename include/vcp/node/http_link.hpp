@@ -3,11 +3,13 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
 #include "vcp/base/async.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/client/url.hpp"
@@ -22,6 +24,9 @@ struct HttpLinkOptions {
   std::string host_name = {};                  ///< the node's name if no other is set
   std::string join_token = {};                 ///< needed only for the first registration
   std::filesystem::path data_dir = {};  ///< holds the node's token, readable only by its user
+  /// The fingerprint of the only authority to trust. It is stored once the node has registered, and
+  /// the stored one applies if this is empty.
+  std::optional<Digest> authority = {};
 };
 
 /// A Link that uses the REST API. Must be used from a single thread, except for send_update() and

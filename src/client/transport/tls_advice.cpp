@@ -4,6 +4,8 @@
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>
 
+#include "vcp/base/time.hpp"
+
 namespace vcp::client {
 
 std::string certificate_problem(const Url& server, long verdict) {
@@ -31,10 +33,34 @@ std::string certificate_problem(const Url& server, long verdict) {
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:  // a known authority's name with a different key
       return subject +
-             "is from an unknown authority; if you trust it, pass its file with --ca-file";
+             "is from an unknown authority; if you trust it, pass its file with --ca-file, or the "
+             "fingerprint from the log of vcpd --auto-tls with --ca-fingerprint";
     default:
       return subject + "is not valid: " + X509_verify_cert_error_string(verdict) +
              "; check --ca-file and the server's tls_certificate";
+  }
+}
+
+std::string authority_problem(const Url& server, long verdict, const Digest& fingerprint) {
+  const std::string subject = "the certificate of " + server.origin() + " ";
+  switch (verdict) {
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return subject +
+             (verdict == X509_V_ERR_CERT_HAS_EXPIRED ? "has expired" : "is not valid yet") +
+             ", by this machine's clock, which shows " + to_rfc3339(SystemClock().now()) +
+             "; correct this clock or, if it is right, the coordinator's";
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+      return subject +
+             "was not issued by vcpd --auto-tls; trust other authorities with --ca-file, not by "
+             "their fingerprint";
+    case X509_V_ERR_CERT_UNTRUSTED:
+      return subject + "is not from the authority with the fingerprint " + fingerprint.to_string() +
+             ", so nothing was sent to it; check the URL, or ask the mesh's operator for a new "
+             "token or the right --ca-fingerprint";
+    default:
+      return subject + "is not valid for the authority " + fingerprint.to_string() + ": " +
+             X509_verify_cert_error_string(verdict);
   }
 }
 

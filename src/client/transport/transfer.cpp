@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transfer.hpp"
 
-#include <openssl/ssl.h>
+#include <openssl/x509_vfy.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -42,8 +42,8 @@ const char* to_string(Verb verb) {
   return "GET";
 }
 
-CURLcode set_cert_store(CURL* /*easy*/, void* context, void* store) {
-  SSL_CTX_set1_cert_store(static_cast<SSL_CTX*>(context), static_cast<X509_STORE*>(store));
+CURLcode apply_authorities(CURL* /*easy*/, void* context, void* authorities) {
+  static_cast<Authorities*>(authorities)->apply_to(*static_cast<SSL_CTX*>(context));
   return CURLE_OK;
 }
 
@@ -131,12 +131,15 @@ void Transfer::use_proxy(const Proxy& proxy) {
   curl_easy_setopt(easy_, CURLOPT_PROXY, proxy.url.c_str());
 }
 
-void Transfer::trust(const Authorities& authorities) {
+void Transfer::trust(Authorities& authorities) {
+  authorities_ = &authorities;
   curl_easy_setopt(easy_, CURLOPT_CAINFO, nullptr);
   curl_easy_setopt(easy_, CURLOPT_CAPATH, nullptr);
   curl_easy_setopt(easy_, CURLOPT_SSLVERSION, CURL_SSLVERSION_TLSv1_2);
-  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &set_cert_store);
-  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, authorities.get());
+  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &apply_authorities);
+  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, &authorities);
+  // With a fingerprint, the handshake checks kCoordinatorName instead of the URL's host.
+  if (authorities.fingerprint) curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYHOST, 0L);
 }
 
 Async<Result<Response>> Transfer::run() {
@@ -335,7 +338,11 @@ Error Transfer::error_of(CURLcode code) const {
     case CURLE_PEER_FAILED_VERIFICATION: {
       long verdict = X509_V_OK;
       curl_easy_getinfo(easy_, CURLINFO_SSL_VERIFYRESULT, &verdict);
-      return {.code = Code::invalid, .message = certificate_problem(to_, verdict)};
+      const bool has_fingerprint = authorities_ != nullptr && authorities_->fingerprint;
+      return {.code = Code::invalid,
+              .message = has_fingerprint
+                             ? authority_problem(to_, verdict, *authorities_->fingerprint)
+                             : certificate_problem(to_, verdict)};
     }
     case CURLE_OPERATION_TIMEDOUT:
       return {.code = Code::timed_out, .message = to_.origin() + ": timed out"};

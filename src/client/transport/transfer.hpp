@@ -33,8 +33,8 @@ class Transfer {
   /// Routes the request through `proxy`, unless NO_PROXY lists the server.
   void use_proxy(const Proxy& proxy);
 
-  /// Sets the trusted certificate authorities. Required for TLS.
-  void trust(const Authorities& authorities);
+  /// Sets the trusted certificate authorities. Required for TLS. They must outlive the connection.
+  void trust(Authorities& authorities);
 
   /// Abandons the request if it stalls and `probe` finds that another server has taken over.
   void watch_with(TakeoverProbe& probe) { probe_ = &probe; }
@@ -78,6 +78,7 @@ class Transfer {
   const Url& to_;
   const Request& request_;
   const Sink* sink_;
+  const Authorities* authorities_ = nullptr;
   Timer timer_;
   CURL* easy_;
   curl_slist* headers_ = nullptr;

@@ -3,12 +3,15 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
 
 #include <vector>
 
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/client/authority.hpp"
 
 namespace vcp::client {
 
@@ -46,19 +49,77 @@ Result<> add_certificates(const std::string& file, X509_STORE& authorities) {
   return {};
 }
 
+/// Returns the certificate in `chain` whose key has this fingerprint, or null.
+X509* find_authority(STACK_OF(X509) * chain, const Digest& fingerprint) {
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    X509* const certificate = sk_X509_value(chain, i);
+    const EVP_PKEY* const key = X509_get0_pubkey(certificate);
+    if (key != nullptr && fingerprint_of(*key) == fingerprint) return certificate;
+  }
+  return nullptr;
+}
+
+/// Verifies a coordinator's certificate with the authority in its chain as the only trust anchor.
+/// Anyone can put that authority into a chain, but only its owner can sign with it. Returns
+/// OpenSSL's X509_V_* result.
+int verify_chain(X509* server, STACK_OF(X509) * chain, const Digest& fingerprint) {
+  X509* const authority = find_authority(chain, fingerprint);
+  if (authority == nullptr) return X509_V_ERR_CERT_UNTRUSTED;
+  const std::unique_ptr<X509_STORE, decltype(&X509_STORE_free)> store(X509_STORE_new(),
+                                                                      &X509_STORE_free);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
+                                                                              &X509_STORE_CTX_free);
+  if (!store || !check || X509_STORE_add_cert(store.get(), authority) != 1 ||
+      X509_STORE_CTX_init(check.get(), store.get(), server, chain) != 1 ||
+      X509_STORE_CTX_set_default(check.get(), "ssl_server") != 1) {
+    return X509_V_ERR_OUT_OF_MEM;
+  }
+  X509_VERIFY_PARAM* const rules = X509_STORE_CTX_get0_param(check.get());
+  X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
+  X509_VERIFY_PARAM_set_hostflags(
+      rules, X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+  if (X509_VERIFY_PARAM_set1_host(rules, kCoordinatorName.data(), kCoordinatorName.size()) != 1) {
+    return X509_V_ERR_OUT_OF_MEM;
+  }
+  if (X509_verify_cert(check.get()) == 1) return X509_V_OK;
+  const int verdict = X509_STORE_CTX_get_error(check.get());
+  return verdict == X509_V_OK ? X509_V_ERR_UNSPECIFIED : verdict;
+}
+
+/// Replaces OpenSSL's verification, so the handshake fails before anything is sent.
+int verify_by_fingerprint(X509_STORE_CTX* handshake, void* fingerprint) {
+  // libcurl would take the error that a bad signature leaves behind for a broken connection.
+  ERR_set_mark();
+  const int verdict =
+      verify_chain(X509_STORE_CTX_get0_cert(handshake), X509_STORE_CTX_get0_untrusted(handshake),
+                   *static_cast<const Digest*>(fingerprint));
+  ERR_pop_to_mark();
+  X509_STORE_CTX_set_error(handshake, verdict);
+  return verdict == X509_V_OK ? 1 : 0;
+}
+
 }  // namespace
 
-Result<Authorities> load_authorities(const std::string& ca_file) {
-  Authorities authorities(X509_STORE_new(), &X509_STORE_free);
+void Authorities::apply_to(SSL_CTX& context) {
+  SSL_CTX_set1_cert_store(&context, store.get());
+  if (fingerprint)
+    SSL_CTX_set_cert_verify_callback(&context, &verify_by_fingerprint, &*fingerprint);
+}
+
+Result<std::shared_ptr<Authorities>> load_authorities(const std::string& ca_file,
+                                                      const std::optional<Digest>& fingerprint) {
+  const std::shared_ptr<X509_STORE> authorities(X509_STORE_new(), &X509_STORE_free);
   if (authorities == nullptr)
     return fail(Code::no_space, "out of memory while loading certificates");
+  auto loaded = std::make_shared<Authorities>(authorities, fingerprint);
+  if (fingerprint) return loaded;
   // Treat every certificate in the store as a trust anchor, regardless of its issuer.
   X509_STORE_set_flags(authorities.get(), X509_V_FLAG_PARTIAL_CHAIN);
   X509_STORE_set_default_paths(authorities.get());  // honours SSL_CERT_FILE and SSL_CERT_DIR
   const Result<> added = ca_file.empty() ? Result<>() : add_certificates(ca_file, *authorities);
   ERR_clear_error();
   VCP_TRY(added);
-  return authorities;
+  return loaded;
 }
 
 }  // namespace vcp::client

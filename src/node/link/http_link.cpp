@@ -291,6 +291,7 @@ class HttpLink::Impl {
   /// Adopts the name under which the coordinator knows this node's token.
   Result<std::string> settle(const wire::Registered& registered) {
     VCP_TRY(identity_.save_name(registered.node_id));
+    if (options_.authority) VCP_TRY(identity_.save_authority(*options_.authority));
     node_id_ = registered.node_id;
     calls_.set_token(identity_.token());
     waiting_calls_.set_token(identity_.token());
@@ -369,8 +370,14 @@ class HttpLink::Impl {
 
 Result<std::unique_ptr<HttpLink>> HttpLink::open(asio::io_context& io, HttpLinkOptions options,
                                                  Random& random) {
-  VCP_TRY_ASSIGN(auto http, Http::open(io, options.coordinators, options.ca_file));
   VCP_TRY_ASSIGN(auto identity, Identity::open(options.data_dir));
+  if (!options.authority && identity.authority()) {
+    options.authority = identity.authority();
+    spdlog::info("trusting only the authority {}, which is stored in the file authority in {}",
+                 options.authority->to_string(), options.data_dir.string());
+  }
+  VCP_TRY_ASSIGN(auto http,
+                 Http::open(io, options.coordinators, options.ca_file, options.authority));
   VCP_TRY_ASSIGN(auto node_id, identity.name(options.node_id, options.host_name));
   auto impl = std::make_unique<Impl>(io, std::move(http), std::move(identity), std::move(node_id),
                                      std::move(options), random);

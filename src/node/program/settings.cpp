@@ -8,6 +8,7 @@
 
 #include "data_dir.hpp"
 #include "vcp/base/version.hpp"
+#include "vcp/client/authority.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::node {
@@ -69,6 +70,10 @@ void declare(CLI::App& app, Settings& settings) {
   app.add_option("--data-dir", settings.data_dir, "directory for the node's token and caches");
   app.add_option("--ca-file", settings.ca_file,
                  "PEM file with certificate authorities to trust in addition to the system's");
+  app.add_option("--ca-fingerprint", settings.ca_fingerprint,
+                 "trust only the mesh's own authority with this fingerprint (default: the one in "
+                 "the token, or the one that the node last registered with)")
+      ->check(CLI::Validator(client::fingerprint_problem, "FINGERPRINT"));
   app.add_option("--bandwidth-mbps", settings.bandwidth_mbps,
                  "network bandwidth to report to the coordinator, in Mbit/s")
       ->check(CLI::Range(0.0, 100000.0))

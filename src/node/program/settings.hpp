@@ -31,6 +31,7 @@ struct Settings {
   bool gpu = false;
   std::string data_dir;
   std::string ca_file;
+  std::string ca_fingerprint;
   double bandwidth_mbps = 100;
   std::uint64_t memory_mb = 0;  // 0 means half of the machine's memory
   double cpu_percent = 100;
