@@ -12,7 +12,8 @@ TEXT_COLUMN = 30
 
 # Options of vcpd and vcp-node that make no sense in a settings file.
 COMMAND_LINE_ONLY = {"--help", "--version", "--config", "--check-config", "--new-log-key",
-                     "--new-log", "--move-in", "--move-out"}
+                     "--new-log", "--move-in", "--move-out", "--replace-authority",
+                     "--retire-authority"}
 
 # Defaults that --help prints as the value for the machine that it runs on.
 MACHINE_DEFAULTS = {"--threads": "the number of cores"}

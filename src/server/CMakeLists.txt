@@ -23,7 +23,8 @@ vcp_module(
   PUBLIC nlohmann_json::nlohmann_json
   PRIVATE vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)
 
-vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::config vcp::service CLI11::CLI11)
+vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::config vcp::service CLI11::CLI11
+                                      OpenSSL::Crypto)
 if(TARGET PkgConfig::TCMALLOC)
   target_link_libraries(vcpd PRIVATE PkgConfig::TCMALLOC)
 endif()

@@ -8,6 +8,8 @@
 #include <thread>
 
 #include "backup/backup.hpp"
+#include "daemon/authority/authority_file.hpp"
+#include "daemon/authority/auto_tls.hpp"
 #include "daemon/identity/mesh_guard.hpp"
 #include "daemon/lifecycle.hpp"
 #include "daemon/local_node.hpp"
@@ -24,6 +26,7 @@
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
+#include "vcp/client/authority.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/http/tls.hpp"
 #include "vcp/service/ownership.hpp"
@@ -38,10 +41,12 @@ using vcp::Result;
 namespace asio = vcp::asio;
 namespace daemon_ = vcp::daemon;
 
-daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings) {
+daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings,
+                                          daemon_::AutoTls* auto_tls = nullptr) {
   return {.data_dir = settings.data_dir,
           .log_name = settings.log_name,
-          .accept_data_loss = settings.accept_data_loss};
+          .accept_data_loss = settings.accept_data_loss,
+          .auto_tls = auto_tls};
 }
 
 /// Carries out --new-log-key or --new-log, and prints the new verifier keys.
@@ -57,6 +62,19 @@ Result<> change_log_keys(const daemon_::Settings& settings) {
   return vcp::finish_output(std::cout);
 }
 
+/// Carries out --replace-authority or --retire-authority, and prints the current fingerprint.
+Result<> change_authority(const daemon_::Settings& settings) {
+  const bool replaces = !settings.replace_authority.empty();
+  VCP_TRY_ASSIGN(const vcp::Digest old,
+                 vcp::client::parse_fingerprint(replaces ? settings.replace_authority
+                                                         : settings.retire_authority));
+  VCP_TRY_ASSIGN(const vcp::Digest current,
+                 replaces ? daemon_::replace_authority(settings.data_dir, old)
+                          : daemon_::retire_authority(settings.data_dir, old));
+  std::cout << current.to_string() << '\n';
+  return vcp::finish_output(std::cout);
+}
+
 /// The configuration that this process was started with.
 struct Configuration {
   const daemon_::Settings& settings;
@@ -65,6 +83,11 @@ struct Configuration {
   const daemon_::WitnessOptions& witnesses;
   const vcp::wasm::CompilerProgram& compiler_program;
   daemon_::Supervisor& supervisor;
+  daemon_::AutoTls* auto_tls;  ///< null without that setting
+
+  [[nodiscard]] std::optional<vcp::rest::Authority> authority() const {
+    return auto_tls != nullptr ? auto_tls->authority() : std::nullopt;
+  }
 };
 
 /// Loads the mesh from the store and serves it. `lead` is null unless the store is shared.
@@ -131,17 +154,18 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
     if (shared) text += daemon_::lead_metrics(true, shared->position());
     return text;
   };
-  vcp::rest::Api api({.coordinator = *coordinator,
-                      .fl_jobs = *fl_jobs,
-                      .backups = *backups,
-                      .compiler = compiler,
-                      .spool_directory = data_dir,
-                      .limits = limits,
-                      .metrics = render_metrics,
-                      .draining = [&] { return lifecycle.draining(); },
-                      .witnessing = witnesses->services(),
-                      .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId)
-                                                           : std::string()});
+  vcp::rest::Api api(
+      {.coordinator = *coordinator,
+       .fl_jobs = *fl_jobs,
+       .backups = *backups,
+       .compiler = compiler,
+       .spool_directory = data_dir,
+       .limits = limits,
+       .metrics = render_metrics,
+       .draining = [&] { return lifecycle.draining(); },
+       .witnessing = witnesses->services(),
+       .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId) : std::string(),
+       .authority = [&] { return configuration.authority(); }});
   auto authenticate = settings.insecure_no_auth
                           ? daemon_::allow_anonymous_admin(api.authenticator())
                           : api.authenticator();
@@ -170,6 +194,8 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
                           .local_agent = local_node ? &local_node->agent() : nullptr,
                           .witnesses = *witnesses,
                           .admin_token_file = data_dir / "admin.token",
+                          .authority = configuration.authority().transform(
+                              [](const auto& own) { return own.fingerprint; }),
                           .io_threads = daemon_::io_threads(settings),
                           .drain_timeout = std::chrono::milliseconds(settings.drain_timeout_ms),
                           .lead = lead});
@@ -197,7 +223,8 @@ Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
 Result<> run(const Configuration& configuration) {
   const daemon_::Settings& settings = configuration.settings;
   VCP_TRY(daemon_::make_data_dir(settings.data_dir));
-  VCP_TRY_ASSIGN(const auto guard, daemon_::MeshGuard::create(guard_options(settings)));
+  VCP_TRY_ASSIGN(const auto guard,
+                 daemon_::MeshGuard::create(guard_options(settings, configuration.auto_tls)));
   if (daemon_::is_shared(settings)) return share(configuration, *guard);
   VCP_TRY_ASSIGN(auto store, guard->open_local());
   VCP_TRY(serve(configuration, *guard, *store, nullptr, nullptr));
@@ -262,11 +289,15 @@ int main(int argc, char** argv) {
   const auto entered = vcp::ownership::enter_data_dir(
       settings.data_dir,
       {"store", "replica", "content", "backup", "rechecked", "local-node", "log.key", "admin.token",
-       "mesh", "checkpoint"},
+       "mesh", "checkpoint", "authority.key", "authority.pem"},
       {"store.moved", "replica.move", "set-aside", "checked-zkeys", "pgpass"});
   if (!entered) return report(entered.error(), 1);
   if (settings.new_log_key || settings.new_log) {
     const auto changed = change_log_keys(settings);
+    return changed ? 0 : report(changed.error(), 1);
+  }
+  if (!settings.replace_authority.empty() || !settings.retire_authority.empty()) {
+    const auto changed = change_authority(settings);
     return changed ? 0 : report(changed.error(), 1);
   }
   spdlog::info("settings other than the defaults: {}", vcp::describe_settings(app));
@@ -276,6 +307,11 @@ int main(int argc, char** argv) {
   }
   const Result<> loaded = load_certificates(*server_options, *witnesses);
   if (!loaded) return report(loaded.error(), 1);
+  std::unique_ptr<daemon_::AutoTls> auto_tls;
+  if (settings.auto_tls) {
+    auto_tls = std::make_unique<daemon_::AutoTls>(daemon_::auto_tls_options(settings));
+    server_options->certificate = auto_tls->certificate();
+  }
   daemon_::Supervisor supervisor(
       server_options->certificate,
       daemon_::stop_timeout(daemon_::is_shared(settings),
@@ -287,6 +323,7 @@ int main(int argc, char** argv) {
                            .coordinator = *options,
                            .witnesses = *witnesses,
                            .compiler_program = compiler_program,
-                           .supervisor = supervisor});
+                           .supervisor = supervisor,
+                           .auto_tls = auto_tls.get()});
   return result ? 0 : report(result.error(), 1);
 }

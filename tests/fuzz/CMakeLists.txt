@@ -17,6 +17,7 @@ vcp_fuzz(circom_inputs lib/circom_inputs.cpp LINKS vcp::circom)
 vcp_fuzz(fl_job fl_job.cpp LINKS vcp::rest)
 vcp_fuzz(circuit_manifest lib/circuit_manifest.cpp LINKS vcp::wasm2r1cs)
 vcp_fuzz(node_messages node_messages.cpp LINKS vcp::model)
+vcp_fuzz(token token.cpp LINKS vcp::client)
 vcp_fuzz(tar lib/tar.cpp LINKS vcp::base)
 vcp_fuzz(kept_log lib/kept_log.cpp LINKS vcp::base)
 vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv_values.cpp"
@@ -27,12 +28,15 @@ vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/resu
          "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(mesh_identity mesh_identity.cpp "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp"
          LINKS vcp::log fmt::fmt)
+vcp_fuzz(authority_keys authority_keys.cpp "${CMAKE_SOURCE_DIR}/src/server/daemon/authority/authority_keys.cpp"
+         "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp" LINKS vcp::client vcp::log fmt::fmt OpenSSL::Crypto)
 
 if(TARGET fuzz_http)
   foreach(name csv placeholders result_record)
     target_include_directories(fuzz_${name} PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")
   endforeach()
   target_include_directories(fuzz_mesh_identity PRIVATE "${CMAKE_SOURCE_DIR}/src/server")
+  target_include_directories(fuzz_authority_keys PRIVATE "${CMAKE_SOURCE_DIR}/src/server")
   target_include_directories(fuzz_http PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/http")
   target_include_directories(fuzz_ndjson PRIVATE "${CMAKE_SOURCE_DIR}/src/server"
                                                  "${CMAKE_SOURCE_DIR}/tests")

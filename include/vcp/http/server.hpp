@@ -35,7 +35,8 @@ struct ServerOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 8080;  ///< 0 picks any free port
   std::optional<TlsFiles> tls;
-  /// The certificate from `tls`, if already loaded, so that the server does not read it again.
+  /// The certificate from `tls`, if already loaded, so that the server does not read it again. Or
+  /// one that has no files.
   std::shared_ptr<Certificate> certificate = {};
   std::size_t max_header_bytes = 16 * 1024;
   std::size_t max_target_bytes = 8 * 1024;
@@ -47,6 +48,9 @@ struct ServerOptions {
   /// Optional callback that runs before a request is routed. If it returns a reason why the path is
   /// unavailable, the server responds with 503. Must be thread-safe.
   std::function<std::optional<std::string>(std::string_view path)> unavailable = {};
+  /// Optional function that returns the part of a bearer token that is hashed for the
+  /// authenticator. Must be thread-safe.
+  std::string (*secret_of)(std::string_view token) = nullptr;
 };
 
 /// Statistics about a finished request, reported on an I/O thread.

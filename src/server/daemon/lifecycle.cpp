@@ -16,6 +16,7 @@
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
+#include "vcp/client/token.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -59,6 +60,15 @@ std::string failure_summary(const server::Coordinator& coordinator) {
   return writable ? "" : "cannot write: " + writable.error().message + "; ";
 }
 
+/// Only logs a failure, because the file may be a read-only secret, and its token is still valid.
+void update_fingerprint(const fs::path& file, const std::string& kept, const std::string& current) {
+  if (const Result<> written = kept == current ? Result<>() : replace_file(file, current);
+      !written) {
+    spdlog::warn("cannot update the fingerprint in the administrator's token: {}",
+                 written.error().message);
+  }
+}
+
 }  // namespace
 
 std::chrono::milliseconds stop_timeout(bool is_shared, std::chrono::milliseconds drain_timeout) {
@@ -83,6 +93,11 @@ http::Authenticator allow_anonymous_admin(http::Authenticator authenticate) {
     return http::Principal{
         .role = http::Role::admin, .owner = "default", .token_id = {}, .subject = {}};
   };
+}
+
+std::string secret_of_token(std::string_view text) {
+  Result<client::Token> token = client::parse_token(text);
+  return token ? std::move(token->secret) : std::string(text);
 }
 
 std::size_t Lifecycle::connections() const {
@@ -112,7 +127,7 @@ Result<StopReason> Lifecycle::serve(const ServeContext& serving) {
 Async<Result<StopReason>> Lifecycle::serve_until_stopped(const ServeContext& serving) {
   if (supervisor_.is_stopping()) co_return StopReason::requested;
   server_ = &serving.server;
-  VCP_CO_TRY(co_await ensure_admin_token(serving.admin_token_file));
+  VCP_CO_TRY(co_await ensure_admin_token(serving));
   start(serving);
   co_await stop_.wait();
   co_return co_await drain(serving);
@@ -165,17 +180,23 @@ Async<Result<StopReason>> Lifecycle::drain(const ServeContext& serving) {
   co_return StopReason::requested;
 }
 
-Async<Result<>> Lifecycle::ensure_admin_token(const fs::path& file) {
+Async<Result<>> Lifecycle::ensure_admin_token(const ServeContext& serving) {
+  const fs::path& file = serving.admin_token_file;
   VCP_CO_TRY_ASSIGN(const std::string kept, first_line(file));
   if (!kept.empty()) {
-    const auto token =
-        coordinator_.views().tokens.authenticate(sha256(kept), coordinator_.clock().now());
-    if (token && http::parse_role(token->role) == http::Role::admin) co_return Result<>{};
+    const client::Token current{.secret = secret_of_token(kept), .authority = serving.authority};
+    const auto token = coordinator_.views().tokens.authenticate(sha256(current.secret),
+                                                                coordinator_.clock().now());
+    if (token && http::parse_role(token->role) == http::Role::admin) {
+      update_fingerprint(file, kept, client::to_text(current));
+      co_return Result<>{};
+    }
     spdlog::warn("{} does not hold an administrator's token; creating a new one", file.string());
   }
   VCP_CO_TRY_ASSIGN(const auto secret, co_await rest::make_admin_token(coordinator_));
   spdlog::info("the administrator's token is in {}", file.string());
-  co_return replace_file(file, secret);
+  const client::Token made{.secret = secret, .authority = serving.authority};
+  co_return replace_file(file, client::to_text(made));
 }
 
 Async<void> Lifecycle::watch_lead(const store::SharedStore::Leadership& lead) {

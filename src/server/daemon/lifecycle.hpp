@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "daemon/witnesses/witnesses.hpp"
 #include "engine/coordinator.hpp"
@@ -34,11 +36,16 @@ inline constexpr std::chrono::milliseconds kLeaderGrace{7'000};
 /// Wraps `authenticate` so that requests without a token are treated as an administrator's.
 [[nodiscard]] http::Authenticator allow_anonymous_admin(http::Authenticator authenticate);
 
+/// Returns the secret of a token that carries a fingerprint, and any other token unchanged. With
+/// this, clients that know nothing of fingerprints can send the whole token.
+[[nodiscard]] std::string secret_of_token(std::string_view text);
+
 struct ServeContext {
   http::Server& server;
   node::Agent* local_agent;  ///< null if there is no local node
   const Witnesses& witnesses;
   std::filesystem::path admin_token_file;
+  std::optional<Digest> authority;  ///< the fingerprint that the administrator's token carries
   std::uint32_t io_threads;
   std::chrono::milliseconds drain_timeout;
   const store::SharedStore::Leadership* lead = nullptr;  ///< null unless the store is shared
@@ -62,7 +69,7 @@ class Lifecycle {
 
  private:
   Async<Result<StopReason>> serve_until_stopped(const ServeContext& serving);
-  Async<Result<>> ensure_admin_token(const std::filesystem::path& file);
+  Async<Result<>> ensure_admin_token(const ServeContext& serving);
   void start(const ServeContext& serving);
   Async<Result<StopReason>> drain(const ServeContext& serving);
   Async<void> watch_lead(const store::SharedStore::Leadership& lead);

@@ -14,10 +14,13 @@
 #include <sstream>
 
 #include "json_log.hpp"
+#include "lifecycle.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
+#include "vcp/client/authority.hpp"
+#include "vcp/client/url.hpp"
 #include "vcp/service/plain_formatter.hpp"
 #include "vcp/store/shared.hpp"
 
@@ -124,6 +127,24 @@ Result<> add_owners(const std::vector<std::string>& texts, scheduler::Settings& 
   return {};
 }
 
+Result<> check_auto_tls(const Settings& settings) {
+  if (settings.auto_tls && !(settings.tls_certificate.empty() && settings.tls_key.empty())) {
+    return fail(Code::invalid, "auto_tls: set either this, or tls_certificate and tls_key");
+  }
+  if (!settings.auto_tls && !settings.tls_names.empty()) {
+    return fail(Code::invalid, "tls_names: only works with auto_tls");
+  }
+  const bool replaces = !settings.replace_authority.empty();
+  const bool retires = !settings.retire_authority.empty();
+  const bool has_other_command = (replaces && retires) || settings.new_log ||
+                                 settings.new_log_key || settings.move_in || settings.move_out;
+  if ((replaces || retires) && has_other_command) {
+    return fail(Code::invalid, std::string(replaces ? "replace_authority" : "retire_authority") +
+                                   ": run it by itself, without another command");
+  }
+  return {};
+}
+
 }  // namespace
 
 void declare(CLI::App& app, Settings& s) {
@@ -160,6 +181,24 @@ void declare(CLI::App& app, Settings& s) {
         const auto address = parse_listen(listen);
         return address ? std::string() : address.error().message;
       });
+  app.add_flag("--auto-tls", s.auto_tls,
+               "serve TLS with a certificate authority of the mesh's own, and renew the "
+               "certificate automatically");
+  option("--tls-names", s.tls_names,
+         "DNS names and IP addresses that the certificate of auto_tls carries besides this "
+         "machine's own")
+      ->check([](const std::string& name) {
+        return ServerNames().add(name) ? std::string()
+                                       : "'" + name + "' is neither a DNS name nor an IP address";
+      });
+  option("--replace-authority", s.replace_authority,
+         "add a key that succeeds the authority with this fingerprint, print the new fingerprint, "
+         "then exit; the key is used from the next start")
+      ->check(CLI::Validator(client::fingerprint_problem, "FINGERPRINT"));
+  option("--retire-authority", s.retire_authority,
+         "remove the key of the replaced authority with this fingerprint, then exit; from the next "
+         "start, clients that trust only it cannot connect")
+      ->check(CLI::Validator(client::fingerprint_problem, "FINGERPRINT"));
   option("--tls-certificate", s.tls_certificate,
          "PEM file with the TLS certificate chain; reloaded on SIGHUP");
   option("--tls-key", s.tls_key, "PEM file with the TLS private key; reloaded on SIGHUP");
@@ -325,6 +364,8 @@ Result<http::ServerOptions> server_options(const Settings& settings) {
   http::ServerOptions options;
   options.host = address.first;
   options.port = address.second;
+  options.secret_of = secret_of_token;
+  VCP_TRY(check_auto_tls(settings));
   if (settings.tls_certificate.empty() != settings.tls_key.empty()) {
     return fail(Code::invalid, settings.tls_key.empty() ? "tls_key: required with tls_certificate"
                                                         : "tls_certificate: required with tls_key");
@@ -356,10 +397,11 @@ Result<http::ServerOptions> server_options(const Settings& settings) {
     return fail(Code::invalid,
                 "insecure_no_auth: only allowed on a loopback address, not on " + options.host);
   }
-  if (!loopback && !options.tls && !settings.behind_proxy) {
-    return fail(Code::invalid, "listen: " + options.host +
-                                   " is not loopback: set tls_certificate and tls_key, or "
-                                   "behind_proxy if a proxy in front handles TLS");
+  if (!loopback && !options.tls && !settings.auto_tls && !settings.behind_proxy) {
+    return fail(Code::invalid,
+                "listen: " + options.host +
+                    " is not loopback: set auto_tls, or tls_certificate and tls_key, or "
+                    "behind_proxy if a proxy in front handles TLS");
   }
   options.max_connections = settings.max_connections;
   options.header_timeout = std::chrono::milliseconds(settings.header_timeout_ms);
@@ -428,6 +470,17 @@ Result<WitnessOptions> witness_options(const Settings& settings) {
     }
     options.addresses.push_back(std::move(*address));
   }
+  return options;
+}
+
+AutoTlsOptions auto_tls_options(const Settings& settings) {
+  // Coordinators that share a mesh carry no DNS names of their own. The authority's certificate
+  // lists the permitted names, and one certificate must fit all of them.
+  AutoTlsOptions options{
+      .data_dir = settings.data_dir, .names = {}, .adds_host_name = !is_shared(settings)};
+  for (const std::string& name : settings.tls_names) options.names.add(name);
+  const auto url = client::parse_url(settings.url);
+  if (url && options.adds_host_name) options.names.add(url->host);
   return options;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "daemon/authority/auto_tls.hpp"
 #include "daemon/witnesses/witnesses.hpp"
 #include "engine/coordinator.hpp"
 #include "rest/api.hpp"
@@ -31,6 +32,10 @@ struct Settings {
   bool move_out = false;
 
   std::string listen = "127.0.0.1:8080";
+  bool auto_tls = false;
+  std::vector<std::string> tls_names;
+  std::string replace_authority;  ///< a fingerprint
+  std::string retire_authority;   ///< a fingerprint
   std::string tls_certificate;
   std::string tls_key;
   bool behind_proxy = false;
@@ -107,6 +112,7 @@ void declare(CLI::App& app, Settings& settings);
 [[nodiscard]] Result<http::ServerOptions> server_options(const Settings& settings);
 [[nodiscard]] Result<server::Options> coordinator_options(const Settings& settings);
 [[nodiscard]] Result<WitnessOptions> witness_options(const Settings& settings);
+[[nodiscard]] AutoTlsOptions auto_tls_options(const Settings& settings);
 [[nodiscard]] server::FlOptions fl_options(const Settings& settings);
 [[nodiscard]] rest::Limits api_limits(const Settings& settings);
 [[nodiscard]] std::uint32_t io_threads(const Settings& settings);

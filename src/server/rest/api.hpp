@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "engine/coordinator.hpp"
 #include "receipts/routes/witnessing.hpp"
 #include "training/jobs.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/http/principal.hpp"
 #include "vcp/http/route.hpp"
@@ -37,6 +39,12 @@ struct Limits {
   }
 };
 
+/// The public parts of the mesh's own certificate authority.
+struct Authority {
+  Digest fingerprint;
+  std::string certificate;  ///< PEM
+};
+
 /// The parts of the server that routes need.
 struct Services {
   server::Coordinator& coordinator;
@@ -50,6 +58,8 @@ struct Services {
   Witnessing witnessing;
   /// The id of the node that runs inside this process; empty if there is none.
   std::string own_node = {};
+  /// Returns the authority, or nothing without `auto_tls`. Thread-safe.
+  std::function<std::optional<Authority>()> authority = [] { return std::optional<Authority>(); };
 };
 
 struct State;

@@ -111,7 +111,7 @@ std::optional<Response> check_principal(const Context& context, Peer& peer, cons
   }
   // Multiple Authorization headers are ambiguous, so none of them is used.
   std::optional<Digest> token;
-  if (given == 1) token = peer.token_hash.of(authorization);
+  if (given == 1) token = peer.token_hash.of(authorization, context.options.secret_of);
   std::optional<Principal> known = given == 0 || token ? context.authenticate(token) : std::nullopt;
   if (!known) known.emplace();
   request.principal = std::move(*known);

@@ -14,7 +14,9 @@ namespace vcp::http {
 class TokenHash {
  public:
   /// Returns the SHA-256 of the token in an Authorization value, or nullopt if it has no token.
-  [[nodiscard]] std::optional<Digest> of(std::string_view authorization);
+  /// See ServerOptions for `secret_of`, which must be the same in every call.
+  [[nodiscard]] std::optional<Digest> of(std::string_view authorization,
+                                         std::string (*secret_of)(std::string_view) = nullptr);
 
  private:
   static constexpr std::size_t kMaxKeptBytes = 256;

@@ -98,18 +98,16 @@ class TlsTransport final : public Transport {
 
 constexpr std::size_t kMaxFileBytes = std::size_t{1} << 20;
 
-/// Reads a PEM file, in any supported text encoding, and passes its contents to `use`.
-template <class Use>
-Result<> use_file(std::string_view what, const std::string& file, Use use) {
-  const Result<std::string> text = read_text_file(file, kMaxFileBytes);
-  boost::system::error_code error;
-  if (text) use(asio::buffer(*text), error);
-  if (text && !error) return {};
-  return fail(Code::invalid, std::string(what) + " " +
-                                 (text ? file + ": " + error.message() : text.error().message));
+/// Reads the PEM files, in any supported text encoding.
+Result<TlsPem> read_pem_files(const TlsFiles& files) {
+  Result<std::string> chain = read_text_file(files.certificate, kMaxFileBytes);
+  if (!chain) return fail(Code::invalid, "certificate " + chain.error().message);
+  Result<std::string> key = read_text_file(files.key, kMaxFileBytes);
+  if (!key) return fail(Code::invalid, "key " + key.error().message);
+  return TlsPem{.chain = std::move(*chain), .key = std::move(*key)};
 }
 
-Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
+Result<std::shared_ptr<TlsContext>> load_tls(const TlsPem& pem, const TlsFiles& files) {
   using asio::ssl::context;
   auto loaded = std::make_shared<TlsContext>();
   context& tls = loaded->context;
@@ -120,15 +118,11 @@ Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
   // Without this callback, OpenSSL would prompt for a passphrase, and hang if there is no terminal.
   tls.set_password_callback([](std::size_t, context::password_purpose) { return std::string(); },
                             error);
-  const auto use_chain = [&tls](asio::const_buffer pem, auto& result) {
-    tls.use_certificate_chain(pem, result);
-  };
-  const auto use_key = [&tls](asio::const_buffer pem, auto& result) {
-    tls.use_private_key(pem, context::pem, result);
-  };
-  Result<> used = use_file("certificate", files.certificate, use_chain);
-  if (used) used = use_file("key", files.key, use_key);
-  VCP_TRY(used);
+  tls.use_certificate_chain(asio::buffer(pem.chain), error);
+  if (error)
+    return fail(Code::invalid, "certificate " + files.certificate + ": " + error.message());
+  tls.use_private_key(asio::buffer(pem.key), context::pem, error);
+  if (error) return fail(Code::invalid, "key " + files.key + ": " + error.message());
   if (::SSL_CTX_check_private_key(tls.native_handle()) != 1) {
     return fail(Code::invalid,
                 "key " + files.key + " does not match the certificate " + files.certificate);
@@ -138,16 +132,25 @@ Result<std::shared_ptr<TlsContext>> load_tls(const TlsFiles& files) {
 
 }  // namespace
 
-Certificate::Certificate(TlsFiles files) : files_(std::move(files)) {}
+Certificate::Certificate(TlsFiles names, std::function<Result<TlsPem>()> source)
+    : names_(std::move(names)), source_(std::move(source)) {}
+
+std::shared_ptr<Certificate> Certificate::issued_by(std::function<Result<TlsPem>()> issue) {
+  return std::shared_ptr<Certificate>(
+      new Certificate({.certificate = "in memory", .key = "in memory"}, std::move(issue)));
+}
 
 Result<std::shared_ptr<Certificate>> Certificate::load(TlsFiles files) {
-  std::shared_ptr<Certificate> certificate(new Certificate(std::move(files)));
+  const auto read = [files] { return read_pem_files(files); };
+  std::shared_ptr<Certificate> certificate(new Certificate(std::move(files), read));
   VCP_TRY(certificate->reload());
   return certificate;
 }
 
 Result<> Certificate::reload() {
-  VCP_TRY_ASSIGN(std::shared_ptr<TlsContext> loaded, load_tls(files_));
+  const std::scoped_lock reloading(reloading_);
+  VCP_TRY_ASSIGN(const TlsPem pem, source_());
+  VCP_TRY_ASSIGN(std::shared_ptr<TlsContext> loaded, load_tls(pem, names_));
   const std::scoped_lock lock(mutex_);
   context_ = std::move(loaded);
   return {};

@@ -37,14 +37,6 @@ Result<> label_part(const fs::path& directory, const MeshId& mesh, MeshId& curre
   return done;
 }
 
-/// Appends in place, which preserves the file's owner and mode, and works if it is a mount point.
-Result<> append_line(const fs::path& path, const std::string& line) {
-  VCP_TRY_ASSIGN(const auto text, read_short_file(path));
-  VCP_TRY_ASSIGN(File file, File::open(path, O_WRONLY | O_APPEND | O_NOFOLLOW));
-  const Result<> written = file.write(text.value_or("").ends_with('\n') ? line : '\n' + line);
-  return written ? file.sync() : written;
-}
-
 }  // namespace
 
 Result<std::optional<std::string>> read_short_file(const fs::path& file) {
@@ -55,6 +47,13 @@ Result<std::optional<std::string>> read_short_file(const fs::path& file) {
   VCP_TRY_ASSIGN(std::string text, opened->read_at(0, kMaxBytes + 1));
   if (text.size() > kMaxBytes) return fail(Code::too_large, file.string() + " is too large");
   return text;
+}
+
+Result<> append_line(const fs::path& path, const std::string& line) {
+  VCP_TRY_ASSIGN(const auto text, read_short_file(path));
+  VCP_TRY_ASSIGN(File file, File::open(path, O_WRONLY | O_APPEND | O_NOFOLLOW));
+  const Result<> written = file.write(text.value_or("").ends_with('\n') ? line : '\n' + line);
+  return written ? file.sync() : written;
 }
 
 Result<DataDirectory> DataDirectory::read(const fs::path& path) {

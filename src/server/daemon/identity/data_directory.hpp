@@ -68,4 +68,7 @@ struct DataDirectory {
 /// Reads a short file. Returns nothing if it does not exist.
 [[nodiscard]] Result<std::optional<std::string>> read_short_file(const std::filesystem::path& file);
 
+/// Appends in place, which preserves the file's owner and mode, and works if it is a mount point.
+[[nodiscard]] Result<> append_line(const std::filesystem::path& path, const std::string& line);
+
 }  // namespace vcp::daemon

@@ -17,21 +17,10 @@ constexpr std::string_view kMeshWord = "mesh ";
 constexpr std::string_view kMeshComment = "# mesh ";
 constexpr std::string_view kEndWord = "end ";
 constexpr std::string_view kCommitWord = "commit ";
+constexpr std::string_view kAuthorityWord = "authority ";
 constexpr std::string_view kInDirectory = "records in this directory";
 constexpr std::string_view kInDatabase = "records in a database";
 constexpr std::size_t kMeshIdDigits = 32;
-
-/// Returns the non-empty lines, without any trailing whitespace that an editor may have left.
-std::vector<std::string_view> nonempty_lines(std::string_view text) {
-  std::vector<std::string_view> lines;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
-    const std::size_t last = line.find_last_not_of(" \t\r");
-    if (last != std::string_view::npos) lines.push_back(line.substr(0, last + 1));
-  }
-  return lines;
-}
 
 /// Returns the id if the line consists of `prefix` and an id.
 std::optional<MeshId> mesh_after(std::string_view prefix, std::string_view line) {
@@ -63,6 +52,17 @@ std::string mesh_line(std::string_view prefix, const MeshId& mesh) {
 
 }  // namespace
 
+std::vector<std::string_view> nonempty_lines(std::string_view text) {
+  std::vector<std::string_view> lines;
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::size_t last = line.find_last_not_of(" \t\r");
+    if (last != std::string_view::npos) lines.push_back(line.substr(0, last + 1));
+  }
+  return lines;
+}
+
 MeshId mesh_id_from(const Digest& digest) { return digest.hex().substr(0, kMeshIdDigits); }
 
 std::string to_text(const Label& label) {
@@ -91,7 +91,7 @@ Result<Label> parse_label(std::string_view text) {
 Result<KeyFile> parse_key_file(std::string_view text) {
   KeyFile file;
   for (const std::string_view line : nonempty_lines(text)) {
-    if (auto mesh = mesh_after(kMeshComment, line)) {
+    if (auto mesh = mesh_in_comment(line)) {
       if (!file.mesh.empty() && file.mesh != *mesh) {
         return fail(Code::malformed, "it contains keys of two meshes");
       }
@@ -110,10 +110,15 @@ Result<KeyFile> parse_key_file(std::string_view text) {
 
 std::string key_file_comment(const MeshId& mesh) { return mesh_line(kMeshComment, mesh); }
 
+std::optional<MeshId> mesh_in_comment(std::string_view line) {
+  return mesh_after(kMeshComment, line);
+}
+
 std::string to_text(const SharedNote& note) {
   // The keys come first, because release 0.2.0 shows the first line as a key.
   std::string text = verifier_lines(note.keys) + mesh_line(kMeshWord, note.mesh);
   if (note.commit > 0) text += fmt::format("{}{}\n", kCommitWord, note.commit);
+  if (note.authority) text += fmt::format("{}{}\n", kAuthorityWord, note.authority->to_string());
   return text + end_lines(note.logs_to_end);
 }
 
@@ -126,6 +131,8 @@ SharedNote parse_shared_note(std::string_view text) {
       note.commit = *commit;
     } else if (line.starts_with(kEndWord)) {
       note.logs_to_end.emplace_back(line.substr(kEndWord.size()));
+    } else if (line.starts_with(kAuthorityWord)) {
+      note.authority = Digest::parse(line.substr(kAuthorityWord.size()));
     } else if (auto key = log::VerifierKey::parse(line)) {
       note.keys.push_back(std::move(*key));
     }

@@ -16,6 +16,9 @@
 /// progressed. The manual's storage page describes them. The parsers fail with `malformed`.
 namespace vcp::daemon {
 
+/// Returns the non-empty lines, without any trailing whitespace that an editor may have left.
+[[nodiscard]] std::vector<std::string_view> nonempty_lines(std::string_view text);
+
 /// A mesh's id: 32 hexadecimal digits, or empty if it is unknown, as in data from release 0.2.0.
 using MeshId = std::string;
 
@@ -46,12 +49,16 @@ struct KeyFile {
 /// Returns the comment line that records the mesh id in a key file.
 [[nodiscard]] std::string key_file_comment(const MeshId& mesh);
 
+/// Returns the mesh id if the line is such a comment.
+[[nodiscard]] std::optional<MeshId> mesh_in_comment(std::string_view line);
+
 /// The note that the leader leaves in the database for the other coordinators.
 struct SharedNote {
   std::vector<log::VerifierKey> keys = {};  ///< the keys that sign the log
   MeshId mesh = {};
   std::uint64_t commit = 0;                   ///< the latest commit when the note was written
   std::vector<std::string> logs_to_end = {};  ///< names of logs that must not be continued
+  std::optional<Digest> authority = {};  ///< the fingerprint of the mesh's certificate authority
 
   friend bool operator==(const SharedNote&, const SharedNote&) = default;
 };

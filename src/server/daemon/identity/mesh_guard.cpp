@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "backup/restored.hpp"
+#include "daemon/authority/auto_tls.hpp"
 #include "log_keys.hpp"
 #include "mismatches.hpp"
 #include "receipts/stored_log.hpp"
@@ -101,6 +102,7 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
   note_ = parse_shared_note(summary.note);
   Result<> fits = check_database(directory_, note_, summary.is_empty);
   if (fits) fits = check_note_keys();
+  if (fits) fits = check_note_authority();
   // The label lets later starts distinguish a new replica from one written by release 0.2.0.
   if (fits && !directory_.belongs_to_a_mesh()) {
     fits = directory_.set_label({.place = StoreLocation::database});
@@ -148,6 +150,12 @@ Result<> MeshGuard::check_note_keys() const {
   return may_replace_keys ? Result<>() : check_keys(directory_, note_);
 }
 
+/// Opens the authority before the election, because a standby needs a certificate too.
+Result<> MeshGuard::check_note_authority() const {
+  if (options_.auto_tls != nullptr) VCP_TRY(options_.auto_tls->open(note_.authority, note_.mesh));
+  return {};
+}
+
 // --- Standing by
 
 /// Rereads the key file each time, so that a standby picks up a new key as soon as it is copied.
@@ -163,6 +171,7 @@ Result<> MeshGuard::read_note(std::string_view text) {
     fits = check_database(directory_, note_, note_.keys.empty());
   }
   if (fits) fits = check_note_keys();
+  if (fits) fits = check_note_authority();
   if (fits && !note_.keys.empty()) warn_of_other_keys();
   return fits;
 }
@@ -264,6 +273,10 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
     VCP_TRY_ASSIGN(const MeshId made, make_mesh_id(records, stored, random_));
     mesh = made;
   }
+  std::optional<Digest> authority = stored.authority;
+  if (options_.auto_tls != nullptr) {
+    VCP_TRY_ASSIGN(authority, options_.auto_tls->open(stored.authority, mesh));
+  }
   const std::string name = loss ? next_log_name(old_name, random_) : old_name;
   std::vector<log::SignerKey> keys = signers_of(name, directory_.key_file);
   store::Batch batch;
@@ -272,11 +285,13 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
   }
   if (name != stored.log_name) server::StoredLog::put_name(batch, name);
   if (mesh != stored.mesh) StoredMesh::put_mesh(batch, mesh);
+  if (authority != stored.authority) StoredMesh::put_authority(batch, *authority);
   if (done && !batch.empty()) done = records.commit(batch);
   VCP_TRY(done);
   if (loss) announce_new_log(*loss, old_name, keys);
 
-  note_ = {.keys = verifiers_of(keys), .mesh = mesh, .commit = stored.commit};
+  note_ = {
+      .keys = verifiers_of(keys), .mesh = mesh, .commit = stored.commit, .authority = authority};
   if (lead != nullptr) done = lead->set_note(to_text(note_));
   if (done) done = directory_.label_all(mesh, place);
   VCP_TRY(done);

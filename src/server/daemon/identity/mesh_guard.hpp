@@ -21,6 +21,8 @@
 
 namespace vcp::daemon {
 
+class AutoTls;
+
 /// Opens the store of a data directory only if the two belong to the same mesh, and prevents the
 /// log of receipts from being continued after the store has lost commits. Not thread-safe.
 class MeshGuard {
@@ -30,6 +32,7 @@ class MeshGuard {
     std::string log_name = {};  ///< name for the first key
     bool accept_data_loss = false;
     bool is_new_log_wanted = false;  ///< see begin_new_log
+    AutoTls* auto_tls = nullptr;  ///< if set, it is opened for the mesh, and must outlive the guard
   };
 
   /// Reads the data directory, and fails if its parts belong to different meshes.
@@ -60,6 +63,7 @@ class MeshGuard {
   MeshGuard(Options options, DataDirectory directory);
 
   [[nodiscard]] Result<> check_note_keys() const;
+  [[nodiscard]] Result<> check_note_authority() const;
   [[nodiscard]] Result<> read_note(std::string_view text);
   [[nodiscard]] Result<> follow();
   void warn_of_other_keys();

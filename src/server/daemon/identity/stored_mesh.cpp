@@ -15,7 +15,8 @@
 namespace vcp::daemon {
 namespace {
 
-constexpr std::string_view kMeshKey = "mesh";  // in Table::meta
+constexpr std::string_view kMeshKey = "mesh";            // in Table::meta
+constexpr std::string_view kAuthorityKey = "authority";  // in Table::meta
 
 Loss describe_shortfall(const StoredMesh& stored, const Progress& seen) {
   const auto lost = [](std::uint64_t had, std::uint64_t has) { return had - std::min(had, has); };
@@ -37,15 +38,21 @@ Result<StoredMesh> StoredMesh::read(const store::Backend& records) {
   VCP_TRY_ASSIGN(auto ended, stored_log.ended());
   VCP_TRY_ASSIGN(auto tree, stored_log.tree());
   VCP_TRY_ASSIGN(const auto commit, store::last_commit(records));
+  VCP_TRY_ASSIGN(const auto authority, records.get(store::Table::meta, kAuthorityKey));
   return StoredMesh{.mesh = mesh.value_or(""),
                     .log_name = name.value_or(""),
                     .ended_logs = std::move(ended),
                     .tree = std::move(tree),
-                    .commit = commit};
+                    .commit = commit,
+                    .authority = Digest::parse(authority.value_or(""))};
 }
 
 void StoredMesh::put_mesh(store::Batch& batch, const MeshId& mesh) {
   batch.put(store::Table::meta, kMeshKey, mesh);
+}
+
+void StoredMesh::put_authority(store::Batch& batch, const Digest& fingerprint) {
+  batch.put(store::Table::meta, kAuthorityKey, fingerprint.to_string());
 }
 
 bool StoredMesh::has_ended(std::string_view name) const {

@@ -23,11 +23,13 @@ struct StoredMesh {
   std::vector<server::EndedLog> ended_logs;
   log::Tree tree;
   std::uint64_t commit = 0;
+  std::optional<Digest> authority = {};  ///< the fingerprint of its certificate authority
 
   /// Reads them from `records`. Nothing may be committed during the call.
   [[nodiscard]] static Result<StoredMesh> read(const store::Backend& records);
 
   static void put_mesh(store::Batch& batch, const MeshId& mesh);
+  static void put_authority(store::Batch& batch, const Digest& fingerprint);
 
   [[nodiscard]] bool has_ended(std::string_view name) const;
 

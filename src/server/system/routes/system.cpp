@@ -48,6 +48,7 @@ void describe(Visitor& visit, const ProbeResponse& r) {
 struct HealthResponse {
   Time now = {};
   std::vector<WitnessStatus> witnesses = {};
+  std::string authority = {};
 };
 
 template <class Visitor>
@@ -57,6 +58,10 @@ void describe(Visitor& visit, const HealthResponse& r) {
   visit(r.now, {.name = "timestamp"});
   visit(r.witnesses, {.name = "witnesses",
                       .help = "The witnesses of the transparency log, if it has any.",
+                      .empty = Empty::left_out});
+  visit(r.authority, {.name = "authority",
+                      .help = "The fingerprint of the mesh's own certificate authority, if the "
+                              "server uses one.",
                       .empty = Empty::left_out});
 }
 
@@ -109,7 +114,21 @@ Handled get_readiness(State& api, Request&) {
 }
 
 Handled get_health(State& api, Request&) {
-  return respond(HealthResponse{.now = api.now(), .witnesses = api.services.witnessing.status()});
+  const std::optional<Authority> authority = api.services.authority();
+  return respond(
+      HealthResponse{.now = api.now(),
+                     .witnesses = api.services.witnessing.status(),
+                     .authority = authority ? authority->fingerprint.to_string() : std::string()});
+}
+
+Handled get_authority(State& api, Request&) {
+  std::optional<Authority> authority = api.services.authority();
+  if (!authority) {
+    return fail(Code::not_found, "this server has no certificate authority of its own (auto_tls)");
+  }
+  return Response{.status = 200,
+                  .content_type = "text/plain; charset=utf-8",
+                  .body = std::move(authority->certificate)};
 }
 
 Handled get_metrics(State& api, Request& request) {
@@ -162,6 +181,13 @@ void add_system_endpoints(Endpoints& endpoints) {
                  .summary = "Status, version, time, and the state of the log's witnesses",
                  .success = {.schema = "Health"},
                  .handler = get_health});
+  endpoints.add({.method = Method::get,
+                 .path = "/authority.pem",
+                 .roles = kPublic,
+                 .summary = "The certificate of the mesh's own authority, if the server uses one",
+                 .success = {.media_type = kPlainText},
+                 .errors = {404},
+                 .handler = get_authority});
   endpoints.add({.method = Method::get,
                  .path = "/metrics",
                  .roles = kReaders,

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+
+#include "authority_keys.hpp"
+#include "rest/api.hpp"
+#include "server_names.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/http/tls.hpp"
+
+namespace vcp::daemon {
+
+struct AutoTlsOptions {
+  std::filesystem::path data_dir;
+  ServerNames names;  ///< the machine's addresses are added to these
+  bool adds_host_name = true;
+};
+
+/// Keeps the server supplied with a certificate from the mesh's own authority. Issues a new one
+/// when the machine's names change, when the last one is a month old, and when the clock has been
+/// set back. The server's key is only ever in memory.
+class AutoTls {
+ public:
+  explicit AutoTls(AutoTlsOptions options);
+
+  /// Returns the server's certificate, which is usable once open() has succeeded. This object must
+  /// outlive its reloads.
+  [[nodiscard]] const std::shared_ptr<http::Certificate>& certificate() const {
+    return certificate_;
+  }
+
+  /// Reads the authority's keys as open_authority() does, and uses them from now on. Returns the
+  /// current fingerprint. The first call starts a thread, so it must follow the Supervisor. Calls
+  /// must not overlap.
+  [[nodiscard]] Result<Digest> open(const std::optional<Digest>& recorded, const MeshId& mesh);
+
+  /// Returns the authority in use, or nothing before open() has succeeded. Thread-safe.
+  [[nodiscard]] std::optional<rest::Authority> authority() const;
+
+ private:
+  [[nodiscard]] Result<http::TlsPem> issue();
+  [[nodiscard]] ServerNames current_names();
+  [[nodiscard]] bool is_due();
+  void renew_until(const std::stop_token& stop);
+
+  const AutoTlsOptions options_;
+  const std::shared_ptr<http::Certificate> certificate_;
+  std::once_flag warned_of_addresses_;
+
+  mutable std::mutex mutex_;  ///< guards the next four
+  AuthorityKeys keys_;
+  std::optional<rest::Authority> authority_;
+  ServerNames issued_for_;
+  Time issued_at_ = {};
+
+  std::jthread renewal_;
+};
+
+}  // namespace vcp::daemon

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace vcp::daemon {
+
+/// The names that a server's certificate carries.
+struct ServerNames {
+  std::set<std::string> hosts = {};  ///< DNS names in lower case
+  std::set<std::string> addresses = {};
+
+  friend bool operator==(const ServerNames&, const ServerNames&) = default;
+
+  /// Adds a DNS name or an IP address. Returns false, and adds nothing, if it is neither.
+  bool add(std::string_view name);
+
+  /// Adds the machine's host name: in full, without its domain, and as multicast DNS has it.
+  void add_host_name();
+
+  /// Adds the addresses of the machine's interfaces. Returns false if they cannot be listed.
+  [[nodiscard]] bool add_machine_addresses();
+};
+
+}  // namespace vcp::daemon
