@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "connection.hpp"
 #include "session.hpp"
 #include "vcp/wasm/compiler.hpp"
 
@@ -35,6 +36,7 @@ using Commands = std::vector<Command>;
 [[nodiscard]] Exit usage_error(std::string_view message);
 
 // Each function declares its subcommands in `app` and adds their handlers to `commands`.
+void add_login(CLI::App& app, Commands& commands, const ConnectionSettings& settings);
 void add_submit(CLI::App& app, Commands& commands);
 void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler);
 void add_sets(CLI::App& app, Commands& commands);

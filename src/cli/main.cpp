@@ -11,13 +11,14 @@
 
 #include "command.hpp"
 #include "commands/completion.hpp"
+#include "connection.hpp"
 #include "ids.hpp"
 #include "output/columns.hpp"
 #include "session.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
-#include "vcp/client/token.hpp"
+#include "vcp/client/authority.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
@@ -25,35 +26,35 @@ namespace {
 
 using vcp::cli::Commands;
 using vcp::cli::Exit;
+using Settings = vcp::cli::ConnectionSettings;
 
 /// Limits on shell completion: the number of ids fetched, and the time spent waiting for them.
 constexpr std::size_t kMaxCompletions = 100;
 constexpr unsigned kCompletionSeconds = 3;
 
-struct Settings {
-  std::string server = "http://127.0.0.1:8080";
-  std::string token_file = {};
-  std::string ca_file = {};
-};
-
 void declare(CLI::App& app, Settings& settings) {
   app.set_version_flag("--version", "vcp " + std::string(vcp::kVersion));
   app.add_option("--server", settings.server,
                  "URL of the coordinator, or VCP_SERVER; separate several with commas")
-      ->capture_default_str();
+      ->default_str(vcp::client::SessionOptions().server);
   app.add_option("--token-file", settings.token_file,
                  "file with a bearer token; alternatively, set VCP_TOKEN to the token itself")
       ->type_name("FILE");
   app.add_option("--ca-file", settings.ca_file,
                  "PEM file of certificate authorities to trust in addition to the system's")
       ->type_name("FILE");
+  app.add_option("--ca-fingerprint", settings.ca_fingerprint,
+                 "trust only the mesh's own authority with this fingerprint (default: the one in "
+                 "the token)")
+      ->check(CLI::Validator(vcp::client::fingerprint_problem, "FINGERPRINT"));
   app.fallthrough();
 }
 
 void print(const vcp::Error& error) {
   std::cerr << "vcp: " << vcp::wasm::with_limit_hint(error.message) << '\n';
   if (error.code == vcp::Code::unauthenticated) {
-    std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n";
+    std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n"
+                 "Without them, it is the one that vcp login remembered for this server.\n";
   }
   if (error.fields.size() < 2) return;  // The message already names a single field.
   for (const auto& [pointer, detail] : error.fields) {
@@ -61,20 +62,11 @@ void print(const vcp::Error& error) {
   }
 }
 
-/// Opens a session with the token from `--token-file` or, without that flag, from the environment.
 vcp::Result<std::unique_ptr<vcp::cli::Session>> open_session(const Settings& settings,
                                                              int attempts) {
-  const char* const variable = std::getenv("VCP_TOKEN");
-  vcp::Result<std::string> token = vcp::client::find_token(variable == nullptr ? "" : variable);
-  if (!settings.token_file.empty()) token = vcp::client::read_token_file(settings.token_file);
-  if (!token) {
-    return vcp::fail(token.error().code,
-                     "--token-file or VCP_TOKEN_FILE: " + token.error().message);
-  }
-  return vcp::cli::Session::open({.server = settings.server,
-                                  .ca_file = settings.ca_file,
-                                  .token = *token,
-                                  .attempts = attempts});
+  VCP_TRY_ASSIGN(auto connection, vcp::cli::find_connection(settings));
+  connection.attempts = attempts;
+  return vcp::cli::Session::open(connection);
 }
 
 /// Returns the help of the command named by `words`, stopping at the first unknown word.
@@ -100,8 +92,9 @@ vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Comma
     std::cerr << app.help();  // Lists the subcommands of the last command that was parsed.
     return Exit::usage;
   }
-  const Settings needed = command->is_offline ? Settings{.server = settings.server} : settings;
-  VCP_TRY_ASSIGN(auto session, open_session(needed, vcp::client::SessionOptions().attempts));
+  const vcp::client::SessionOptions defaults;
+  VCP_TRY_ASSIGN(auto session, command->is_offline ? vcp::cli::Session::open(defaults)
+                                                   : open_session(settings, defaults.attempts));
   VCP_TRY(vcp::cli::complete_ids(*session, *command->app, compiler));
   return command->run(*session);
 }
@@ -154,6 +147,7 @@ int main(int argc, char** argv) {
   vcp::cli::add_proofs(app, commands, compiler);
   vcp::cli::add_receipts(app, commands, compiler);
   vcp::cli::add_fl(app, commands);
+  vcp::cli::add_login(app, commands, settings);
   vcp::cli::add_tokens(app, commands);
   vcp::cli::add_usage(app, commands);
   vcp::cli::add_top(app, commands);

@@ -6,6 +6,8 @@
 #include "command.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/client/token.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {
@@ -25,6 +27,13 @@ struct TokenArguments {
   bool json = false;
 };
 
+/// Prints a new token. It carries the fingerprint that this session trusts, if there is one.
+Result<Exit> print_new_token(const Session& session, const Result<std::string>& response) {
+  VCP_TRY_ASSIGN(std::string secret, string_member(response, "token"));
+  return print(client::to_text({.secret = std::move(secret), .authority = session.authority()}) +
+               "\n");
+}
+
 Result<Exit> create(Session& session, const TokenArguments& arguments) {
   Json body{{"role", arguments.role}};
   if (!arguments.owner.empty()) body["owner"] = arguments.owner;
@@ -34,7 +43,7 @@ Result<Exit> create(Session& session, const TokenArguments& arguments) {
   if (!arguments.job.empty())
     body["fl"] = {{"job_id", arguments.job}, {"client_id", arguments.client}};
   const auto token = session.post("/tokens", to_text(body), "application/json");
-  auto printed = print_member(token, "token", arguments.json);
+  auto printed = arguments.json ? print_object(token, true) : print_new_token(session, token);
   if (printed || !token) return printed;
   // The token is shown only once, so revoke it if it could not be printed.
   const auto id = string_member(token, "token_id");

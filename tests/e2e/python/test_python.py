@@ -274,18 +274,18 @@ def test_a_restart_of_the_coordinator_is_waited_for(start_daemon, start_node):
 
 
 def test_a_local_vcpd_is_found_with_its_token(monkeypatch, tmp_path):
-    from ambient_vcp.submission import server_and_token
+    from ambient_vcp.connection import Connection, find_connection
     for name in ("VCP_SERVER", "VCP_TOKEN", "VCP_TOKEN_FILE"):
         monkeypatch.delenv(name, raising=False)
     (tmp_path / "vcp-data").mkdir()
     (tmp_path / "vcp-data" / "admin.token").write_text("vcp_local\n")
     monkeypatch.chdir(tmp_path)
-    assert server_and_token(None, None) == ("http://127.0.0.1:8080", "vcp_local")
-    assert server_and_token("https://elsewhere", None) == ("https://elsewhere", None)
+    assert find_connection() == Connection("http://127.0.0.1:8080", "vcp_local")
+    assert find_connection("https://elsewhere") == Connection("https://elsewhere")
     monkeypatch.setenv("VCP_TOKEN", "vcp_direct")
-    assert server_and_token(None, None)[1] == "vcp_direct"
+    assert find_connection().token == "vcp_direct"
     monkeypatch.setenv("VCP_TOKEN_FILE", str(tmp_path / "vcp-data" / "admin.token"))
-    assert server_and_token(None, None)[1] == "vcp_local", "as the command line has it"
+    assert find_connection().token == "vcp_local", "as the command line has it"
 
 
 def test_a_wrong_address_is_told_soon():

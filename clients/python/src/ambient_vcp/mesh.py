@@ -67,8 +67,11 @@ class AsyncMesh:
     """An Ambient VCP mesh.
 
     By default, the address comes from VCP_SERVER and the token from VCP_TOKEN or VCP_TOKEN_FILE;
-    without them, a vcpd on this machine is used. If several coordinators share the mesh, separate
-    their addresses with commas.
+    without them, what `vcp login` remembered is used, or else a vcpd on this machine. If several
+    coordinators share the mesh, separate their addresses with commas.
+
+    `ca_fingerprint` or VCP_CA_FINGERPRINT makes the mesh's own certificate authority the only one
+    that is trusted. A token may carry it.
 
     `ca_file` or VCP_CA_FILE is a PEM file of certificate authorities to trust in addition to the
     system's. `log_key` or VCP_LOG_KEY is the verifier key of the transparency log, or a file with
@@ -84,13 +87,14 @@ class AsyncMesh:
         token: str | None = None,
         *,
         ca_file: str | None = None,
+        ca_fingerprint: str | None = None,
         log_key: Keys | None = None,
         python: Program | None = None,
         witnesses: Keys | None = None,
         required_witnesses: int | None = None,
     ) -> None:
         trusted = read_witnesses(witnesses, required_witnesses)
-        self._api = Api(server, token, ca_file)
+        self._api = Api(server, token, ca_file, ca_fingerprint)
         self._work = Work(self._api, python or os.environ.get("VCP_PYTHON"))
         self.sets = AsyncSets(self, self._work)
         self.blobs = AsyncBlobs(self)

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Builds requests: programs, their input, and the address to send them to."""
+"""Builds requests: programs and their input."""
 
 from __future__ import annotations
 
 import json
 import os
-import ssl
 from base64 import b64encode
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -19,7 +18,6 @@ Input = Union[None, bytes, str, "os.PathLike[str]", IO[bytes], IO[str]]
 
 Prepared = tuple[dict[str, Any], Input]  # a submission and its separate input
 
-DEFAULT_SERVER = "http://127.0.0.1:8080"
 BATCH_BYTES = 8 * 1024 * 1024  # A request ends with the line that reaches this size.
 INLINE_BYTES = 64 * 1024  # Larger inputs are uploaded as blobs.
 
@@ -30,43 +28,6 @@ VERIFY: dict[str, dict[str, Any]] = {
     "recheck": {"mode": "recheck"},
     "auto": {"mode": "auto"},
 }
-
-
-def server_and_token(server: str | None, token: str | None) -> tuple[str, str | None]:
-    """Returns the server and token. Falls back to the environment, as the command line does, and
-    then to a vcpd on this machine."""
-    server = server or os.environ.get("VCP_SERVER")
-    if not token:
-        file = os.environ.get("VCP_TOKEN_FILE")
-        token = None if file else os.environ.get("VCP_TOKEN")
-        if not token and (found := file or (None if server else _local_token())):
-            token = _text(Path(found).read_bytes())
-    server = (server or DEFAULT_SERVER).rstrip("/")
-    if any(not url.strip().startswith(("http://", "https://")) for url in server.split(",")):
-        raise ValueError(f"{server}: the URL must begin with http:// or https://")
-    return server, token.strip() if token else None
-
-
-def _text(content: bytes) -> str:
-    """Decodes a small text file, accepting the UTF-16 and byte order marks that Windows writes."""
-    return content.decode("utf-16" if content[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
-
-
-def _local_token() -> Path | None:
-    """Returns the admin token file of a vcpd in this directory, or of the installed vcpd."""
-    for directory in ("vcp-data", "/var/lib/vcpd"):
-        file = Path(directory, "admin.token")
-        if os.access(file, os.R_OK):
-            return file
-    return None
-
-
-def trust(ca_file: str | None) -> ssl.SSLContext:
-    """Returns a TLS context that trusts the system's authorities and those in `ca_file`."""
-    context = ssl.create_default_context()
-    if ca_file := ca_file or os.environ.get("VCP_CA_FILE"):
-        context.load_verify_locations(ca_file)
-    return context
 
 
 def read_program(program: Program) -> tuple[str, bytes]:

@@ -25,7 +25,7 @@ _ADVICE = {
     ),
     "self.signed certificate|unable to get .*issuer|unable to verify the first|signature failure": (
         "its certificate is from an unknown authority; if you trust it, pass its file as ca_file, "
-        "or in VCP_CA_FILE"
+        "or in VCP_CA_FILE, or the fingerprint from the log of vcpd --auto-tls as ca_fingerprint"
     ),
     "CERTIFICATE_VERIFY_FAILED": (
         "its certificate is not valid; check ca_file and the server's tls_certificate"

@@ -14,9 +14,9 @@ from typing import Any
 
 import httpx
 
+from .connection import find_connection
 from .errors import CLOSED, FORKED, ApiError, MeshError, Unreachable
 from .failover import NETWORK_ERRORS, Coordinators, ResumedBody, WatchedBody
-from .submission import server_and_token, trust
 from .tls_advice import EXPECTS_TLS, asks_for_tls, explain
 from .uploads.early_response import is_direct, send_listening
 
@@ -48,13 +48,18 @@ class _Failure:
 class Api:
     """A connection to the coordinator."""
 
-    def __init__(self, server: str | None, token: str | None, ca_file: str | None) -> None:
-        servers, bearer = server_and_token(server, token)
-        self._trust = context = trust(ca_file)
-        urls = [one.strip().rstrip("/") for one in servers.split(",")]
-        self._coordinators = Coordinators(urls, context)
+    def __init__(
+        self,
+        server: str | None,
+        token: str | None,
+        ca_file: str | None,
+        ca_fingerprint: str | None = None,
+    ) -> None:
+        connection = find_connection(server, token, ca_file, ca_fingerprint)
+        self._trust = context = connection.trust()
+        self._coordinators = Coordinators(connection.urls, context)
         self._several = len(self._coordinators.urls) > 1
-        headers = {"Authorization": f"Bearer {bearer}"} if bearer else None
+        headers = {"Authorization": f"Bearer {connection.token}"} if connection.token else None
         self._http = httpx.AsyncClient(headers=headers, verify=context, timeout=60)
         self._met = False
         self._pid = os.getpid()
