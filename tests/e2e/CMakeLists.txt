@@ -9,8 +9,8 @@ set(slow client_failover clients cmake compiled_circuits database_faults docs_ex
          startup_matrix timeouts wheel witnesses_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
-set(needs_postgresql client_failover database_faults database_settings lost_commits outages ownership
-                     service startup_matrix takeover witnesses_takeover)
+set(needs_postgresql authority_shared client_failover database_faults database_settings lost_commits
+                     outages ownership service startup_matrix takeover witnesses_takeover)
 set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd manual_operations)

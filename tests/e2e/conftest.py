@@ -2,6 +2,7 @@
 """Fixtures: a server for each file, extra servers on demand, nodes that are real or played."""
 
 import itertools
+import os
 
 import pytest
 
@@ -9,10 +10,12 @@ pytest.register_assert_rewrite("harness.expect", "harness.tasks", "harness.node"
 
 from harness.identity import Identity  # noqa: E402
 from harness.node import FakeNode  # noqa: E402
-from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
+from harness.programs import NO_LOGIN, Daemon, NodeAgent, Programs  # noqa: E402
 from harness.postgresql.shared import Database  # noqa: E402
 
 pytest_plugins = ["harness.addresses", "harness.verdicts"]
+
+os.environ.update(NO_LOGIN)  # for the Python package in this process and in its children
 
 
 def pytest_addoption(parser):

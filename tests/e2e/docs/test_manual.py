@@ -75,6 +75,7 @@ def test_the_tutorial(reader, programs):
         port = free.getsockname()[1]
     reader.replacements = {"192.0.2.10": "127.0.0.1", ":8443": f":{port}"}
     reader.env = {name: value for name, value in reader.env.items() if not name.startswith("VCP_")}
+    reader.env["VCP_LOGIN_FILE"] = str(reader.checkout / "build/login.json")
     folder = reader.checkout / "build/tutorial"
 
     def vcp_nodes():

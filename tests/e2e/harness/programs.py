@@ -20,6 +20,9 @@ LISTENING = re.compile(rb"^listening on https?://(\S+):(\d+)\s*$", re.MULTILINE)
 LEASE_TTL = "VCP_LEASE_TTL_MS"
 HEARTBEAT_INTERVAL = "VCP_HEARTBEAT_INTERVAL_MS"
 
+# Hides the login of the person who runs the tests. Nobody can create this file.
+NO_LOGIN = {"VCP_LOGIN_FILE": "/dev/null/login.json"}
+
 
 class Programs:
     """Where the programs are, and everything that was started from there.
@@ -59,7 +62,7 @@ class Programs:
             kept |= {"VCP_TLS_CERTIFICATE": str(self.identity.certificate),
                      "VCP_TLS_KEY": str(self.identity.key),
                      "VCP_CA_FILE": str(self.identity.certificate)}
-        return {**kept, **(extra or {})}
+        return {**kept, **NO_LOGIN, **(extra or {})}
 
     def logs(self, tail=4000):
         """The ends of the logs of what runs, for the report of a failed test."""

@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The key of a mesh's certificate authority: restarts, backups, loss and rotation."""
+
+import io
+import shutil
+import tarfile
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+import ambient_vcp
+from harness.authority import fingerprint_of, refusal_to_start, with_auto_tls
+from harness.expect import ok
+from harness.programs import Daemon, NodeAgent
+
+MakeDaemon = Callable[..., Daemon]
+
+
+@pytest.fixture
+def daemon(make_daemon: MakeDaemon) -> Daemon:
+    return with_auto_tls(make_daemon).start()
+
+
+def connects(daemon: Daemon, *options: object, token: str | None = None) -> bool:
+    variables = {"VCP_SERVER": daemon.url, "VCP_TOKEN": token or daemon.admin_token}
+    return bool(daemon.programs.run("vcp", *options, "nodes", env=variables).returncode == 0)
+
+
+def change(daemon: Daemon, flag: str, fingerprint: str, status: int = 0) -> str:
+    done = daemon.programs.run("vcpd", "--data-dir", daemon.data_dir, flag, fingerprint)
+    assert done.returncode == status, done.stderr
+    return str((done.stderr if status else done.stdout).decode().strip())
+
+
+def test_turning_tls_on_and_off_keeps_the_token_and_the_authority(start_daemon: MakeDaemon) -> None:
+    daemon = start_daemon()
+    plain = daemon.admin_token
+    seen = set()
+    for _ in range(2):
+        daemon.args, daemon.ca_file = ["--auto-tls"], daemon.data_dir / "authority.pem"
+        daemon.restart()
+        assert plain in daemon.admin_token and connects(daemon)
+        seen.add(fingerprint_of(daemon))
+        daemon.args, daemon.ca_file = [], None
+        daemon.restart()
+        assert daemon.admin_token == plain and connects(daemon)
+    assert len(seen) == 1
+
+
+def test_a_missing_key_stops_the_server_until_it_is_back(daemon: Daemon, tmp_path: Path) -> None:
+    token, fingerprint = daemon.admin_token, fingerprint_of(daemon)
+    daemon.kill()
+    key = daemon.data_dir / "authority.key"
+    key.rename(tmp_path / "kept")
+    said = refusal_to_start(daemon)
+    assert "authority.key is missing" in said and f"--replace-authority {fingerprint}" in said
+    assert not key.exists()
+    (tmp_path / "kept").rename(key)
+    assert connects(daemon.start(), token=token)
+
+
+def test_a_damaged_key_is_named_and_kept(daemon: Daemon) -> None:
+    daemon.kill()
+    key = daemon.data_dir / "authority.key"
+    damaged = key.read_text()[:100]
+    key.write_text(damaged)
+    assert "authority.key: it is cut off" in refusal_to_start(daemon)
+    assert key.read_text() == damaged
+
+
+def test_the_key_of_another_mesh_stops_the_server(daemon: Daemon, make_daemon: MakeDaemon) -> None:
+    other = with_auto_tls(make_daemon).start()
+    daemon.kill()
+    key = Path(shutil.copy(other.data_dir / "authority.key", daemon.data_dir))
+    assert "authority.key belongs to the mesh" in refusal_to_start(daemon)
+    key.write_text(key.read_text().partition("# mesh")[0])
+    assert f"holds the key of {fingerprint_of(other)}" in refusal_to_start(daemon)
+
+
+def test_a_backup_lacks_the_key_and_is_restored_with_it(
+    daemon: Daemon, make_daemon: MakeDaemon, tmp_path: Path
+) -> None:
+    vcp = ["--server", daemon.url, "--token-file", daemon.token_file()]
+    backup = daemon.programs.run("vcp", *vcp, "backup", "-").stdout
+    key = daemon.data_dir / "authority.key"
+    assert key.read_bytes().splitlines()[1] not in backup
+    with tarfile.open(fileobj=io.BytesIO(backup)) as archive:
+        assert not [name for name in archive.getnames() if "authority" in name]
+        archive.extractall(tmp_path / "restored")
+    restored = with_auto_tls(make_daemon, data_dir=tmp_path / "restored")
+    assert "backups do not contain it" in refusal_to_start(restored)
+    shutil.copy(key, restored.data_dir)
+    assert connects(restored.start(), token=daemon.admin_token)
+
+
+def test_a_lost_key_is_replaced_on_request(daemon: Daemon) -> None:
+    token, old = daemon.admin_token, fingerprint_of(daemon)
+    daemon.kill()
+    (daemon.data_dir / "authority.key").unlink()
+    new = change(daemon, "--replace-authority", old)
+    assert fingerprint_of(daemon.start()) == new != old
+    assert not connects(daemon, token=token)
+    assert connects(daemon, "--ca-fingerprint", new, token=token)
+    assert connects(daemon), "admin.token has the new fingerprint"
+
+
+def test_both_authorities_work_during_a_rotation(
+    daemon: Daemon, start_node: Callable[..., NodeAgent], tmp_path: Path
+) -> None:
+    old_token, old = daemon.admin_token, fingerprint_of(daemon)
+    secret = daemon.token("reader")
+    old_certificate = shutil.copy(daemon.ca_file, tmp_path / "old.pem")
+    old_key = shutil.copy(daemon.data_dir / "authority.key", tmp_path / "old.key")
+    new = change(daemon, "--replace-authority", old)
+    assert fingerprint_of(daemon.restart()) == new
+    for fingerprint in (old, new):
+        assert connects(daemon, "--ca-fingerprint", fingerprint)
+        with ambient_vcp.Mesh(daemon.url, secret, ca_fingerprint=fingerprint) as mesh:
+            assert mesh.request("GET", "/whoami").json()["role"] == "reader"
+    for certificate in (old_certificate, daemon.ca_file):
+        assert connects(daemon, "--ca-file", certificate, token=secret)
+
+    assert change(daemon, "--retire-authority", old) == new
+    daemon.restart()
+    assert not connects(daemon, token=old_token)
+    node = start_node(daemon, token=old_token, args=["--ca-fingerprint", new])
+    assert ok(daemon.admin.get(f"nodes/{node.node_id}"))["status"] == "online"
+
+    daemon.kill()
+    shutil.copy(old_key, daemon.data_dir / "authority.key")
+    assert f"holds the key of {old}" in refusal_to_start(daemon)
+
+
+def test_mistakes_in_a_rotation_change_nothing(daemon: Daemon, tmp_path: Path) -> None:
+    old, unknown = fingerprint_of(daemon), "sha256:" + "ab" * 32
+    new = change(daemon, "--replace-authority", old)
+    before = (daemon.data_dir / "authority.key").read_bytes()
+    assert f"is {new}, not {old}" in change(daemon, "--replace-authority", old, 1)
+    assert f"first run --retire-authority {old}" in change(daemon, "--replace-authority", new, 1)
+    assert "is the current authority" in change(daemon, "--retire-authority", new, 1)
+    assert "does not hold the key" in change(daemon, "--retire-authority", unknown, 1)
+    assert (daemon.data_dir / "authority.key").read_bytes() == before
+    daemon.data_dir = tmp_path / "mistyped"
+    assert "there is no mesh in" in change(daemon, "--replace-authority", old, 1)
