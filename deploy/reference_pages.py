@@ -41,6 +41,8 @@ The exit status is 0 on success, 1 after a failure, and 2 for wrong usage.
 | variable | meaning |
 |---|---|
 | `VCP_SERVER`, `VCP_TOKEN_FILE`, `VCP_CA_FILE` | defaults for the matching [options](#options) |
+| `VCP_CA_FINGERPRINT` | default for `--ca-fingerprint` |
+| `VCP_LOGIN_FILE` | the file in which `vcp login` remembers a connection |
 | `VCP_TOKEN` | the token itself, used if no token file is given |
 | `VCP_LOG_KEY` | default for `--key` in `vcp receipts` |
 | `XDG_CACHE_HOME` | `vcp` keeps its caches in `ambient-vcp` there; by default `~/.cache` |

@@ -57,7 +57,9 @@ def server(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iter
 
 
 @pytest.fixture(params=["vcp", "vcp-node", "python"])
-def refusal(request: pytest.FixtureRequest, programs: Programs, tmp_path: Path) -> Callable[..., str]:
+def refusal(
+    request: pytest.FixtureRequest, programs: Programs, tmp_path: Path
+) -> Callable[..., str]:
     """Runs each kind of client, which must fail, and returns its error output."""
 
     def run(url: str, token: str, **variables: str) -> str:
@@ -72,7 +74,10 @@ def refusal(request: pytest.FixtureRequest, programs: Programs, tmp_path: Path) 
         variables["PYTHONPATH"] = str(Path(ambient_vcp.__file__).parents[1])
         environment = programs.environment(variables)
         log = tmp_path / "log"
-        with log.open("wb") as out, subprocess.Popen(command, env=environment, stderr=out) as client:
+        with (
+            log.open("wb") as out,
+            subprocess.Popen(command, env=environment, stderr=out) as client,
+        ):
             # A node keeps trying, because the clock or the network may yet be corrected.
             def has_failed() -> bool:
                 is_node = request.param == "vcp-node"
@@ -185,7 +190,9 @@ def test_a_server_without_the_setting_has_no_authority(start_daemon: MakeDaemon)
     assert not list(daemon.data_dir.glob("authority*"))
 
 
-@pytest.mark.parametrize("name", ["localhost", "127.0.0.1", "::1", "mesh.example.org", "203.0.113.7"])
+@pytest.mark.parametrize(
+    "name", ["localhost", "127.0.0.1", "::1", "mesh.example.org", "203.0.113.7"]
+)
 def test_ordinary_clients_accept_the_names(server: Daemon, name: str) -> None:
     shake_hands(server.port, server.ca_file, name)
 
@@ -198,7 +205,9 @@ def test_the_host_name_is_in_the_certificate(programs: Programs, tmp_path: Path)
     vcpd = [programs.path("vcpd"), "--auto-tls", "--listen", "127.0.0.1:0", "--data-dir", "data"]
     command = [*unshare, "sh", "-c", script, "sh", *vcpd]
     environment = programs.environment()
-    with subprocess.Popen(command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE) as process:
+    with subprocess.Popen(
+        command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE
+    ) as process:
         try:
             assert process.stdout is not None
             port = int(process.stdout.readline().rpartition(b":")[2])
@@ -209,7 +218,9 @@ def test_the_host_name_is_in_the_certificate(programs: Programs, tmp_path: Path)
 
 
 @pytest.mark.parametrize("name", ["bank.example.com", "www.mesh.example.org"])
-def test_the_authority_cannot_vouch_for_other_sites(server: Daemon, tmp_path: Path, name: str) -> None:
+def test_the_authority_cannot_vouch_for_other_sites(
+    server: Daemon, tmp_path: Path, name: str
+) -> None:
     files = certificate_for(name, server.ca_file, server.data_dir / "authority.key", tmp_path)
     context = ssl.create_default_context(cafile=server.ca_file)
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
@@ -342,7 +353,9 @@ def test_showing_the_authoritys_certificate_is_not_enough(
 def test_only_a_coordinators_certificate_is_accepted(
     server: Daemon, refusal: Callable[..., str], tmp_path: Path
 ) -> None:
-    files = certificate_for("localhost", server.ca_file, server.data_dir / "authority.key", tmp_path)
+    files = certificate_for(
+        "localhost", server.ca_file, server.data_dir / "authority.key", tmp_path
+    )
     with listener(*files) as (url, received):
         token = carrying(fingerprint_in(server.ca_file), server.token("join"))
         assert "not issued by vcpd --auto-tls" in refusal(url, token)

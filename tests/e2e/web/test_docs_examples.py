@@ -7,11 +7,13 @@ import signal
 import subprocess
 import tempfile
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from harness import modules, tasks, zk
+from harness.authority import with_auto_tls
 from harness.expect import ok
 from harness.models import Job, model
 from harness.programs import Daemon, NodeAgent
@@ -205,6 +207,17 @@ def reader(page, mesh, files, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
+def tls_reader(page, mesh, programs, tmp_path_factory):
+    """A reader whose coordinator has its own certificate authority."""
+    home = tmp_path_factory.mktemp("auto-tls")
+    daemon = with_auto_tls(partial(Daemon, programs, home / "vcpd")).start(TIMEOUT)
+    made = Reader(page[0].replace(mesh.url, daemon.url), daemon.admin_token, {}, home)
+    (home / ".curlrc").write_text(f'{CURLRC}cacert = "{daemon.ca_file}"\n')
+    yield made
+    programs.end(daemon)
+
+
+@pytest.fixture(scope="module")
 def belongings(mesh, files):
     """Creates one resource of each kind. Returns a function that reads their current state."""
     admin = mesh.admin
@@ -233,9 +246,10 @@ def before(belongings):
 
 
 @pytest.fixture(scope="module")
-def runs(page, reader, before):
+def runs(page, reader, tls_reader, before):
     """The result of pasting each example once, after `before` was read."""
-    return [reader.paste(example) for example in page[1]]
+    return [(tls_reader if example.path == "/authority.pem" else reader).paste(example)
+            for example in page[1]]
 
 
 @pytest.fixture(scope="module")
