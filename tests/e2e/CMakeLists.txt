@@ -15,7 +15,7 @@ set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.
-set(long numpy function_data real_models real_packages)
+set(long numpy pandas function_data real_models real_packages)
 
 # api_test(NAME LABELS label... SUBJECTS subject... [OPTIONS option...])
 function(api_test name)

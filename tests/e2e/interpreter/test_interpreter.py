@@ -7,7 +7,7 @@ from hashlib import sha256
 import pytest
 
 from ambient_vcp import interpreter
-from ambient_vcp.interpreter import NUMPY, PLAIN, Interpreter, Unavailable, choose
+from ambient_vcp.interpreter import NUMPY, PANDAS, PLAIN, Interpreter, Unavailable, choose
 from harness.tools.interpreters import python_interpreter
 
 MODULE = Interpreter("python-test", sha256(b"module").hexdigest(), build_options=("--test",))
@@ -20,6 +20,8 @@ def test_the_standard_library_works(check_standard_library):
 def test_only_code_that_imports_numpy_gets_the_larger_interpreter():
     assert choose([]) is choose(["networkx"]) is PLAIN
     assert choose(["networkx", "numpy"]) is NUMPY
+    assert choose(["pandas"]) is choose(["numpy", "pandas"]) is PANDAS
+    assert choose(["dateutil"]) is PLAIN
 
 
 @pytest.fixture

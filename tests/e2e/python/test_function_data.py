@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Arrays, frames and notebooks. A native Python with numpy and pandas stands in for the node."""
 
-import datetime
 import importlib
 import json
 import math
@@ -13,21 +12,14 @@ import pytest
 from ambient_vcp import MeshWarning
 from ambient_vcp.calls.definition import Definition
 from ambient_vcp.calls.results import decode_result
+from harness.calls.frames import assert_same, example_frames, native_packages
 from harness.calls.native import call_natively
 from harness.calls.values import decode_damaged, encode
-from harness.tools.packages import CACHE, installed
-
-PACKAGES = ["numpy==2.4.6", "pandas==3.1.2", "ipython==9.19.1"]
 
 
 @pytest.fixture(scope="module")
 def site():
-    place = CACHE / "function-data"
-    installed(place, PACKAGES, [sys.executable, "-m", "venv", "venv"],
-              [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *PACKAGES])
-    [folder] = place.glob("venv/lib/*/site-packages")
-    with pytest.MonkeyPatch.context() as patch:
-        patch.syspath_prepend(folder)
+    with native_packages() as folder:
         yield folder
 
 
@@ -59,21 +51,7 @@ def arrays(np):
 
 @pytest.fixture
 def frames(np, pd):
-    days = pd.date_range("2026-03-28", periods=3, tz=datetime.UTC, name="day")
-    frame = pd.DataFrame({
-        "int": [1, 2, 3], "float": [0.5, np.nan, 1], "text": ["a", None, "c"], "zoned": days,
-        "object": pd.Series([(1, 2), None, "x"], dtype=object), "bins": pd.cut([1, 5, 9], 2),
-        "kind": pd.Categorical(["b", None, "a"], ["b", "a"], ordered=True),
-        "nullable": pd.array([1, None, 3], "Int32"), "flag": pd.array([True, None, False]),
-        "string": pd.array(["a", None, ""], "string"), "naive": days.tz_localize(None),
-        "month": pd.period_range("2026-01", periods=3, freq="M"), "gap": days - days[0]})
-    frame.attrs["unit"] = "m"
-    twins = pd.DataFrame([[1, 2.0], [3, 4.0]], [7, 7], ["a", "a"])
-    return [frame, frame.set_index(days), frame.set_index(["text", "int"]), frame.iloc[:0], twins,
-            frame[[]], pd.DataFrame(), frame.groupby("kind")[["int"]].agg(["min", "max"]),
-            frame["bins"], frame["object"].rename(("a", 1)), days, frame.columns,
-            frame["kind"].array, days[0], pd.Timedelta(1), pd.Period("2026Q1"), pd.Interval(0, 1),
-            pd.NA, pd.NaT]
+    return example_frames(np, pd)
 
 
 def same(value):
@@ -90,12 +68,8 @@ def test_arrays_and_scalars_travel_both_ways(np, call, arrays):
 
 def test_frames_travel_both_ways(pd, call, frames):
     for sent, back in zip(frames, call(same, frames), strict=True):
-        assert (type(back), repr(back)) == (type(sent), repr(sent))
-        if isinstance(sent, pd.DataFrame):
-            pd.testing.assert_frame_equal(back, sent, check_exact=True)
-            assert back.attrs == sent.attrs
-        elif isinstance(sent, pd.Series):
-            pd.testing.assert_series_equal(back, sent, check_exact=True)
+        assert repr(back) == repr(sent)
+        assert_same(pd, back, sent, check_exact=True)
 
 
 def test_a_function_uses_numpys_functions_types_and_objects(np, call):

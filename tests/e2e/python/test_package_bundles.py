@@ -7,7 +7,7 @@ import pytest
 
 from ambient_vcp.packages import archive
 from ambient_vcp.packages.bundle import prepare
-from ambient_vcp.packages.resolver import LINKED, PackageError
+from ambient_vcp.packages.resolver import LINKED, WITH_PANDAS, PackageError
 from harness.tools.wheels import make_wheel, use_only_wheels_in
 
 NATIVE = "cp311-cp311-manylinux_2_17_x86_64"
@@ -31,6 +31,15 @@ def test_dependencies_are_those_of_the_sandbox(index):
     bundle = prepare(["top"])
     assert bundle.versions == {"top": "1.0", "here": "1.0", "numpy": LINKED["numpy"]}
     assert (bundle.modules, bundle.linked) == ({"top", "here"}, {"numpy"})
+
+
+def test_pandas_and_its_dateutil_come_from_the_interpreter(index):
+    make_wheel(index, "top", metadata=["Requires-Dist: pandas>=2", "Requires-Dist: python-dateutil"])
+    make_wheel(index, "python_dateutil", "99.0", files={"dateutil.py": ""})
+    bundle = prepare(["top"])
+    assert bundle.versions == {"top": "1.0", "pandas": LINKED["pandas"], **WITH_PANDAS}
+    assert (bundle.modules, bundle.linked) == ({"top"}, {"pandas"})
+    assert prepare(["python-dateutil"]).modules == {"dateutil"}
 
 
 def test_native_code_is_named_and_no_older_version_is_taken(index):

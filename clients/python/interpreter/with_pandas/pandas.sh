@@ -41,6 +41,7 @@ configure_pandas() {
 
 compile_pandas() {
   compile_package pandas
+  sed -i 's/__file__/""/' "$target/pandas/site/pandas/util/_tester.py" # Frozen modules have no file.
   from_pypi install "$here/with_pandas/requirements.txt" --only-binary :all: --no-compile \
     --target "$target/pandas/site"
 }

@@ -54,7 +54,7 @@ class Interpreter:
             )
         raise Unavailable(
             f"this installation has no interpreter {self.file.name}: install the package from a "
-            "wheel or a checkout, or name an interpreter with Mesh(python=...)"
+            "checkout or a wheel that has it, or name an interpreter with Mesh(python=...)"
         )
 
     def _build(self, checkout: Path) -> None:
@@ -73,15 +73,23 @@ NUMPY = Interpreter(
     frozenset({"numpy"}),
     ("--numpy",),
 )
+# The usual wheel lacks this one.
+PANDAS = Interpreter(
+    "python-pandas",
+    "0000000000000000000000000000000000000000000000000000000000000000",
+    frozenset({"numpy", "pandas", "dateutil"}),
+    ("--pandas",),
+)
 
 # The names from the time when there was one interpreter.
 SHA256, FILE, read = PLAIN.sha256, PLAIN.file, PLAIN.read
 
 
 def choose(imports: Iterable[str]) -> Interpreter:
-    """Returns the interpreter for code that imports these top-level modules. The plain one is
-    preferred: it compiles sooner, and nodes of release 0.2.0 can run it."""
-    return PLAIN if NUMPY.provides.isdisjoint(imports) else NUMPY
+    """Returns the interpreter for code that imports these top-level modules. The smallest is
+    preferred: it compiles sooner, and nodes of release 0.2.0 can run only the plain one."""
+    names = set(imports)
+    return PANDAS if "pandas" in names else NUMPY if "numpy" in names else PLAIN
 
 
 def _checkouts() -> Iterator[Path]:

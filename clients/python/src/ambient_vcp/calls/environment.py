@@ -7,8 +7,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from ..interpreter import choose
+from ..interpreter import PANDAS, choose
 from ..packages.bundle import FOLDER, INSTALLER
+from ..packages.resolver import WITH_PANDAS
 
 if TYPE_CHECKING:
     from ..work import Work
@@ -49,6 +50,9 @@ async def environment(
         return Environment(await work.interpreter(interpreter), provides=interpreter.provides)
     bundle = await work.packages.resolve(packages)
     interpreter = choose(imports | bundle.linked)
+    if interpreter is PANDAS and bundle.versions.keys() & WITH_PANDAS.keys():
+        # The interpreter's own version will be imported, so the packages must accept that one.
+        bundle = await work.packages.resolve(packages, "pandas")
     module = await work.interpreter(interpreter)
     files = await work.packages.files(bundle, module, requirements or {})
     return Environment(

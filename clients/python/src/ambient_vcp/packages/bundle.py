@@ -16,7 +16,7 @@ from pathlib import Path
 from urllib.request import url2pathname
 
 from . import archive
-from .resolver import LINKED, Distribution, PackageError, check_requirement, resolve
+from .resolver import LINKED, WITH_PANDAS, Distribution, PackageError, check_requirement, resolve
 
 # The names under which a task finds the files.
 FOLDER = ".packages"
@@ -98,7 +98,7 @@ def _key(requirements: Sequence[str]) -> str:
         settings,
         [(wheel.name, wheel.stat().st_size, wheel.stat().st_mtime_ns) for wheel in offered],
         sorted(_hash(file) for file in [*named, *SCRIPTS.values()] if file.is_file()),
-        LINKED,
+        LINKED | WITH_PANDAS,
         _compiles_locally(),
     ]
     return sha256(json.dumps(inputs, sort_keys=True).encode()).hexdigest()[:32]

@@ -35,10 +35,10 @@ class Packages:
         self._bundles: dict[tuple[str | int, ...], Bundle] = {}
         self._files: dict[str, dict[str, Content]] = {}
 
-    async def resolve(self, packages: Requirement | Iterable[Requirement]) -> Bundle:
-        """Returns the bundle for one requirement or several."""
+    async def resolve(self, packages: Requirement | Iterable[Requirement], *more: str) -> Bundle:
+        """Returns the bundle for one requirement or several, and any more."""
         each = [packages] if isinstance(packages, (str, os.PathLike)) else packages
-        requirements = tuple(os.fspath(requirement) for requirement in each)
+        requirements = tuple(os.fspath(requirement) for requirement in (*each, *more))
         # A notebook may outlast several builds of the user's own wheel.
         wheels = filter(os.path.isfile, requirements)
         key: tuple[str | int, ...] = (*requirements, *(os.stat(at).st_mtime_ns for at in wheels))

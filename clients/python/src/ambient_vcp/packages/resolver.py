@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 import zipfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from email.parser import BytesHeaderParser
 from importlib.util import find_spec
@@ -21,7 +21,9 @@ from pathlib import Path
 from .run_pip import SANDBOX
 
 # The packages with native code that are part of an interpreter.
-LINKED = {"numpy": "2.4.6"}
+LINKED = {"numpy": "2.4.6", "pandas": "3.1.2"}
+# The interpreter with pandas has already imported this package too.
+WITH_PANDAS = {"python-dateutil": "4.0.0"}
 
 # Versions are chosen as on a Linux desktop. Among pure wheels alone, a resolver would silently go
 # back to a version from before a package, or one of its dependencies, gained native code.
@@ -65,26 +67,36 @@ def check_requirement(requirement: str) -> None:
 
 
 def resolve(requirements: Sequence[str]) -> list[Distribution]:
-    """Returns the required packages and their dependencies, sorted by name. Those in LINKED have
-    only their metadata."""
-    with tempfile.TemporaryDirectory(prefix="vcp-packages-") as folder:
-        constraints = Path(folder, "constraints.txt")
-        stand_ins = (f"{name} @ {_stand_in(name, Path(folder)).as_uri()}\n" for name in LINKED)
-        constraints.write_text("".join(stand_ins), encoding="utf-8")
-        try:
-            # The option is a URL, because uv splits a path at its spaces.
-            found = _fetch(["--constraint", constraints.as_uri(), *requirements], pure=False)
-        except subprocess.CalledProcessError as error:
-            raise PackageError(_unresolved(requirements, error)) from None
+    """Returns the required packages and their dependencies, sorted by name. Those that the
+    interpreter contains have only their metadata."""
+    found = _solve(requirements, LINKED)
+    if {"pandas", *WITH_PANDAS} <= {each.name for each in found}:
+        found = _solve(requirements, LINKED | WITH_PANDAS)
     return [each if each.is_pure else _pure_variant(each, found) for each in found]
 
 
-def _unresolved(requirements: Sequence[str], error: subprocess.CalledProcessError) -> str:
+def _solve(requirements: Sequence[str], given: Mapping[str, str]) -> list[Distribution]:
+    """Fetches the packages, except for those whose versions are given."""
+    with tempfile.TemporaryDirectory(prefix="vcp-packages-") as folder:
+        constraints = Path(folder, "constraints.txt")
+        wheels = {name: _stand_in(name, version, Path(folder)) for name, version in given.items()}
+        lines = (f"{name} @ {wheel.as_uri()}\n" for name, wheel in wheels.items())
+        constraints.write_text("".join(lines), encoding="utf-8")
+        try:
+            # The option is a URL, because uv splits a path at its spaces.
+            return _fetch(["--constraint", constraints.as_uri(), *requirements], pure=False)
+        except subprocess.CalledProcessError as error:
+            raise PackageError(_unresolved(requirements, given, error)) from None
+
+
+def _unresolved(
+    requirements: Sequence[str], given: Mapping[str, str], error: subprocess.CalledProcessError
+) -> str:
     lines = [f"cannot find wheels of {', '.join(requirements)} for Python 3.11"]
     # pip explains a conflict on its standard output.
     _, heading, conflict = error.stdout.partition("The conflict is caused by:")
     lines += [error.stderr.strip(), heading + conflict.partition("To fix this")[0].rstrip()]
-    for name, version in LINKED.items():
+    for name, version in given.items():
         if any(name in line for line in lines):
             lines.append(f"The interpreter contains {name} {version}, which cannot be replaced.")
     return "\n".join(filter(None, lines))
@@ -101,15 +113,16 @@ def _pure_variant(native: Distribution, others: Sequence[Distribution]) -> Distr
     users = [other.name for other in others if native.name in other.requires]
     raise PackageError(
         f"{native.name} {native.version}{f' (needed by {users[0]})' if users else ''} has native "
-        f"code, which cannot run on the mesh; only pure-Python packages and {', '.join(LINKED)} can"
+        f"code, which cannot run on the mesh; only pure-Python packages, "
+        f"{' and '.join(LINKED)} can"
     )
 
 
-def _stand_in(name: str, folder: Path) -> Path:
+def _stand_in(name: str, version: str, folder: Path) -> Path:
     """Writes an empty wheel for a linked package, so that resolvers take its version as given."""
-    release = f"{name}-{LINKED[name]}"
+    release = f"{name.replace('-', '_')}-{version}"
     files = {
-        "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {LINKED[name]}\n",
+        "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n",
         "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     }
     files["RECORD"] = "".join(f"{release}.dist-info/{file},,\n" for file in [*files, "RECORD"])
