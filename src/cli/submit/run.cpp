@@ -50,7 +50,7 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
                                                          const std::string& path,
                                                          const wasm::CompilerProgram& program) {
   VCP_TRY_ASSIGN(const auto cache, cache_directory());
-  auto binary = read_file(path, wasm::ShapeLimits{}.module_bytes);
+  auto binary = read_file(path, kMaxModuleBytes);
   VCP_TRY(binary);
   const wasm::Compiler compiler(program);
   if (!wasm::is_binary(*binary)) {
@@ -58,7 +58,9 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
     VCP_TRY(binary);
   }
   VCP_TRY_ASSIGN(auto modules,
-                 wasm::ModuleCache::open(engine, compiler, {.directory = cache / "compiled"}));
+                 wasm::ModuleCache::open(engine, compiler,
+                                         {.directory = cache / "compiled",
+                                          .shape = {.module_bytes = kMaxModuleBytes}}));
   return modules.get(sha256(*binary), *binary);
 }
 

@@ -53,6 +53,13 @@ def test_a_program_runs_without_a_server(run):
     assert (failed.returncode, failed.stdout) == (1, b"partial") and b"code 3" in failed.stderr
 
 
+def test_a_program_may_be_larger_than_a_coordinator_accepts_by_default(programs, tmp_path):
+    module = tmp_path / "large.wasm"
+    module.write_bytes(modules.padded(64 * 2**20 + 1))
+    ran = programs.run("vcp", "run", module, env={"XDG_CACHE_HOME": str(tmp_path)})
+    assert b"add(i32, i32)" in ran.stderr  # It was loaded, and lacks only an entry point.
+
+
 def test_data_in_the_place_of_the_program_is_named(run):
     refused = run("alpha,beta\n1,2\n")
     assert refused.returncode == 1
