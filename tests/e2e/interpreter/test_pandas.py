@@ -16,6 +16,7 @@ import pytest
 import ambient_vcp
 from ambient_vcp import interpreter
 from harness.calls.frames import assert_same, example_frames, native_packages
+from harness.programs import Daemon
 from harness.tools.interpreters import pandas_interpreter
 from harness.tools.wheels import make_wheel, use_only_wheels_in
 
@@ -38,6 +39,13 @@ def np(site):
 @pytest.fixture(scope="module")
 def pd(site):
     return importlib.import_module("pandas")
+
+
+@pytest.fixture(scope="module")
+def server(programs, tmp_path_factory):
+    daemon = Daemon(programs, tmp_path_factory.mktemp("vcpd"), args=["--max-module-mb", 100])
+    yield daemon.start()
+    programs.end(daemon)
 
 
 @pytest.fixture(scope="module")
@@ -164,3 +172,11 @@ def test_without_the_interpreter_the_error_says_what_to_run(start_daemon, pd, tm
     with ambient_vcp.Mesh(daemon.url, daemon.token("submitter"), ca_file=daemon.ca_file) as mesh:
         with pytest.raises(ambient_vcp.MeshError, match="build --pandas.*--name python-pandas"):
             mesh.function(lambda rows: len(rows))(pd.Series([1]))
+
+
+@pytest.mark.usefixtures("mesh")
+def test_a_limit_on_modules_that_is_too_low_is_named(start_daemon, pd):
+    daemon = start_daemon(args=["--max-module-mb", 64])
+    with ambient_vcp.Mesh(daemon.url, daemon.token("submitter"), ca_file=daemon.ca_file) as mesh:
+        with pytest.raises(ambient_vcp.ApiError, match=r"max_module_mb of at least \d\d$"):
+            mesh.function(lambda: pd.NA)()

@@ -34,7 +34,8 @@ def test_dependencies_are_those_of_the_sandbox(index):
 
 
 def test_pandas_and_its_dateutil_come_from_the_interpreter(index):
-    make_wheel(index, "top", metadata=["Requires-Dist: pandas>=2", "Requires-Dist: python-dateutil"])
+    make_wheel(index, "top", metadata=["Requires-Dist: pandas>=2",
+                                       "Requires-Dist: python-dateutil"])
     make_wheel(index, "python_dateutil", "99.0", files={"dateutil.py": ""})
     bundle = prepare(["top"])
     assert bundle.versions == {"top": "1.0", "pandas": LINKED["pandas"], **WITH_PANDAS}

@@ -4,8 +4,8 @@
     python3 collect.py BUILD OUT JOBS
 
 Meson would link shared libraries, which WASI lacks. This writes three things into OUT instead:
-`objects` lists the linker's inputs, `extensions.inc` names the modules for packages.c, and `site/` has
-the package's Python files and tests.
+`objects` lists the linker's inputs, `extensions.inc` names the modules for packages.c, and `site/`
+has the package's Python files and tests.
 """
 
 import json

@@ -76,7 +76,7 @@ NUMPY = Interpreter(
 # The usual wheel lacks this one.
 PANDAS = Interpreter(
     "python-pandas",
-    "0000000000000000000000000000000000000000000000000000000000000000",
+    "8eeb8c09f906d71a6999116794b6524f69910fdb03844022fec7e03ff725ecd7",
     frozenset({"numpy", "pandas", "dateutil"}),
     ("--pandas",),
 )

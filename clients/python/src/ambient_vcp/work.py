@@ -134,7 +134,13 @@ class Work:
                 content = await asyncio.to_thread(wanted.read)
             except Unavailable as error:
                 return await self._published_interpreter(wanted, error)
-            return await self.upload(content)
+            try:
+                return await self.upload(content)
+            except ApiError as error:
+                if error.status == 413:
+                    needed = f"max_module_mb of at least {(len(content) >> 20) + 1}"
+                    error.args = (f"{error}; for {wanted.name}, the coordinator needs a {needed}",)
+                raise
 
         return await self._once(wanted.name.encode(), upload)
 
