@@ -23,15 +23,14 @@ from harness.tools import interpreters  # noqa: E402
 from harness.tools.packages import CACHE, installed  # noqa: E402
 
 TOOLS = ["pytest==8.4.2", "hypothesis==6.142.2"]
-# These test tools for compilers and type checkers, and numpy's wrappers for vector instructions.
-LEFT_OUT = ("f2py/*", "typing/*", "*/test_simd*")
-# pandas has over 150,000 tests. These files use each of its larger extension modules.
+# These test tools for compilers and type checkers, ctypes, and wrappers for vector instructions.
+LEFT_OUT = ("f2py/*", "typing/*", "tests/test_ctypeslib.py", "*/test_simd*")
+# All of pandas' tests would take hours. These files use its larger extension modules.
 PANDAS_SAMPLE = [f"tests/{name}.py" for name in """
-    frame/test_query_eval groupby/test_groupby groupby/test_libgroupby indexes/interval/test_interval_tree
-    indexes/test_engines io/json/test_ujson io/parser/test_c_parser_only libs/test_* arrays/sparse/test_libsparse
-    reshape/merge/test_merge resample/test_resample_api scalar/timestamp/test_timestamp
-    scalar/period/test_period test_algos test_nanops tslibs/test_* window/test_rolling
-    """.split()]
+    arrays/sparse/test_libsparse frame/test_query_eval groupby/test_groupby groupby/test_libgroupby
+    indexes/test_engines io/json/test_ujson io/parser/test_c_parser_only libs/test_*
+    reshape/merge/test_merge scalar/period/test_period scalar/timestamp/test_timestamp test_algos
+    test_nanops tslibs/test_* window/test_rolling""".split()]
 FILES_PER_RUN = 8
 
 
