@@ -229,3 +229,21 @@ def test_a_retry_with_dependents_follows_files_by_index(
     for _ in range(2):
         ok(node.result(node.lease_one()))
     assert members(client, second)[0]["status"] == "completed"
+
+
+def test_a_retried_task_reads_the_files_of_its_siblings_new_attempt(
+    client: Any, node: Any, module: str
+) -> None:
+    of = new_set(client, 2)
+    first = node.submit(client, module, set_id=of, limits=KEPT)["task_id"]
+    node.submit(client, module, set_id=of, files=[{"path": "in", "from": first}])
+    ok(node.result(node.lease_one(), status="trap"))
+    assert [task["status"] for task in members(client, of)] == ["failed", "cancelled"]
+
+    ok(client.post(f"sets/{of}/retry"))
+    writer = node.lease_one()
+    ok(node.result(writer))
+    ok(node.result(node.lease_one()))
+    reader = members(client, of)[1]
+    receipt = ok(client.get(f"tasks/{reader['task_id']}/receipt"))["receipt"]
+    assert [source["task_id"] for source in receipt["sources"]] == [writer["task_id"]]

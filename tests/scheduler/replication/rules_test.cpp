@@ -62,6 +62,7 @@ class MixedRules : public testing::Test {
     node.id.value = "n" + std::to_string(nodes_++);
     node.capabilities = {.bandwidth_mbps = 1'000, .cpu_cores = 4, .memory_gb = 16};
     node.engine = engine;
+    node.features.assign(model::kFeatures.begin(), model::kFeatures.end());
     return mesh_.add_node(std::move(node))->id().value;
   }
 
@@ -225,6 +226,31 @@ TEST_F(MixedRules, AnUndecidedCountIsAcceptedIfTheFurtherRunsFail) {
     run_on(third, {.outcome = RunStatus::node_error});
   }
   EXPECT_EQ(task()->status, TaskStatus::completed);
+}
+
+TEST_F(MixedRules, ASegmentWhoseCountIsSettledLateIsContinuedInTheSameCycle) {
+  TaskSpec spec;
+  spec.verification = {.mode = VerificationMode::quorum, .adaptive = false};
+  spec.segments = 2;
+  spec.limits.files_bytes = 100;
+  task_ = mesh_.submit(std::move(spec));
+  join(kArm);  // It could decide the gas, but never asks for work.
+  for (const auto& [engine, gas] : {std::pair(kOldEngine, 90U), std::pair(kIntel, 100U)}) {
+    Report report = report_of(lease(join(engine)), {.gas = gas});
+    report.result.exit_code = kNextSegment;
+    report.result.written = WrittenFiles();
+    report.result.segment = Segment();
+    ASSERT_TRUE(mesh_.scheduler().report(mesh_.now(), report).has_value());
+    mesh_.turn();
+  }
+  ASSERT_EQ(task()->status, TaskStatus::pending);
+
+  // The writer continues runs before it places tasks, and an ended task is gone after that cycle.
+  const Time later = mesh_.now() + Duration(60'000);
+  mesh_.scheduler().advance(later);
+  const std::vector<TaskPtr> next = mesh_.scheduler().continue_runs(later);
+  ASSERT_EQ(next.size(), 1U);
+  EXPECT_EQ(next.front()->spec->lineage->previous->task, task_->id);
 }
 
 TEST_F(MixedRules, TheRefereeDecidesTheGasOfDifferentRulesIfItCan) {
