@@ -179,6 +179,7 @@ void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& cur
   if (current.fallback) backlog_.update_queue(entry);
   if (!task.leases.empty()) return;
   tasks_.set_status(entry, TaskStatus::pending);
+  backlog_.update_queue(entry);  // The queue of running tasks ignores the quota of their owner.
   if (lacks_only_gas(task)) refusals_.watch(task.id);
 }
 

@@ -246,5 +246,32 @@ TEST(Gang, TwoThatNeedTheSameNodesBothRun) {
   EXPECT_EQ(mesh.task(second)->status, TaskStatus::verifying);
 }
 
+TEST(GangQuorum, WaitsForItsOwnersQuotaOnceNoneOfItsRunsIsLeft) {
+  Settings settings;
+  settings.any_owner.max_running = 1;
+  Mesh mesh(settings);
+  for (const char* name : {"a", "b", "c", "d"}) {
+    mesh.add_node(name);
+    mesh.wait_for_lease(name);
+  }
+  TaskSpec spec;
+  spec.requirements.min_nodes = 2;
+  spec.verification = {.mode = VerificationMode::quorum, .adaptive = false};
+  const TaskPtr gang = mesh.submit(std::move(spec));
+  std::vector<Offer> offers = mesh.take_all();
+  // The first rank disagrees and asks for another replica, and then the second one agrees.
+  std::ranges::sort(offers, {}, [](const Offer& each) { return each.lease.rank; });
+  for (const Offer& offer : offers) {
+    const std::string output = offer.lease.rank == 0 ? offer.lease.node.value : "";
+    ASSERT_TRUE(mesh.report(offer, RunStatus::ok, output).has_value());
+  }
+  ASSERT_EQ(mesh.task(gang)->status, TaskStatus::pending);
+
+  mesh.submit();
+  ASSERT_EQ(mesh.lease("a").size(), 1U);
+  mesh.add_node("e");
+  EXPECT_TRUE(mesh.lease("e").empty());
+}
+
 }  // namespace
 }  // namespace vcp::scheduler
