@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstdint>
 #include <iostream>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "command.hpp"
+#include "duration_option.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
 #include "vcp/base/time.hpp"
@@ -41,18 +41,6 @@ struct Removal {
   [[nodiscard]] std::string path() const { return "/" + noun + "s"; }
 };
 
-/// Reads a number with a unit, such as "30d".
-std::optional<Duration> parse_age(std::string_view text) {
-  using namespace std::chrono_literals;
-  static const std::map<char, Duration> kUnits{{'s', 1s}, {'m', 1min}, {'h', 1h}, {'d', 24h}};
-  constexpr std::size_t kMaxDigits = 9;
-  const std::size_t digits = text.find_first_not_of("0123456789");
-  if (digits == 0 || digits > kMaxDigits || digits + 1 != text.size()) return std::nullopt;
-  const auto unit = kUnits.find(text.back());
-  if (unit == kUnits.end()) return std::nullopt;
-  return std::stoi(std::string(text)) * unit->second;
-}
-
 std::shared_ptr<Removal> declare_removal(CLI::App& group, const std::string& noun,
                                          const std::string& help, const std::string& age_help) {
   auto removal = std::make_shared<Removal>();
@@ -64,9 +52,7 @@ std::shared_ptr<Removal> declare_removal(CLI::App& group, const std::string& nou
   removal->one = verb.add_option("id", removal->id, "the " + noun)->type_name(type);
   verb.add_option("--older-than", removal->age, age_help + ", such as 12h or 30d")
       ->type_name("AGE")
-      ->check([](const std::string& text) {
-        return parse_age(text) ? "" : "must be a whole number followed by s, m, h or d";
-      })
+      ->check(duration_problem)
       ->excludes(removal->one);
   CLI::Option* const owner =
       verb.add_option("--owner", removal->owner, "for administrators: delete this owner's data");
@@ -86,7 +72,7 @@ void add_filter(std::string& query, const Removal& removal, const std::string& n
 }
 
 void add_age(std::string& query, const Removal& removal, const std::string& name) {
-  const auto age = parse_age(removal.age);
+  const auto age = parse_duration(removal.age);
   if (!age) return;
   const Time before = std::max(SystemClock().now() - *age, Time());
   query += "&" + name + "=" + client::percent_encode(to_rfc3339(before));

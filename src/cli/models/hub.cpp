@@ -6,8 +6,8 @@
 #include <system_error>
 #include <vector>
 
-#include "child_process.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/system/child_process.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {

@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "bundler_files.hpp"
-#include "child_process.hpp"
 #include "files/output_file.hpp"
 #include "files/temporary_folder.hpp"
 #include "json/text.hpp"
 #include "text_option.hpp"
+#include "vcp/base/system/child_process.hpp"
 #include "vcp/base/try.hpp"
 #include "waiting.hpp"
 

@@ -31,6 +31,7 @@
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/text/shell_word.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::ownership {
@@ -130,22 +131,10 @@ std::string cannot_use(const fs::path& path, int error) {
   return fmt::format("cannot use {}: {}", path.string(), std::generic_category().message(error));
 }
 
-/// Quotes the path if a shell would otherwise change it.
-std::string shell_word(const fs::path& path) {
-  constexpr std::string_view kPlain =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
-  if (path.native().find_first_not_of(kPlain) == std::string::npos) return path.string();
-  std::string word = "'";
-  for (const char character : path.native()) {
-    word += character == '\'' ? std::string("'\\''") : std::string(1, character);
-  }
-  return word + "'";
-}
-
 /// Returns the command that makes `user` the owner of everything in `tree`. It uses --reference if
 /// possible, because a service may see different user ids than the administrator's shell.
 std::string chown_command(const fs::path& tree, const Status& status, uid_t user) {
-  const std::string word = shell_word(fs::absolute(tree) / "");
+  const std::string word = shell_word((fs::absolute(tree) / "").native());
   if (status.st_uid == user) return fmt::format("sudo chown -R --reference={0} {0}", word);
   return fmt::format("sudo chown -R {} {}", user, word);
 }
@@ -272,7 +261,7 @@ class AccessCheck {
     if (!status || error != EACCES) return problem;
     if (status->st_uid == user_) {
       return fmt::format("{}. Its mode is {:04o}. To repair it, run: sudo chmod u+rwX {}", problem,
-                         status->st_mode & ALLPERMS, shell_word(fs::absolute(entry.path)));
+                         status->st_mode & ALLPERMS, shell_word(fs::absolute(entry.path).native()));
     }
     const bool has_other_names = !S_ISDIR(status->st_mode) && status->st_nlink > 1;
     return fmt::format("{}. It belongs to {}, not to {}{}. To repair it, run: {}", problem,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "child_process.hpp"
+#include "vcp/base/system/child_process.hpp"
 
 #include <fcntl.h>
 #include <spawn.h>
@@ -13,7 +13,7 @@
 
 #include "vcp/base/try.hpp"
 
-namespace vcp::cli {
+namespace vcp {
 
 namespace {
 
@@ -64,4 +64,4 @@ Result<std::string> output_of_program(const std::vector<std::string>& words) {
   return output;
 }
 
-}  // namespace vcp::cli
+}  // namespace vcp
