@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,11 @@ using FreeTable = std::vector<std::pair<std::string, std::vector<std::string>>>;
 /// for `--config`. Returns the table named by `free`, whose keys are not treated as options.
 [[nodiscard]] Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
                                                    std::string_view free);
+
+/// Formats the options that have been set as a TOML file that sets them again. `replaced` gives
+/// other values for some keys, whether they were set or not; an empty list leaves the key out.
+[[nodiscard]] std::string format_settings_file(
+    CLI::App& app, const std::map<std::string, std::vector<std::string>>& replaced);
 
 /// Formats the options that parse_settings() has set, for logging: `lease_ttl_ms=5000
 /// listen=0.0.0.0:8443`. Multiple values are separated by commas.

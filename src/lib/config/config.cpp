@@ -15,6 +15,7 @@
 #include <optional>
 #include <ostream>
 #include <ranges>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -496,6 +497,23 @@ class SettingsFile {
   std::map<std::string, toml::source_index> lines_;
 };
 
+/// Converts values that the option has accepted to the TOML type that SettingsFile expects of it.
+toml::array to_toml(const CLI::Option& option, const Texts& values) {
+  toml::array array;
+  for (const std::string& value : values) {
+    if (is_boolean(option)) {
+      array.push_back(CLI::detail::to_flag_value(value) > 0);
+    } else if (is_integer(option)) {
+      array.push_back(static_cast<std::int64_t>(std::strtoll(value.c_str(), nullptr, 0)));
+    } else if (is_number(option)) {
+      array.push_back(std::strtod(value.c_str(), nullptr));
+    } else {
+      array.push_back(value);
+    }
+  }
+  return array;
+}
+
 }  // namespace
 
 Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
@@ -527,6 +545,25 @@ Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
   SettingsFile file(path, settings, free);
   VCP_TRY(file.apply());
   return file.take_free();
+}
+
+std::string format_settings_file(CLI::App& app, const std::map<std::string, Texts>& replaced) {
+  toml::table table;
+  const Settings settings(app);
+  for (const auto& [key, option] : settings.all()) {
+    const auto other = replaced.find(key);
+    toml::array values =
+        to_toml(*option, other != replaced.end() ? other->second : option->results());
+    if (values.empty() || settings.find(key) == nullptr) continue;
+    if (takes_several(*option)) {
+      table.insert(key, std::move(values));
+    } else {
+      table.insert(key, values.back());
+    }
+  }
+  std::ostringstream text;
+  text << toml::toml_formatter(table, toml::format_flags::allow_unicode_strings);
+  return text.str();
 }
 
 std::string describe_settings(CLI::App& app) {

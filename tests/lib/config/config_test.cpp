@@ -469,5 +469,20 @@ TEST(SettingsWithoutConfigOption, ReadNoFile) {
   EXPECT_EQ(parse_settings(app, 1, arguments, environment, out), Outcome::run);
 }
 
+TEST_F(Settings, AreFormattedAsAFileThatSetsThemAgain) {
+  environment_["VCP_REGION"] = "a \"b\"\nslots = 1";
+  ASSERT_TRUE(parse({"--slots", "010", "--rate", ".5", "--label", "k=v", "--insecure-no-auth",
+                     "--listen", "here:1"}));
+  const std::string text =
+      format_settings_file(app_, {{"listen", {}}, {"tls_certificate", {"c.pem"}}});
+  app_.clear();
+  write_file(text);
+
+  ASSERT_TRUE(read_settings_file(app_, path_, ""));
+  EXPECT_EQ(describe_settings(app_),
+            "insecure_no_auth=true label=k=v rate=0.5 region=a \"b\"\nslots = 1 slots=10 "
+            "tls_certificate=c.pem");
+}
+
 }  // namespace
 }  // namespace vcp
