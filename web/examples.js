@@ -136,6 +136,10 @@ const kNode = {
 const register = (node) => kNewName + take("ID", "node_id", "nodes", ...json(node));
 const kNewNode = register(kNode);
 
+const kInvitation = json({ name: "example", valid_for_sec: 60 });
+const kNewInvitation = take("SECRET", "secret", "invitations", ...kInvitation);
+const kRedemption = json({ secret: "$SECRET", ...kNode });
+
 /**
  * Submits a task that only the example's node can run, and takes its lease.
  * @param {{task_type: string, limits?: object}} task
@@ -286,6 +290,7 @@ const kCommands = {
   post_nodes: kNewName + call("nodes", ...json(kNode)),
   get_nodes_id: take("ID", "node_id", "nodes?limit=1") + call("nodes/$ID"),
   delete_nodes_id: kNewNode + call("nodes/$ID", kDelete),
+  post_nodes_id_leave: kNewNode + call("nodes/$ID/leave", kPost),
   post_nodes_id_drain: kNewNode + call("nodes/$ID/drain", kPost),
   post_nodes_id_undrain: kNewNode + call("nodes/$ID/undrain", kPost),
   put_nodes_id_heartbeat:
@@ -306,6 +311,14 @@ const kCommands = {
       "--data-binary @-",
       "-H 'Content-Type: application/octet-stream'",
     ),
+
+  post_invitations: call("invitations", ...kInvitation),
+  delete_invitations_id:
+    take("ID", "invitation_id", "invitations", ...kInvitation) + call("invitations/$ID", kDelete),
+  post_invitations_inspect:
+    kNewInvitation + call("invitations/inspect", ...json({ secret: "$SECRET" })),
+  post_invitations_redeem: kNewName + kNewInvitation + call("invitations/redeem", ...kRedemption),
+  "get_join_vcp-node_architecture": `${take("ARCHITECTURE", "architecture", "installer")}curl -fsS "$URL/join/vcp-node/$ARCHITECTURE" | sha256sum`,
 
   post_circuits: call("circuits", ...json(kProgram)),
   get_circuits_id: take("ID", "circuit_id", "circuits", ...json(kProgram)) + call("circuits/$ID"),

@@ -3,6 +3,8 @@
 file(GLOB web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
      "${PROJECT_SOURCE_DIR}/web/*.css" "${PROJECT_SOURCE_DIR}/web/*.svg")
 vcp_embed(web_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/ FILES ${web_files})
+vcp_embed(embedded_scripts HEADER_IN invitations/routes NAMESPACE vcp::rest TYPE EmbeddedScript
+          FILES "${PROJECT_SOURCE_DIR}/deploy/install.sh")
 
 # Each feature is in two libraries. `server` has its rules and cannot include HTTP; `rest` has its
 # folder routes/. The program adds daemon/.
@@ -21,7 +23,7 @@ vcp_module(
   INCLUDES "${routes}"
   LINKS server wasm circom http
   PUBLIC nlohmann_json::nlohmann_json
-  PRIVATE vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)
+  PRIVATE vcp_embedded_scripts vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)
 
 vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::config vcp::service CLI11::CLI11
                                       OpenSSL::Crypto)

@@ -154,6 +154,7 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
     if (shared) text += daemon_::lead_metrics(true, shared->position());
     return text;
   };
+  std::string url = settings.url;
   vcp::rest::Api api(
       {.coordinator = *coordinator,
        .fl_jobs = *fl_jobs,
@@ -165,7 +166,9 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
        .draining = [&] { return lifecycle.draining(); },
        .witnessing = witnesses->services(),
        .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId) : std::string(),
-       .authority = [&] { return configuration.authority(); }});
+       .authority = [&] { return configuration.authority(); },
+       .url = [&] { return url; },
+       .node_programs = settings.node_programs});
   auto authenticate = settings.insecure_no_auth
                           ? daemon_::allow_anonymous_admin(api.authenticator())
                           : api.authenticator();
@@ -174,6 +177,7 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
                                   [&metrics](const vcp::http::Observation& request) {
                                     metrics.observe(request);
                                   }));
+  if (url.empty()) url = server->url();
 
   std::unique_ptr<daemon_::LocalNode> local_node;
   if (settings.local_slots > 0) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "invitations/invitation.hpp"
 #include "training/records.hpp"
 
 namespace {
@@ -31,7 +32,8 @@ constexpr std::array kReaders{
     &read<decode_node>,      &read<decode_task>,     &read<decode_token>,
     &read<decode_module>,    &read<decode_blob>,     &read<decode_idempotency_record>,
     &read<decode_content>,   &read<decode_counts>,   &read<decode_fl_job>,
-    &read<decode_fl_update>, &read<decode_fl_round>, &read<decode_circuit>};
+    &read<decode_fl_update>, &read<decode_fl_round>, &read<decode_circuit>,
+    &read<decode_invitation>};
 
 }  // namespace
 

@@ -173,8 +173,8 @@ void declare(CLI::App& app, Settings& s) {
   app.add_flag("--move-out", s.move_out,
                "move the mesh from the PostgreSQL database into the data directory, then exit");
   option("--url", s.url,
-         "URL that standbys report for this coordinator while it is the leader (default: the "
-         "listen address)");
+         "URL of this coordinator, for invitations and for standbys to report while it is the "
+         "leader (default: the listen address)");
 
   option("--listen", s.listen, "address to listen on, as HOST:PORT; port 0 picks a free port")
       ->check([](const std::string& listen) {
@@ -342,6 +342,16 @@ void declare(CLI::App& app, Settings& s) {
          "PEM file with additional certificate authorities to trust when connecting to witnesses");
   option("--allow-withdrawn-receipts", s.allow_withdrawn_receipts,
          "withdrawn zkVM releases whose receipts are still accepted, such as 'risc0 2.0'");
+
+  option(
+      "--node-programs", s.node_programs,
+      "folder with vcp-node-linux-amd64 and vcp-node-linux-arm64, which invited machines "
+      "download; vcp-node stands in for this machine's architecture (default: the folder of vcpd)")
+      ->check([](const std::string& folder) {
+        std::error_code ignored;
+        const bool is_usable = folder.empty() || std::filesystem::is_directory(folder, ignored);
+        return is_usable ? std::string() : folder + " is not a directory";
+      });
 
   option("--local-slots", s.local_slots,
          "maximum number of leases held by the local node, which runs tasks inside vcpd; 0 "

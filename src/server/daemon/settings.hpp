@@ -92,6 +92,8 @@ struct Settings {
   std::string ca_file;
   std::vector<std::string> allow_withdrawn_receipts;  ///< zkVM releases, such as "risc0 2.0"
 
+  std::string node_programs;  ///< if empty, the folder of vcpd
+
   std::uint32_t local_slots = 0;
   std::uint64_t local_memory_mb = 1'024;
   std::uint64_t local_disk_mb = 1'024;

@@ -23,7 +23,7 @@ namespace vcp::server {
 /// Some consumers move data out of what they all share, so no later consumer may read it:
 ///
 /// - `events` takes the node ids in `Changes::transitions`, and `Transaction::announced`.
-/// - `views` takes the tokens, modules, blobs and circuits of the RecoveredState.
+/// - `views` takes the tokens, invitations, modules, blobs and circuits of the RecoveredState.
 /// - `polls` takes the offers in `Changes::polls`.
 /// - `content` takes `Transaction::unreferenced`.
 struct Consumers {

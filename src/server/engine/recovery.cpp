@@ -28,10 +28,12 @@ void add(std::vector<std::shared_ptr<T>>& records, T record) {
   records.push_back(std::make_shared<T>(std::move(record)));
 }
 
-/// Appends every record of a table to `records`. Fails at the first damaged record.
+/// Appends the records of a table to `records`: all of them, or those with keys in [first, last).
+/// Fails at the first damaged record.
 template <class T, class Records>
 Result<> read_table(const store::Backend& backend, Table table,
-                    Result<T> (*decode)(std::string_view), Records& records) {
+                    Result<T> (*decode)(std::string_view), Records& records,
+                    std::string_view first = "", std::string_view last = "") {
   Result<> damage;
   const auto visit = [&](std::string_view, std::string_view bytes) {
     Result<T> record = decode(bytes);
@@ -42,7 +44,7 @@ Result<> read_table(const store::Backend& backend, Table table,
     }
     return record.has_value();
   };
-  const Result<> scanned = backend.scan(table, "", "", store::Order::ascending, visit);
+  const Result<> scanned = backend.scan(table, first, last, store::Order::ascending, visit);
   return scanned ? damage : scanned;
 }
 
@@ -98,6 +100,8 @@ Result<RecoveredState> recover_state(const store::Backend& backend) {
   VCP_TRY(read_table(backend, Table::sets, decode_set, stored.sets));
   VCP_TRY(read_table(backend, Table::active, decode_task, stored.active));
   VCP_TRY(read_table(backend, Table::tokens, decode_token, stored.tokens));
+  VCP_TRY(read_table(backend, Table::meta, decode_invitation, stored.invitations, kInvitationKeys,
+                     kInvitationKeysEnd));
   VCP_TRY(read_table(backend, Table::modules, decode_module_for_catalog, stored.modules));
   VCP_TRY(read_table(backend, Table::blobs, decode_blob, stored.blobs));
   VCP_TRY(read_table(backend, Table::circuits, decode_circuit, stored.circuits));

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "invitations/invitation.hpp"
 #include "records/records.hpp"
 #include "tasks/task_store.hpp"
 #include "vcp/scheduler/scheduler.hpp"
@@ -18,6 +19,7 @@ struct RecoveredState {
   std::vector<std::shared_ptr<model::Set>> sets;
   std::vector<std::shared_ptr<model::Task>> active;
   std::vector<Token> tokens;
+  std::vector<Invitation> invitations;
   std::vector<Module> modules;
   std::vector<Blob> blobs;
   std::vector<Circuit> circuits;

@@ -10,6 +10,7 @@
 #include "content/usage.hpp"
 #include "events/event_log.hpp"
 #include "events/history.hpp"
+#include "invitations/invitation_registry.hpp"
 #include "nodes/node_registry.hpp"
 #include "pool.hpp"
 #include "proofs/proofs.hpp"
@@ -48,6 +49,7 @@ struct Views {
   Catalog<Blob> blobs = {};
   Catalog<Circuit> circuits = {};
   TokenRegistry tokens = {};
+  InvitationRegistry invitations = {};
   Usage usage = Usage(store);
 
   /// Returns a module's description. The catalog holds only short descriptions and long ones are

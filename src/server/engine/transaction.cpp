@@ -43,6 +43,16 @@ void Transaction::erase_token(const TokenId& id) {
   if (token && !token->node.empty()) services_.live_logs.wake(NodeId{token->node});
 }
 
+void Transaction::put_invitation(Invitation invitation) {
+  batch.put(Table::meta, invitation_key(invitation.id), encode(invitation));
+  services_.views.invitations.put(std::move(invitation));
+}
+
+void Transaction::erase_invitation(const InvitationId& id) {
+  batch.erase(Table::meta, invitation_key(id));
+  services_.views.invitations.erase(id);
+}
+
 Result<> Transaction::remove_node(const NodeId& id) {
   VCP_TRY(scheduler.remove_node(now, id));
   if (const auto token = views.tokens.find_for_node(id)) erase_token(token->id);

@@ -59,6 +59,8 @@ class Transaction {
 
   void put_token(Token token);
   void erase_token(const TokenId& id);
+  void put_invitation(Invitation invitation);
+  void erase_invitation(const InvitationId& id);
   [[nodiscard]] Result<> remove_node(const NodeId& id);  ///< also erases the node's token
   void put_module(Module module);
   void change_module(Module module);  ///< updates an existing module; needs the full description
@@ -68,6 +70,7 @@ class Transaction {
   void erase_blob(const Blob& blob);
   void put_circuit(Circuit circuit);  ///< adds a circuit or replaces its files
   [[nodiscard]] TokenId next_token_id() { return ids_.next<TokenId>(now); }
+  [[nodiscard]] InvitationId next_invitation_id() { return ids_.next<InvitationId>(now); }
 
   /// Calls Scheduler::submit and adds references to the task's content. Fails with `invalid` if a
   /// task or set that it depends on does not exist or ended without completing.

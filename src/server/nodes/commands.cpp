@@ -5,6 +5,7 @@
 
 #include "engine/transaction.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/replication.hpp"
 
 namespace vcp::server {
 
@@ -44,6 +45,40 @@ void renew_node_token(Transaction& transaction, const model::Node& node, const D
                          .created_at = transaction.now});
 }
 
+/// Returns whether the node's result keeps the other nodes of its owner away from the task.
+bool bars_its_owner(const model::Task& task, const NodeId& node) {
+  const auto is_its = [&node](const model::NodeResult& each) { return each.lease.node == node; };
+  return std::ranges::any_of(task.node_results, is_its) && replication_of(task).distinct_owners;
+}
+
+/// Searches all unfinished tasks, which each node can cause only once.
+Result<bool> bars_its_owner(const Transaction& transaction, const NodeId& node) {
+  using enum model::TaskStatus;
+  constexpr std::size_t kPage = 1'000;
+  for (const model::TaskStatus status : {pending, running, verifying}) {
+    TaskPage page;
+    do {
+      VCP_TRY_ASSIGN(page, transaction.views.tasks.list({.status = status}, page.next, kPage));
+      for (const TaskPtr& shown : page.tasks) {
+        // The views lack the results that were reported in this cycle.
+        const TaskPtr task =
+            shown->leases.empty() ? shown : transaction.scheduler.find_task(shown->id);
+        if (task && bars_its_owner(*task, node)) return true;
+      }
+    } while (page.next);
+  }
+  return false;
+}
+
+/// Returns why a node may not remove itself, or an empty string if it may.
+Result<std::string> reason_to_keep(const Transaction& transaction, const model::Node& node) {
+  // It could register again with that token, and be rid of its track record.
+  if (node.registration.joined_with) return "it registered with a join token";
+  // The scheduler would forget its owner, and let another node of that owner confirm the result.
+  VCP_TRY_ASSIGN(const bool is_needed, bars_its_owner(transaction, node.id()));
+  return is_needed ? "an unfinished quorum has a result from it" : "";
+}
+
 }  // namespace
 
 Result<NodePtr> RegisterNode::run(Transaction& transaction) {
@@ -70,6 +105,22 @@ bool RegisterNode::replay(Transaction& transaction, const OriginalResponse& orig
 }
 
 Result<> RemoveNode::run(Transaction& transaction) const { return transaction.remove_node(node); }
+
+Result<protocol::Departure> LeaveMesh::run(Transaction& transaction) const {
+  const NodePtr known = transaction.scheduler.find_node(node);
+  if (!known) return not_found("node");
+  VCP_TRY_ASSIGN(std::string reason, reason_to_keep(transaction, *known));
+  if (reason.empty()) {
+    VCP_TRY(transaction.remove_node(node));
+    return protocol::Departure{};
+  }
+  RegisterNode last{
+      .node = known->registration, .kind = RegisterNode::Kind::returning, .leaving = true};
+  last.node.joined_with.reset();  // It is kept anyway, and must not be checked against its limit.
+  VCP_TRY(last.run(transaction));
+  revoke_node_token(transaction, node);
+  return protocol::Departure{.kept_because = std::move(reason)};
+}
 
 Result<NodePtr> DrainNode::run(Transaction& transaction) const {
   return transaction.scheduler.set_draining(transaction.now, node, draining);

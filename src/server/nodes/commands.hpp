@@ -7,6 +7,7 @@
 
 #include "content/contents.hpp"
 #include "engine/command.hpp"
+#include "vcp/model/protocol/invitation.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::server {
@@ -37,6 +38,14 @@ struct RemoveNode {
   NodeId node;
 
   [[nodiscard]] Result<> run(Transaction& transaction) const;
+};
+
+/// Lets a node leave of its own accord: revokes its token, and removes it unless it could gain
+/// something by being forgotten. In that case it stays offline until an administrator removes it.
+struct LeaveMesh {
+  NodeId node;
+
+  [[nodiscard]] Result<protocol::Departure> run(Transaction& transaction) const;
 };
 
 /// Stops or resumes giving a node new work.

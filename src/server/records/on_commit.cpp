@@ -107,6 +107,7 @@ void ViewPublisher::roll_back(RecoveredState& stored) {
 
 void ViewPublisher::assign_catalogs(RecoveredState& stored) {
   views_.tokens.assign(std::move(stored.tokens));
+  views_.invitations.assign(std::move(stored.invitations));
   views_.modules.assign(std::move(stored.modules));
   views_.blobs.assign(std::move(stored.blobs));
   views_.circuits.assign(std::move(stored.circuits));

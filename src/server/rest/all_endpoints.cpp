@@ -13,6 +13,8 @@ Endpoints all_endpoints(const Limits& limits) {
   add_event_endpoints(endpoints);
   add_backup_endpoints(endpoints);
   add_node_endpoints(endpoints);
+  add_invitation_endpoints(endpoints);
+  add_installer_endpoints(endpoints);
   add_lease_endpoints(endpoints);
   add_result_batch_endpoints(endpoints);
   add_module_endpoints(endpoints);

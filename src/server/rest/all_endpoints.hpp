@@ -14,6 +14,8 @@ void add_usage_endpoints(Endpoints& endpoints);
 void add_event_endpoints(Endpoints& endpoints);
 void add_backup_endpoints(Endpoints& endpoints);
 void add_node_endpoints(Endpoints& endpoints);
+void add_invitation_endpoints(Endpoints& endpoints);
+void add_installer_endpoints(Endpoints& endpoints);
 void add_lease_endpoints(Endpoints& endpoints);
 void add_result_batch_endpoints(Endpoints& endpoints);
 void add_module_endpoints(Endpoints& endpoints);

@@ -60,6 +60,10 @@ struct Services {
   std::string own_node = {};
   /// Returns the authority, or nothing without `auto_tls`. Thread-safe.
   std::function<std::optional<Authority>()> authority = [] { return std::optional<Authority>(); };
+  /// Returns the configured URL of this server, or else the one that it listens on. Thread-safe.
+  std::function<std::string()> url = [] { return std::string(); };
+  /// The folder with the programs for invited machines; if empty, that of the running program.
+  std::filesystem::path node_programs = {};
 };
 
 struct State;

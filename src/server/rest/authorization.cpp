@@ -3,6 +3,7 @@
 
 #include "state.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/text/ascii.hpp"
 
 namespace vcp::rest {
 
@@ -29,6 +30,12 @@ bool can_see(const http::Principal& principal, std::string_view owner) {
 std::optional<std::string> visible_owner(const http::Principal& principal) {
   if (principal.role == http::Role::admin) return std::nullopt;
   return principal.owner;
+}
+
+void check_owner_name(protocol::Fields& fields, std::string_view name) {
+  if (name != lower_case(name) || !protocol::consists_of_name_characters(name, "_-")) {
+    fields.fail("owner", "can only contain a-z, 0-9, _ and -");
+  }
 }
 
 std::optional<TokenId> token_of(const http::Principal& who) { return who.token_id; }

@@ -7,6 +7,7 @@
 
 #include "api.hpp"
 #include "vcp/http/message.hpp"
+#include "vcp/model/protocol/fields.hpp"
 
 namespace vcp::rest {
 
@@ -15,6 +16,9 @@ namespace vcp::rest {
 
 /// Returns the owner to filter lists by, or nothing for an administrator, who sees all owners.
 [[nodiscard]] std::optional<std::string> visible_owner(const http::Principal& principal);
+
+/// Records an error for the member `owner` unless `name` is a valid name for an owner.
+void check_owner_name(protocol::Fields& fields, std::string_view name);
 
 /// Returns the id of the request's token, or nothing if the server does not require one.
 [[nodiscard]] std::optional<TokenId> token_of(const http::Principal& who);

@@ -6,17 +6,22 @@
 
 #include "api.hpp"
 #include "idempotency.hpp"
+#include "invitations/routes/download_slots.hpp"
+#include "invitations/routes/node_programs.hpp"
 #include "modules/routes/module_info_cache.hpp"
 
 namespace vcp::rest {
 
 /// The services and caches that all handlers share.
 struct State {
-  explicit State(Services given) : services(std::move(given)) {}
+  explicit State(Services given)
+      : services(std::move(given)), node_programs(services.node_programs) {}
 
   Services services;
   ModuleInfoCache modules;
   InFlightKeys keys;
+  NodePrograms node_programs;
+  DownloadSlots downloads;
   std::string openapi;
   std::string docs;
 

@@ -94,6 +94,7 @@ struct HeartbeatReply {
   std::string node_status = {};
   bool safe_mode = false;
   std::vector<LeaseRef> cancelled = {};  ///< Leases that the node has lost and should stop.
+  std::string version = {};
 };
 
 template <class Visitor>
@@ -105,6 +106,9 @@ void describe(Visitor& visit, Is<HeartbeatReply> auto& r) {
                       .help = "Leases that the heartbeat named but the node no longer holds. It "
                               "should stop running them.",
                       .empty = Empty::written});
+  visit(r.version, {.name = "version",
+                    .help = "The coordinator's release, which is that of the `vcp-node` it offers.",
+                    .greatest = 64});
 }
 
 /// The next part of what a program writes to standard error.

@@ -17,6 +17,7 @@
 #include "rest/state.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/base/version.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -30,11 +31,6 @@ using protocol::Fields;
 using server::RegisterNode;
 using server::StoredResponse;
 
-namespace {
-
-constexpr Roles kJoining{Role::admin, Role::join, Role::node};
-
-/// Parses a registration. A node that authenticates with its own token may omit `node_id`.
 RegisterNode read_registration(Fields& fields, const Principal& who) {
   protocol::Registration given{.slots = 0, .threads = 0};
   protocol::read_members(fields, given);
@@ -59,11 +55,30 @@ RegisterNode read_registration(Fields& fields, const Principal& who) {
           .leaving = leaving};
 }
 
-/// Adds `node_token` to a response that contains a rendered node.
-void add_token(StoredResponse& answer, const std::string& secret) {
-  answer.body.pop_back();
-  answer.body += ",\"node_token\":" + json::quote(secret) + "}";
+Result<> check_is_not_own_node(const State& api, const std::string& name) {
+  if (name != api.services.own_node) return {};
+  return fail(Code::conflict, "the node " + name + " is the server itself");
 }
+
+StoredResponse render_new_node(const NodePtr& node) {
+  return {.status = 201,
+          .body = render_node(server::without_track_record(*node)),
+          .subject = node->id().value};
+}
+
+http::Response registration_response(server::Created created, std::string_view token) {
+  if (!token.empty()) {
+    created.response.body.pop_back();
+    created.response.body += ",\"node_token\":" + json::quote(token) + "}";
+  }
+  http::Response response = created_response(std::move(created), "/api/v1/nodes/");
+  response.headers.emplace_back("Cache-Control", "no-store");
+  return response;
+}
+
+namespace {
+
+constexpr Roles kJoining{Role::admin, Role::join, Role::node};
 
 Async<Handled> set_draining(State& api, const Request& request, bool draining) {
   const NodeId id = node_in_path(request);
@@ -84,29 +99,23 @@ Async<Handled> post_node(State& api, Request& request) {
                     idempotency_key_of(request, sha256(request.body), id.value));
   const Principal& who = request.principal;
   VCP_CO_TRY(check_acts_for(who, id.value));
-  if (id.value == api.services.own_node) {
-    co_return fail(Code::conflict, "the node " + api.services.own_node + " is the server itself");
-  }
+  VCP_CO_TRY(check_is_not_own_node(api, id.value));
   if (who.role == Role::join) command->node.joined_with = token_of(who);
 
   const bool is_new = command->kind == RegisterNode::Kind::joining;
   const std::string secret = make_secret(api.coordinator().random());
   command->secret = sha256(secret);
   const auto render = [is_new](const NodePtr& node) {
-    return StoredResponse{.status = is_new ? 201U : 200U,
-                          .body = render_node(server::without_track_record(*node)),
-                          .subject = node->id().value};
+    StoredResponse response = render_new_node(node);
+    if (!is_new) response.status = 200;
+    return response;
   };
   VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render, token_of(who),
                                                                     idempotency_key));
   // A node re-registers with its own token at every start and stop, which is not worth logging.
-  if (is_new) {
-    log_change(request, "node " + created.response.subject + " was registered");
-    add_token(created.response, secret);
-  }
-  http::Response response = created_response(created, "/api/v1/nodes/");
-  response.headers.emplace_back("Cache-Control", "no-store");
-  co_return response;
+  if (!is_new) co_return registration_response(std::move(created), "");
+  log_change(request, "node " + created.response.subject + " was registered");
+  co_return registration_response(std::move(created), secret);
 }
 
 /// The sort order of a node list.
@@ -212,6 +221,17 @@ Async<Handled> delete_node(State& api, Request& request) {
   co_return no_content();
 }
 
+Async<Handled> leave_mesh(State& api, Request& request) {
+  const NodeId id = node_in_path(request);
+  VCP_CO_TRY(check_acts_for(request.principal, id.value));
+  VCP_CO_TRY(check_is_not_own_node(api, id.value));
+  const server::LeaveMesh command{id};
+  VCP_CO_TRY_ASSIGN(const auto departure,
+                    co_await api.coordinator().send(command, token_of(request.principal)));
+  log_change(request, "node " + id.value + " has left");
+  co_return json_response(protocol::to_json(departure));
+}
+
 Async<Handled> drain_node(State& api, Request& request) { return set_draining(api, request, true); }
 
 Async<Handled> undrain_node(State& api, Request& request) {
@@ -225,8 +245,8 @@ Async<Handled> put_heartbeat(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   VCP_CO_TRY_ASSIGN(const auto beat, protocol::read_message<protocol::Heartbeat>(body));
 
-  VCP_CO_TRY_ASSIGN(const auto reply,
-                    co_await server::handle_heartbeat(api.coordinator(), id, beat));
+  VCP_CO_TRY_ASSIGN(auto reply, co_await server::handle_heartbeat(api.coordinator(), id, beat));
+  reply.version = kVersion;
   co_return json_response(protocol::to_json(reply));
 }
 
@@ -276,6 +296,18 @@ void add_node_endpoints(Endpoints& endpoints) {
        .success = {.status = 204},
        .handler = delete_node});
   endpoints.add({.method = Method::post,
+                 .path = "/api/v1/nodes/{id}/leave",
+                 .roles = kNodes,
+                 .summary = "Leave the mesh for good, as the node itself",
+                 .detail =
+                     "Revokes the node's token and removes the node. It stays listed as `offline` "
+                     "instead if it registered with a join token, or if an unfinished task with "
+                     "`distinct_owners` has a result from it.",
+                 .parameters = {kNodeId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "Departure"},
+                 .handler = leave_mesh});
+  endpoints.add({.method = Method::post,
                  .path = "/api/v1/nodes/{id}/drain",
                  .roles = kAdmin,
                  .summary = "Stop giving a node new work",
@@ -311,6 +343,7 @@ void add_node_endpoints(Endpoints& endpoints) {
   endpoints.define("SafetyPolicy", request_schema(kSafetyPolicy, protocol::SafetyPolicy{}));
   endpoints.define("Node", node_schema());
   endpoints.define("NodeList", list_schema("Node", "Sorted by id, unless `sort` says otherwise."));
+  endpoints.define("Departure", response_schema("", protocol::Departure{}));
   endpoints.define("NodeType", Schema::choice(names_of(model::NodeType{})));
   endpoints.define("NodeStatus", Schema::choice(names_of(model::NodeStatus{})));
   endpoints.define("Heartbeat", request_schema("", protocol::Heartbeat{}));

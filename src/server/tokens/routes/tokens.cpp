@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
-
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
@@ -18,7 +16,6 @@
 
 namespace vcp::rest {
 
-using protocol::consists_of_name_characters;
 using protocol::Fields;
 using server::Coordinator;
 using server::StoredResponse;
@@ -92,10 +89,7 @@ void check_fl_client(Fields& fields, State& api, const http::Principal& maker, T
 Token read_token(Fields& fields, State& api, const http::Principal& maker) {
   Token token{.owner = "default", .created_at = api.now()};
   protocol::read_members(fields, token);
-  const bool plain = std::ranges::none_of(token.owner, [](char c) { return c >= 'A' && c <= 'Z'; });
-  if (!plain || !consists_of_name_characters(token.owner, "_-")) {
-    fields.fail("owner", "can only contain a-z, 0-9, _ and -");
-  }
+  check_owner_name(fields, token.owner);
   if (token.expires_at && *token.expires_at <= token.created_at) {
     fields.fail("expires_at", "is in the past");
   }

@@ -1,0 +1,70 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# VCP_INVITATION=SECRET sh install.sh URL [FLAG...]
+# Fetches vcp-node from the coordinator at URL, checks its hash, and runs `vcp-node join FLAG...`.
+# The line from `vcp nodes invite` has checked the hash of this script. The download therefore needs
+# no trusted certificate, and it sends no secret.
+set -eu
+
+# The coordinator fills in the hashes of the programs that it offers.
+sha256_amd64=
+sha256_arm64=
+
+stop() {
+  printf '%s\n' "$@" >&2
+  exit 1
+}
+
+download() {
+  if command -v curl >/dev/null; then
+    curl -fsSk --connect-timeout 30 --speed-limit 1 --speed-time 60 -o "$2" "$1"
+  else
+    wget -q --no-check-certificate -T 60 -O "$2" "$1"
+  fi
+}
+
+url=$1
+shift
+by_hand="If you can install vcp-node on this machine in another way, join with:
+  VCP_INVITATION=... vcp-node join --coordinator $url"
+
+system="$(uname -s) on $(uname -m)"
+case $system in
+  "Linux on x86_64") architecture=amd64 sha256=$sha256_amd64 ;;
+  "Linux on aarch64" | "Linux on arm64") architecture=arm64 sha256=$sha256_arm64 ;;
+  *) stop "This machine runs $system, but vcp-node needs 64-bit Linux on x86_64 or aarch64." ;;
+esac
+[ -n "$sha256" ] || stop "The coordinator has no vcp-node for $architecture." \
+  "Ask its operator to put vcp-node-linux-$architecture into the folder node_programs," \
+  "and to send a new invitation." "$by_hand"
+
+# Many systems do not let programs run from /tmp.
+program=$(mktemp "${HOME:-/tmp}/.vcp-node.XXXXXX" 2>/dev/null || mktemp)
+trap 'rm -f "$program"' EXIT
+trap 'exit 1' HUP INT TERM
+
+# The coordinator serves only a few downloads at a time.
+echo "Fetching vcp-node from $url" >&2
+attempt=1
+until download "$url/join/vcp-node/$architecture" "$program"; do
+  [ "$attempt" -lt 10 ] ||
+    stop "Cannot fetch vcp-node from $url. Paste the line again later, or ask for a new one."
+  echo "The download failed; trying again in $((attempt * 2)) seconds." >&2
+  sleep $((attempt * 2))
+  attempt=$((attempt + 1))
+done
+[ "$(sha256sum <"$program")" = "$sha256  -" ] ||
+  stop "The vcp-node from $url does not have the right hash, so it was not run." \
+    "Ask for a new invitation. If that fails too, something on the network changes downloads."
+
+chmod 700 "$program"
+"$program" --version >/dev/null || stop "The coordinator's vcp-node cannot start on this machine." \
+  "It may need libraries or a kernel that this system lacks; see the error above. Ask the" \
+  "operator to offer a static build, or install the missing libraries and paste the line again." \
+  "$by_hand"
+
+# The program runs from an open file, so that nothing is left behind whatever happens to it.
+exec 9<"$program"
+rm "$program"
+export VCP_COORDINATOR="$url"
+exec /proc/self/fd/9 join "$@"

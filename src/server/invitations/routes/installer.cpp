@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+// Routes that give a new machine the vcp-node program. They need no token, because that machine
+// cannot tell yet whether it is talking to the coordinator, and so must not send a secret.
+#include <algorithm>
+#include <chrono>
+
+#include "invitations/addresses.hpp"
+#include "node_programs.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+template <class Visitor>
+void describe(Visitor& visit, const NodeProgram& r) {
+  visit(r.architecture, {.name = "architecture", .names = kArchitectures});
+  visit(r.sha256, {.name = "sha256"});
+  visit(r.size, {.name = "size", .help = "In bytes."});
+}
+
+namespace {
+
+constexpr std::size_t kProgramPart = 64 << 10;
+
+/// A download must keep up this rate after its first seconds, so that nobody holds a slot for days.
+constexpr std::uint64_t kMinDownloadBytesPerSecond = 8 << 10;
+constexpr std::chrono::seconds kDownloadHeadStart{30};
+
+constexpr Parameter kArchitecture{"architecture", param::String{}, "`amd64` or `arm64`."};
+
+struct InstallerResponse {
+  Digest script = {};
+  std::vector<NodeProgram> programs = {};
+  std::vector<std::string> urls = {};
+  std::optional<Digest> authority = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const InstallerResponse& r) {
+  visit(r.script, {.name = "script_sha256", .help = "The hash of `/join/install.sh`."});
+  visit(r.programs, {.name = "programs", .help = "The builds of `vcp-node` that are offered."});
+  visit(r.urls, {.name = "urls",
+                 .help = "The URLs under which other machines can probably reach this server, best "
+                         "first. Empty if it listens only on loopback."});
+  visit(r.authority, {.name = "authority",
+                      .help = "The fingerprint of the server's own certificate authority, if any.",
+                      .empty = Empty::left_out});
+}
+
+Async<Result<NodePrograms::Ptr>> read_node_programs(State& api) {
+  std::move_only_function<Result<NodePrograms::Ptr>()> read = [&api] {
+    return api.node_programs.read_folder();
+  };
+  co_return co_await api.coordinator().pools().slow.run(std::move(read));
+}
+
+/// Returns the installer as it was last read. Requests without a token cause only the first read.
+Async<Result<NodePrograms::Ptr>> known_installer(State& api, const http::Request& request) {
+  if (NodePrograms::Ptr known = api.node_programs.last_read()) co_return known;
+  VCP_CO_TRY_ASSIGN(const auto slot, api.downloads.take(request.peer));
+  auto read = co_await read_node_programs(api);
+  if (read || read.error().code != Code::io) co_return read;
+  spdlog::error("cannot offer vcp-node: {}", read.error().message);
+  co_return fail(Code::unavailable, "the server cannot read the programs that it offers");
+}
+
+Async<Handled> get_installer(State& api, http::Request&) {
+  auto installer = co_await read_node_programs(api);
+  if (!installer) {
+    co_return fail(Code::unavailable, "cannot offer vcp-node: " + installer.error().message);
+  }
+  InstallerResponse response{
+      .script = sha256((*installer)->script),
+      .programs = (*installer)->programs,
+      .urls = server::reachable_urls(api.services.url(), server::network_addresses())};
+  if (const auto authority = api.services.authority()) response.authority = authority->fingerprint;
+  co_return json_response(protocol::to_json(response, Empty::written));
+}
+
+Async<Handled> get_install_script(State& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto installer, co_await known_installer(api, request));
+  http::Response response{.content_type = "text/plain; charset=utf-8", .body = installer->script};
+  response.headers.emplace_back("Cache-Control", "no-cache");
+  co_return response;
+}
+
+/// Sends the body. After a failure it stops early, which the client sees from the Content-Length.
+Async<void> stream_program(State& api, http::Exchange& exchange, const NodeProgram& program) {
+  const Clock& clock = api.coordinator().clock();
+  const Time start = clock.steady() + kDownloadHeadStart;
+  for (std::uint64_t sent = 0; sent < program.size;) {
+    if (clock.steady() > start + std::chrono::seconds(sent / kMinDownloadBytesPerSecond)) co_return;
+    std::move_only_function<Result<std::string>()> read = [&program, sent] {
+      return program.file->read_at(sent,
+                                   std::min<std::uint64_t>(program.size - sent, kProgramPart));
+    };
+    const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
+    if (!part || part->empty()) co_return;
+    const Result<> written = co_await exchange.write(*part);
+    if (!written) co_return;
+    sent += part->size();
+  }
+}
+
+Async<Result<>> get_node_program(State& api, http::Exchange& exchange) {
+  const http::Request& request = exchange.request();
+  VCP_CO_TRY_ASSIGN(const auto installer, co_await known_installer(api, request));
+  const auto program = std::ranges::find(installer->programs, request.param(kArchitecture.name),
+                                         &NodeProgram::architecture);
+  if (program == installer->programs.end()) {
+    co_return fail(Code::not_found, "this coordinator has no vcp-node for that architecture");
+  }
+  VCP_CO_TRY_ASSIGN(const auto slot, api.downloads.take(request.peer));
+  http::Response head{.content_type = kBytes};
+  head.headers.emplace_back("Cache-Control", "no-cache");
+  const Result<> started = co_await exchange.start(std::move(head), program->size);
+  if (started) co_await stream_program(api, exchange, *program);
+  co_return Result<>();
+}
+
+}  // namespace
+
+void add_installer_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::nodes);
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/installer",
+                 .roles = kAdmin,
+                 .summary = "The hashes and addresses with which a new machine fetches vcp-node",
+                 .detail = "Reads the folder `node_programs` again. From then on, the routes below "
+                           "`/join` serve the programs that were found.",
+                 .success = {.schema = "Installer"},
+                 .handler = get_installer});
+  endpoints.add({.method = Method::get,
+                 .path = "/join/install.sh",
+                 .roles = kPublic,
+                 .summary = "The script that fetches vcp-node, checks its hash and joins",
+                 .success = {.media_type = kPlainText},
+                 .handler = get_install_script});
+  endpoints.add({.method = Method::get,
+                 .path = "/join/vcp-node/{architecture}",
+                 .roles = kPublic,
+                 .summary = "The vcp-node program for Linux",
+                 .detail = "Only a few downloads run at a time; the others get 429.",
+                 .parameters = {kArchitecture},
+                 .success = {.media_type = kBytes},
+                 .long_poll = true,
+                 .handler = get_node_program});
+
+  endpoints.define("Installer", response_schema("", InstallerResponse{}));
+}
+
+}  // namespace vcp::rest

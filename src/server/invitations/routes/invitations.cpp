@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <chrono>
+
+#include "invitations/commands.hpp"
+#include "nodes/routes/nodes.hpp"
+#include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
+#include "rest/idempotency.hpp"
+#include "rest/openapi/member_schemas.hpp"
+#include "rest/pagination.hpp"
+#include "rest/responses.hpp"
+#include "rest/state.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
+#include "vcp/model/protocol/member_writer.hpp"
+
+namespace vcp::rest {
+
+using server::Invitation;
+using server::InvitationId;
+
+namespace {
+
+/// The random part of a new owner's name. Two invitations never get the same by chance.
+constexpr std::size_t kNewOwnerBytes = 6;
+
+constexpr Parameter kInvitationId{"id", param::Id<InvitationId>{}, "The invitation's id."};
+
+/// A duration rather than a time, so that the client's clock does not matter.
+struct InvitationLifetime {
+  std::chrono::seconds valid_for = std::chrono::days(1);
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<InvitationLifetime> auto& r) {
+  visit(r.valid_for, {.name = "valid_for_sec",
+                      .help = "The time until the invitation expires; at most a year.",
+                      .least = 1,
+                      .greatest = 366 * 24 * 60 * 60});
+}
+
+/// An invitation as administrators see it.
+struct InvitationResponse {
+  const Invitation& invitation;
+  Time now = {};
+  std::string_view secret = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const InvitationResponse& r) {
+  const Invitation& invitation = r.invitation;
+  visit(r.secret, {.name = "secret",
+                   .help = "It appears only in the first response to the request that created the "
+                           "invitation; the server stores only its hash.",
+                   .empty = Empty::left_out});
+  visit(invitation.id, {.name = "invitation_id"});
+  visit(invitation.status(r.now), {.name = "status", .schema = "InvitationStatus"});
+  visit(invitation.owner, {.name = "owner", .schema = "Owner"});
+  visit(invitation.name, {.name = "name"});
+  visit(invitation.inviter, {.name = "inviter"});
+  visit(invitation.max_nodes, {.name = "max_nodes"});
+  visit(invitation.joined, {.name = "joined", .help = "How many nodes have joined with it."});
+  visit(invitation.created_at, {.name = "created_at"});
+  visit(invitation.expires_at, {.name = "expires_at"});
+}
+
+std::string render_invitation(const Invitation& invitation, Time now,
+                              std::string_view secret = {}) {
+  const InvitationResponse response{.invitation = invitation, .now = now, .secret = secret};
+  return protocol::to_json(response, Empty::written);
+}
+
+/// Renders the response that is stored, which must not contain the secret.
+server::StoredResponse render_new_invitation(const Invitation& invitation) {
+  return {.status = 201,
+          .body = render_invitation(invitation, invitation.created_at),
+          .subject = invitation.id.to_string()};
+}
+
+std::string random_hex(Random& random, std::size_t count) {
+  std::string bytes(count, '\0');
+  random.fill(std::as_writable_bytes(std::span(bytes)));
+  return to_hex(bytes);
+}
+
+server::CreateInvitation read_invitation(protocol::Fields& fields, State& api,
+                                         std::string_view secret) {
+  Invitation invitation{.secret = sha256(secret),
+                        .owner = "guest-" + random_hex(api.coordinator().random(), kNewOwnerBytes),
+                        .created_at = api.now()};
+  InvitationLifetime lifetime;
+  protocol::read_members(fields, invitation, lifetime);
+  check_owner_name(fields, invitation.owner);
+  invitation.expires_at = invitation.created_at + lifetime.valid_for;
+  return {std::move(invitation)};
+}
+
+/// Reads the member `secret`, and returns its hash.
+Digest read_invitation_secret(protocol::Fields& fields) {
+  protocol::InvitationSecret given;
+  protocol::read_members(fields, given);
+  const std::string_view problem = protocol::problem_of_invitation(given.secret);
+  if (fields.errors().empty() && !problem.empty()) fields.fail("secret", std::string(problem));
+  return sha256(given.secret);
+}
+
+Async<Handled> post_invitation(State& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
+  json::Document document;
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  const std::string secret = std::string(protocol::kInvitationPrefix) +
+                             random_hex(api.coordinator().random(), protocol::kInvitationBytes);
+  auto command = protocol::read_object(
+      body, [&](protocol::Fields& fields) { return read_invitation(fields, api, secret); });
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render_new_invitation,
+                                                                    token_of(request.principal),
+                                                                    idempotency_key));
+  if (!created.replayed) {
+    Invitation& invitation = command->invitation;
+    invitation.id = *InvitationId::parse(created.response.subject);
+    created.response.body = render_invitation(invitation, invitation.created_at, secret);
+    log_change(request, "invitation " + created.response.subject + " was created: " +
+                            std::to_string(invitation.max_nodes) + " of " + invitation.owner);
+  }
+  http::Response response = created_response(created, "/api/v1/invitations/");
+  response.headers.emplace_back("Cache-Control", "no-store");
+  co_return response;
+}
+
+Async<Handled> list_invitations(State& api, http::Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
+  const auto after = asked.cursor ? InvitationId::parse(*asked.cursor) : InvitationId{};
+  if (!after) co_return fail_field("?cursor", "is not a valid cursor");
+  auto invitations = api.views().invitations.list(*after, asked.limit + 1);
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  std::optional<std::string> next;
+  if (invitations.size() > asked.limit) {
+    invitations.pop_back();
+    next = invitations.back()->id.to_string();
+  }
+  std::string items;
+  json::Writer writer(items);
+  writer.begin_array();
+  for (const auto& each : invitations) writer.raw(render_invitation(*each, api.now()));
+  writer.end_array();
+  co_return list_response(request, std::move(items), next);
+}
+
+Async<Handled> delete_invitation(State& api, http::Request& request) {
+  const auto id = kInvitationId.in_path(request);
+  if (!id) co_return not_found("invitation");
+  const server::RevokeInvitation command{*id};
+  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(request.principal)));
+  log_change(request, "invitation " + id->to_string() + " was revoked");
+  co_return no_content();
+}
+
+Async<Handled> inspect_invitation(State& api, http::Request& request) {
+  json::Document document;
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  VCP_CO_TRY_ASSIGN(const Digest secret, protocol::read_object(body, read_invitation_secret));
+  const auto invitation = api.views().invitations.find(secret);
+  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  if (!invitation) co_return server::unknown_invitation();
+  const protocol::InvitationTerms terms{.status = invitation->status(api.now()),
+                                        .inviter = invitation->inviter,
+                                        .owner = invitation->owner,
+                                        .nodes_left = invitation->max_nodes - invitation->joined,
+                                        .expires_at = invitation->expires_at,
+                                        .now = api.now()};
+  co_return json_response(protocol::to_json(terms, Empty::written));
+}
+
+Async<Handled> redeem_invitation(State& api, http::Request& request) {
+  json::Document document;
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  Digest secret;
+  auto command = protocol::read_object(body, [&secret](protocol::Fields& fields) {
+    secret = read_invitation_secret(fields);
+    return server::RedeemInvitation{.id = {}, .registration = read_registration(fields, {})};
+  });
+  VCP_CO_TRY(command);
+  // Only the holder of a secret gets as far as the command queue.
+  const auto invitation = api.views().invitations.find(secret);
+  if (!invitation) co_return server::unknown_invitation();
+  command->id = invitation->id;
+  const std::string name = command->registration.node.id.value;
+  VCP_CO_TRY(check_is_not_own_node(api, name));
+  // Only the name identifies the request, so a machine can repeat it with other settings.
+  const std::string id = invitation->id.to_string();
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request, sha256(name), id));
+
+  const std::string token = make_secret(api.coordinator().random());
+  command->registration.secret = sha256(token);
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render_new_node,
+                                                                    std::nullopt, idempotency_key));
+  log_change(request, "node " + name + " of " + invitation->owner + " joined by invitation " + id);
+  co_return registration_response(std::move(created), token);
+}
+
+}  // namespace
+
+void add_invitation_endpoints(Endpoints& endpoints) {
+  endpoints.use_tag(Tag::nodes);
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/invitations",
+                 .roles = kAdmin,
+                 .summary = "Invite machines to join; only this response has the secret",
+                 .body = Body::json("InvitationRequest"),
+                 .success = {.status = 201, .schema = "Invitation"},
+                 .handler = post_invitation});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/invitations",
+                 .roles = kAdmin,
+                 .summary = "List invitations, without their secrets",
+                 .parameters = {kLimit, kCursor},
+                 .success = {.schema = "InvitationList", .paged = true},
+                 .handler = list_invitations});
+  endpoints.add({.method = Method::del,
+                 .path = "/api/v1/invitations/{id}",
+                 .roles = kAdmin,
+                 .summary = "Revoke an invitation; the nodes that have joined stay",
+                 .parameters = {kInvitationId},
+                 .success = {.status = 204},
+                 .handler = delete_invitation});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/invitations/inspect",
+                 .roles = kPublic,
+                 .summary = "Read an invitation by its secret, without using it",
+                 .body = Body::json("InvitationSecret"),
+                 .success = {.schema = "InvitationTerms"},
+                 .errors = {404},
+                 .handler = inspect_invitation});
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/invitations/redeem",
+       .roles = kPublic,
+       .summary = "Register a new node with an invitation",
+       .detail = "Returns the node with `node_token`, its own token. An invitation that has "
+                 "expired or is used up gives 403, and a name that is taken 409; neither counts as "
+                 "a use. Send a random `Idempotency-Key`: if the response is lost, a request with "
+                 "the same key and `node_id` returns a new token and does not count again.",
+       .body = Body::json("Redemption"),
+       .success = {.status = 201, .schema = "Node"},
+       .errors = {403, 404},
+       .handler = redeem_invitation});
+
+  endpoints.define("InvitationRequest", request_schema("", Invitation{}, InvitationLifetime{}));
+  endpoints.define("Invitation", response_schema("", InvitationResponse{.invitation = {}}));
+  endpoints.define("InvitationList", list_schema("Invitation", "Oldest first."));
+  endpoints.define("InvitationStatus", Schema::choice(names_of(protocol::InvitationStatus{})));
+  endpoints.define("InvitationSecret", request_schema("", protocol::InvitationSecret{}));
+  endpoints.define("InvitationTerms", response_schema("", protocol::InvitationTerms{}));
+  endpoints.define("Redemption", request_schema("", protocol::InvitationSecret{},
+                                                protocol::Registration{.slots = 0, .threads = 0}));
+}
+
+}  // namespace vcp::rest
