@@ -17,8 +17,10 @@
 #include "leases/reporter.hpp"
 #include "leases/workers.hpp"
 #include "outage_tracker.hpp"
+#include "release.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/base/version.hpp"
 #include "vcp/client/backoff.hpp"
 #include "wakeup.hpp"
 
@@ -141,6 +143,7 @@ class Agent::Impl {
   std::optional<double> latency_ms_;
   std::optional<milliseconds> lease_time_;
   std::string node_id_;
+  std::string newer_version_;
   std::string paused_;
   std::string_view block_reason_;  // why the coordinator withholds work
   std::string poll_failure_;       // why lease requests keep failing
@@ -434,6 +437,13 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
   if (!reply.cancelled.empty()) room_wakeup_.notify();
   const std::scoped_lock lock(mutex_);
   block_reason_ = block_reason_of(reply.node_status);
+  const bool is_newer = parse_release(reply.version) > parse_release(kVersion);
+  if (is_newer && reply.version != newer_version_) {
+    spdlog::warn(
+        "the coordinator offers the newer version {}; this is {}, and it does not update itself",
+        reply.version, kVersion);
+  }
+  newer_version_ = is_newer ? reply.version : "";
 }
 
 /// Returns at most a third of the lease duration, so that leases survive two lost heartbeats.
@@ -572,6 +582,7 @@ AgentSummary Agent::Impl::summary() const {
   std::scoped_lock lock(mutex_);
   summary.node_id = node_id_;
   summary.paused = paused_;
+  summary.newer_version = newer_version_;
   return summary;
 }
 

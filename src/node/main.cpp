@@ -12,6 +12,8 @@
 #include <iostream>
 #include <string>
 
+#include "join/join.hpp"
+#include "join/leave.hpp"
 #include "program/data_dir.hpp"
 #include "program/recorder.hpp"
 #include "program/serve.hpp"
@@ -67,9 +69,7 @@ Result<> enter_data_dir(const node::Settings& settings) {
   VCP_TRY_ASSIGN(const auto directory, settings.data_dir.empty()
                                            ? node::default_data_dir(settings.node_id)
                                            : Result<std::filesystem::path>(settings.data_dir));
-  return vcp::ownership::enter_data_dir(
-      directory, {"authority", "content", "compiled", "checked-zkeys", "lock", "machine", "node.id",
-                  "node.token", "registration.nonce", node::Recorder::kFile});
+  return vcp::ownership::enter_data_dir(directory, node::kDataDirEntries);
 }
 
 /// Returns the join token, if there is one, and the fingerprint from the flag or from that token.
@@ -174,11 +174,24 @@ int main(int argc, char** argv) {
   CLI::App* const status = app.add_subcommand(
       "status", "show what this node has run, for whom, for how long, and what it cost");
   status->fallthrough()->add_flag("--json", as_json, "print the status as JSON");
+  bool as_service = false;
+  CLI::App* const join = app.add_subcommand(
+      "join", "join a mesh with the invitation in VCP_INVITATION, save the settings, and start");
+  join->fallthrough()->add_flag("--service", as_service,
+                                "install a systemd service: the system's as root, else the user's");
+  bool force = false;
+  CLI::App* const leave = app.add_subcommand(
+      "leave", "undo join: leave the mesh, and remove the service, the program and its data");
+  leave->fallthrough()->add_flag("--force", force, "go on if the coordinator cannot be reached");
+  app.require_subcommand(0, 1);
   auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (outcome == vcp::Outcome::exit) return 0;
-  if (outcome && status->parsed()) {
-    const auto printed = node::print_status(settings, as_json, std::cout);
-    return printed ? 0 : report(printed.error(), 1);
+  if (outcome && !app.get_subcommands().empty()) {
+    Result<> done;
+    if (status->parsed()) done = node::print_status(settings, as_json, std::cout);
+    if (join->parsed()) done = node::join_mesh(app, settings, as_service, compiler_program);
+    if (leave->parsed()) done = node::leave_mesh(settings.data_dir, force);
+    return done ? 0 : report(done.error(), 1);
   }
   std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
   std::signal(SIGHUP, SIG_IGN);   // until node::serve logs it

@@ -36,9 +36,10 @@ struct AgentOptions {
 /// A node's current state.
 struct AgentSummary {
   bool registered = false;
-  std::string node_id = {};  ///< empty until the node has registered
-  std::string paused = {};   ///< why the node has paused itself; empty if it has not
-  std::string state = {};    ///< a phrase that completes "The node ...", such as "takes work"
+  std::string node_id = {};        ///< empty until the node has registered
+  std::string paused = {};         ///< why the node has paused itself; empty if it has not
+  std::string state = {};          ///< a phrase that completes "The node ...", such as "takes work"
+  std::string newer_version = {};  ///< the coordinator's release, if this program's is older
   std::size_t running = 0;
   std::size_t held = 0;
   std::uint64_t reported = 0;  ///< results accepted since the start

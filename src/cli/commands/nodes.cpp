@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "command.hpp"
+#include "invitations.hpp"
 #include "output/print.hpp"
 #include "vcp/client/url.hpp"
 
@@ -34,7 +35,7 @@ Result<Exit> list(Session& session, const NodeArguments& arguments) {
 }  // namespace
 
 void add_nodes(CLI::App& app, Commands& commands) {
-  CLI::App* nodes = app.add_subcommand("nodes", "List, drain and remove nodes");
+  CLI::App* nodes = app.add_subcommand("nodes", "Invite, list, drain and remove nodes");
   auto arguments = std::make_shared<NodeArguments>();
   auto add_verb = [nodes, arguments](const char* name, const char* help) {
     CLI::App* verb = nodes->add_subcommand(name, help);
@@ -47,6 +48,7 @@ void add_nodes(CLI::App& app, Commands& commands) {
     return verb;
   };
 
+  add_invitations(*nodes, commands);
   commands.push_back({add_json_verb("show", "Show a node"), [arguments](Session& s) {
                         return print_object(s.get(path_of(*arguments)), arguments->json);
                       }});

@@ -130,6 +130,8 @@ class HttpLink::Impl {
                                          "other node first if this one replaces it");
     }
     VCP_CO_TRY(response);
+    // The system service of `vcp-node join` gets the node's own token as its token file.
+    if (response->was_known) response->token = options_.join_token;
     if (response->token.empty()) {
       co_return fail(Code::unavailable, "the coordinator returned no node_token");
     }
@@ -285,7 +287,9 @@ class HttpLink::Impl {
                     .content_type = kJson,
                     .idempotency_key = key};
     const auto response = co_await calls_.call(std::move(request));
-    co_return with_url(read(response, wire::parse_registered));
+    auto registered = with_url(read(response, wire::parse_registered));
+    if (registered) registered->was_known = response->status == 200;
+    co_return registered;
   }
 
   /// Adopts the name under which the coordinator knows this node's token.

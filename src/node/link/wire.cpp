@@ -73,6 +73,28 @@ std::string registration_body(const Registration& registration) {
 
 Result<Registered> parse_registered(std::string_view body) { return read<Registered>(body); }
 
+std::string invitation_body(const std::string& secret) {
+  return protocol::to_json(protocol::InvitationSecret{secret});
+}
+
+Result<protocol::InvitationTerms> parse_invitation_terms(std::string_view body) {
+  return read<protocol::InvitationTerms>(body);
+}
+
+std::string redemption_body(const std::string& secret, const Registration& registration) {
+  std::string body;
+  json::Writer writer(body);
+  writer.begin_object().member("secret", secret);
+  protocol::MemberWriter members(writer);
+  describe(members, registration);
+  writer.end_object();
+  return body;
+}
+
+Result<protocol::Departure> parse_departure(std::string_view body) {
+  return read<protocol::Departure>(body);
+}
+
 std::string heartbeat_body(const Heartbeat& beat, bool plain) {
   if (!plain) return protocol::to_json(beat);
   Heartbeat known = beat;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "vcp/base/result.hpp"
+#include "vcp/model/protocol/invitation.hpp"
 #include "vcp/node/lease.hpp"
 
 /// JSON encoding and decoding for the REST endpoints that nodes use.
@@ -17,9 +18,17 @@ namespace vcp::node::wire {
 /// The response to a registration.
 struct Registered {
   std::string node_id;
-  std::string token;  ///< empty if no new token was issued
+  std::string token;       ///< empty if no new token was issued
+  bool was_known = false;  ///< the request had the node's own token; not part of the body
 };
 [[nodiscard]] Result<Registered> parse_registered(std::string_view body);
+
+/// These encode the requests and parse the responses with which a machine joins and leaves.
+[[nodiscard]] std::string invitation_body(const std::string& secret);
+[[nodiscard]] Result<protocol::InvitationTerms> parse_invitation_terms(std::string_view body);
+[[nodiscard]] std::string redemption_body(const std::string& secret,
+                                          const Registration& registration);
+[[nodiscard]] Result<protocol::Departure> parse_departure(std::string_view body);
 
 /// Returns the body of a heartbeat. `plain` omits the members that coordinators of release 0.1.0
 /// reject as unknown.

@@ -93,6 +93,7 @@ std::string Activity::to_json() const {
                       {"coordinator", coordinator},
                       {"state", state},
                       {"failure", failure},
+                      {"newer_version", newer_version},
                       {"since", to_rfc3339(since)},
                       {"owners", ordered_json::array()},
                       {"running", ordered_json::array()},
@@ -120,6 +121,7 @@ Result<Activity> Activity::parse(std::string_view json) {
                     .coordinator = text_member(object, "coordinator"),
                     .state = text_member(object, "state"),
                     .failure = text_member(object, "failure"),
+                    .newer_version = text_member(object, "newer_version"),
                     .since = time_member(object, "since")};
   for (const nlohmann::json& item : object["owners"]) {
     activity.owners.emplace(text_member(item, "owner"), read_cost(item));

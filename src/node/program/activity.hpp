@@ -39,9 +39,10 @@ struct Run {
 struct Activity {
   std::string node_id = {};
   std::string coordinator = {};
-  std::string state = {};    ///< "takes work", or the reason why it does not
-  std::string failure = {};  ///< when and why the node failed; empty if it has not
-  Time since = {};           ///< when counting started
+  std::string state = {};          ///< "takes work", or the reason why it does not
+  std::string failure = {};        ///< when and why the node failed; empty if it has not
+  std::string newer_version = {};  ///< the coordinator's release, if the node's is older
+  Time since = {};                 ///< when counting started
   std::map<std::string, Cost, std::less<>> owners = {};
   std::map<std::uint64_t, Run> running = {};  ///< in start order
   std::deque<Run> latest = {};                ///< finished runs, newest first

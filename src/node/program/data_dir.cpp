@@ -31,6 +31,10 @@ std::string hash_of_machine_id(const std::string& machine_id) {
   return sha256("vcp-node " + machine_id).hex();
 }
 
+Result<> write_machine_file(const fs::path& directory, const std::string& machine_id) {
+  return replace_file(directory / kMachineFile, hash_of_machine_id(machine_id) + "\n");
+}
+
 std::string machine_id() { return first_line("/etc/machine-id").value_or(""); }
 
 Result<fs::path> default_parent() {
@@ -78,6 +82,10 @@ Result<fs::path> default_data_dir(const std::string& node_id) {
   return machine_dirs(parent, default_node_id(), machine_id()).front();
 }
 
+Result<> mark_as_this_machines(const fs::path& directory) {
+  return write_machine_file(directory, machine_id());
+}
+
 Result<> lock_data_dir(const fs::path& directory) {
   std::error_code ec;
   bool is_new = fs::create_directories(directory, ec);
@@ -108,8 +116,7 @@ Result<fs::path> lock_machine_dir(const fs::path& parent, const std::string& hos
   Result<> taken;
   for (const fs::path& directory : machine_dirs(parent, host, machine_id)) {
     taken = lock_data_dir(directory);
-    if (taken)
-      taken = replace_file(directory / kMachineFile, hash_of_machine_id(machine_id) + "\n");
+    if (taken) taken = write_machine_file(directory, machine_id);
     if (taken) return directory;
     if (taken.error().code != Code::conflict) break;
   }

@@ -2,12 +2,22 @@
 #pragma once
 
 #include <filesystem>
+#include <initializer_list>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "vcp/base/result.hpp"
 
 namespace vcp::node {
+
+/// The data directory of the systemd service.
+inline constexpr std::string_view kServiceDataDir = "/var/lib/vcp-node";
+
+/// The names of all that a node keeps in its data directory.
+inline const std::initializer_list<std::string_view> kDataDirEntries{
+    "activity.json", "authority", "checked-zkeys", "compiled",   "content",
+    "lock",          "machine",   "node.id",       "node.token", "registration.nonce"};
 
 /// Returns true if `c` is allowed in node ids and in the names of training data.
 [[nodiscard]] bool is_id_character(char c);
@@ -18,6 +28,9 @@ namespace vcp::node {
 /// Returns the per-user directory for a node's token and caches. It is named after `node_id`. If
 /// `node_id` is empty, it is the one that this machine used before, even under another host name.
 [[nodiscard]] Result<std::filesystem::path> default_data_dir(const std::string& node_id);
+
+/// Makes `default_data_dir` find this directory again after the host has been renamed.
+[[nodiscard]] Result<> mark_as_this_machines(const std::filesystem::path& directory);
 
 /// Creates the directory and locks it until this process exits. Fails with `conflict` if another
 /// process holds the lock.

@@ -45,6 +45,7 @@ Recorder::Recorder(const std::filesystem::path& data_dir, std::string coordinato
   activity_.coordinator = std::move(coordinator);
   activity_.state = "is starting";
   activity_.failure.clear();
+  activity_.newer_version.clear();
   activity_.running.clear();
   if (activity_.since == Time{}) activity_.since = clock.now();
   save();
@@ -87,6 +88,12 @@ void Recorder::set_node_id(const std::string& node_id) {
   const std::lock_guard lock(mutex_);
   changed_ = changed_ || node_id != activity_.node_id;
   activity_.node_id = node_id;
+}
+
+void Recorder::set_newer_version(const std::string& version) {
+  const std::lock_guard lock(mutex_);
+  changed_ = changed_ || version != activity_.newer_version;
+  activity_.newer_version = version;
 }
 
 std::string Recorder::set_failure(const Error& error) {

@@ -33,6 +33,7 @@ class Recorder {
   /// Sets the text that says whether the node is accepting work.
   void set_state(std::string state);
   void set_node_id(const std::string& node_id);
+  void set_newer_version(const std::string& version);
 
   /// Records the error that stopped the node, and returns it with a timestamp as a single line.
   std::string set_failure(const Error& error);

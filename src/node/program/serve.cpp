@@ -33,6 +33,7 @@ Async<void> report_status_loop(const Agent& agent, Recorder& recorder) {
     const AgentSummary summary = agent.summary();
     recorder.set_state(summary.state);
     if (summary.registered) recorder.set_node_id(summary.node_id);
+    recorder.set_newer_version(summary.newer_version);
     // Startup fails if the coordinator rejects the node immediately, but not if it is unreachable:
     // a booting machine must not have to wait for it.
     if (!ready && (summary.registered || std::chrono::steady_clock::now() - started >= interval)) {

@@ -28,9 +28,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The data directory of the packaged systemd service.
-constexpr std::string_view kServiceDataDir = "/var/lib/vcp-node";
-
 constexpr std::size_t kLatestShown = 10;
 
 /// Returns the directories to search for the record: the configured one, or else this user's
@@ -139,6 +136,10 @@ Result<> print_status(const Settings& settings, bool as_json, std::ostream& out)
   }
   const Time now = SystemClock().now();
   out << plain_text(headline(*activity)) << '\n';
+  if (!activity->newer_version.empty()) {
+    out << "The coordinator offers the newer version " << plain_text(activity->newer_version)
+        << ". To update, paste the line of a new invitation, or upgrade the package.\n";
+  }
   if (activity->owners.empty() && activity->running.empty()) {
     out << "It has run nothing yet.\n";
     return {};

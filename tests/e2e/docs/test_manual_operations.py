@@ -200,7 +200,20 @@ def test_a_coordinator_is_installed_and_configured(blocks, terminal):
     assert "was created: submitter of alice by=admin" in log
 
 
-@examples(NODES, "Install the service", "Reaching the coordinator")
+@examples(NODES, "Invite a machine")
+def test_a_line_to_invite_a_machine_is_printed(blocks, coordinator, garage):
+    [invite] = blocks
+    coordinator.run("sudo apt-get --yes install ./vcp-node_*.deb")
+    coordinator.run("sudo systemctl stop vcpd; unset VCP_TOKEN")
+    coordinator.run(f"{quoted(NODES, 'vcpd --auto-tls')} >vcpd.log 2>&1 9>&- &")
+    coordinator.machine.wait_until("grep 'listening on' vcpd.log")
+
+    coordinator.run_block(invite)
+
+    assert " open " in coordinator.run(quoted(NODES, "vcp nodes invitations"))
+
+
+@examples(NODES, "Install the package", "Reaching the coordinator")
 def test_a_node_joins_over_tls_and_through_a_proxy(blocks, coordinator, garage, certificate):
     make_token, install, proxy_drop_in = blocks
     url = "https://vcp.example.org:8443"

@@ -94,6 +94,12 @@ TEST_F(HttpLinkTest, FirstRegistersWithTheJoinTokenAndKeepsItsOwn) {
   EXPECT_EQ(status.st_mode & 0777, 0600U);
 }
 
+TEST_F(HttpLinkTest, KeepsAGivenTokenThatIsTheNodesOwn) {
+  open({kKnown}, "own");
+  ASSERT_TRUE(register_node());
+  EXPECT_EQ(directory_.read("node.token"), "own\n");
+}
+
 TEST_F(HttpLinkTest, ALimitThatWasReplacedEndsNoRequest) {
   // One of these delays puts the request between the timer's expiry and its handler.
   for (int turns = 0; turns < 4; ++turns) {

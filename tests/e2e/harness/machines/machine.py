@@ -30,7 +30,7 @@ TIMEOUT_SEC = 180
 CGROUP_PREFIX = "vcp-test-"
 # The packages on every machine, including the programs that the operator's manual uses.
 TOOLS = ["systemd", "systemd-sysv", "dbus", "sudo", "curl", "procps", "iproute2", "openssl",
-         "age", "zstd", "nginx", "postgresql", "prometheus", "tinyproxy"]
+         "age", "zstd", "nginx", "postgresql", "prometheus", "tinyproxy", "libpam-systemd"]
 
 _serials = itertools.count(1)
 

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "invitations.hpp"
+
+#include <array>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "duration_option.hpp"
+#include "output/print.hpp"
+#include "output/warning.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/text/shell_word.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/client/token.hpp"
+#include "vcp/client/url.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+struct InvitationArguments {
+  std::string id;
+  std::string owner;
+  std::string name;
+  std::string inviter;
+  std::uint32_t max_nodes = 1;
+  std::string valid_for = "24h";
+  std::string url;
+  bool service = false;
+  ListArguments list;
+  bool json = false;
+};
+
+/// The coordinator's part of the line to paste.
+struct JoinTarget {
+  std::vector<client::Url> coordinators;
+  std::optional<Digest> script;  ///< unset if the coordinator has no program to offer
+  std::optional<Digest> authority;
+  std::vector<std::string> other_urls = {};  ///< alternatives, if the URL is the server's guess
+};
+
+std::string whole_url(const client::Url& url) { return url.origin() + url.path; }
+
+bool names_this_machine(const client::Url& url) {
+  return url.host == "localhost" || url.host == "::1" || url.host == "0.0.0.0" ||
+         url.host.starts_with("127.");
+}
+
+/// Chooses the address: the one that was given, or else the one that this session uses, since it is
+/// known to work. If that is loopback, the server's own guess is better.
+Result<JoinTarget> find_join_target(Session& session, const std::string& given_url) {
+  VCP_TRY_ASSIGN(const std::string response, session.get("/installer"));
+  VCP_TRY_ASSIGN(Json installer, parse_json(response));
+  if (!installer.is_object()) return fail(Code::malformed, "the server's response is no object");
+  JoinTarget target{.coordinators = {session.url()},
+                    .script = Digest::parse(cell(installer, "/script_sha256")),
+                    .authority = Digest::parse(cell(installer, "/authority"))};
+  if (installer["programs"].empty()) target.script.reset();
+  if (!given_url.empty()) {
+    VCP_TRY_ASSIGN(target.coordinators, client::parse_urls(given_url));
+  } else if (names_this_machine(session.url()) && !installer["urls"].empty()) {
+    for (const Json& url : installer["urls"]) target.other_urls.push_back(as_text(url));
+    VCP_TRY_ASSIGN(target.coordinators, client::parse_urls(target.other_urls.front()));
+    target.other_urls.erase(target.other_urls.begin());
+    if (target.coordinators.front().tls && !target.authority) {
+      print_warning("the coordinator's certificate must be valid for " +
+                    target.coordinators.front().host + "; if it is not, give its name with --url");
+    }
+  }
+  if (!target.coordinators.front().tls) target.authority.reset();
+  return target;
+}
+
+void warn_of_join_target(const JoinTarget& target) {
+  const client::Url& url = target.coordinators.front();
+  if (names_this_machine(url)) {
+    print_warning("no other machine can reach " + whole_url(url) +
+                  ", so the line works only on this one. Start vcpd with --auto-tls --listen "
+                  "0.0.0.0:" +
+                  std::to_string(url.port) +
+                  " or, if a proxy is in front of it, give the proxy's address with --url");
+  } else if (!url.tls) {
+    print_warning(whole_url(url) +
+                  " has no TLS, so anyone on the network can read the invitation, the node's token "
+                  "and all tasks. Start vcpd with --auto-tls, or give an https address with --url");
+  }
+  if (!target.script) {
+    print_warning(
+        "the coordinator has no vcp-node to offer, so the other machine must have it installed. "
+        "Install it beside vcpd, or set node_programs");
+  }
+}
+
+/// Returns the start of a command that fetches the script, runs it only if it has the right hash,
+/// and passes it the words that follow. It needs no trusted certificate and no temporary file.
+std::string checked_script(const Digest& script, bool tls) {
+  std::string code = tls ? R"(g="wget -qO- --no-check-certificate"; )" : R"(g="wget -qO-"; )";
+  code += "command -v curl >/dev/null && g=";
+  code += tls ? R"("curl -fsSk"; )" : R"("curl -fsS"; )";
+  code += R"(s=$($g "$1/join/install.sh") || { echo "Cannot reach $1" >&2; exit 1; }; )";
+  code += R"(case $(printf "%s\n" "$s" | sha256sum) in )" + script.hex() + R"(*) eval "$s";; )";
+  code += R"(*) echo "The script has changed. Ask for a new invitation." >&2; exit 1;; esac)";
+  return "sh -c " + shell_word(code) + " sh ";
+}
+
+/// Returns the line to paste. The secret is in a variable, which other users cannot list, and flags
+/// that are added at the end reach `vcp-node join`.
+std::string join_command(const JoinTarget& target, std::string secret, bool service) {
+  std::string urls;
+  for (const client::Url& url : target.coordinators) {
+    urls += (urls.empty() ? "" : ",") + whole_url(url);
+  }
+  const client::Token token{.secret = std::move(secret), .authority = target.authority};
+  std::string line = "VCP_INVITATION=" + shell_word(client::to_text(token)) + " ";
+  const client::Url& first = target.coordinators.front();
+  line += target.script ? checked_script(*target.script, first.tls) + shell_word(whole_url(first))
+                        : "vcp-node join";
+  if (!target.script || target.coordinators.size() > 1)
+    line += " --coordinator " + shell_word(urls);
+  return service ? line + " --service" : line;
+}
+
+void explain_invitation(const Json& invitation, const JoinTarget& target, bool service) {
+  const std::string nodes = cell(invitation, "/max_nodes");
+  std::cerr << plain_text("Paste this line on " +
+                          (nodes == "1" ? "the other machine" : "up to " + nodes + " machines") +
+                          " before " + cell(invitation, "/expires_at") + ". The owner will be " +
+                          cell(invitation, "/owner") + ".")
+            << '\n';
+  if (service) std::cerr << "For a system service instead of a user's, put sudo in front of it.\n";
+  if (!target.other_urls.empty()) {
+    std::cerr << "The coordinator has more addresses, which --url selects:";
+    for (const std::string& url : target.other_urls) std::cerr << ' ' << plain_text(url);
+    std::cerr << '\n';
+  }
+}
+
+Result<Exit> invite(Session& session, const InvitationArguments& arguments) {
+  VCP_TRY_ASSIGN(const JoinTarget target, find_join_target(session, arguments.url));
+  const auto valid_for =
+      std::chrono::floor<std::chrono::seconds>(*parse_duration(arguments.valid_for));
+  Json body{{"max_nodes", arguments.max_nodes}, {"valid_for_sec", valid_for.count()}};
+  if (!arguments.owner.empty()) body["owner"] = arguments.owner;
+  if (!arguments.name.empty()) body["name"] = arguments.name;
+  if (!arguments.inviter.empty()) body["inviter"] = arguments.inviter;
+  VCP_TRY_ASSIGN(const std::string response,
+                 session.post("/invitations", to_text(body), "application/json"));
+  VCP_TRY_ASSIGN(Json invitation, parse_json(response));
+
+  // A request that had to be repeated gets no secret.
+  Result<Exit> printed = fail(Code::unavailable, "the invitation's secret was lost; try again");
+  if (const std::string secret = cell(invitation, "/secret"); !secret.empty()) {
+    const std::string command = join_command(target, secret, arguments.service);
+    invitation["command"] = command;
+    warn_of_join_target(target);
+    if (!arguments.json) explain_invitation(invitation, target, arguments.service);
+    printed = print((arguments.json ? to_text(invitation) : command) + "\n");
+  }
+  if (printed) return printed;
+  const std::string id = cell(invitation, "/invitation_id");
+  if (session.remove("/invitations/" + client::percent_encode(id))) {
+    printed.error().message += "; the new invitation has been revoked";
+  }
+  return printed;
+}
+
+constexpr auto kInvitationColumns = std::to_array<Column>({
+    {"ID", "/invitation_id"},
+    {"STATUS", "/status"},
+    {"OWNER", "/owner"},
+    {"NAME", "/name"},
+    {"JOINED", "/joined"},
+    {"OF", "/max_nodes"},
+    {"EXPIRES", "/expires_at"},
+});
+
+void declare_invite(CLI::App& verb, InvitationArguments& arguments) {
+  verb.add_flag(
+      "--service", arguments.service,
+      "make the line install a systemd service, instead of running the node in a terminal");
+  verb.add_option("--max-nodes", arguments.max_nodes, "how many machines can join with the line")
+      ->check(CLI::Range(1, 100'000))
+      ->capture_default_str();
+  verb.add_option("--valid-for", arguments.valid_for,
+                  "time until the invitation expires, such as 30m or 7d; at most a year")
+      ->type_name("DURATION")
+      ->check(duration_problem)
+      ->capture_default_str();
+  verb.add_option("--owner", arguments.owner,
+                  "owner of the nodes; quorums can count an owner's nodes as one (default: a new "
+                  "owner)");
+  verb.add_option("--name", arguments.name, "whom the invitation is for, as shown in the list");
+  verb.add_option("--from", arguments.inviter, "who is asking, as shown on the other machine");
+  verb.add_option("--url", arguments.url,
+                  "address under which the other machine reaches the coordinator; separate several "
+                  "with commas, the leader first (default: that of --server or, if that is "
+                  "loopback, the coordinator's address on its network)")
+      ->type_name("URL")
+      ->check([](const std::string& text) {
+        const auto urls = client::parse_urls(text);
+        return urls ? std::string() : urls.error().message;
+      });
+  verb.add_flag("--json", arguments.json, "print JSON, with the line in the member command");
+}
+
+}  // namespace
+
+void add_invitations(CLI::App& nodes, Commands& commands) {
+  auto arguments = std::make_shared<InvitationArguments>();
+
+  CLI::App* const inviting =
+      nodes.add_subcommand("invite", "Print a line that makes another Linux machine a node");
+  declare_invite(*inviting, *arguments);
+  commands.push_back({inviting, [arguments](Session& s) { return invite(s, *arguments); }});
+
+  CLI::App* const listing = nodes.add_subcommand("invitations", "List invitations");
+  declare_list(*listing, arguments->list);
+  commands.push_back({listing, [arguments](Session& s) {
+                        return print_list(s, "/invitations", arguments->list, kInvitationColumns);
+                      }});
+
+  CLI::App* const revoking =
+      nodes.add_subcommand("uninvite", "Revoke an invitation; the nodes that have joined stay");
+  revoking->add_option("id", arguments->id, "the invitation's id, from vcp nodes invitations")
+      ->type_name("INVITATION")
+      ->required();
+  commands.push_back({revoking, [arguments](Session& s) {
+                        const std::string id = client::percent_encode(arguments->id);
+                        return to_exit(s.remove("/invitations/" + id));
+                      }});
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "join.hpp"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <iostream>
+#include <system_error>
+
+#include "identity.hpp"
+#include "installation.hpp"
+#include "membership.hpp"
+#include "program/data_dir.hpp"
+#include "service.hpp"
+#include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/text/shell_word.hpp"
+#include "vcp/base/text/text.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/client/token.hpp"
+#include "vcp/config/config.hpp"
+#include "vcp/wasm/engine.hpp"
+#include "vcp/wasm/self_test.hpp"
+
+namespace vcp::node {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr const char* kInvitationVariable = "VCP_INVITATION";
+constexpr std::size_t kMaxCaFileBytes = 4 << 20;
+constexpr std::chrono::hours kToleratedClockError{24};
+
+/// Takes the invitation out of the environment, so that no child process inherits it.
+Result<client::Token> take_invitation() {
+  const char* const variable = std::getenv(kInvitationVariable);
+  const std::string text = client::find_token(variable == nullptr ? "" : variable);
+  ::unsetenv(kInvitationVariable);
+  if (text.empty()) {
+    return fail(Code::invalid,
+                "VCP_INVITATION is not set. Paste the whole line that `vcp nodes invite` printed");
+  }
+  auto token = client::parse_token(text);
+  const std::string_view problem =
+      token ? protocol::problem_of_invitation(token->secret) : "is cut off or damaged";
+  if (problem.empty()) return token;
+  return fail(Code::invalid, "VCP_INVITATION " + std::string(problem) +
+                                 ". Copy the whole line again, or ask for a new invitation");
+}
+
+Result<Installation> choose_installation(const Settings& settings, bool as_service) {
+  const Installation system = Installation::of_system();
+  const bool is_root = ::geteuid() == 0;
+  if (!settings.data_dir.empty()) {
+    if (!is_root || !as_service) return Installation::of_user(settings.data_dir);
+    return fail(Code::invalid, "--data-dir: the system service always keeps its data in " +
+                                   system.data_dir().string());
+  }
+  if (is_root && (as_service || system.exists())) return system;
+  if (!system.exists()) return Installation::of_user("");
+  return fail(Code::conflict,
+              "this machine already has a node that is a system service. To update it, put sudo in "
+              "front of the line; for a second node, add --data-dir and --node-id");
+}
+
+/// Returns the registration of a node that is not running yet. Fails if it could run no tasks.
+Result<Registration> test_machine(const Settings& settings, const wasm::CompilerProgram& program) {
+  VCP_TRY_ASSIGN(AgentOptions options, to_options(settings, Machine(settings.sensors)));
+  VCP_TRY(training_data(settings));
+  VCP_TRY_ASSIGN(const auto engine, wasm::Engine::create());
+  const wasm::Compiler compiler(program);
+  VCP_TRY(wasm::test_sandbox(engine, compiler, {.threads = options.registration.threads}));
+  options.registration.engine = engine.name();
+  options.registration.leaving = true;
+  return std::move(options.registration);
+}
+
+void introduce(const protocol::InvitationTerms& terms, const std::string& coordinator) {
+  if (!terms.inviter.empty()) {
+    std::cout << "This invitation to " << coordinator << " is from " << plain_text(terms.inviter)
+              << ".\n";
+  }
+  const Time now = SystemClock().now();
+  if (std::chrono::abs(now - terms.now) <= kToleratedClockError) return;
+  std::cerr << "vcp-node: warning: this machine's clock shows " << to_rfc3339(now)
+            << ", and the coordinator's " << to_rfc3339(terms.now)
+            << ". Correct the one that is wrong, or certificates may be refused.\n";
+}
+
+/// Replaces this process with the installed program, which gets its settings only from their file.
+Result<> run_installed(const Installation& installation) {
+  std::vector<char*> variables;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (!std::string_view(*variable).starts_with("VCP_")) variables.push_back(*variable);
+  }
+  variables.push_back(nullptr);
+  const fs::path program = installation.program();
+  std::cout.flush();
+  ::closefrom(STDERR_FILENO + 1);  // The script has left the deleted download open.
+  ::execle(program.c_str(), program.c_str(), "--config", installation.settings_file().c_str(),
+           static_cast<char*>(nullptr), variables.data());
+  return fail(Code::io,
+              "cannot run " + program.string() + ": " + std::generic_category().message(errno));
+}
+
+/// One attempt to join, on an installation that has been claimed.
+class Joining {
+ public:
+  Joining(CLI::App& app, Settings& settings, const Installation& installation, Identity identity)
+      : app_(app),
+        settings_(settings),
+        installation_(installation),
+        identity_(std::move(identity)) {}
+
+  /// Makes sure that the installation has a node's token. If this fails, the coordinator has not
+  /// counted the invitation as used, or else will not count it again.
+  Result<> become_member(const std::string& secret, const wasm::CompilerProgram& compiler) {
+    std::optional<Settings> before;
+    if (installation_.exists()) {
+      VCP_TRY_ASSIGN(before, installation_.read_settings());
+      // The fingerprint is the invitation's, even if that has none.
+      const std::string fingerprint = settings_.ca_fingerprint;
+      VCP_TRY(read_settings_file(app_, installation_.settings_file(), ""));
+      settings_.ca_fingerprint = fingerprint;
+    }
+    VCP_TRY_ASSIGN(Registration registration, test_machine(settings_, compiler));
+    VCP_TRY_ASSIGN(const auto membership, Membership::open(settings_));
+    const auto terms = membership->inspect(secret);
+    if (!terms && terms.error().code != Code::not_found) return std::unexpected(terms.error());
+
+    if (before && !identity_.token().empty()) {
+      VCP_TRY_ASSIGN(const bool is_member, is_still_member(*before, *membership));
+      if (is_member) return stay_member(*before);
+    }
+    VCP_TRY(terms);
+    introduce(*terms, settings_.coordinator);
+    if (settings_.node_id.empty()) settings_.node_id = default_node_id();
+    // The settings mark the folder as an installation, so they must be there before any token is.
+    if (identity_.token().empty()) VCP_TRY(write_settings());
+    registration.node_id = settings_.node_id;
+    VCP_TRY(redeem(*membership, secret, registration));
+    std::cout << "This machine has joined " << settings_.coordinator << " as the node "
+              << settings_.node_id << ".\n";
+    return {};
+  }
+
+  /// Returns whether the coordinator may know a node that only this installation can become.
+  [[nodiscard]] bool has_identity() const { return !identity_.token().empty() || is_in_doubt_; }
+
+  Result<> write_settings() const {
+    std::vector<std::string> fl_data;
+    for (const std::string& given : settings_.fl_data) {
+      const std::size_t path = given.find('=') + 1;
+      fl_data.push_back(given.substr(0, path) + fs::absolute(given.substr(path)).string());
+    }
+    // The service may be unable to read the original.
+    std::vector<std::string> ca_file;
+    if (!settings_.ca_file.empty()) {
+      VCP_TRY_ASSIGN(const std::string pem, read_text_file(settings_.ca_file, kMaxCaFileBytes));
+      ca_file.push_back(installation_.ca_file());
+      VCP_TRY(installation_.write(ca_file.front(), pem));
+    }
+    std::vector<std::string> fingerprint;
+    if (!settings_.ca_fingerprint.empty()) fingerprint.push_back(settings_.ca_fingerprint);
+    return installation_.write_settings(
+        format_settings_file(app_, {{"token_file", {}},
+                                    {"node_id", {settings_.node_id}},
+                                    {"data_dir", {installation_.data_dir()}},
+                                    {"ca_file", ca_file},
+                                    {"ca_fingerprint", fingerprint},
+                                    {"fl_data", fl_data}}));
+  }
+
+ private:
+  /// Asks whether the stored token is valid in the inviting mesh, without showing it to another.
+  Result<bool> is_still_member(const Settings& before, Membership& inviting) const {
+    const bool has_same_trust = before.ca_fingerprint == settings_.ca_fingerprint;
+    const bool has_same_address = before.coordinator == settings_.coordinator;
+    if (has_same_trust && (has_same_address || !before.ca_fingerprint.empty())) {
+      return inviting.accepts(identity_.token());
+    }
+    if (!has_same_address) {
+      return fail(Code::conflict, "this machine is already the node " + before.node_id + " of " +
+                                      before.coordinator + ". Leave that mesh first, with `" +
+                                      installation_.command("leave") +
+                                      "`, or add --data-dir for a second node");
+    }
+    // Either the mesh is replacing its authority, or a new mesh has taken over the address.
+    VCP_TRY_ASSIGN(const auto former, Membership::open(before));
+    return former->accepts(identity_.token()).value_or(false);
+  }
+
+  Result<> stay_member(const Settings& before) {
+    // The identity is right even if the last attempt was interrupted before it wrote the settings.
+    VCP_TRY_ASSIGN(const std::string name, identity_.name("", before.node_id));
+    if (settings_.node_id != name && settings_.node_id != before.node_id) {
+      return fail(Code::conflict, "this machine is already the node " + name +
+                                      ". To rename it, first run `" +
+                                      installation_.command("leave") + "`");
+    }
+    settings_.node_id = name;
+    std::cout << "This machine is already the node " << name << " of " << settings_.coordinator
+              << ", so the invitation was not used.\n";
+    return {};
+  }
+
+  Result<> redeem(Membership& membership, const std::string& secret,
+                  const Registration& registration) {
+    SystemRandom random;
+    VCP_TRY_ASSIGN(const std::string key,
+                   identity_.registration_key(secret + " " + registration.node_id, random));
+    is_in_doubt_ = true;
+    auto token = membership.redeem(secret, registration, key);
+    if (token) {
+      VCP_TRY(identity_.save_name(registration.node_id));
+      return identity_.save_token(std::move(*token));
+    }
+    Error& error = token.error();
+    is_in_doubt_ = client::is_transient(error.code);
+    if (is_in_doubt_) error.message += ". Paste the line again; that does not count as another use";
+    if (error.code == Code::conflict) {
+      error.message = "the mesh already has a node named " + registration.node_id +
+                      ". Paste the line again with `--node-id NAME` at its end or, if this machine "
+                      "replaces that node, ask the operator to run `vcp nodes rm " +
+                      registration.node_id + "`. The invitation was not used";
+    }
+    return std::unexpected(std::move(error));
+  }
+
+  CLI::App& app_;
+  Settings& settings_;
+  const Installation& installation_;
+  Identity identity_;
+  bool is_in_doubt_ = false;  ///< the coordinator may have registered the node without saying so
+};
+
+Result<> start_service(const Installation& installation, const Service& service) {
+  VCP_TRY(service.install());
+  std::cout << "It runs as the " << (installation.is_system() ? "system" : "user")
+            << " service vcp-node.\n";
+  if (!service.keep_running_after_logout()) {
+    std::cout << "It stops when you log out, unless you run: sudo loginctl enable-linger "
+              << ::getuid() << '\n';
+  }
+  return {};
+}
+
+void print_next_steps(const Installation& installation) {
+  std::cout << "To see its work:      " << installation.command("status") << '\n'
+            << "To remove everything: " << installation.command("leave") << '\n';
+}
+
+}  // namespace
+
+Result<> join_mesh(CLI::App& app, Settings& settings, bool as_service,
+                   const wasm::CompilerProgram& compiler) {
+  VCP_TRY_ASSIGN(const client::Token invitation, take_invitation());
+  if (settings.coordinator.empty()) return fail(Code::invalid, "--coordinator: is required");
+  if (settings.ca_fingerprint.empty() && invitation.authority) {
+    settings.ca_fingerprint = invitation.authority->to_string();
+  }
+  VCP_TRY_ASSIGN(const Installation installation, choose_installation(settings, as_service));
+  const Service service(installation);
+  const bool has_service = service.is_installed();
+  as_service = as_service || has_service || installation.is_system();
+  if (as_service) VCP_TRY(service.check_can_install());
+
+  VCP_TRY_ASSIGN(const File claim, installation.claim());
+  const bool is_new = !installation.exists();
+  if (!has_service && is_locked(installation.data_dir())) {
+    return fail(Code::conflict,
+                "this machine's node is already running. To restart or change it, "
+                "stop it with Ctrl-C and paste the line again");
+  }
+  VCP_TRY_ASSIGN(Identity identity, Identity::open(installation.folder()));
+  Joining joining(app, settings, installation, std::move(identity));
+  if (Result<> joined = joining.become_member(invitation.secret, compiler); !joined) {
+    if (is_new && !joining.has_identity()) VCP_TRY(installation.remove());
+    return joined;
+  }
+
+  VCP_TRY(joining.write_settings());
+  VCP_TRY(installation.install_program());
+  if (has_service) VCP_TRY(service.stop());
+  VCP_TRY(installation.forget_copied_settings());
+  if (as_service) {
+    VCP_TRY(start_service(installation, service));
+    print_next_steps(installation);
+    return {};
+  }
+  std::cout << "It runs until you press Ctrl-C.\n"
+            << "To start it again:    " << shell_word(installation.program().native())
+            << " --config " << shell_word(installation.settings_file().native()) << '\n';
+  print_next_steps(installation);
+  return run_installed(installation);
+}
+
+}  // namespace vcp::node
