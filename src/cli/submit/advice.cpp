@@ -15,9 +15,15 @@ std::string_view advice_for(std::string_view reason, std::string_view log) {
   if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
     return "; to let it write outside /out, use --scratch-mb";
   }
-  if (log.contains("MemoryError")) return "; to allow more, use --memory-mb";
-  if (log.contains("No module named 'numpy'")) {
+  // Python prints the exception that ended it last. The program has handled any earlier ones.
+  const std::string_view text = log.substr(0, log.find_last_not_of("\r\n") + 1);
+  const std::string_view exception = text.substr(text.rfind('\n') + 1);
+  if (exception.contains("MemoryError")) return "; to allow more, use --memory-mb";
+  if (exception.contains("No module named 'numpy'")) {
     return "; for numpy, use the interpreter python-numpy in place of python";
+  }
+  if (exception.contains("No module named 'pandas'")) {
+    return "; for pandas, use the interpreter python-pandas";
   }
   return {};
 }

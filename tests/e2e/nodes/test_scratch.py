@@ -72,6 +72,8 @@ def test_the_flag_gives_room_to_write(
         ("a: Read-only file system", b"; to let it write outside /out, use --scratch-mb"),
         ("a: No space left on device", b"; to allow more, use --scratch-mb"),
         ("MemoryError", b"; to allow more, use --memory-mb"),
+        ("Traceback\nMemoryError\n", b"; to allow more, use --memory-mb"),
+        ("MemoryError\nKeyError: 1\n", b""),
         ("a: Is a directory", b""),
     ],
 )
@@ -82,7 +84,7 @@ def test_a_program_that_could_not_write_is_pointed_to_the_flag(
       (i32.store (i32.const 4) (i32.const {len(log)}))
       (drop (call $fd_write (i32.const 2) (i32.const 0) (i32.const 1) (i32.const 8)))
       (call $proc_exit (i32.const 7))"""
-    data = f'(data (i32.const 64) "{log}")'
+    data = f"(data (i32.const 64) {json.dumps(log)})"
     run = vcp(command, wat(modules.command(body, ["fd_write", "proc_exit"], data=data)))
     assert run.stderr.endswith(b"7" + advice + b"\n"), run
 
