@@ -22,6 +22,10 @@ std::uint32_t Node::slots_free() const {
   return registration.slots > leases ? registration.slots - leases : 0;
 }
 
+bool Node::is_transient() const {
+  return std::ranges::count(registration.features, kTransientFeature) > 0;
+}
+
 std::uint64_t Node::memory_with(std::uint64_t memory_mb) const {
   return std::min(reserved_mb + memory_mb, registration.threads * std::max(largest_mb, memory_mb));
 }

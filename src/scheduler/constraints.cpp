@@ -81,6 +81,11 @@ bool accepts_work(const Node& node) {
   return !node.offline && !node.draining && !node.in_cooldown && (!node.safe_mode || node.trial);
 }
 
+bool is_unfit(const Node& node, const Task& task) {
+  if (avoids_transient_nodes(task) && node.is_transient()) return true;
+  return task.refusals && std::ranges::count(*task.refusals, node.id(), &Attempt::node) > 0;
+}
+
 bool has_memory(const Node& node, std::uint64_t needed_mb) {
   return node.registration.capabilities.memory_gb * 1024 >= static_cast<double>(needed_mb);
 }

@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "replication/quorum.hpp"
 #include "vcp/base/try.hpp"
+#include "workflows/copies.hpp"
 #include "workflows/lifecycle.hpp"
 #include "workflows/placement.hpp"
 #include "workflows/results.hpp"
@@ -46,6 +46,8 @@ struct Scheduler::Parts {
   Backlog backlog{settings, clock, queues, nodes, tasks, gangs};
   Refusals refusals{clock, nodes, tasks, backlog};
   Dependencies dependencies{successors, sets, tasks, backlog};
+  Stragglers stragglers{clock, nodes, sets, tasks};
+  Lottery lottery{settings, random, nodes, leases, backlog};
 
   // clang-format off
   Placement placement{clock, queues, nodes, tasks, leases, planner, candidates, gangs, backlog,
@@ -55,6 +57,8 @@ struct Scheduler::Parts {
   // clang-format on
   Segments segments{sets, tasks, backlog};
   Results results{nodes, tasks, leases, planner, judge, backlog, refusals, lifecycle, segments};
+  Copies copies{clock,   nodes,      sets,       tasks,   leases,
+                planner, candidates, stragglers, lottery, results};
 
   std::vector<TaskEntry*> restored;  ///< Used only until `start`.
 };
@@ -90,7 +94,8 @@ void Scheduler::start(Time now) {
   for (TaskEntry* const entry : std::exchange(parts.restored, {})) {
     const Task& task = *entry->record;
     parts.leases.restore(*entry);
-    if (task.refusals || is_stalled(task)) parts.refusals.watch(task.id);
+    parts.copies.restore(*entry);
+    if (Refusals::needs_watching(task)) parts.refusals.watch(task.id);
     if (task.status == TaskStatus::verifying) {
       parts.results.request_verification(task.id);
     } else if (task.started == 0 && !task.spec->after.is_default()) {
@@ -146,7 +151,12 @@ void Scheduler::vacate(Handle node) {
   Parts& parts = *parts_;
   parts.gangs.release_node(node);
   while (!parts.leases.held_by(node).empty()) {
-    parts.lifecycle.revoke(*parts.leases.held_by(node).begin());
+    const Epoch epoch = *parts.leases.held_by(node).begin();
+    // A tab that the task has crashed may register again before its lease expires.
+    if (parts.nodes[node].is_transient()) {
+      parts.refusals.note_transient_loss(parts.leases.at(epoch).task);
+    }
+    parts.lifecycle.revoke(epoch);
   }
   parts.refusals.forget_node(parts.nodes[node].id());
   parts.polls.reset_node(node);
@@ -261,8 +271,14 @@ Result<TaskPtr> Scheduler::cancel(Time now, const TaskId& id, std::string why) {
 
 std::vector<TaskPtr> Scheduler::continue_runs(Time now) {
   Parts& parts = at(now);
-  parts.results.settle_undecided_gas();  // This can complete a segment.
+  settle();  // This can complete a segment.
   return parts.segments.continue_runs();
+}
+
+/// Decides the tasks whose runs have changed in a way that their last report did not settle.
+void Scheduler::settle() {
+  parts_->results.settle_undecided_gas();
+  parts_->copies.settle();
 }
 
 // --- Sets
@@ -311,7 +327,7 @@ void Scheduler::advance(Time now) {
 
 void Scheduler::place(Time now) {
   Parts& parts = at(now);
-  parts.results.settle_undecided_gas();
+  settle();
   cancel_abandoned();
   for (std::size_t i = 0; i < kMaxTasksPerStep && parts.successors.has_released(); ++i) {
     auto stopped = parts.dependencies.process_released();
@@ -319,6 +335,10 @@ void Scheduler::place(Time now) {
   }
   parts.placement.place();
   parts.polls.respond_to_served();
+  if (parts.polls.any_open()) {  // Copies get only the nodes that no queued task can use.
+    parts.copies.start_due();
+    parts.polls.respond_to_served();
+  }
   parts.dependencies.admit_borrowers();
   parts.polls.respond_to_expired();
 }
@@ -327,13 +347,14 @@ std::optional<Time> Scheduler::next_event() const {
   const Parts& parts = *parts_;
   std::optional<Time> first;
   if (parts.sets.has_abandoned() || parts.successors.has_released() ||
-      parts.lifecycle.has_to_settle()) {
+      parts.lifecycle.has_to_settle() || parts.copies.has_to_settle()) {
     first = parts.clock.now();
   }
   for (const std::optional<Time>& each :
        {parts.leases.next_event(), parts.nodes.next_event(), parts.polls.next_event(),
         parts.backlog.next_event(parts.polls.any_open()), parts.gangs.next_event(),
-        parts.refusals.next_event()}) {
+        parts.refusals.next_event(),
+        parts.polls.any_open() ? parts.stragglers.next_event() : std::nullopt}) {
     first = earlier(first, each);
   }
   if (!first) return std::nullopt;
@@ -343,6 +364,7 @@ std::optional<Time> Scheduler::next_event() const {
 Changes Scheduler::take_changes(std::uint64_t commit) {
   Parts& parts = *parts_;
   Changes changes;
+  parts.copies.observe();
   parts.tasks.publish(changes, commit);
   parts.nodes.publish(changes, commit);  // Appends to the tasks' transitions.
   parts.sets.publish(changes, commit);

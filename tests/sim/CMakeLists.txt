@@ -22,3 +22,6 @@ add_test(NAME sim.seeds COMMAND sim --seeds 200)
 add_test(NAME sim.replays COMMAND sim --seeds 10 --twice)
 set_tests_properties(sim.seeds sim.replays PROPERTIES LABELS unit TIMEOUT ${VCP_UNIT_TIMEOUT})
 add_dependencies(unit_tests sim)
+
+vcp_bench(sim_copies copies.cpp LINKS vcp::scheduler CLI11::CLI11)
+target_include_directories(sim_copies PRIVATE "${CMAKE_SOURCE_DIR}/tests")

@@ -234,6 +234,18 @@ void Promises::check_task(const Task& task) {
     require(lease.rank < task.spec->requirements.min_nodes, "there is no such rank");
   }
   if (is_gang(task) && task.status == TaskStatus::running) check_gang(task);
+  check_copies(task);
+}
+
+/// Copies are few, are only for tasks that allow them, and use up no retry.
+void Promises::check_copies(const Task& task) {
+  const model::Replication policy = model::replication_of(task);
+  const bool allowed = !task.spec->copy_group.is_default() && !is_gang(task);
+  // A plan can change, and may have had up to five replicas.
+  const std::uint32_t most = (policy.max_wrong ? 5 : policy.replicas) + 3;
+  require(task.copies->started <= (allowed ? most : 0), task, " has too many copies");
+  require(task.leases.empty() || !std::ranges::all_of(task.leases, &Lease::spare), task,
+          " runs only as spare copies");
 }
 
 /// All of a gang runs or has answered, on as many nodes, or none of it does.
@@ -271,8 +283,11 @@ void Promises::check_step(const Task* before, const Task& task) {
   for (const model::Attempt& attempt : task.failures) {
     const Epoch epoch = attempt.epoch;
     if (has_attempt(old, epoch)) continue;
-    require(find_lease(old, epoch) != nullptr || has_answer(old, epoch), task,
-            " counts a failure of a stale ", epoch);
+    const Lease* const lease = find_lease(old, epoch);
+    require(lease != nullptr || has_answer(old, epoch), task, " counts a failure of a stale ",
+            epoch);
+    require(lease == nullptr || !lease->copy || is_final(task.status), task,
+            " counts a copy as a retry");
   }
   std::uint32_t granted = 0;
   for (const Lease& lease : task.leases) {
@@ -311,6 +326,7 @@ void Promises::check_end(const Task& task) {
   require((task.status == TaskStatus::completed) != task.reason.has_value(), task,
           " ended without a reason, or completed with one");
   if (const auto broken = broken_trust(task, liars_)) require(false, task, ": ", *broken);
+  check_copies(task);
   if (task.status != TaskStatus::completed) return;
   for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {
     check_accepted(task, rank);
@@ -393,6 +409,8 @@ void Promises::check_sets() {
     if (!task || !task->spec->set) return false;
     model::Set& set = counted[task->spec->set->set];
     ++set.submitted;
+    set.copies_started += task->copies->started;
+    set.copies_won += task->copies->won ? 1 : 0;
     ++(task->status == TaskStatus::completed ? set.completed
        : task->status == TaskStatus::failed  ? set.failed
                                              : set.cancelled);
@@ -407,6 +425,8 @@ void Promises::check_sets() {
     require(set->submitted == found.submitted && set->completed == found.completed &&
                 set->failed == found.failed && set->cancelled == found.cancelled,
             "a set has counted ", set->submitted, " tasks, and has ", found.submitted);
+    require(set->copies_started == found.copies_started && set->copies_won == found.copies_won,
+            "a set has miscounted its copies");
     return true;
   };
   static_cast<void>(disk_->scan(Table::sets, "", "", store::Order::ascending, compare));
@@ -431,6 +451,7 @@ void Promises::check_segment(const Task& task) {
 void Promises::check_records() {
   check_log();
   check_sets();
+  copies_ = {};
   server::EndedCounts counted;
   std::map<std::string, int> keys;
   std::map<TaskId, TaskStatus> finished;
@@ -443,6 +464,8 @@ void Promises::check_records() {
       require(++keys[*task.spec->name] == 1, "one submission made two tasks");
     }
     check_segment(task);
+    copies_.started += task.copies->started;
+    copies_.won += task.copies->won ? 1 : 0;
     finished.emplace(task.id, task.status);
     check_end(task);
   });
@@ -519,6 +542,8 @@ void Promises::took_report(const scheduler::Report& report) {
           "a report was acknowledged before it was durable");
   // What a gang answered goes when it is placed again.
   if (!on_disk || is_gang(*on_disk) || report.outcome == RunStatus::handed_back) return;
+  // A copy that fails leaves no record.
+  if (on_disk->copies->started > 0 && !is_deterministic(report.outcome)) return;
   require(has_answer(*on_disk, report.epoch) || has_attempt(*on_disk, report.epoch), *on_disk,
           " took a report of a stale ", report.epoch);
 }

@@ -23,6 +23,11 @@ namespace vcp::sim {
 /// what it answers at the moment that it does, and by what the disk has after a crash.
 class Promises {
  public:
+  struct CopyCounts {
+    std::size_t started = 0;
+    std::size_t won = 0;
+  };
+
   Promises(const Schedule& schedule, const scheduler::Settings& settings)
       : schedule_(schedule), settings_(settings) {}
 
@@ -74,6 +79,7 @@ class Promises {
   /// Of everything that happened so far: equal for equal runs.
   [[nodiscard]] std::uint64_t fingerprint() const { return fingerprint_; }
   [[nodiscard]] std::size_t ended() const { return ended_.size(); }
+  [[nodiscard]] CopyCounts copies() const { return copies_; }  ///< as of `check_records`
 
  private:
   struct Snapshot {
@@ -109,6 +115,7 @@ class Promises {
   void check_quotas();
   void check_task(const model::Task& task);
   void check_gang(const model::Task& task);
+  void check_copies(const model::Task& task);
   void check_step(const model::Task* before, const model::Task& task);
   void check_grant(const model::Task& task, const model::Lease& lease);
   void check_end(const model::Task& task);
@@ -135,6 +142,7 @@ class Promises {
   std::optional<std::string> broken_;
   bool saw_failure_ = false;  ///< of the disk
   std::uint64_t fingerprint_ = 0;
+  CopyCounts copies_;
 
   Snapshot before_;
   Snapshot now_;

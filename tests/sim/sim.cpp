@@ -27,9 +27,12 @@ bool run(std::uint64_t seed, bool twice, bool talkative) {
   const vcp::store::TemporaryDirectory directory;
   const vcp::sim::Verdict verdict = vcp::sim::simulate(seed, directory.path());
   if (talkative) {
-    std::printf("seed %llu: %zu steps, %zu crashes, %zu ends told, fingerprint %016llx\n",
-                static_cast<unsigned long long>(seed), verdict.steps, verdict.crashes,
-                verdict.tasks, static_cast<unsigned long long>(verdict.fingerprint));
+    std::printf(
+        "seed %llu: %zu steps, %zu crashes, %zu ends told, %zu copies, %zu won, "
+        "fingerprint %016llx\n",
+        static_cast<unsigned long long>(seed), verdict.steps, verdict.crashes, verdict.tasks,
+        verdict.copies.started, verdict.copies.won,
+        static_cast<unsigned long long>(verdict.fingerprint));
   }
   if (verdict.broken) {
     std::printf("seed %llu: %s\nreplay with: sim --seed %llu\n",

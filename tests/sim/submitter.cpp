@@ -123,6 +123,7 @@ TaskSpec Submitter::make_spec(std::string key) const {
     spec.keep_state = random.below(2) == 0;
     spec.limits.files_bytes = 1'000;
   }
+  if (tastes_.copies) spec.copy_group = std::string("all");
   return spec;
 }
 
@@ -187,7 +188,7 @@ void Submitter::delete_module() {
 void Submitter::begin_set() {
   if (set_) cancel_set(*set_);
   set_.reset();
-  model::SetSpec spec{.owner = owner_, .name = {}, .tasks = kTasksPerSet};
+  model::SetSpec spec{.owner = owner_, .name = {}, .tasks = kTasksPerSet, .copies = tastes_.copies};
   if (stage_.random.below(2) == 0) spec.on_failure = model::OnFailure::cancel;
   const Network::Request<model::SetPtr> request{.operation = sending(server::CreateSet{spec})};
   stage_.network.call<model::SetPtr>(request, kMaxSilence,

@@ -23,6 +23,7 @@ struct Tastes {
   double successors = 0;  ///< tasks that come after an earlier task or set
   double runs = 0;        ///< tasks of several segments
   double repeats = 0;     ///< tasks with one of a few inputs, which accept an earlier result
+  bool copies = false;    ///< its sets, and its other tasks as one group, get copies
   Duration pause{2'000};  ///< between two tasks, at most
 };
 

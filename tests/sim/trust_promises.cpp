@@ -81,12 +81,28 @@ Broken check_gas(const model::Task& task, const model::NodeResult& accepted) {
   return std::nullopt;
 }
 
+/// Copies win only with one result more than the task needs, and with the coordinator's run if the
+/// task allows for one.
+Broken check_victory(const model::Task& task, const model::NodeResult& accepted) {
+  const model::Replication policy = model::replication_of(task);
+  const Sides sides = sides_of(task, accepted);
+  if (sides.for_it.size() <= policy.replicas || !sides.against.empty()) {
+    return "copies won without being confirmed";
+  }
+  if (policy.check != model::Replication::Check::none && !task.rechecked) {
+    return "copies won without the coordinator's run";
+  }
+  return std::nullopt;
+}
+
 Broken check_acceptance(const model::Task& task, const model::NodeResult& accepted) {
   const model::Verification& asked = task.verification();
   if (!says(*task.accepted(accepted.lease.rank), accepted.outcome, *accepted.result)) {
     return "different answers were accepted";
   }
   if (Broken broken = check_gas(task, accepted)) return broken;
+  if (Broken broken = task.copies->won ? check_victory(task, accepted) : std::nullopt)
+    return broken;
   if (asked.mode == model::VerificationMode::quorum) return check_quorum(task, accepted);
   if (asked.mode != model::VerificationMode::recheck) return std::nullopt;
   const bool always = asked.probability == 1 || task.rechecked;
@@ -101,18 +117,25 @@ bool is_decided_by_votes(const model::Task& task) {
   return asked.mode == model::VerificationMode::quorum && !asked.referee;
 }
 
+bool is_unverified_copy(const model::Task& task, const model::NodeResult& node_result) {
+  return node_result.lease.copy && task.verification().mode == model::VerificationMode::none;
+}
+
 /// Only a quorum of nothing but liars can get an honest node blamed, whatever its engine.
 Broken check_blame(const model::Task& task, const model::NodeResult& disputed,
                    const std::set<NodeId>& liars) {
   if (liars.contains(disputed.lease.node)) return std::nullopt;
   const std::set<NodeId> voters = sides_of(task, disputed).for_it;
-  if (is_decided_by_votes(task) && std::ranges::includes(liars, voters)) return std::nullopt;
+  const bool by_votes =
+      is_decided_by_votes(task) || (is_unverified_copy(task, disputed) && voters.size() > 1);
+  if (by_votes && std::ranges::includes(liars, voters)) return std::nullopt;
   return "the honest node " + disputed.lease.node.value + " was blamed";
 }
 
 /// The coordinator's run leaves no doubt about a node that follows the same rules.
 Broken check_excuse(const model::Task& task, const model::NodeResult& excused) {
   if (is_decided_by_votes(task) || !has_current_rules(excused)) return std::nullopt;
+  if (is_unverified_copy(task, excused)) return std::nullopt;
   // A refereed gang that starts again sets its disagreeing results aside without judging them.
   if (task.verification().referee && task.spec->requirements.min_nodes > 1) return std::nullopt;
   return "a node under the coordinator's rules was excused";

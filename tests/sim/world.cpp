@@ -46,6 +46,8 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.tastes.successors = random.below(2) == 0 ? up_to(0.5) : 0;
   made.tastes.repeats = random.below(2) == 0 ? up_to(0.7) : 0;
   made.tastes.runs = seed % 3 == 2 ? 0.3 : 0;
+  made.tastes.copies = seed % 4 == 3;
+  if (made.tastes.copies) made.machines += 8;  // Copies need idle nodes.
   return made;
 }
 
@@ -121,7 +123,8 @@ class World {
                     .fingerprint = promises_.fingerprint(),
                     .steps = steps_,
                     .tasks = promises_.ended(),
-                    .crashes = site_->crashes()};
+                    .crashes = site_->crashes(),
+                    .copies = promises_.copies()};
     if (verdict.broken) {
       const auto since = std::chrono::duration<double>(schedule_.steady() - started_).count();
       *verdict.broken += " (after " + std::to_string(since) + " s)";

@@ -18,6 +18,7 @@ struct Verdict {
   std::size_t steps = 0;
   std::size_t tasks = 0;    ///< whose ends somebody was told of
   std::size_t crashes = 0;  ///< of the server
+  Promises::CopyCounts copies = {};
 };
 
 /// A server with its disk, or with odd seeds two that share a database, nodes and submitters, and

@@ -50,6 +50,9 @@ struct SafetyPolicy {
 
 using Labels = std::map<std::string, std::string, std::less<>>;
 
+/// A node that may vanish at any moment, such as a browser tab, lists this among its features.
+inline constexpr std::string_view kTransientFeature = "transient";
+
 /// The properties that a node declares when it registers.
 struct Registration {
   NodeId id;
@@ -98,6 +101,9 @@ struct Node {
   [[nodiscard]] const NodeId& id() const { return registration.id; }
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] std::uint32_t slots_free() const;
+
+  /// Returns whether the node has declared kTransientFeature.
+  [[nodiscard]] bool is_transient() const;
 
   /// Returns how many results a check has contradicted, whether or not the node was to blame. This
   /// decides how far its other results are trusted.

@@ -58,6 +58,12 @@ struct Replication {
   /// Returns whether a node's result may have to be confirmed before it is accepted.
   [[nodiscard]] bool is_verified() const { return votes() || check != Check::none; }
 
+  /// Returns whether a slow run may be copied. A proof is verified only after all other runs have
+  /// been stopped, so a copy with a false one could end an honest run.
+  [[nodiscard]] bool allows_copies() const {
+    return !is_gang() && !pools() && check != Check::proof;
+  }
+
   /// Returns whether a node may contribute only one run to the task.
   [[nodiscard]] bool needs_distinct_nodes() const { return combine != Combine::first; }
 };

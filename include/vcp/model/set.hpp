@@ -40,6 +40,7 @@ struct SetSpec {
   std::string name = {};
   std::uint32_t tasks = 1;
   OnFailure on_failure = OnFailure::keep_going;
+  bool copies = false;  ///< Slow tasks are copied to idle nodes.
 
   friend bool operator==(const SetSpec&, const SetSpec&) = default;
 };
@@ -58,6 +59,10 @@ void describe(Visitor& visit, Is<SetSpec> auto& r) {
   visit(r.on_failure, {.name = "on_failure",
                        .help = "Whether the other tasks continue or are cancelled when one fails. "
                                "Default: continue."});
+  visit(r.copies, {.name = "copies",
+                   .help = "Start copies of a task on idle nodes if it takes much longer than the "
+                           "set's other tasks.",
+                   .since = 5});
 }
 
 /// A group of ordinary tasks, indexed from 0, that are counted, awaited and cancelled together.
@@ -75,6 +80,8 @@ struct Set {
   std::uint32_t cancelled = 0;
   std::optional<Time> busy_since;       ///< When the first task, or the first of a retry, started.
   std::uint32_t ended_before_busy = 0;  ///< Tasks that had ended at `busy_since`.
+  std::uint32_t copies_started = 0;
+  std::uint32_t copies_won = 0;  ///< Tasks whose result was decided by their copies.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

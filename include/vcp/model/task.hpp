@@ -38,6 +38,8 @@ struct Lease {
   std::uint32_t rank = 0;
   Time granted_at;
   bool trusted = false;  ///< In an adaptive quorum: its result may be accepted unconfirmed.
+  bool copy = false;     ///< Granted because another run was slow. It never uses up a retry.
+  bool spare = false;    ///< A copy that does not count yet as one of the runs that the task needs.
 
   friend bool operator==(const Lease&, const Lease&) = default;
 };
@@ -157,6 +159,20 @@ struct Reused {
   friend bool operator==(const Reused&, const Reused&) = default;
 };
 
+/// The copies of a task, which are started when it takes much longer than its siblings.
+struct TaskCopies {
+  std::uint32_t started = 0;
+  bool won = false;              ///< They decided the result, so the slow run was not awaited.
+  std::uint64_t typical_ms = 0;  ///< How long its siblings took, for use after a restart, or 0.
+
+  friend bool operator==(const TaskCopies&, const TaskCopies&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<TaskCopies> auto& r) {
+  visit(r.started, r.won, r.typical_ms);
+}
+
 /// The coordinator's record of a task. Published records are immutable; a change creates a new
 /// record.
 struct Task {
@@ -174,6 +190,7 @@ struct Task {
   bool recheck = false;                         ///< The coordinator must rerun the task.
   bool rechecked = false;                       ///< The coordinator's run confirmed the result.
   bool recounted = false;                       ///< The gas count comes from that run.
+  std::uint8_t transient_losses = 0;            ///< Runs that transient nodes could not finish.
   std::optional<RunStatus> reason;              ///< Why the task failed.
   std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang's ranks.
   std::string detail;
@@ -187,6 +204,7 @@ struct Task {
   std::optional<double> progress;  ///< Progress of the current run, from 0 to 1. Not durable.
   /// Kept until the task ends, so that no node can make the coordinator run a rank twice.
   BoxedDefault<std::vector<CoordinatorRun>> coordinator_runs;
+  BoxedDefault<TaskCopies> copies;
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

@@ -209,6 +209,9 @@ struct TaskSpec {
   BoxedOptional<Segment> segment = {};         ///< The position where this segment starts.
   bool keep_state = false;  ///< A segment keeps its state after the next segment inherits it.
   BoxedDefault<Lineage> lineage = {};
+  /// If not empty, the task is copied when it is much slower than its owner's other tasks of this
+  /// group. A set with copies gives its tasks its own id.
+  BoxedDefault<std::string> copy_group = {};
 
   /// Returns whether any arguments or the input are private to the nodes that run the task.
   [[nodiscard]] bool is_private() const {
@@ -382,6 +385,15 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
                        .shown = true,
                        .when = runs_module});
   visit(r.lineage, {.since = 5});
+  visit(r.copy_group,
+        {.name = "copy_group",
+         .help = "Start copies of the task on idle nodes if it takes much longer than your other "
+                 "tasks with the same `copy_group`. In a set with `copies`, it is the set's id.",
+         .least = 1,
+         .greatest = 64,
+         .text = Text::one_line,
+         .since = 5,
+         .shown = true});
 }
 
 /// Restricts the task to nodes that support the features it uses. Nodes ignore unknown members of a

@@ -21,6 +21,16 @@ struct ConstraintCheck {
 /// Returns whether the node's current state allows it to receive new work.
 [[nodiscard]] bool accepts_work(const Node& node);
 
+/// After this many runs that transient nodes could not finish, a task goes only to other nodes.
+inline constexpr std::uint8_t kMaxTransientLosses = 3;
+
+[[nodiscard]] inline bool avoids_transient_nodes(const Task& task) {
+  return task.transient_losses >= kMaxTransientLosses;
+}
+
+/// Returns whether the node has said that it can never run the task, or is transient and avoided.
+[[nodiscard]] bool is_unfit(const Node& node, const Task& task);
+
 /// Returns whether the node has enough memory for the task when it is idle.
 [[nodiscard]] bool has_memory(const Node& node, std::uint64_t needed_mb);
 [[nodiscard]] bool has_memory(const Node& node, const TaskSpec& spec);

@@ -188,6 +188,7 @@ class Scheduler {
   Parts& at(Time now);
   void add_handle(std::uint32_t node);
   void vacate(std::uint32_t node);
+  void settle();
   void cancel_abandoned();
 
   std::unique_ptr<Parts> parts_;

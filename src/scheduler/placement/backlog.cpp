@@ -17,14 +17,13 @@ void Backlog::enqueue(TaskEntry& entry) {
                .width = nodes_needed(task),
                .continuing = task.status == TaskStatus::running,
                .excluded = barred_nodes(task),
-               .excluded_owners = barred_owners(task)};
+               .excluded_owners = barred_owners(task),
+               .excludes_transient = avoids_transient_nodes(task)};
   avoid_tried_nodes(entry, key.excluded);
   if (key.width > 1) gangs_.wait(task.id);
   entry.queue = queues_.add(task.id, key);
 }
 
-/// Returns the owners whose nodes must not get the task, sorted. With `distinct_owners`, these are
-/// all owners that are already involved.
 std::vector<std::string> Backlog::barred_owners(const Task& task) const {
   std::vector<std::string> owners;
   if (!replication_of(task).distinct_owners) return owners;
@@ -83,7 +82,8 @@ bool Backlog::has_other_nodes(const Task& task) const {
   const std::vector<NodeId> barred = barred_nodes(task);
   const std::vector<std::string> owners = barred_owners(task);
   const auto is_other = [&](const Node& node) {
-    return !node.offline && !node.draining && !std::ranges::binary_search(barred, node.id()) &&
+    return !node.offline && !node.draining && !is_unfit(node, task) &&
+           !std::ranges::binary_search(barred, node.id()) &&
            !std::ranges::binary_search(owners, node.registration.owner);
   };
   return nodes_.count_eligible(*task.spec, is_other) >= nodes_needed(task);

@@ -50,13 +50,16 @@ class Backlog {
   /// Returns whether enough eligible nodes that are not barred from the task are online.
   [[nodiscard]] bool has_other_nodes(const Task& task) const;
 
+  /// Returns the owners whose nodes must not get the task, sorted. With `distinct_owners`, these
+  /// are all owners that are already involved.
+  [[nodiscard]] std::vector<std::string> barred_owners(const Task& task) const;
+
   void advance();
 
   /// Returns the next event. The end of an avoidance matters only if some node `is_polling`.
   [[nodiscard]] std::optional<Time> next_event(bool is_polling) const;
 
  private:
-  [[nodiscard]] std::vector<std::string> barred_owners(const Task& task) const;
   void avoid_tried_nodes(const TaskEntry& entry, std::vector<NodeId>& excluded);
 
   const Settings& settings_;

@@ -78,11 +78,14 @@ void Candidates::set_aside_excluded(const Queue& queue) {
   for (const NodeId& id : queue.excluded) {
     if (const auto node = nodes_.find(id)) set_aside(ready, *node);
   }
-  if (queue.excluded_owners.empty()) return;
+  if (queue.excluded_owners.empty() && !queue.excludes_transient) return;
   const std::vector<Handle> all = ready.all();
   for (const Handle node : all) {
     const std::string& owner = nodes_[node].registration.owner;
-    if (std::ranges::binary_search(queue.excluded_owners, owner)) set_aside(ready, node);
+    if (std::ranges::binary_search(queue.excluded_owners, owner) ||
+        (queue.excludes_transient && nodes_[node].is_transient())) {
+      set_aside(ready, node);
+    }
   }
 }
 
@@ -113,12 +116,18 @@ std::vector<Handle> Candidates::pick(const Task& task, const Queue& queue) {
   return chosen;
 }
 
+bool Candidates::is_idle_for(Handle node, const TaskClass& task_class) const {
+  return polls_.wants_lease(node) && nodes_[node].leases < nodes_[node].registration.threads &&
+         has_free_slot(node) && has_memory_for(node, task_class);
+}
+
 /// Returns the nodes that could run a queue's tasks and are between two polls. Using them means
 /// that a gang does not have to wait until all its nodes poll at the same time.
 std::vector<Handle> Candidates::recent_pollers_for(const Queue& queue) {
   polls_.prune_recent_pollers();
   std::vector<Handle> suitable;
   for (const Handle node : polls_.recent_pollers()) {
+    if (queue.excludes_transient && nodes_[node].is_transient()) continue;
     if (has_free_slot(node) && has_memory_for(node, *queue.task_class) &&
         meets(nodes_[node], queue.task_class->ready.constraints()) &&
         !std::ranges::binary_search(queue.excluded, nodes_[node].id())) {

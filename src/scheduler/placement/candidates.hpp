@@ -36,6 +36,9 @@ class Candidates {
   /// Picks as many nodes as the queue's first task needs, or none. Call `refresh` afterwards.
   [[nodiscard]] std::vector<Handle> pick(const Task& task, const Queue& queue);
 
+  /// Returns whether the node asks for work, and could start a task of the class without delay.
+  [[nodiscard]] bool is_idle_for(Handle node, const TaskClass& task_class) const;
+
   /// Adds nodes to `reserved` until the gang has enough or none are left, and sets aside one slot
   /// and the gang's memory on each. Call `refresh` afterwards.
   void reserve(const Task& gang, const Queue& queue, std::vector<Handle>& reserved);

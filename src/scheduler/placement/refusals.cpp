@@ -28,6 +28,11 @@ Refusals::Unschedulable explain_unschedulable(TaskEntry& entry) {
                 (task.failures.empty() ? "" : ": " + task.failures.back().detail)};
   }
   if (is_stalled(task)) return {entry, task.failures.back().outcome, task.failures.back().detail};
+  if (!task.refusals) {
+    return {entry, RunStatus::node_lost,
+            "transient nodes, such as browser tabs, could not finish it " +
+                std::to_string(kMaxTransientLosses) + " times, and no other node can run it"};
+  }
   const Attempt& last = task.refusals->back();
   const std::string node = replication_of(task).anonymous ? "a node" : last.node.value;
   return {entry, last.outcome, "no node can run it; " + node + " said: " + last.detail};
@@ -45,6 +50,16 @@ std::uint32_t Refusals::note_hand_back(TaskEntry& entry, const Report& report) {
   }
   if (task.refusals) watch(task.id);
   return hand_backs_[task.id]++;
+}
+
+void Refusals::note_transient_loss(TaskEntry& entry) {
+  Task& task = tasks_.edit(entry);
+  if (!avoids_transient_nodes(task)) ++task.transient_losses;
+  if (avoids_transient_nodes(task)) watch(task.id);
+}
+
+bool Refusals::needs_watching(const Task& task) {
+  return task.refusals || is_stalled(task) || avoids_transient_nodes(task);
 }
 
 void Refusals::watch(const TaskId& id) {
@@ -68,7 +83,7 @@ void Refusals::forget_node(const NodeId& node) {
     task.refusals.reset();
     if (!refusals.empty()) {
       task.refusals = std::move(refusals);
-    } else if (!is_stalled(task)) {
+    } else if (!needs_watching(task)) {
       watched_.erase(task.id);
       timeouts_.drop(task.id);
     }
@@ -80,8 +95,8 @@ std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
   while (const auto id = timeouts_.take_due(clock_.now())) {
     TaskEntry& entry = tasks_.at(*id);
     const Task& task = *entry.record;
+    if (!needs_watching(task)) continue;  // Later results resolved the disagreement.
     const bool stalled = is_stalled(task);
-    if (!stalled && !task.refusals) continue;  // Later results resolved the disagreement.
     const bool has_hope = task.status != TaskStatus::pending ||
                           (stalled ? backlog_.has_other_nodes(task) : has_willing_nodes(task));
     if (!has_hope) return explain_unschedulable(entry);
@@ -93,7 +108,7 @@ std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
 /// Returns whether enough eligible nodes have not refused the task. Unlike a stalled task, a
 /// refused task has not failed anywhere, so it also waits for nodes that are offline or draining.
 bool Refusals::has_willing_nodes(const Task& task) const {
-  const auto is_willing = [&task](const Node& node) { return !refuses(task, node.id()); };
+  const auto is_willing = [&task](const Node& node) { return !is_unfit(node, task); };
   return nodes_.count_eligible(*task.spec, is_willing) >= replication_of(task).ranks;
 }
 

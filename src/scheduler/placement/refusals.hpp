@@ -19,6 +19,7 @@ namespace vcp::scheduler {
 /// Tracks the tasks that nodes hand back. A node that can never run a task is not offered it again
 /// until the node registers again. If no node can run a task, it eventually fails with the last
 /// node's reason. A stalled task also fails when there are no nodes left to try.
+/// Transient nodes are given up together, once several of them could not finish the task.
 class Refusals {
  public:
   /// A task that no node can run, and the failure that it must end with.
@@ -33,6 +34,12 @@ class Refusals {
 
   /// Records that a node handed the task back. Returns how many times this had happened before.
   [[nodiscard]] std::uint32_t note_hand_back(TaskEntry& entry, const Report& report);
+
+  /// Records that a transient node could not finish a run. The caller must requeue the task.
+  void note_transient_loss(TaskEntry& entry);
+
+  /// Returns whether the task is one that `watch` is for.
+  [[nodiscard]] static bool needs_watching(const Task& task);
 
   /// Starts or restarts the time that a refused or stalled task waits for a suitable node.
   void watch(const TaskId& id);

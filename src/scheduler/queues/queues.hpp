@@ -71,6 +71,7 @@ struct QueueKey {
   bool continuing = false;                        ///< The tasks are running and need one more node.
   std::vector<NodeId> excluded = {};              ///< Nodes that must not get the tasks. Sorted.
   std::vector<std::string> excluded_owners = {};  ///< Owners whose nodes are also excluded.
+  bool excludes_transient = false;                ///< So are all transient nodes.
 
   friend auto operator<=>(const QueueKey&, const QueueKey&) = default;
 };

@@ -23,7 +23,7 @@ void Leases::restore(TaskEntry& entry) {
   }
 }
 
-void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, bool trusted) {
+void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind kind) {
   VCP_CHECK(accepts_work(nodes_[node]) && nodes_[node].slots_free() > 0);
   last_epoch_ = Epoch{std::to_underlying(last_epoch_) + 1};
   issued_epoch_ = true;
@@ -32,7 +32,9 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, bool trust
                          .epoch = last_epoch_,
                          .rank = rank,
                          .granted_at = clock_.wall_clock(),
-                         .trusted = trusted});
+                         .trusted = kind == LeaseKind::trusted,
+                         .copy = kind == LeaseKind::copy,
+                         .spare = kind == LeaseKind::copy});
   ++task.started;
   const Lease& lease = task.leases.back();
   const Time deadline = hold(entry, lease, node).deadline;
@@ -74,7 +76,9 @@ bool Leases::renew(Handle node, const LeaseRef& named) {
   ends_.drop(lease.deadline, named.epoch);
   lease.deadline = std::min(clock_.now() + settings_.lease_ttl, lease.limit);
   ends_.set(lease.deadline, named.epoch);
-  if (named.progress) tasks_.edit(lease.task, false).progress = named.progress;
+  if (named.progress && !record_of(named.epoch).spare) {
+    tasks_.edit(lease.task, false).progress = named.progress;
+  }
   return true;
 }
 
@@ -107,6 +111,10 @@ const LiveLease& Leases::at(Epoch epoch) const {
   const LiveLease* const lease = find(epoch);
   VCP_CHECK(lease != nullptr);
   return *lease;
+}
+
+const Lease& Leases::record_of(Epoch epoch) const {
+  return *std::ranges::find(at(epoch).task.record->leases, epoch, &Lease::epoch);
 }
 
 bool Leases::needs_content(Handle node, const Digest& content) const {

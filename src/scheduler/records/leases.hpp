@@ -29,6 +29,9 @@ struct LiveLease {
   bool preparing = false;  ///< As last reported by the node.
 };
 
+/// See the members of Lease with these names.
+enum class LeaseKind : std::uint8_t { plain, trusted, copy };
+
 /// Issues epochs, and keeps the live leases in step with the records of their tasks and nodes. The
 /// caller decides what happens to a task whose lease has ended.
 class Leases {
@@ -46,7 +49,7 @@ class Leases {
   void restore(TaskEntry& entry);
 
   /// Leases a rank of the task to a node that has a free slot, and offers the lease to that node.
-  void grant(TaskEntry& entry, Handle node, std::uint32_t rank, bool trusted);
+  void grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind kind);
 
   /// Renews a lease from a heartbeat. Returns false if the node does not hold it.
   [[nodiscard]] bool renew(Handle node, const LeaseRef& named);
@@ -62,6 +65,9 @@ class Leases {
 
   /// Returns a lease that must be live.
   [[nodiscard]] const LiveLease& at(Epoch epoch) const;
+
+  /// Returns a live lease as its task's record has it.
+  [[nodiscard]] const Lease& record_of(Epoch epoch) const;
   [[nodiscard]] const std::set<Epoch>& held_by(Handle node) const { return by_node_[node]; }
 
   /// Returns whether any of the node's leases needs the content.

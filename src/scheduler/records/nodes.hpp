@@ -35,6 +35,10 @@ class Nodes {
   /// Returns the node's record, or null if the node has been removed.
   [[nodiscard]] const Node* find_record(const NodeId& id) const;
 
+  /// Returns a number that is greater than every handle.
+  [[nodiscard]] Handle handle_limit() const { return static_cast<Handle>(by_handle_.size()); }
+  [[nodiscard]] bool is_in_use(Handle node) const { return by_handle_[node] != nullptr; }
+
   [[nodiscard]] Handle restore(std::shared_ptr<Node> node);
 
   /// Finishes recovery, and gives each node one heartbeat interval.

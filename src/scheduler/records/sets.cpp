@@ -93,6 +93,7 @@ Result<> Sets::claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced
   if (!current.given_up.empty()) {
     return fail(Code::conflict, "the set accepts no more tasks: " + current.given_up);
   }
+  if (current.spec.copies) spec.copy_group = place.set.to_string();
   if (replaced) {
     Set& set = edit(*entry, true);
     --(replaced == TaskStatus::failed ? set.failed : set.cancelled);
@@ -129,11 +130,16 @@ void Sets::count(const Task& task, int step) {
   set.ended_before_busy = set.ended();
 }
 
+void Sets::count_copy(const SetId& id) {
+  if (Entry* const entry = find_entry(id)) ++edit(*entry, true).copies_started;
+}
+
 void Sets::count_end(Entry& entry, const Task& task) {
   Set& set = edit(entry, true);
   entry.active.erase(task.id);
   if (entry.active.empty()) given_up_.erase(set.id);
   set.updated_at = clock_.wall_clock();
+  if (task.copies->won) ++set.copies_won;
   if (task.spec->segments && task.status == TaskStatus::completed) {
     // The next segment takes over this index in the same cycle, so the task does not count yet.
     if (task.spec->set->segment && task.wants_next()) return;

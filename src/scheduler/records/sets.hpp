@@ -56,6 +56,9 @@ class Sets {
   /// Counts a task of a set as entering its current status if `step` is 1, or leaving it if -1.
   void count(const Task& task, int step);
 
+  /// Counts a copy that was started for a task of the set.
+  void count_copy(const SetId& id);
+
   void publish(Changes& changes, std::uint64_t commit);
 
  private:

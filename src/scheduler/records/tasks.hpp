@@ -73,6 +73,10 @@ class Tasks {
     return counts_.at(std::to_underlying(status));
   }
 
+  /// Returns the tasks that were created or edited since the last `publish`. An edit can append to
+  /// the list.
+  [[nodiscard]] const std::vector<TaskEntry*>& changed() const { return changed_; }
+
   /// Adds the changes to `changes`, and removes the tasks that have ended.
   void publish(Changes& changes, std::uint64_t commit);
 

@@ -25,6 +25,11 @@ struct RunView {
 /// Returns whether two runs match in everything except gas.
 [[nodiscard]] bool same(RunView a, RunView b);
 
+/// Returns whether two runs match in everything, including gas.
+[[nodiscard]] inline bool identical(RunView a, RunView b) {
+  return a.result.gas_used == b.result.gas_used && same(a, b);
+}
+
 /// Returns whether two runs under the same rules counted different gas, so that one count is false.
 [[nodiscard]] bool gas_conflicts(RunView a, RunView b);
 

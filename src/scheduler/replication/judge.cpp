@@ -67,7 +67,7 @@ bool is_chosen_gas(std::span<const NodeResult> voters, std::uint64_t gas, std::p
 void Judge::decide_rank(Task& task, const NodeResult& winner) {
   const Replication policy = replication_of(task);
   const auto is_open = [rank = winner.lease.rank](const NodeResult& node_result) {
-    return node_result.lease.rank == rank && is_undecided(node_result);
+    return node_result.lease.rank == rank && !node_result.lease.spare && is_undecided(node_result);
   };
   if (!policy.votes()) {
     for (NodeResult& node_result : task.node_results) {
@@ -93,6 +93,25 @@ void Judge::decide_rank(Task& task, const NodeResult& winner) {
   }
   // With a referee, votes never decide that a node was wrong.
   if (confirmed && !policy.has_referee()) expect_late(task, voters);
+}
+
+void Judge::decide_spare_copies(Task& task) {
+  std::vector<NodeResult> voters;
+  for (const NodeResult& each : task.node_results) {
+    if (each.judgement == Judgement::accepted) voters.push_back(each);
+  }
+  for (NodeResult& copy : task.node_results) {
+    if (!is_undecided(copy) || !identical(copy, *task.accepted(0))) continue;
+    copy.only_confirms = true;
+    accept(copy, replication_of(task).votes());
+    voters.push_back(copy);
+  }
+  for (NodeResult& copy : task.node_results) {
+    if (!is_undecided(copy)) continue;
+    // One word against another shows nobody to be wrong.
+    const bool is_outvoted = voters.size() > 1;
+    reject(copy, is_outvoted ? fault_against(voters, copy, task.spec->limits.gas) : Fault::none);
+  }
 }
 
 void Judge::accept_open_results(Task& task) {

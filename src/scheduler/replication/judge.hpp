@@ -29,6 +29,9 @@ class Judge {
   /// Accepts `winner` and all results that vote for it, and rejects the rank's other results.
   void decide_rank(Task& task, const NodeResult& winner);
 
+  /// Judges the results of spare copies by the result that `decide_rank` has accepted without them.
+  void decide_spare_copies(Task& task);
+
   /// Accepts the open results of a task that the coordinator is not going to check.
   void accept_open_results(Task& task);
 

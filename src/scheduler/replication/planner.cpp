@@ -47,6 +47,11 @@ bool Planner::trusts(const Task& task, const Node& node) {
 
 bool Planner::needs_coordinator_run(const Task& task) {
   const Replication policy = replication_of(task);
+  const bool may_rerun = policy.has_referee() || policy.check == Replication::Check::recheck;
+  // Copies that win have displaced a run that could have exposed them.
+  if (may_rerun && task.copies->started > 0 && (task.copies->won || !all_results_equal(task))) {
+    return true;
+  }
   const auto any_open = [&task](auto has) {
     return std::ranges::any_of(task.node_results, [&](const NodeResult& node_result) {
       return is_undecided(node_result) && has(node_result);

@@ -15,11 +15,12 @@ namespace {
 constexpr double kMinSpotCheck = 0.05;
 
 std::uint32_t live_runs(const Task& task, std::uint32_t rank) {
-  return static_cast<std::uint32_t>(std::ranges::count(task.leases, rank, &Lease::rank));
+  const auto counts = [rank](const Lease& lease) { return lease.rank == rank && !lease.spare; };
+  return static_cast<std::uint32_t>(std::ranges::count_if(task.leases, counts));
 }
 
 bool counts_for(const NodeResult& node_result, std::uint32_t rank) {
-  return node_result.lease.rank == rank && node_result.is_viable();
+  return node_result.lease.rank == rank && !node_result.lease.spare && node_result.is_viable();
 }
 
 /// Returns whether any two of the viable results that match `model` conflict in their gas.
@@ -67,6 +68,7 @@ bool lone_trusted_run(const Task& task, std::uint32_t rank, std::size_t result_c
   const auto trusted = [rank](const Lease& lease) { return lease.rank == rank && lease.trusted; };
   if (result_count + live != 1) return false;
   if (live == 1) return std::ranges::any_of(task.leases, trusted);
+  if (!all_results_equal(task)) return false;  // A copy contradicts it.
   return std::ranges::any_of(task.node_results, [&](const NodeResult& node_result) {
     return trusted(node_result.lease) && !depends_on_engine(node_result.outcome, node_result.rules);
   });
@@ -178,6 +180,12 @@ bool is_unanimous(const Task& task) {
          contested_ranks(task).empty();
 }
 
+bool all_results_equal(const Task& task) {
+  return std::ranges::all_of(task.node_results, [&task](const NodeResult& each) {
+    return each.is_viable() && identical(each, task.node_results.front());
+  });
+}
+
 bool differs_in_gas(const Task& task) {
   std::map<std::uint32_t, std::uint64_t> gas_by_rank;
   return std::ranges::any_of(task.node_results, [&gas_by_rank](const NodeResult& each) {
@@ -219,7 +227,9 @@ std::uint32_t nodes_needed(const Task& task) {
 }
 
 bool starts_from_scratch(const Task& task) {
-  return task.leases.empty() && std::ranges::none_of(task.node_results, &NodeResult::is_viable);
+  const auto counts = [](const NodeResult& each) { return counts_for(each, each.lease.rank); };
+  return std::ranges::all_of(task.leases, &Lease::spare) &&
+         std::ranges::none_of(task.node_results, counts);
 }
 
 std::vector<NodeId> barred_nodes(const Task& task) {

@@ -10,7 +10,8 @@
 
 namespace vcp::scheduler {
 
-/// The state of one rank of a task, based on its results and live leases.
+/// The state of one rank of a task, based on its results and live leases. Spare copies do not
+/// count.
 struct Tally {
   const NodeResult* winner = nullptr;  ///< The winning result, which may still need verification.
   std::uint32_t wanted = 0;            ///< The number of additional runs to start.
@@ -53,6 +54,10 @@ struct Tally {
 
 /// Returns whether no result was rejected and no rank is contested.
 [[nodiscard]] bool is_unanimous(const Task& task);
+
+/// Returns whether all results of a task with one rank are viable and identical, including those of
+/// spare copies.
+[[nodiscard]] bool all_results_equal(const Task& task);
 
 /// Returns whether two results of one rank have different counts of gas, under whatever rules.
 [[nodiscard]] bool differs_in_gas(const Task& task);

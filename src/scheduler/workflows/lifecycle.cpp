@@ -76,15 +76,20 @@ void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
 
 // --- Retrying tasks
 
-void Lifecycle::fail_attempt(TaskEntry& entry, Attempt attempt) {
-  Task& task = tasks_.edit(entry);
-  task.failures.push_back(attempt);
+void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome,
+                             std::string detail) {
+  Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
   // A full stack may be the program's fault, so it counts only if the task completes.
   if (!is_deterministic(attempt.outcome) && !is_full_stack(attempt.outcome, attempt.detail)) {
     nodes_.note_error(attempt.node);
     // The time limit may be too short for any node, so a timeout counts only if the task completes.
     if (attempt.outcome != RunStatus::timeout) nodes_.note_failure(attempt.node);
   }
+  const bool has_vanished = outcome == RunStatus::node_lost && is_on_transient_node(lease);
+  if (has_vanished) refusals_.note_transient_loss(entry);
+  if (has_vanished || lease.copy) return run_again(entry);
+  Task& task = tasks_.edit(entry);
+  task.failures.push_back(attempt);
   if (retries_exhausted(task)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
   retry(entry);
 }
@@ -112,9 +117,15 @@ void Lifecycle::retry(TaskEntry& entry) {
   requeue(entry, std::chrono::round<Duration>(longest * part));
 }
 
-void Lifecycle::hand_back(TaskEntry& entry, const Report& report) {
+void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& report) {
+  if (report.unfit && is_on_transient_node(lease)) refusals_.note_transient_loss(entry);
+  if (lease.copy) return run_again(entry);
   // The delay doubles each time, because the cause may persist.
   requeue(entry, back_off(refusals_.note_hand_back(entry, report)));
+}
+
+bool Lifecycle::is_on_transient_node(const Lease& lease) const {
+  return nodes_.find_record(lease.node)->is_transient();
 }
 
 Duration Lifecycle::back_off(std::size_t doublings) const {
@@ -127,18 +138,21 @@ void Lifecycle::revoke(Epoch epoch) {
   if (lease == nullptr) return;
   TaskEntry& entry = lease->task;
   leases_.end(epoch);
-  requeue(entry, Duration::zero());
+  run_again(entry);
 }
 
 void Lifecycle::expire_leases() {
   while (const auto epoch = leases_.take_expired()) {
-    const LiveLease lease = leases_.at(*epoch);
+    const LiveLease live = leases_.at(*epoch);
+    const Lease lease = leases_.record_of(*epoch);
     leases_.end(*epoch);
-    const bool out_of_time = lease.deadline >= lease.limit;
-    fail_attempt(lease.task, {nodes_[lease.node].id(), *epoch,
-                              out_of_time ? RunStatus::timeout : RunStatus::node_lost,
-                              out_of_time ? "the node had sent no result well after the time limit"
-                                          : "the lease expired without a heartbeat from the node"});
+    if (live.deadline >= live.limit) {
+      fail_attempt(live.task, lease, RunStatus::timeout,
+                   "the node had sent no result well after the time limit");
+    } else {
+      fail_attempt(live.task, lease, RunStatus::node_lost,
+                   "the lease expired without a heartbeat from the node");
+    }
   }
 }
 
@@ -147,7 +161,7 @@ void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
   if (policy.is_gang() && !lacks_only_gas(task)) restart_gang(entry);
-  if (task.started >= settings_.max_placements * policy.runs) {
+  if (task.started - task.copies->started >= settings_.max_placements * policy.runs) {
     return give_up(entry, RunStatus::node_lost,
                    "it was assigned " + std::to_string(task.started) + " times without a result");
   }

@@ -54,14 +54,18 @@ class Lifecycle {
   // --- Retrying tasks
 
   /// Records that an ended lease produced no result, then either retries or fails its task.
-  void fail_attempt(TaskEntry& entry, Attempt attempt);
+  /// A copy uses up no retry, and neither does a lease that was lost on a transient node.
+  void fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome, std::string detail);
+
+  /// Requeues a task if it needs another run, without a delay and without using up a retry.
+  void run_again(TaskEntry& entry) { requeue(entry, Duration::zero()); }
 
   /// Requeues a task after a back-off that depends on its number of failures, which must not be 0.
   void retry(TaskEntry& entry);
   [[nodiscard]] bool retries_exhausted(const Task& task) const;
 
   /// Requeues a task that a node handed back, without using up a retry.
-  void hand_back(TaskEntry& entry, const Report& report);
+  void hand_back(TaskEntry& entry, const Lease& lease, const Report& report);
 
   /// Ends a lease and requeues its task, without penalizing the node or using up a retry. Does
   /// nothing if the lease has already ended.
@@ -74,6 +78,7 @@ class Lifecycle {
   void end(TaskEntry& entry, TaskStatus status);
   void requeue(TaskEntry& entry, Duration delay);
   void restart_gang(TaskEntry& entry);
+  [[nodiscard]] bool is_on_transient_node(const Lease& lease) const;
   [[nodiscard]] Duration back_off(std::size_t doublings) const;
 
   const Settings& settings_;

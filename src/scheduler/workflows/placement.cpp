@@ -89,7 +89,8 @@ void Placement::start(TaskEntry& entry, const std::vector<Handle>& chosen) {
   for (std::uint32_t i = 0; i < width; ++i) {
     const Node& node = nodes_[chosen[i]];
     planner_.plan(task, node);
-    leases_.grant(entry, chosen[i], (*first + i) % policy.ranks, planner_.trusts(task, node));
+    const LeaseKind kind = planner_.trusts(task, node) ? LeaseKind::trusted : LeaseKind::plain;
+    leases_.grant(entry, chosen[i], (*first + i) % policy.ranks, kind);
   }
   tasks_.set_status(entry, TaskStatus::running);
   if (!continuing) queues_.charge(entry.ticket.owner, inverse_priority(*task.spec), width);

@@ -34,9 +34,21 @@ bool replicas_exhausted(const Task& task) {
   const Replication policy = replication_of(task);
   std::vector<std::uint32_t> rejected(policy.ranks);
   for (const NodeResult& node_result : task.node_results) {
-    if (!node_result.is_viable()) ++rejected[node_result.lease.rank];
+    if (!node_result.is_viable() && !node_result.lease.copy) ++rejected[node_result.lease.rank];
   }
   return std::ranges::max(rejected) >= policy.max_replicas;
+}
+
+/// Removes the copies from the rejected results, because they use up no retry. Nor have they won.
+void discount_copies(Task& task, std::vector<Attempt>& rejected) {
+  for (const NodeResult& node_result : task.node_results) {
+    const Lease& lease = node_result.lease;
+    if (!lease.copy) continue;
+    std::erase_if(rejected, [&lease](const Attempt& each) { return each.epoch == lease.epoch; });
+  }
+  TaskCopies copies = *task.copies;
+  copies.won = false;
+  task.copies = copies;
 }
 
 /// Keeps the log of a run that ended without a result, because it may be the only clue to the
@@ -55,9 +67,9 @@ void keep_log(Task& task, const TaskResult& run) {
 }
 
 /// Returns whether a run with a deterministic outcome counts as a result or as a failed attempt.
-bool is_result(const Replication& policy, const Report& report) {
+bool is_result(const Replication& policy, const Lease& lease, const Report& report) {
   // A quota failure is not a claim by the node, so it must not be compared with other runs.
-  if (report.over_quota && policy.is_verified()) return false;
+  if (report.over_quota && (policy.is_verified() || lease.copy)) return false;
   // A failure on one node's own data says nothing about the task.
   return !policy.pools() || report.outcome == RunStatus::ok;
 }
@@ -105,7 +117,7 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   leases_.end(lease.epoch);
   if (report.outcome == RunStatus::handed_back) {
     nodes_.note_hand_back(node);
-    return lifecycle_.hand_back(entry, report);
+    return lifecycle_.hand_back(entry, lease, report);
   }
   Task& task = tasks_.edit(entry);
   const bool finished = is_deterministic(report.outcome);
@@ -114,8 +126,8 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   } else {
     keep_log(task, report.result);
   }
-  if (!finished || !is_result(replication_of(task), report)) {
-    return lifecycle_.fail_attempt(entry, {lease.node, lease.epoch, report.outcome, report.detail});
+  if (!finished || !is_result(replication_of(task), lease, report)) {
+    return lifecycle_.fail_attempt(entry, lease, report.outcome, report.detail);
   }
   lease.trusted = planner_.still_trusts(lease, nodes_[node]);
   task.node_results.push_back({.lease = std::move(lease),
@@ -126,7 +138,6 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   settle(entry, report.rank);
 }
 
-/// Re-evaluates a rank after it has received another result.
 void Results::settle(TaskEntry& entry, std::uint32_t rank) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
@@ -173,7 +184,10 @@ void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& cur
   const Replication policy = replication_of(task);
   const bool fails = current.winner->outcome != RunStatus::ok && !current.contested;
   // A rank that the coordinator will not check does not have to wait for the other ranks.
-  if (policy.check == Replication::Check::none) judge_.decide_rank(task, *current.winner);
+  if (policy.check == Replication::Check::none) {
+    judge_.decide_rank(task, *current.winner);
+    if (task.copies->started > 0) judge_.decide_spare_copies(task);
+  }
   leases_.end_all(entry, rank);
   if (fails || all_ranks_have_results(task)) return conclude(entry);
   if (current.fallback) backlog_.update_queue(entry);
@@ -188,6 +202,8 @@ void Results::conclude(TaskEntry& entry) {
   Task& task = tasks_.edit(entry);
   if (has_accepted_failure(task)) return finish(entry);
   const Replication policy = replication_of(task);
+  // The coordinator's check covers the results of copies like any others.
+  for (NodeResult& node_result : task.node_results) node_result.lease.spare = false;
   task.recheck = planner_.needs_coordinator_run(task);
   if (!task.recheck && policy.check != Replication::Check::proof) {
     judge_.accept_open_results(task);
@@ -223,7 +239,7 @@ void Results::verified(const TaskId& id, const Verdict& verdict) {
     rejected = judge_.apply_proof_check(task, verdict);
   }
   const bool failed = has_accepted_failure(task);
-  if (!failed && !all_ranks_accepted(task)) return retry_elsewhere(*entry, rejected);
+  if (!failed && !all_ranks_accepted(task)) return retry_elsewhere(*entry, std::move(rejected));
   if (ran) task.rechecked = true;
   task.assembled = verdict.assembled;
   // A gang's outputs are combined in a second step, now that the accepted results are known.
@@ -242,9 +258,11 @@ void Results::do_without_referee(TaskEntry& entry) {
 
 /// Retries the task on other nodes after all results of a rank were rejected. Fails the task if it
 /// has no retries or replicas left.
-void Results::retry_elsewhere(TaskEntry& entry, const std::vector<Attempt>& rejected) {
+void Results::retry_elsewhere(TaskEntry& entry, std::vector<Attempt> rejected) {
   Task& task = tasks_.edit(entry);
   VCP_CHECK(!rejected.empty());
+  discount_copies(task, rejected);
+  if (rejected.empty()) return lifecycle_.run_again(entry);
   task.failures.insert(task.failures.end(), rejected.begin(), rejected.end());
   const Attempt& last = rejected.back();
   const bool referee = replication_of(task).has_referee();

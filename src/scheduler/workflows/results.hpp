@@ -45,6 +45,9 @@ class Results {
   /// Applies the verdict to a task in verification. Does nothing if the task has already ended.
   void verified(const TaskId& id, const Verdict& verdict);
 
+  /// Re-evaluates a rank after the runs that count for it have changed.
+  void settle(TaskEntry& entry, std::uint32_t rank);
+
   /// Accepts the quorums that can get no more runs to decide their gas.
   void settle_undecided_gas();
 
@@ -52,11 +55,10 @@ class Results {
 
  private:
   void end_lease(TaskEntry& entry, Lease lease, const Report& report);
-  void settle(TaskEntry& entry, std::uint32_t rank);
   void accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current);
   void conclude(TaskEntry& entry);
   void do_without_referee(TaskEntry& entry);
-  void retry_elsewhere(TaskEntry& entry, const std::vector<Attempt>& rejected);
+  void retry_elsewhere(TaskEntry& entry, std::vector<Attempt> rejected);
   void finish(TaskEntry& entry);
   [[nodiscard]] TaskEntry* find_verifying(const TaskId& id);
 

@@ -37,6 +37,8 @@ void describe(Visitor& visit, Is<model::Node> auto& r) {
 template <class Visitor>
 void describe(Visitor& visit, Is<model::Lease> auto& r) {
   visit(r.node, r.epoch, r.rank, r.granted_at, r.trusted);
+  visit(r.copy, {.since = 5});
+  visit(r.spare, {.since = 5});
 }
 
 template <class Visitor>
@@ -92,12 +94,16 @@ void describe(Visitor& visit, Is<model::Task> auto& r) {
   visit(r.next, {.since = 4});
   visit(r.coordinator_runs, {.since = 5});
   visit(r.recounted, {.since = 5});
+  visit(r.copies, {.since = 5});
+  visit(r.transient_losses, {.since = 5});
 }
 
 template <class Visitor>
 void describe(Visitor& visit, Is<model::Set> auto& r) {
   visit(r.id, r.spec, r.created_at, r.updated_at, r.given_up, r.submitted, r.completed, r.failed,
         r.cancelled, r.busy_since, r.ended_before_busy);
+  visit(r.copies_started, {.since = 5});
+  visit(r.copies_won, {.since = 5});
 }
 
 template <class Visitor>

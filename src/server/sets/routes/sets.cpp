@@ -73,6 +73,14 @@ void describe(Visitor& visit, const SetResponse& r) {
   visit(set.given_up, {.name = "given_up",
                        .help = "Why the remaining tasks were cancelled, if they were.",
                        .empty = Empty::left_out});
+  visit(set.spec.copies ? &set.copies_started : nullptr,
+        {.name = "copies_started",
+         .help = "Only with `copies`: how many copies of slow tasks were started.",
+         .empty = Empty::left_out});
+  visit(set.spec.copies ? &set.copies_won : nullptr,
+        {.name = "copies_won",
+         .help = "Only with `copies`: how many tasks got their result from their copies.",
+         .empty = Empty::left_out});
 }
 
 std::string render_set(const model::Set& set, Time now) {

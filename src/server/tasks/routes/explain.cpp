@@ -25,15 +25,10 @@ struct Suitable {
   std::uint64_t with_room = 0;  ///< nodes that could start it now
 };
 
-bool refuses(const Node& node, const Task& task) {
-  return task.refusals && std::ranges::find(*task.refusals, node.id(), &model::Attempt::node) !=
-                              task.refusals->end();
-}
-
 Suitable suitable(const std::vector<NodePtr>& nodes, const Task& task) {
   Suitable counted;
   for (const NodePtr& node : nodes) {
-    if (!is_suitable(*node, *task.spec) || refuses(*node, task)) continue;
+    if (!is_suitable(*node, *task.spec) || scheduler::is_unfit(*node, task)) continue;
     ++counted.nodes;
     if (busy_reason(*node, *task.spec).empty()) ++counted.with_room;
   }

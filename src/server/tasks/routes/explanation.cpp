@@ -76,7 +76,8 @@ model::Constraints without_common_features(const TaskSpec& spec,
 }
 
 /// Explains why too few nodes are able to run the task.
-std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
+std::string unsuitable(const Task& task, const std::vector<NodePtr>& nodes) {
+  const TaskSpec& spec = *task.spec;
   if (nodes.empty()) return "no node has joined yet";
   std::vector<std::string> reasons;
   const auto count = [&](const auto& passes, const std::string& otherwise) {
@@ -93,6 +94,10 @@ std::string unsuitable(const TaskSpec& spec, const std::vector<NodePtr>& nodes) 
   count(scheduler::accepts_work, "offline, draining or in safe mode");
   count([&](const Node& node) { return scheduler::has_memory(node, spec); },
         "below the " + std::to_string(spec.memory_mb()) + " MiB of memory that it needs");
+  if (scheduler::avoids_transient_nodes(task)) {
+    count([](const Node& node) { return !node.is_transient(); },
+          "transient, and such nodes could not finish it");
+  }
   const std::uint32_t needed = spec.requirements.min_nodes;
   const std::string found =
       needed > 1 ? "fewer than " + std::to_string(needed) + " nodes" : "no node";
@@ -114,7 +119,8 @@ std::string running(const Task& task, const scheduler::WaitStatus& wait_status) 
   std::vector<std::string> running;
   std::vector<std::string> preparing;
   for (const model::Lease& lease : task.leases) {
-    (is_preparing(wait_status, lease) ? preparing : running).push_back(lease.node.value);
+    (is_preparing(wait_status, lease) ? preparing : running)
+        .push_back(lease.node.value + (lease.copy ? " (a copy)" : ""));
   }
   std::string runs = "it runs on " + list(running);
   if (preparing.empty()) return runs;
@@ -145,7 +151,7 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
     case WaitReason::back_off:
       return "it will be retried at " + to_rfc3339(wait_status.until.value_or(task.not_before));
     case WaitReason::eligible_nodes:
-      return unsuitable(*task.spec, nodes);
+      return unsuitable(task, nodes);
     case WaitReason::free_slots:
       return busy(*task.spec, nodes);
     case WaitReason::quota:

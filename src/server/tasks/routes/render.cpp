@@ -208,6 +208,15 @@ void describe(Visitor& visit, const TaskResponse& r) {
   visit(task.reason ? std::optional(FailureResponse{&task}) : std::nullopt,
         {.name = "failure", .schema = "TaskFailure"});
   visit(spec, protocol::Shown{});
+  const bool is_copied = task.copies->started > 0;
+  visit(is_copied ? &task.copies->started : nullptr,
+        {.name = "copies_started",
+         .help = "How many of `attempts` were copies, started because a run was slow.",
+         .empty = Empty::left_out});
+  visit(is_copied ? &task.copies->won : nullptr,
+        {.name = "copies_won",
+         .help = "Whether the copies decided the result before the slow run had ended.",
+         .empty = Empty::left_out});
   visit(task.reused ? &task.reused->task : nullptr,
         {.name = "reused_from",
          .help = "The identical task whose result was reused. This task did not run.",
