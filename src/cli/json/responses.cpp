@@ -112,7 +112,7 @@ void from_json(const Json& object, BatchLine& r) { read_members(object, "problem
 void from_json(const Json& object, SetInfo& r) {
   read_members(object, "status", r.status, "tasks", r.tasks, "completed", r.completed, "failed",
                r.failed, "cancelled", r.cancelled, "seconds_left", r.seconds_left, "given_up",
-               r.given_up);
+               r.given_up, "copies_started", r.copies_started, "copies_won", r.copies_won);
 }
 
 void from_json(const Json& object, RetriedStages::Stage& r) {

@@ -127,6 +127,8 @@ struct SetInfo {
   std::uint64_t cancelled = 0;
   std::optional<double> seconds_left;
   std::string given_up;
+  std::uint64_t copies_started = 0;
+  std::uint64_t copies_won = 0;
 };
 
 /// The response to a retry with dependents.

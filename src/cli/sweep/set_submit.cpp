@@ -209,6 +209,8 @@ void add_set_submit(CLI::App& sets, Commands& commands) {
       ->add_option("--on-failure", arguments->on_failure,
                    "what to do with the other tasks when one fails")
       ->type_name("{continue,cancel}");
+  run_app->add_flag("--copies", arguments->copies,
+                    "copy a task to idle nodes if it takes much longer than the others");
   declare_files(*run_app, arguments->pattern.files);
   declare_packages(*run_app, arguments->packages);
   declare(*run_app, arguments->target);

@@ -132,6 +132,10 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
           state_of_set(set, done, progress.visible()) + (obstacle.empty() ? "" : "; " + obstacle));
     }
   }
+  if (set.copies_started > 0) {
+    std::cerr << "vcp: copies started: " << set.copies_started
+              << "; tasks that they won: " << set.copies_won << '\n';
+  }
   if (set.status == "completed") return Exit::success;
   VCP_TRY(print_failures(session, id, set));
   return Exit::failure;

@@ -209,6 +209,7 @@ class SweepSubmitter {
   Result<> create() {
     Json body{{"name", arguments_.pattern.name}, {"tasks", count_}};
     if (!arguments_.on_failure.empty()) body["on_failure"] = arguments_.on_failure;
+    if (arguments_.copies) body["copies"] = true;
     const auto response = session_.post("/sets", to_text(body), "application/json");
     VCP_TRY_ASSIGN(set_, string_member(response, "set_id"));
     return {};

@@ -18,6 +18,7 @@ struct SweepArguments {
   Submission pattern;
   std::vector<std::string> packages;
   std::string on_failure;
+  bool copies = false;
   std::string table;
   std::string folder;
   bool reads_folder = false;  ///< whether each task's input is its file in `folder`

@@ -342,6 +342,13 @@ def test_an_executor_encodes_each_item_when_it_reads_it(mesh):
         assert list(executor.map(lambda item: item["n"], reused())) == [1, 2]
 
 
+def test_each_map_with_copies_is_a_group_of_its_own(mesh):
+    negate = mesh.function(copies=True, name="copied")(lambda x: -x)
+    assert [list(negate.map([1, 2])) for _ in range(2)] == [[-1, -2]] * 2
+    groups = [task.data["copy_group"] for task in mesh.tasks(name="copied")]
+    assert groups[0] == groups[1] != groups[2] == groups[3]
+
+
 def draw(generator):
     return generator.random()
 

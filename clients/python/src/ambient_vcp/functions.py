@@ -18,6 +18,7 @@ from .calls.environment import Environment, environment
 from .calls.runtime import arguments, preamble
 from .errors import warn
 from .files import repeatable
+from .many.copies import with_copy_group
 from .many.maps import Map, Plan, Prepare, take_return_exceptions
 from .submission import Prepared, submission
 from .waiting import AsyncTask
@@ -108,6 +109,7 @@ class Calls:
         self, function: AsyncFunction[Any, Any], keywords: Mapping[str, Any], *, is_shared: bool
     ) -> None:
         self._function = function
+        self._options = with_copy_group(function._options)
         self._definition = function._define()
         self._definition.bind(keywords, is_shared=is_shared)
         self._submissions: dict[frozenset[str], tuple[Environment, dict[str, Any]]] = {}
@@ -144,7 +146,7 @@ class Calls:
 
     async def _submission(self, call: Call) -> tuple[Environment, dict[str, Any]]:
         function = self._function
-        work, options = function._work, function._options
+        work, options = function._work, self._options
         needs = options.get("requirements")
         found = await environment(work, function._packages, call.imports, needs)
         self._definition.check(call, found.provides)

@@ -32,6 +32,7 @@ from .checks.basics import described
 from .errors import ApiError
 from .functions import AsyncFunction
 from .logs import LiveLog
+from .many.copies import with_copy_group
 from .many.maps import Map, Plan, Prepare
 from .models import AsyncModels
 from .receipt_source import ReceiptSource, read_log_key, read_witnesses
@@ -184,8 +185,9 @@ class AsyncMesh:
         **options: Any,
     ) -> list[AsyncTask[Answer]]:
         """Submits a task for each pair of `args` and `inputs`, in batches. An item of `args` is a
-        list of arguments, or a single one."""
-        options = await self._work.with_files(options)
+        list of arguments, or a single one. With `copies=True`, a task that takes much longer than
+        the others is copied to idle nodes."""
+        options = await self._work.with_files(with_copy_group(options))
         bodies = self._bodies(
             await self.upload(program), args, inputs, function, time_limit, options
         )
@@ -228,7 +230,7 @@ class AsyncMesh:
 
         async def preparer() -> Prepare:
             module = await self.upload(program)
-            ready = await self._work.with_files(options)
+            ready = await self._work.with_files(with_copy_group(options))
 
             def prepare(each: Sequence[Any], input: Input = None) -> Prepared:
                 return submission(module, function, each, time_limit, ready), input

@@ -21,6 +21,10 @@ class Progress:
         """Counts another finished task."""
         self._bar.update()
 
+    def annotate(self, text: str) -> None:
+        """Shows a text after the bar."""
+        self._bar.set_postfix_str(text, refresh=False)
+
     def close(self) -> None:
         self._bar.close()
 

@@ -56,6 +56,16 @@ class SetInfo(Row):
     def ended(self) -> bool:
         return self.status != "running"
 
+    @property
+    def copies_started(self) -> int:
+        """How many copies of slow tasks were started."""
+        return int(self.data.get("copies_started", 0))
+
+    @property
+    def copies_won(self) -> int:
+        """How many tasks got their result from their copies."""
+        return int(self.data.get("copies_won", 0))
+
     def cells(self) -> dict[str, object]:
         return {
             "set": self.id,
@@ -65,6 +75,12 @@ class SetInfo(Row):
             "failed": self.failed,
             "seconds left": self.data["seconds_left"],
         }
+
+
+def _terms(name: str | None, tasks: int, on_failure: str, copies: bool) -> dict[str, Any]:
+    """Returns the request for a set. Older coordinators do not know `copies`."""
+    terms = {"name": name or "", "tasks": tasks, "on_failure": on_failure}
+    return {**terms, "copies": True} if copies else terms
 
 
 class AsyncSets:
@@ -83,12 +99,14 @@ class AsyncSets:
         inputs: Iterable[Input] | None = None,
         name: str | None = "",
         on_failure: str = "continue",
+        copies: bool = False,
         function: str | None = None,
         time_limit: int = 3600,
         **options: Any,
     ) -> SetInfo:
         """Submits a task for each pair of `args` and `inputs`, as one set. With
-        `on_failure="cancel"`, the first failure cancels the other tasks."""
+        `on_failure="cancel"`, the first failure cancels the other tasks. With `copies`, a task that
+        takes much longer than the others is copied to idle nodes."""
         module = await self._mesh.upload(program)
         options = await self._work.with_files(options)
         tasks = list(rows(args, inputs))
@@ -96,7 +114,7 @@ class AsyncSets:
             (submission(module, function, each, time_limit, options), input)
             for each, input in warn_of_replicates(tasks, options)
         )
-        terms = {"name": name or "", "tasks": len(tasks), "on_failure": on_failure}
+        terms = _terms(name, len(tasks), on_failure, copies)
         return await self.get(await self._create(terms, bodies))
 
     async def sweep(
@@ -108,6 +126,7 @@ class AsyncSets:
         input: Input = None,
         name: str | None = "",
         on_failure: str = "continue",
+        copies: bool = False,
         function: str | None = None,
         time_limit: int = 3600,
         **options: Any,
@@ -117,7 +136,7 @@ class AsyncSets:
         `parameters` maps names to lists of values, or is a data frame or a list of mappings with a
         row for each task. `{name}` and `{index}` are replaced in `args`, `input`, `env` and the
         paths in `files`. If `program` is a module's name and the first argument is a local file,
-        that script is sent too.
+        that script is sent too. `on_failure` and `copies` are as for `submit`.
         """
         is_named = isinstance(program, str) and NAME.fullmatch(program) is not None
         sweep = Sweep(parameters, args, input, options, is_named and not os.path.isfile(program))
@@ -132,7 +151,7 @@ class AsyncSets:
             return submission(module, function, task.args, time_limit, members), task.input
 
         bodies = await for_each(sweep.tasks, prepare)
-        terms = {"name": name or "", "tasks": len(bodies), "on_failure": on_failure}
+        terms = _terms(name, len(bodies), on_failure, copies)
         return await self.get(await self._create(terms, warn_of_replicates(bodies, options)))
 
     async def _create(

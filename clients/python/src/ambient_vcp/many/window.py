@@ -15,6 +15,7 @@ from ..submission import Input
 from ..uploads.content import Content
 from ..waiting import AsyncTask
 from ..work import BATCH, Submitted, Work
+from .copies import CopyCounts
 from .items import name_item
 
 AHEAD = 10_000  # maximum number of items whose results have not been handed to the caller
@@ -54,6 +55,7 @@ class Window(Generic[T]):
         self._error: Exception | None = None  # the reason why sending stopped
         self._unflushed_bytes = 0
         self._is_cancelled = False
+        self._copies = CopyCounts()
         work.waiting.open_maps.add(self._cancel)
 
     # --- In the thread that reads the input
@@ -129,7 +131,7 @@ class Window(Generic[T]):
             while self._unsent and self._error is None and not self._is_cancelled:
                 batch = [self._unsent.popleft() for _ in range(min(len(self._unsent), BATCH))]
                 finished = batch if self._finish is None else await self._finish(batch)
-                tasks = await self._work.submit(finished, self._read)
+                tasks = await self._work.submit(finished, self._count_and_read)
                 self._tasks += tasks
                 for task in tasks:
                     task.add_done_callback(self._progress.count)
@@ -138,6 +140,11 @@ class Window(Generic[T]):
                 place = len(self._tasks) + error.index
                 name_item(error, self._taken + place, self._values[place])
             self._error = error
+
+    def _count_and_read(self, task: TaskInfo) -> T:
+        if self._copies.add(task):
+            self._progress.annotate(str(self._copies))
+        return self._read(task)
 
     def _is_result(self, task: AsyncTask[T]) -> bool:
         """Returns whether a task's outcome is yielded. Errors of the mesh itself never are."""
@@ -157,6 +164,7 @@ class Window(Generic[T]):
             return
         self._is_cancelled = True
         self._progress.close()
+        self._copies.log()
         if self._sending is not None:
             self._sending.cancel()
         for task in self._tasks:
