@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The rewriting pass: it turns every valid module into a valid one of bounded size.
+// The rewriting pass: it turns every valid module into a valid one of bounded size, both for nodes
+// and for browsers.
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -8,15 +9,17 @@
 
 #include "compile/configuration.hpp"
 #include "lib/wasm/rewrite/oracle/encoding.hpp"
+#include "rewrite/browser/browser_module.hpp"
 #include "rewrite/rewrite.hpp"
 #include "vcp/base/check.hpp"
 
 namespace vcp::wasm {
 namespace {
 
-/// No byte of a module grows to more than this many. The memory of the counters comes on top.
+/// No byte of a module grows to more than this many. The counters come on top.
 constexpr std::size_t kGrowthPerByte = 64;
 constexpr std::size_t kFixedGrowth = 32;
+constexpr std::size_t kFixedGrowthForBrowsers = 160;
 
 /// A module with something for every kind of index to refer to.
 constexpr std::string_view kSurroundings = R"((module
@@ -56,18 +59,22 @@ bool is_valid(const EnginePtr& engine, std::string_view binary) {
          nullptr;
 }
 
-void check_rewriting(std::string_view binary) {
-  static const EnginePtr kBefore = make_validator(false);
-  static const EnginePtr kAfter = make_validator(true);
-  if (!inspect(binary) || !is_valid(kBefore, binary)) return;
-  const std::size_t bound = kGrowthPerByte * binary.size() + kFixedGrowth;
-  const auto rewritten = rewrite(binary);
+void check_rewritten(const auto& rewritten, const EnginePtr& validator, std::size_t bound) {
   if (!rewritten) {
     VCP_CHECK(bound > kMaxRewrittenFunctionBytes);
     return;
   }
   VCP_CHECK(rewritten->binary.size() <= bound);
-  VCP_CHECK(is_valid(kAfter, rewritten->binary));
+  VCP_CHECK(is_valid(validator, rewritten->binary));
+}
+
+void check_rewriting(std::string_view binary) {
+  static const EnginePtr kBefore = make_validator(false);
+  static const EnginePtr kAfter = make_validator(true);
+  if (!inspect(binary) || !is_valid(kBefore, binary)) return;
+  const std::size_t grown = kGrowthPerByte * binary.size();
+  check_rewritten(rewrite(binary), kAfter, grown + kFixedGrowth);
+  check_rewritten(rewrite_for_browsers(binary), kBefore, grown + kFixedGrowthForBrowsers);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-#include "files/descriptor.hpp"
+#include "host/descriptor.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/random.hpp"

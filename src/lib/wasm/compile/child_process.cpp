@@ -15,7 +15,7 @@
 #include <thread>
 #include <utility>
 
-#include "files/descriptor.hpp"
+#include "host/descriptor.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/try.hpp"
 

@@ -7,11 +7,9 @@
 #include "compiler_child.hpp"
 #include "configuration.hpp"
 #include "engine_state.hpp"
-#include "matrix/import.hpp"
-#include "run/assembly_script.hpp"
+#include "run/imports.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/process_limits.hpp"
-#include "wasi/wasi.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -31,9 +29,7 @@ Runtime::Runtime()
       engine(make_engine(memories)),
       linker(wasmtime_linker_new(engine.get())),
       name(engine_name(memory_layout())) {
-  define_wasi(*linker);
-  define_abort(*linker);
-  define_matrix_product(*linker);
+  define_imports(*linker);
 }
 
 Engine::Engine(std::shared_ptr<State> state) : state_(std::move(state)) {}

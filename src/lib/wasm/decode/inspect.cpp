@@ -5,8 +5,8 @@
 #include <array>
 #include <utility>
 
+#include "call/assembly_script.hpp"
 #include "matrix/import.hpp"
-#include "run/assembly_script.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/decoder.hpp"
 #include "vcp/wasm/module_info.hpp"
@@ -80,7 +80,7 @@ ModuleInfo interface_of(const DecodedModule& module) {
 std::optional<FunctionType> provided_type(const Import& item) {
   const Import& product = matrix_product_import();
   if (item.module == product.module && item.name == product.name) return product.type;
-  if (is_abort(item)) return item.type;
+  if (item == abort_import()) return item.type;
   const WasiSignature* wasi = item.module == kWasiModule ? find_wasi_signature(item.name) : nullptr;
   return wasi == nullptr ? std::nullopt : std::optional(function_type(*wasi));
 }

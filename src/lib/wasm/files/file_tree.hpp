@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "run/storage.hpp"
+#include "storage.hpp"
 #include "tree_node.hpp"
 #include "vcp/wasm/files.hpp"
 #include "wasi/types.hpp"

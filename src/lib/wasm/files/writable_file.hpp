@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "run/storage.hpp"
+#include "storage.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::wasm {

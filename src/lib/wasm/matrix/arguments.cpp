@@ -54,7 +54,7 @@ std::array<SizedOperand, 3> operands_of(const Arguments& given) {
            {given.c, 'C', given.m, given.n, bytes}}};
 }
 
-Result<> check_place(const SizedOperand& operand, std::size_t memory_bytes) {
+Result<> check_place(const SizedOperand& operand, std::uint64_t memory_bytes) {
   if (operand.is_empty()) return {};
   if (operand.address % operand.element_bytes != 0) {
     return fail(Code::invalid, fmt::format("{} is not aligned to {} bytes", operand.text(),
@@ -76,7 +76,7 @@ Product<T> product_in(std::span<std::uint8_t> memory, const Arguments& arguments
 
 }  // namespace
 
-Result<> check(const Arguments& arguments, std::size_t memory_bytes) {
+Result<> check(const Arguments& arguments, std::uint64_t memory_bytes) {
   if (arguments.bits != 32 && arguments.bits != 64) {
     return fail(Code::invalid, fmt::format("bits must be 32 or 64, not {}", arguments.bits));
   }
@@ -104,19 +104,25 @@ std::uint64_t gas_for(const Arguments& arguments) {
   return std::min(kGasPerCall + m * k + k * n + m * n + arithmetic, kUnaffordable);
 }
 
-Result<> compute(const InstructionSet& set, const Arguments& arguments,
-                 std::span<std::uint8_t> memory, Pacer& pacer) {
+Result<bool> check_overlap(const Arguments& arguments, Pacer& pacer) {
   const auto [a, b, c] = operands_of(arguments);
-  if (c.is_empty()) return {};
+  if (c.is_empty()) return false;
   const Footprint output = c.footprint();
   for (const SizedOperand* input : {&a, &b}) {
     if (input->is_empty()) continue;
     const Footprint::Overlap overlap = output.overlap(input->footprint(), pacer);
-    if (overlap == Footprint::Overlap::stopped) return {};
+    if (overlap == Footprint::Overlap::stopped) return false;
     if (overlap == Footprint::Overlap::yes) {
       return fail(Code::invalid, fmt::format("{} overlaps {}", c.text(), input->text()));
     }
   }
+  return true;
+}
+
+Result<> compute(const InstructionSet& set, const Arguments& arguments,
+                 std::span<std::uint8_t> memory, Pacer& pacer) {
+  VCP_TRY_ASSIGN(const bool has_work, check_overlap(arguments, pacer));
+  if (!has_work) return {};
   if (arguments.bits == 32) {
     multiply(set, product_in<float>(memory, arguments), pacer);
   } else {

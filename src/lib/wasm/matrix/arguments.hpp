@@ -32,11 +32,15 @@ struct Arguments {
 };
 
 /// Checks, in constant time, everything except whether C overlaps A or B.
-[[nodiscard]] Result<> check(const Arguments& arguments, std::size_t memory_bytes);
+[[nodiscard]] Result<> check(const Arguments& arguments, std::uint64_t memory_bytes);
 
 /// Returns the gas for arguments that passed `check`. A cost that is too large to represent is
 /// returned as a number above every limit.
 [[nodiscard]] std::uint64_t gas_for(const Arguments& arguments);
+
+/// Fails if C shares an element with A or B, for arguments that passed `check`. Returns false if
+/// there is nothing left to do, because C is empty or the pacer has stopped.
+[[nodiscard]] Result<bool> check_overlap(const Arguments& arguments, Pacer& pacer);
 
 /// Computes the product in `memory`, for arguments that passed `check`. Fails, without writing, if
 /// C shares an element with A or B. Returns early if the pacer stops it.

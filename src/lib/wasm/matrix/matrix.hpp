@@ -2,10 +2,11 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 namespace vcp::wasm::matrix {
 
-using Index = std::ptrdiff_t;
+using Index = std::int64_t;
 
 /// A view of a matrix. Element (i, j) is `data[i * row_stride + j * column_stride]`.
 template <class T>

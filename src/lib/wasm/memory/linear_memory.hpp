@@ -13,9 +13,6 @@
 
 namespace vcp::wasm {
 
-/// Limit on the Wasmtime heap that holds a call's exception objects.
-inline constexpr std::size_t kMaxExceptionBytes = std::size_t{1} << 20;
-
 /// The memory of a running call: its location, its limit, and any allocation failures. `base` and
 /// `size` change when it grows.
 struct MemoryUse {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "compile/configuration.hpp"
-#include "files/descriptor.hpp"
+#include "host/descriptor.hpp"
 #include "rewrite/instantiation.hpp"
 
 namespace vcp::wasm {

@@ -104,17 +104,16 @@ void CanonicalNans::at_entry() {
   }
 }
 
-void CanonicalNans::write(std::size_t index) {
-  if (steps_[index].effect.computes != no_precision) return write_arithmetic(index);
+void CanonicalNans::write(std::size_t index, EngineCode& engine) {
   if (is_assignment(index) && shadows_[local_of(index)] != ByPrecision{}) {
     return write_assignment(index);
   }
   if (function_.code[index].opcode == op::local_get) return write_read(index);
-  code_.copy(function_.encoding_of(index));
+  engine.write(function_.code[index], function_.encoding_of(index));
+  if (steps_[index].effect.computes != no_precision) finish_arithmetic(index);
 }
 
-void CanonicalNans::write_arithmetic(std::size_t index) {
-  code_.copy(function_.encoding_of(index));
+void CanonicalNans::finish_arithmetic(std::size_t index) {
   const Precision precision = steps_[index].effect.computes;
   if (steps_[index].tolerated == precision) return;
   if (is_assigned_to_shadow(index)) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "code_writer.hpp"
+#include "engine_code.hpp"
 #include "float_effects.hpp"
 #include "vcp/wasm/decoder.hpp"
 
@@ -29,7 +30,7 @@ class CanonicalNans {
   void at_entry();
 
   /// Writes an instruction, or the instructions that replace it.
-  void write(std::size_t index);
+  void write(std::size_t index, EngineCode& engine);
 
   /// Returns the local from which arithmetic most likely reads the value of `local`.
   [[nodiscard]] std::uint32_t read_by_arithmetic(std::uint32_t local) const;
@@ -50,7 +51,7 @@ class CanonicalNans {
   void add_shadows();
   void add_temporaries();
 
-  void write_arithmetic(std::size_t index);
+  void finish_arithmetic(std::size_t index);
   void write_assignment(std::size_t index);
   void write_read(std::size_t index);
   void canonicalize(Precision precision, std::uint32_t temporary);

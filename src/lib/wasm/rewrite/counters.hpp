@@ -16,6 +16,9 @@ inline constexpr int kRulesVersion = 1;
 /// The number of functions that may be active at once. Release 0.2.0 had room for at most 16,384.
 inline constexpr std::uint32_t kMaxCallDepth = 20'000;
 
+/// Limit on the Wasmtime heap that holds a call's exception objects.
+inline constexpr std::size_t kMaxExceptionBytes = std::size_t{1} << 20;
+
 /// The number of values that are computed ahead of one loop. More would not fit into registers, and
 /// storing them costs no gas.
 inline constexpr std::size_t kMaxLoopInvariants = 16;

@@ -89,7 +89,7 @@ void bill_joined_data(std::vector<MemoryPiece> pieces, std::size_t max_gap, Bill
       bill.add(1);
       end = piece.address;
     }
-    const std::uint64_t new_end = std::max<std::uint64_t>(*end, piece.address + piece.bytes.size());
+    const std::uint64_t new_end = std::max(*end, std::uint64_t{piece.address} + piece.bytes.size());
     bill.add(new_end - *end);
     bill.pay();
     end = new_end;
@@ -118,7 +118,7 @@ std::optional<std::vector<MemoryPiece>> initial_memory(const DecodedModule& modu
     const std::optional<std::int32_t> literal = offset->literal();
     if (!literal) return std::nullopt;
     const auto address = static_cast<std::uint32_t>(*literal);
-    if (address + bytes.size() > module.memory_min_bytes()) return std::nullopt;
+    if (std::uint64_t{address} + bytes.size() > module.memory_min_bytes()) return std::nullopt;
     pieces.push_back({.address = address, .bytes = bytes});
   }
   return pieces;

@@ -43,7 +43,7 @@ std::optional<std::uint64_t> memory_offset(const DecodedFunction& function, std:
 }  // namespace
 
 Metering::Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes,
-                   CounterCode& counters)
+                   EngineCode& counters)
     : function_(function),
       max_memory_bytes_(max_memory_bytes),
       counters_(counters),
@@ -101,12 +101,12 @@ void Metering::before(std::size_t index) {
       return leave_function();
     case op::unreachable:
       counters_.save_gas(pending_);
-      return counters_.mark_program_trap();
+      return counters_.mark_program_trap(instruction);
     case op::throw_tag:
     case op::throw_ref:
       return counters_.save_and_check_gas(pending_ + kThrowGas);
     case op::memory_grow:
-      if (!constant_operand(index)) counters_.save_and_check_gas(pending_);
+      if (!constant_operand(index)) counters_.check_gas(pending_);
       return;
     case op::memory_init:
     case op::memory_copy:
@@ -134,7 +134,7 @@ void Metering::after(std::size_t index) {
     is_reachable_ = false;
   } else if (opcode == op::loop) {
     if (labels_.back().catches) counters_.recover_from_exception();
-    counters_.save_and_check_gas(0);
+    counters_.check_gas(0);
   } else if (is_call(opcode)) {
     counters_.load_gas();
     pending_ = 0;
@@ -183,7 +183,7 @@ void Metering::charge_length(std::size_t index) {
   } else {
     counters_.add_length_to_gas();
   }
-  if (!length || *length > kSmallBulkLength) counters_.save_and_check_gas(pending_);
+  if (!length || *length > kSmallBulkLength) counters_.check_gas(pending_);
 }
 
 // A deep recursion unwinds without entering a function or a loop. Were it never checked, the rest

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "counter_code.hpp"
+#include "engine_code.hpp"
 #include "vcp/wasm/decoder.hpp"
 
 namespace vcp::wasm {
@@ -22,7 +22,7 @@ inline constexpr std::uint64_t kSmallBulkLength = 128;
 class Metering {
  public:
   /// `max_memory_bytes` is the size to which the type of the program's memory lets it grow.
-  Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes, CounterCode& counters);
+  Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes, EngineCode& counters);
 
   /// Each of these writes the code that belongs at the place that it names. The caller must wrap
   /// the body in a block, so that branches out of the function also arrive at its exit.
@@ -57,7 +57,7 @@ class Metering {
 
   const DecodedFunction& function_;
   std::uint64_t max_memory_bytes_;
-  CounterCode& counters_;
+  EngineCode& counters_;
   /// Indexed by the instruction that opens a block. The function's own label uses the last entry.
   std::vector<LabelUse> uses_;
   bool is_leaf_ = true;  ///< A function that neither calls nor catches need not raise the depth.

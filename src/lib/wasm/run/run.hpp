@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "call.hpp"
+#include "wasmtime_call.hpp"
 
 namespace vcp::wasm {
 
@@ -16,7 +16,7 @@ class Run {
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
 
-  [[nodiscard]] Call& state() { return call_; }
+  [[nodiscard]] WasmtimeCall& state() { return call_; }
 
   /// Instantiates the module, and returns true on success. Requires an active MemoryUse::Scope.
   bool instantiate(wasmtime_instance_pre_t& instance_pre);
@@ -32,16 +32,12 @@ class Run {
   template <class Enter>
   bool succeeds(Enter enter);
   void classify(const wasm_trap_t& failure);
-  void classify_failed_check(const wasm_trap_t& failure);
-  void settle_gas(Outcome& outcome);
-  void take_files(Outcome& outcome);
 
   const Program& program_;
-  Call call_;
+  WasmtimeCall call_;
   StorePtr store_;
   wasmtime_context_t* context_;
   wasmtime_instance_t instance_{};
-  bool gas_exact_ = true;
 };
 
 }  // namespace vcp::wasm

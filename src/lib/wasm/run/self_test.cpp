@@ -14,7 +14,7 @@
 #include <thread>
 #include <utility>
 
-#include "files/descriptor.hpp"
+#include "host/descriptor.hpp"
 #include "stack.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"

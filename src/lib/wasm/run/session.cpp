@@ -100,7 +100,7 @@ struct Session::State {
   /// Returns a range of the module's memory and charges gas for it. If it is out of bounds or the
   /// gas runs out, ends the session and returns null.
   std::uint8_t* memory_at(std::uint32_t pointer, std::size_t size) {
-    Call& call = run.state();
+    WasmtimeCall& call = run.state();
     if (call.stopped()) return nullptr;
     std::uint8_t* memory = call.memory_at(pointer, size);
     if (memory == nullptr)

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cerrno>
 #include <cstddef>
 #include <utility>
 
 #include "files/file_tree.hpp"
-#include "host.hpp"
+#include "shared_file.hpp"
 
 namespace vcp::wasm::wasi {
 namespace {
@@ -36,6 +35,11 @@ const Location* location_of(const Call& call, uint32_t fd) {
   if (const auto* file = open_as<OpenFile>(call, fd)) return &file->location;
   const auto* directory = open_as<OpenDirectory>(call, fd);
   return directory != nullptr ? &directory->location : nullptr;
+}
+
+uint64_t size_of(const OpenFile& file) {
+  if (const auto* node = std::get_if<TreeNodePtr>(&file.location)) return (*node)->size();
+  return shared_file(file.location).size();
 }
 
 int stream_of(const Call& call, uint32_t fd) {
@@ -73,9 +77,8 @@ Errno fd_filestat_get(Call& call, uint32_t fd, uint32_t result) {
   if (const auto* node = std::get_if<TreeNodePtr>(location)) {
     return store_result(call, result, (*node)->state());
   }
-  struct stat status{};
-  if (fstat(std::get<Descriptor>(*location).get(), &status) != 0) return host_error(call, errno);
-  return store_result(call, result, file_state(call, status));
+  const auto state = shared_file(*location).state(call);
+  return state ? store_result(call, result, *state) : state.error();
 }
 
 Errno fd_close(Call& call, uint32_t fd) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <sys/types.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -11,11 +9,11 @@
 #include <utility>
 #include <variant>
 
-#include "files/descriptor.hpp"
 #include "types.hpp"
 
 namespace vcp::wasm {
 
+class SharedFile;
 struct TreeNode;
 
 /// A standard stream: 0 for input, 1 for output, 2 for the log.
@@ -24,7 +22,7 @@ struct Stream {
 };
 
 /// The file or directory behind a descriptor: either on the host or in the program's FileTree.
-using Location = std::variant<Descriptor, std::shared_ptr<TreeNode>>;
+using Location = std::variant<std::shared_ptr<const SharedFile>, std::shared_ptr<TreeNode>>;
 
 /// An open regular file.
 struct OpenFile {
@@ -34,8 +32,7 @@ struct OpenFile {
   std::uint16_t flags = 0;     ///< `fdflags`
 };
 
-/// An open directory, under which the program may resolve paths. A host directory is opened with
-/// O_PATH, so it can be used only for lookups.
+/// An open directory, under which the program may resolve paths.
 struct OpenDirectory {
   Location location;
   std::string name = {};  ///< the path that the program sees, if preopened; otherwise empty
@@ -55,12 +52,12 @@ using ProgramDescriptor = std::variant<std::monostate, Stream, OpenFile, OpenDir
 class FileNumbers {
  public:
   /// Returns the file's number, or 0 (unknown) for a new file once the table is full.
-  std::uint64_t of(dev_t device, ino_t inode);
+  std::uint64_t of(std::uint64_t device, std::uint64_t inode);
 
  private:
   static constexpr std::size_t kMaxNumbers = std::size_t{1} << 20;
 
-  std::map<std::pair<dev_t, ino_t>, std::uint64_t> numbers_;
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> numbers_;
 };
 
 }  // namespace vcp::wasm

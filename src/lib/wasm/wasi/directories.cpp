@@ -1,25 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <dirent.h>
-#include <fcntl.h>
-#include <fmt/format.h>
 
-#include <algorithm>
-#include <cerrno>
 #include <cstddef>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <utility>
 #include <vector>
 
-#include "host.hpp"
+#include "shared_file.hpp"
 #include "tree.hpp"
 #include "vcp/wasm/scratch.hpp"
 #include "wasi.hpp"
 
 namespace vcp::wasm {
-namespace {
 
 void open_tree(Call& call) {
   const Invocation& invocation = call.invocation;
@@ -45,33 +38,11 @@ void open_tree(Call& call) {
   call.wasi.descriptors.emplace_back(wasi::open_directory(call.wasi.files->root(), "/"));
 }
 
-}  // namespace
-
-void open_directories(Call& call) {
-  for (const Directory& directory : call.invocation.directories) {
-    const int host = ::open(directory.path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
-    if (host < 0) {
-      return call.stop(RunStatus::node_error,
-                       fmt::format("this machine cannot open the directory for {}: {}",
-                                   directory.name, std::generic_category().message(errno)));
-    }
-    call.wasi.descriptors.emplace_back(
-        OpenDirectory{.location = Descriptor(host), .name = directory.name});
-  }
-  open_tree(call);
-}
-
 namespace wasi {
 namespace {
 
 /// Limit on the total size of the listings of all open directories: about a million names.
 constexpr std::size_t kMaxListingBytes = std::size_t{64} << 20;
-
-struct Entry {
-  std::string name;
-  uint64_t inode;
-  FileType type;
-};
 
 /// Preview 1's `dirent`, which is followed by the name. The cookie is the offset of the next entry
 /// in the listing.
@@ -92,57 +63,6 @@ std::size_t listing_bytes(const Call& call) {
   return total;
 }
 
-/// Returns the entry's type. Falls back to fstatat on file systems that do not fill in `d_type`.
-FileType type_of(DIR& stream, const dirent& entry) {
-  struct stat status{};
-  if (entry.d_type == DT_UNKNOWN &&
-      fstatat(dirfd(&stream), entry.d_name, &status, AT_SYMLINK_NOFOLLOW) == 0) {
-    return file_type(status.st_mode);
-  }
-  return file_type(DTTOIF(entry.d_type));
-}
-
-/// Collects a directory's entries, enforcing the listing size limit and charging gas for each.
-class Entries {
- public:
-  explicit Entries(Call& call) : call_(call), room_(kMaxListingBytes - listing_bytes(call)) {}
-
-  Errno add(Entry entry) {
-    const std::size_t size = sizeof(EntryHeader) + entry.name.size();
-    if (size > room_) return Errno::out_of_memory;
-    room_ -= size;
-    all.push_back(std::move(entry));
-    if (call_.charge(size)) call_.check_time();
-    return Errno::success;
-  }
-
-  std::vector<Entry> all;
-
- private:
-  Call& call_;
-  std::size_t room_;
-};
-
-/// Reads a host directory and sorts it by name, because the native order differs between machines.
-Errno read_entries(Call& call, const Descriptor& directory, Entries& entries) {
-  struct stat status{};
-  const std::unique_ptr<DIR, int (*)(DIR*)> stream(opendir(path_of(directory).c_str()), closedir);
-  if (stream == nullptr || fstat(directory.get(), &status) != 0) return host_error(call, errno);
-  while (!call.stopped()) {
-    errno = 0;
-    const dirent* entry = readdir(stream.get());
-    if (entry == nullptr && errno != 0) return host_error(call, errno);
-    if (entry == nullptr) break;
-    const Errno error = entries.add({entry->d_name, entry->d_ino, type_of(*stream, *entry)});
-    if (error != Errno::success) return error;
-  }
-  std::ranges::sort(entries.all, {}, &Entry::name);
-  for (Entry& entry : entries.all) {
-    entry.inode = call.wasi.file_numbers.of(status.st_dev, entry.inode);
-  }
-  return Errno::success;
-}
-
 Errno read_entries(Call& call, const TreeNodePtr& directory, Entries& entries) {
   Errno error = entries.add({".", directory->inode, FileType::directory});
   if (error == Errno::success) {
@@ -159,10 +79,10 @@ Errno read_entries(Call& call, const TreeNodePtr& directory, Entries& entries) {
 Errno list(Call& call, OpenDirectory& directory) {
   directory.listing.clear();
   Entries entries(call);
-  const auto read = [&](const auto& location) { return read_entries(call, location, entries); };
-  if (const Errno error = std::visit(read, directory.location); error != Errno::success) {
-    return error;
-  }
+  const auto* node = std::get_if<TreeNodePtr>(&directory.location);
+  const Errno error = node != nullptr ? read_entries(call, *node, entries)
+                                      : shared_file(directory.location).list(call, entries);
+  if (error != Errno::success) return error;
   std::string& listing = directory.listing;
   for (const Entry& entry : entries.all) {
     const EntryHeader head{
@@ -178,6 +98,17 @@ Errno list(Call& call, OpenDirectory& directory) {
 
 }  // namespace
 
+Entries::Entries(Call& call) : call_(call), room_(kMaxListingBytes - listing_bytes(call)) {}
+
+Errno Entries::add(Entry entry) {
+  const std::size_t size = sizeof(EntryHeader) + entry.name.size();
+  if (size > room_) return Errno::out_of_memory;
+  room_ -= size;
+  all.push_back(std::move(entry));
+  if (call_.charge(size)) call_.check_time();
+  return Errno::success;
+}
+
 Errno fd_prestat_get(Call& call, uint32_t fd, uint32_t result) {
   const auto* directory = open_as<OpenDirectory>(call, fd);
   if (directory == nullptr || directory->name.empty()) return Errno::bad_descriptor;
@@ -191,9 +122,8 @@ Errno fd_prestat_dir_name(Call& call, uint32_t fd, uint32_t pointer, uint32_t si
   if (directory == nullptr || directory->name.empty()) return Errno::bad_descriptor;
   const std::string& name = directory->name;
   if (size < name.size()) return Errno::name_too_long;
-  uint8_t* target = call.memory_at(pointer, name.size());
-  if (target == nullptr) return Errno::fault;
-  if (call.charge(name.size())) std::ranges::copy(name, target);
+  if (!call.in_memory(pointer, name.size())) return Errno::fault;
+  if (call.charge(name.size())) call.write(pointer, name);
   return Errno::success;
 }
 
@@ -201,15 +131,14 @@ Errno fd_readdir(Call& call, uint32_t fd, uint32_t pointer, uint32_t size, uint6
                  uint32_t result) {
   auto* directory = open_as<OpenDirectory>(call, fd);
   if (directory == nullptr) return descriptor_error(call, fd, Errno::not_a_directory);
-  uint8_t* target = call.memory_at(pointer, size);
-  if (target == nullptr) return Errno::fault;
+  if (!call.in_memory(pointer, size)) return Errno::fault;
   if (cookie == 0) {
     if (const Errno error = list(call, *directory); error != Errno::success) return error;
   }
   if (cookie > directory->listing.size()) return Errno::invalid;
   const auto part = std::string_view(directory->listing).substr(cookie, size);
   if (!call.charge(part.size())) return Errno::success;
-  std::ranges::copy(part, target);
+  call.write(pointer, part);
   return store_result(call, result, static_cast<uint32_t>(part.size()));
 }
 

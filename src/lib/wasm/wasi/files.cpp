@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstddef>
 #include <expected>
 #include <limits>
@@ -10,14 +8,14 @@
 #include <string_view>
 #include <vector>
 
-#include "host.hpp"
+#include "shared_file.hpp"
 #include "tree.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm::wasi {
 namespace {
 
-constexpr uint64_t kMaxPosition = std::numeric_limits<off_t>::max();
+constexpr uint64_t kMaxPosition = std::numeric_limits<std::int64_t>::max();
 
 /// Returns the error for an operation that requires a regular file, when `fd` is not one.
 Errno not_a_file_error(const Call& call, uint32_t fd, Errno stream_error) {
@@ -33,22 +31,19 @@ std::expected<uint32_t, Errno> read_part(Call& call, const Location& file, uint6
     if (!count) stop_on_file_error(call, count.error());
     return static_cast<uint32_t>(count.value_or(0));
   }
-  const int host = std::get<Descriptor>(file).get();
-  const ssize_t count = pread(host, out.data(), out.size(), static_cast<off_t>(offset));
-  if (count < 0) return std::unexpected(host_error(call, errno));
-  return static_cast<uint32_t>(count);
+  return shared_file(file).read(call, offset, out);
 }
 
-/// Reads from `offset` directly into the program's buffer, until it is full or the file ends.
+/// Reads from `offset` into the program's buffer, until it is full or the file ends.
 std::expected<uint32_t, Errno> fill(Call& call, const OpenFile& file, uint64_t offset,
                                     const IoVector& vector) {
-  char* target = reinterpret_cast<char*>(call.memory_at(vector.pointer, vector.size));
   uint32_t done = 0;
   while (done < vector.size && !call.stopped()) {
-    VCP_TRY_ASSIGN(const auto count,
-                   read_part(call, file.location, offset + done,
-                             {target + done, std::min(vector.size - done, kChunkBytes)}));
+    const std::span<char> buffer =
+        call.buffer_for(vector.pointer + done, std::min(vector.size - done, kChunkBytes));
+    VCP_TRY_ASSIGN(const auto count, read_part(call, file.location, offset + done, buffer));
     if (count == 0) break;
+    call.write(vector.pointer + done, {buffer.data(), count});
     done += count;
     if (call.charge(count)) call.check_time();
   }
@@ -79,10 +74,9 @@ std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64
   uint32_t done = 0;
   for (const IoVector& vector : vectors) {
     if (vector.size > std::numeric_limits<uint32_t>::max() - done) break;
-    const std::string_view bytes(
-        reinterpret_cast<const char*>(call.memory_at(vector.pointer, vector.size)), vector.size);
     for (uint32_t at = 0; at < vector.size && !call.stopped(); at += kChunkBytes) {
-      const std::string_view chunk = bytes.substr(at, kChunkBytes);
+      const std::string_view chunk =
+          call.read(vector.pointer + at, std::min(vector.size - at, kChunkBytes));
       const std::string_view part =
           chunk.substr(0, call.wasi.files->fitting(node, offset + done + at, chunk.size()));
       if (!call.charge(part.size())) break;

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "run/call.hpp"
+#include "call/call.hpp"
 #include "types.hpp"
 
 /// The functions of WASI preview 1, with the names and types from its witx files. Pointers refer to
@@ -24,9 +24,8 @@ inline constexpr uint32_t kChunkBytes = 1 << 20;
 template <class T>
 [[nodiscard]] bool store(const Call& call, uint32_t pointer, const T& value) {
   static_assert(std::has_unique_object_representations_v<T>, "padding would not be deterministic");
-  uint8_t* target = call.memory_at(pointer, sizeof value);
-  if (target == nullptr) return false;
-  std::memcpy(target, &value, sizeof value);
+  if (!call.in_memory(pointer, sizeof value)) return false;
+  call.write(pointer, {reinterpret_cast<const char*>(&value), sizeof value});
   return true;
 }
 
@@ -69,6 +68,9 @@ template <class T>
 
 /// Returns the file or directory that `fd` refers to, or null if it is neither.
 [[nodiscard]] const Location* location_of(const Call& call, uint32_t fd);
+
+/// Returns the current size of the file in bytes.
+[[nodiscard]] uint64_t size_of(const OpenFile& file);
 
 /// Returns true if `location` is in the program's FileTree rather than on the host.
 [[nodiscard]] inline bool in_tree(const Location& location) {

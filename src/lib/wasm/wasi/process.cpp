@@ -42,9 +42,8 @@ Errno store_strings(Call& call, const std::vector<std::string>& strings, uint32_
   if (!call.charge(bytes_of(strings))) return Errno::success;
   for (const std::string& text : strings) {
     const auto size = static_cast<uint32_t>(text.size() + 1);
-    uint8_t* target = call.memory_at(buffer, size);
-    if (target == nullptr || !store(call, pointers, buffer)) return Errno::fault;
-    std::memcpy(target, text.c_str(), size);
+    if (!call.in_memory(buffer, size) || !store(call, pointers, buffer)) return Errno::fault;
+    call.write(buffer, {text.c_str(), size});
     pointers += 4;
     buffer += size;
   }

@@ -56,6 +56,9 @@ class ProgramRandom {
  private:
   static constexpr std::size_t kBlockBytes = 64;
 
+  /// Fills `out` with whole blocks of the stream. Each platform defines this.
+  void key_stream(std::uint32_t first_block, std::span<std::uint8_t> out) const;
+
   Seed seed_;
   std::uint64_t position_ = 0;
 };

@@ -16,16 +16,16 @@ constexpr uint32_t kMaxVectors = 1'024;
 
 /// Appends to standard output or the log. Exceeding the limit stops the call in the case of
 /// standard output, but only drops the middle of the log.
-void append(Call& call, int stream, std::string_view bytes) {
+void append(Call& call, int stream, const IoVector& vector) {
   const CallLimits& limits = call.invocation.limits;
   if (stream == 1) {
-    if (bytes.size() > limits.output_bytes - call.output.size()) {
+    if (vector.size > limits.output_bytes - call.output.size()) {
       return call.stop(RunStatus::output_too_large,
                        "standard output exceeds " + std::to_string(limits.output_bytes) + " bytes");
     }
-    call.output += bytes;
+    call.output += call.read(vector.pointer, vector.size);
   } else {
-    const std::string_view start = call.log.append(bytes);
+    const std::string_view start = call.log.append(call.read(vector.pointer, vector.size));
     if (call.invocation.on_log && !start.empty()) call.invocation.on_log(start);
   }
 }
@@ -35,13 +35,12 @@ void append(Call& call, int stream, std::string_view bytes) {
 bool load_vectors(const Call& call, uint32_t pointer, uint32_t count,
                   std::vector<IoVector>& vectors) {
   const uint32_t taken = std::min(count, kMaxVectors);
-  const uint8_t* source = call.memory_at(pointer, uint64_t{taken} * sizeof(IoVector));
-  if (source == nullptr) return false;
+  const uint32_t bytes = taken * uint32_t{sizeof(IoVector)};
+  if (!call.in_memory(pointer, bytes)) return false;
   vectors.resize(taken);
-  if (taken > 0) std::memcpy(vectors.data(), source, taken * sizeof(IoVector));
-  return std::ranges::all_of(vectors, [&](const IoVector& vector) {
-    return call.memory_at(vector.pointer, vector.size) != nullptr;
-  });
+  if (taken > 0) std::memcpy(vectors.data(), call.read(pointer, bytes).data(), bytes);
+  return std::ranges::all_of(
+      vectors, [&](const IoVector& vector) { return call.in_memory(vector.pointer, vector.size); });
 }
 
 Errno write_output(Call& call, int stream, uint32_t pointer, uint32_t count, uint32_t result) {
@@ -51,8 +50,7 @@ Errno write_output(Call& call, int stream, uint32_t pointer, uint32_t count, uin
   for (const IoVector& vector : vectors) {
     if (vector.size > std::numeric_limits<uint32_t>::max() - written) return Errno::invalid;
     if (!call.charge(vector.size)) return Errno::success;
-    const uint8_t* source = call.memory_at(vector.pointer, vector.size);
-    append(call, stream, {reinterpret_cast<const char*>(source), vector.size});
+    append(call, stream, vector);
     call.check_time();
     if (call.stopped()) return Errno::success;
     written += vector.size;
@@ -67,7 +65,7 @@ Errno read_input(Call& call, uint32_t pointer, uint32_t count, uint32_t result) 
   for (const IoVector& vector : vectors) {
     const auto part = call.invocation.input.substr(call.wasi.input_position).substr(0, vector.size);
     if (!call.charge(part.size())) return Errno::success;
-    part.copy(reinterpret_cast<char*>(call.memory_at(vector.pointer, vector.size)), part.size());
+    call.write(vector.pointer, part);
     call.wasi.input_position += part.size();
     done += static_cast<uint32_t>(part.size());
   }

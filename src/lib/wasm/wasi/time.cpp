@@ -5,7 +5,7 @@
 #include <limits>
 #include <vector>
 
-#include "host.hpp"
+#include "functions.hpp"
 
 namespace vcp::wasm::wasi {
 namespace {
@@ -120,11 +120,14 @@ Errno clock_time_get(Call& call, uint32_t clock, uint64_t, uint32_t result) {
 }
 
 Errno random_get(Call& call, uint32_t buffer, uint32_t size) {
-  uint8_t* target = call.memory_at(buffer, size);
-  if (target == nullptr) return Errno::fault;
+  if (!call.in_memory(buffer, size)) return Errno::fault;
   if (!call.charge(size)) return Errno::success;
-  for (uint64_t done = 0; done < size && !call.stopped(); done += kChunkBytes) {
-    call.wasi.random.fill({target + done, std::min<uint64_t>(kChunkBytes, size - done)});
+  for (uint32_t done = 0; done < size && !call.stopped();) {
+    const uint32_t count = std::min(kChunkBytes, size - done);
+    char* const bytes = call.buffer_for(buffer + done, count).data();
+    call.wasi.random.fill({reinterpret_cast<uint8_t*>(bytes), count});
+    call.write(buffer + done, {bytes, count});
+    done += count;
     call.check_time();
   }
   return Errno::success;
@@ -132,17 +135,18 @@ Errno random_get(Call& call, uint32_t buffer, uint32_t size) {
 
 Errno poll_oneoff(Call& call, uint32_t in, uint32_t out, uint32_t count, uint32_t result) {
   if (count == 0 || count > kMaxSubscriptions) return Errno::invalid;
-  const uint8_t* source = call.memory_at(in, uint64_t{count} * sizeof(Subscription));
-  uint8_t* target = call.memory_at(out, uint64_t{count} * sizeof(Event));
-  if (source == nullptr || target == nullptr) return Errno::fault;
-  if (!call.charge(uint64_t{count} * sizeof(Subscription))) return Errno::success;
+  const uint32_t bytes = count * uint32_t{sizeof(Subscription)};
+  if (!call.in_memory(in, bytes) || !call.in_memory(out, uint64_t{count} * sizeof(Event))) {
+    return Errno::fault;
+  }
+  if (!call.charge(bytes)) return Errno::success;
   std::vector<Subscription> subscriptions(count);
-  std::memcpy(subscriptions.data(), source, count * sizeof(Subscription));
+  std::memcpy(subscriptions.data(), call.read(in, bytes).data(), bytes);
   std::vector<Event> events;
   if (const Errno error = find_events(call, subscriptions, events); error != Errno::success) {
     return error;
   }
-  std::memcpy(target, events.data(), events.size() * sizeof(Event));
+  call.write(out, {reinterpret_cast<const char*>(events.data()), events.size() * sizeof(Event)});
   return store_result(call, result, static_cast<uint32_t>(events.size()));
 }
 

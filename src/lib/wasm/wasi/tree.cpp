@@ -143,18 +143,12 @@ std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
   return open_directory(place.node);
 }
 
-Errno read_link_in_tree(Call& call, uint32_t fd, uint32_t pointer, uint32_t size, uint32_t buffer,
-                        uint32_t room, uint32_t result) {
-  const auto place = find_in_tree(call, fd, FileTree::LastLink::keep, pointer, size);
-  if (!place) return place.error();
-  if (!place->node) return Errno::no_such_file;
-  if (!place->node->is(FileType::link)) return Errno::invalid;
-  uint8_t* target = call.memory_at(buffer, room);
-  if (target == nullptr) return Errno::fault;
-  const auto part = std::string_view(place->node->target).substr(0, room);
-  if (!call.charge(part.size())) return Errno::success;
-  std::ranges::copy(part, target);
-  return store_result(call, result, static_cast<uint32_t>(part.size()));
+std::expected<std::string, Errno> link_target_in_tree(Call& call, uint32_t fd, uint32_t pointer,
+                                                      uint32_t size) {
+  VCP_TRY_ASSIGN(const auto place, find_in_tree(call, fd, FileTree::LastLink::keep, pointer, size));
+  if (!place.node) return std::unexpected(Errno::no_such_file);
+  if (!place.node->is(FileType::link)) return std::unexpected(Errno::invalid);
+  return place.node->target;
 }
 
 Errno fd_filestat_set_times(Call& call, uint32_t fd, uint64_t accessed, uint64_t modified,

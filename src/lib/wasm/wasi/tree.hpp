@@ -42,8 +42,9 @@ struct OpenOptions {
                                                                    const FileTree::Place& place,
                                                                    const OpenOptions& how);
 
-[[nodiscard]] Errno read_link_in_tree(Call& call, uint32_t fd, uint32_t pointer, uint32_t size,
-                                      uint32_t buffer, uint32_t room, uint32_t result);
+[[nodiscard]] std::expected<std::string, Errno> link_target_in_tree(Call& call, uint32_t fd,
+                                                                    uint32_t pointer,
+                                                                    uint32_t size);
 
 /// Returns the tree for modification, after setting its time to the program's clock.
 [[nodiscard]] FileTree& mutable_tree(Call& call);

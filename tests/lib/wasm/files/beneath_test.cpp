@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "files/beneath.hpp"
+#include "host/beneath.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

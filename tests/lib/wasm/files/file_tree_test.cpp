@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "files/descriptor.hpp"
+#include "host/descriptor.hpp"
 #include "lib/wasm/data_directory.hpp"
 #include "vcp/base/random.hpp"
 

@@ -11,7 +11,7 @@
 #include <chrono>
 #include <thread>
 
-#include "files/descriptor.hpp"
+#include "host/descriptor.hpp"
 #include "lib/wasm/data_directory.hpp"
 #include "lib/wasm/sandbox.hpp"
 

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "files/storage.hpp"
 #include "lib/wasm/data_directory.hpp"
 #include "lib/wasm/sandbox.hpp"
-#include "run/storage.hpp"
 
 namespace vcp::wasm {
 namespace {

@@ -98,10 +98,30 @@ bool is_same_outcome(std::string_view binary, const Outcome& expected, const Out
           is_same_access(binary, expected.detail, actual.detail));
 }
 
+/// Compares everything but the words of a trap, which in a browser are the browser's.
+AssertionResult agrees_in_browsers(const Observation& wanted, Observation actual) {
+  // A run that has exceeded the oracle's stack or gas may have come further, or less far.
+  const RunStatus status = wanted.outcome.status;
+  const bool is_cut_short = status == RunStatus::out_of_gas || status == RunStatus::stack_overflow;
+  actual.outcome.detail = wanted.outcome.detail;
+  if (!is_same_outcome({}, wanted.outcome, actual.outcome)) {
+    return AssertionFailure() << fmt::format("the browser variant gives {} instead of {}",
+                                             describe_outcome(actual.outcome),
+                                             describe_outcome(wanted.outcome));
+  }
+  if (!is_cut_short && wanted.results != actual.results) {
+    return AssertionFailure() << fmt::format("the browser variant returns {} instead of {}",
+                                             fmt::join(actual.results, ", "),
+                                             fmt::join(wanted.results, ", "));
+  }
+  if (wanted.memory.empty() || wanted.memory == actual.memory) return AssertionSuccess();
+  return AssertionFailure() << "the browser variant leaves another memory";
+}
+
 }  // namespace
 
 Comparison::Comparison(const std::string& binary, std::uint64_t gas)
-    : oracle_(binary), module_(compile_once(binary)), gas_(gas) {}
+    : oracle_(binary), browser_(binary), module_(compile_once(binary)), gas_(gas) {}
 
 AssertionResult Comparison::agrees(std::span<const Step> steps) const {
   const Observation ample = expected(steps);
@@ -152,7 +172,7 @@ AssertionResult Comparison::agrees_at(std::span<const Step> steps, std::uint64_t
   const bool same_calls_return = wanted.results.size() == actual.results.size() ||
                                  wanted.outcome.status == RunStatus::out_of_gas;
   if (same_calls_return && is_same_outcome(oracle_.binary(), wanted.outcome, actual.outcome)) {
-    return AssertionSuccess();
+    return agrees_in_browsers(wanted, browser_.run(steps, gas)) << " with a limit of " << gas;
   }
   return AssertionFailure() << fmt::format(
              "{} with a limit of {}\n  oracle: {} of {} calls return; {}\n  sandbox: {} return; {}",

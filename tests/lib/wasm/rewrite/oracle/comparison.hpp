@@ -8,13 +8,14 @@
 #include <span>
 #include <string>
 
+#include "browser_variant.hpp"
 #include "oracle.hpp"
 #include "vcp/wasm/engine.hpp"
 
 namespace vcp::wasm {
 
 /// Compares the sandbox with the oracle on one module without imports: results, memory, gas, and
-/// traps with their messages.
+/// traps with their messages. Each comparison also covers the pass's variant for browsers.
 class Comparison {
  public:
   /// Compiles the module for both. No run gets more than `gas`.
@@ -43,6 +44,7 @@ class Comparison {
                                                           const std::string& expected) const;
 
   Oracle oracle_;
+  BrowserVariant browser_;
   std::shared_ptr<const CompiledModule> module_;
   std::uint64_t gas_;
 };

@@ -11,7 +11,8 @@
 #include <utility>
 
 #include "preparation.hpp"
-#include "run/call.hpp"
+#include "run/imports.hpp"
+#include "run/wasmtime_call.hpp"
 #include "vcp/base/text/utf8_text.hpp"
 #include "vcp/wasm/module_info.hpp"
 #include "wasi/wasi.hpp"
@@ -69,7 +70,8 @@ std::string reason_for_trap(wasmtime_trap_code_t code) {
 class Oracle::Instance {
  public:
   /// `host` is the store's data, which the functions of `linker` receive.
-  Instance(const Oracle& oracle, std::uint64_t gas, const wasmtime_linker_t& linker, Call* host)
+  Instance(const Oracle& oracle, std::uint64_t gas, const wasmtime_linker_t& linker,
+           WasmtimeCall* host)
       : oracle_(oracle),
         gas_(gas),
         store_(wasmtime_store_new(oracle_engine(), host, nullptr)),
@@ -93,7 +95,7 @@ class Oracle::Instance {
     wasm_trap_t* trap = nullptr;
     ErrorPtr error(
         wasmtime_func_call_unchecked(context_, &function, values.data(), values.size(), &trap));
-    const auto* host = static_cast<const Call*>(wasmtime_context_get_data(context_));
+    const auto* host = static_cast<const WasmtimeCall*>(wasmtime_context_get_data(context_));
     if (host != nullptr && host->stopped()) return std::nullopt;  // as after `proc_exit`
     throw_if_failed(error.release());
     trap_.reset(trap);
@@ -188,10 +190,10 @@ Observation Oracle::run(std::span<const Step> steps, std::uint64_t gas) const {
 Outcome Oracle::run_command(const Invocation& invocation) const {
   Program program;
   program.runtime = std::make_shared<Runtime>();
-  Call host(program, invocation);
-  open_directories(host);
+  WasmtimeCall host(program, invocation);
+  open_tree(host);
   const LinkerPtr linker(wasmtime_linker_new(oracle_engine()));
-  define_wasi(*linker);
+  define_imports(*linker);
   Instance instance(*this, invocation.limits.gas, *linker, &host);
   // The memory never moves. The host does not see it grow, and trusts the program's pointers.
   host.memory.base = instance.memory().data();

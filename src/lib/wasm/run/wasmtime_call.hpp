@@ -1,44 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <exception>
-#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
 
+#include "call/call.hpp"
 #include "compile/engine_state.hpp"
-#include "vcp/base/kept_log.hpp"
-#include "vcp/wasm/invocation.hpp"
-#include "wasi/state.hpp"
 #include "wasmtime_api.hpp"
 
 namespace vcp::wasm {
 
-/// The limits and state of one running call. Wasmtime's callbacks reach it through the store's data
-/// pointer. Not thread-safe.
-class Call {
+/// A call on Wasmtime, whose callbacks reach it through the store's data pointer.
+class WasmtimeCall final : public Call {
  public:
   using Clock = std::chrono::steady_clock;
 
-  Call(const Program& program, const Invocation& invocation);
-
-  /// Ends the call when the host function that is running returns. Only the first reason is kept.
-  void stop(RunStatus status, std::string detail);
-  [[nodiscard]] bool stopped() const { return stop_status_.has_value(); }
+  WasmtimeCall(const Program& program, const Invocation& invocation);
 
   /// Stops the call if it has timed out, was cancelled, holds too many exceptions or ran out of
-  /// host memory. Called after an interruption, and periodically by long-running host functions.
-  void check_time();
+  /// host memory. It is also called after an interruption.
+  void check_time() override;
 
-  /// Returns the maximum gas that the call may use.
-  [[nodiscard]] std::uint64_t gas_limit() const { return gas_limit_; }
-
-  /// Charges gas for work done by the host. If the gas runs out, stops the call and returns false.
-  [[nodiscard]] bool charge(std::uint64_t gas);
+  /// Stops the call because the machine's stack has filled up before the counted depth was reached.
+  void stop_on_full_stack(std::string detail);
 
   [[nodiscard]] const Counters& counters() const { return *counters_; }
 
@@ -46,14 +34,14 @@ class Call {
   /// bounds. The result is valid only until the program resumes, because its memory may grow.
   [[nodiscard]] std::uint8_t* memory_at(std::uint32_t pointer, std::uint64_t size) const;
 
-  const Invocation& invocation;
-  MemoryUse memory;
-  WasiState wasi;
-  std::string output;
-  LogBuffer log;
+  [[nodiscard]] bool in_memory(std::uint32_t pointer, std::uint64_t size) const override;
+  [[nodiscard]] std::string_view read(std::uint32_t pointer, std::uint32_t size) const override;
+  void write(std::uint32_t pointer, std::string_view bytes) const override;
+  [[nodiscard]] std::span<char> buffer_for(std::uint32_t pointer,
+                                           std::uint32_t size) const override;
+  [[nodiscard]] Outcome finish() override;
 
-  [[nodiscard]] const std::optional<RunStatus>& stop_status() const { return stop_status_; }
-  [[nodiscard]] std::string& stop_detail() { return stop_detail_; }
+  MemoryUse memory;
 
  private:
   struct Interrupt {
@@ -61,20 +49,20 @@ class Call {
     void operator()() const { counters->interrupt(); }
   };
 
-  std::uint64_t gas_limit_;
+  std::uint64_t& gas_used() override { return counters_->gas_used; }
+
   Clock::time_point deadline_;
   CounterPool::Pointer counters_;
   Watchdog::Watch watch_;
   std::stop_callback<Interrupt> on_cancel_;
-  std::optional<RunStatus> stop_status_;
-  std::string stop_detail_;
 };
 
 /// Runs `body` on the call that `caller` belongs to. Catches exceptions, which must not unwind
 /// through Wasmtime's frames, and traps if the call was stopped, so the program does not resume.
 template <class Body>
 wasm_trap_t* enter_host(wasmtime_caller_t* caller, const Body& body) noexcept {
-  auto* call = static_cast<Call*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
+  auto* call =
+      static_cast<WasmtimeCall*>(wasmtime_context_get_data(wasmtime_caller_context(caller)));
   try {
     body(*call);
   } catch (const std::exception& error) {

@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage.hpp"
 
-#include <fcntl.h>
-#include <fmt/format.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
-#include <atomic>
-#include <chrono>
 
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/files.hpp"
@@ -19,16 +13,6 @@ namespace {
 constexpr std::array<char, Storage::kBlockBytes> kZeros{};
 
 }  // namespace
-
-Result<std::shared_ptr<Storage>> Storage::create(const std::filesystem::path& directory) {
-  static std::atomic<std::uint64_t> created = 0;
-  const std::filesystem::path path =
-      directory / fmt::format(".written-{}-{}-{}", ::getpid(), ++created,
-                              std::chrono::steady_clock::now().time_since_epoch().count());
-  VCP_TRY_ASSIGN(auto file, File::open(path, O_RDWR | O_CREAT | O_EXCL));
-  ::unlink(path.c_str());
-  return std::shared_ptr<Storage>(new Storage(std::move(file)));
-}
 
 Result<std::uint32_t> Storage::take_block() {
   if (discarded_.empty() && free_.empty()) return blocks_++;
@@ -42,11 +26,11 @@ Result<std::uint32_t> Storage::take_block() {
 Result<> Storage::read(std::uint64_t offset, std::span<char> out) const {
   const std::size_t stored = std::min<std::uint64_t>(out.size(), end_ - std::min(offset, end_));
   std::ranges::fill(out.subspan(stored), '\0');
-  return file_.read_at(offset, out.first(stored));
+  return file_->read_at(offset, out.first(stored));
 }
 
 Result<> Storage::write(std::uint64_t offset, std::string_view bytes) {
-  VCP_TRY(file_.write_at(offset, bytes));
+  VCP_TRY(file_->write_at(offset, bytes));
   end_ = std::max<std::uint64_t>(end_, offset + bytes.size());
   return {};
 }
@@ -57,7 +41,7 @@ Result<> Storage::clear(std::uint64_t offset, std::uint64_t size) {
 }
 
 bool Storage::punch_hole(std::uint64_t offset, std::uint64_t size) {
-  can_punch_holes_ = can_punch_holes_ && file_.punch_hole(offset, size).has_value();
+  can_punch_holes_ = can_punch_holes_ && file_->punch_hole(offset, size);
   return can_punch_holes_;
 }
 

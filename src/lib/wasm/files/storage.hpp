@@ -11,17 +11,26 @@
 #include <vector>
 
 #include "vcp/base/result.hpp"
-#include "vcp/base/system/file.hpp"
 
 namespace vcp::wasm {
 
-/// Disk space for the contents of many files, allocated in blocks from one unlinked host file,
-/// which disappears however the process ends. Not thread-safe while any file is being modified.
+/// The one sparse file that holds the blocks of a Storage. Its functions are those of vcp::File.
+class BackingFile {
+ public:
+  virtual ~BackingFile() = default;
+  [[nodiscard]] virtual Result<> read_at(std::uint64_t offset, std::span<char> out) const = 0;
+  [[nodiscard]] virtual Result<> write_at(std::uint64_t offset, std::string_view bytes) = 0;
+  [[nodiscard]] virtual bool punch_hole(std::uint64_t offset, std::uint64_t size) = 0;
+};
+
+/// Space for the contents of many files, allocated in blocks. Not thread-safe while any file is
+/// being modified.
 class Storage {
  public:
   static constexpr std::uint64_t kBlockBytes = std::uint64_t{64} << 10;
 
-  /// Creates a storage whose backing file is in `directory`.
+  /// Creates a storage. Each platform defines this: a node uses an unlinked file in `directory`,
+  /// which disappears however the process ends, and a browser uses memory.
   [[nodiscard]] static Result<std::shared_ptr<Storage>> create(
       const std::filesystem::path& directory);
 
@@ -34,7 +43,7 @@ class Storage {
 
  private:
   friend class StoredFile;
-  explicit Storage(File file) : file_(std::move(file)) {}
+  explicit Storage(std::unique_ptr<BackingFile> file) : file_(std::move(file)) {}
 
   /// Allocates a zero-filled block and returns its index.
   [[nodiscard]] Result<std::uint32_t> take_block();
@@ -49,7 +58,7 @@ class Storage {
   /// Returns whether the range has become a hole. After one failure, there are no more attempts.
   [[nodiscard]] bool punch_hole(std::uint64_t offset, std::uint64_t size);
 
-  File file_;
+  std::unique_ptr<BackingFile> file_;
   std::uint64_t end_ = 0;  // the size of the file, whose last block may be incomplete
   bool can_punch_holes_ = true;
   std::uint32_t blocks_ = 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "counter_code.hpp"
+#include "wasmtime_code.hpp"
 
 #include <array>
 #include <utility>
@@ -17,68 +17,47 @@ constexpr std::size_t kDiscarded = offsetof(Counters, discarded);
 
 }  // namespace
 
-CounterCode::CounterCode(CodeWriter& code, std::uint32_t memory)
-    : code_(code),
-      memory_(memory),
-      gas_(code.add_local(ValueType::i64)),
-      depth_(code.add_local(ValueType::i32)),
-      length_(code.add_local(ValueType::i32)) {}
-
-void CounterCode::load_and_check_gas() {
+void WasmtimeCode::load_and_check_gas() {
   load(op::i64_load, kGasUsed);
   code_.tee(gas_);
   load(op::i64_load, kGasLimit);
   trap_if(op::i64_ge_u);
 }
 
-void CounterCode::load_gas() {
+void WasmtimeCode::load_gas() {
   load(op::i64_load, kGasUsed);
   code_.set(gas_);
 }
 
-void CounterCode::save_gas(std::uint64_t pending) {
+void WasmtimeCode::save_gas(std::uint64_t pending) {
   push_address();
   push_gas(pending);
   access(op::i64_store, kGasUsed);
 }
 
-void CounterCode::add_gas(std::int64_t amount) {
-  code_.get(gas_);
-  code_.with_signed(op::i64_const, amount);
-  code_.byte(op::i64_add);
-  code_.set(gas_);
-}
-
-void CounterCode::add_length_to_gas() {
-  code_.tee(length_);
-  code_.get(length_);
-  code_.byte(op::i64_extend_i32_u);
-  code_.get(gas_);
-  code_.byte(op::i64_add);
-  code_.set(gas_);
-}
-
-// The store has a second purpose. Without it Cranelift would assume that this memory does not
+// Without the store, Cranelift would assume that this memory does not
 // change within a loop, and would never load the limit again.
-void CounterCode::save_and_check_gas(std::uint64_t pending) {
+void WasmtimeCode::check_gas(std::uint64_t pending) { save_and_check_gas(pending); }
+
+void WasmtimeCode::save_and_check_gas(std::uint64_t pending) {
   save_gas(pending);
   push_gas(pending);
   load(op::i64_load, kGasLimit);
   trap_if(op::i64_gt_u);
 }
 
-void CounterCode::check_stop() {
+void WasmtimeCode::check_stop() {
   load(op::i64_load, kGasLimit);
   trap_if(op::i64_eqz);
 }
 
-void CounterCode::check_depth() {
+void WasmtimeCode::check_depth() {
   load(op::i32_load, kDepth);
   code_.with_signed(op::i32_const, kMaxCallDepth);
   trap_if(op::i32_ge_u);
 }
 
-void CounterCode::check_and_raise_depth() {
+void WasmtimeCode::check_and_raise_depth() {
   push_address();
   load(op::i32_load, kDepth);
   code_.with_signed(op::i32_const, 1);
@@ -91,7 +70,7 @@ void CounterCode::check_and_raise_depth() {
 }
 
 // Loading the depth again is cheaper than keeping the local alive across the function's calls.
-void CounterCode::lower_depth() {
+void WasmtimeCode::lower_depth() {
   push_address();
   load(op::i32_load, kDepth);
   code_.with_signed(op::i32_const, -1);
@@ -101,7 +80,7 @@ void CounterCode::lower_depth() {
 
 // After an exception the saved count is right, and after a branch the local is. The other one is
 // older, and gas only grows, so the larger of the two is right in both cases.
-void CounterCode::recover_from_exception() {
+void WasmtimeCode::recover_from_exception() {
   load(op::i64_load, kGasUsed);
   code_.get(gas_);
   load(op::i64_load, kGasUsed);
@@ -115,13 +94,15 @@ void CounterCode::recover_from_exception() {
   access(op::i32_store, kDepth);
 }
 
-void CounterCode::mark_program_trap() {
+void WasmtimeCode::mark_program_trap(const Instruction&) {
   push_address();
   code_.with_signed(op::i32_const, 1);
   access(op::i32_store, kProgramTrapped);
 }
 
-void CounterCode::use(std::uint32_t local, std::size_t slot) {
+void WasmtimeCode::write(const Instruction&, std::string_view encoding) { code_.copy(encoding); }
+
+void WasmtimeCode::use(std::uint32_t local, std::size_t slot) {
   const ValueType type = code_.local_type(local);
   if (type == ValueType::funcref || type == ValueType::exnref) return;
   push_address();
@@ -135,34 +116,27 @@ void CounterCode::use(std::uint32_t local, std::size_t slot) {
   name_member(kDiscarded + slot * sizeof(Counters::discarded[0]));
 }
 
-void CounterCode::push_gas(std::uint64_t pending) {
-  code_.get(gas_);
-  if (pending == 0) return;
-  code_.with_signed(op::i64_const, static_cast<std::int64_t>(pending));
-  code_.byte(op::i64_add);
-}
+void WasmtimeCode::push_address() { code_.with_signed(op::i32_const, 0); }
 
-void CounterCode::push_address() { code_.with_signed(op::i32_const, 0); }
-
-void CounterCode::access(unsigned opcode, std::size_t member) {
+void WasmtimeCode::access(unsigned opcode, std::size_t member) {
   code_.byte(opcode);
   name_member(member);
 }
 
-void CounterCode::name_member(std::size_t member) {
+void WasmtimeCode::name_member(std::size_t member) {
   constexpr unsigned kHasMemoryIndex = 0x40;
   code_.byte(kHasMemoryIndex);
   code_.number(memory_);
   code_.number(member);
 }
 
-void CounterCode::load(unsigned opcode, std::size_t member) {
+void WasmtimeCode::load(unsigned opcode, std::size_t member) {
   push_address();
   access(opcode, member);
 }
 
 // A check that called the host and could return would force the values of a loop onto the stack.
-void CounterCode::trap_if(unsigned comparison) {
+void WasmtimeCode::trap_if(unsigned comparison) {
   code_.byte(comparison);
   code_.byte(op::if_then);
   code_.byte(kEmptyBlock);

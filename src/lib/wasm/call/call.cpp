@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "call.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "files/file_tree.hpp"
+#include "rewrite/counters.hpp"
+
+namespace vcp::wasm {
+namespace {
+
+/// Low enough that the count cannot overflow between two checks.
+constexpr std::uint64_t kMaxGas = std::uint64_t{1} << 62;
+
+}  // namespace
+
+Call::Call(const Invocation& call)
+    : invocation(call),
+      wasi(call.seed),
+      log(call.limits.log_bytes),
+      gas_limit_(std::min(call.limits.gas, kMaxGas)) {
+  wasi.clock.advance_to(call.clock_ns);
+}
+
+void Call::stop(RunStatus status, std::string detail) {
+  if (stopped()) return;
+  stop_status_ = status;
+  stop_detail_ = std::move(detail);
+}
+
+void Call::stop_on_trap(TrapKind kind, bool is_over_memory_limit, std::string description) {
+  // The module does not save its count before an instruction that the processor may refuse.
+  gas_exact_ = kind == TrapKind::unreachable || kind == TrapKind::uncaught_exception;
+  // Programs typically end in one of the first three ways after a failed allocation.
+  if (!is_over_memory_limit || kind == TrapKind::other) {
+    return stop(RunStatus::trap, std::move(description));
+  }
+  stop(RunStatus::out_of_memory,
+       fmt::format("{}, after the program hit its memory limit of {} bytes", description,
+                   invocation.limits.memory_bytes));
+}
+
+void Call::stop_on_failed_check(std::string_view place) {
+  if (gas_used() >= gas_limit_) return stop(RunStatus::out_of_gas, {});
+  gas_exact_ = false;
+  stop(RunStatus::stack_overflow,
+       fmt::format("call stack exhausted{}: calls may nest {} deep", place, kMaxCallDepth));
+}
+
+bool Call::charge(std::uint64_t gas) {
+  std::uint64_t& used = gas_used();
+  const bool enough = used <= gas_limit_ && gas <= gas_limit_ - used;
+  used = enough ? used + gas : gas_limit_ + 1;
+  if (!enough) stop(RunStatus::out_of_gas, {});
+  return enough;
+}
+
+Outcome Call::finish() {
+  Outcome outcome;
+  outcome.status = stop_status_.value_or(RunStatus::ok);
+  outcome.detail = std::move(stop_detail_);
+  settle_gas(outcome);
+  outcome.exit_code = wasi.exit_code;
+  outcome.clock_ns = wasi.clock.elapsed_ns();
+  if (outcome.status == RunStatus::exit_code) {
+    outcome.detail = fmt::format("the program exited with code {}", outcome.exit_code);
+  }
+  take_files(outcome);
+  if (outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code) {
+    outcome.output = std::move(output);
+  }
+  KeptLog kept = std::move(log).take();
+  outcome.log = std::move(kept.text);
+  outcome.log_truncated = kept.omitted > 0;
+  outcome.log_cut_at = kept.cut_at;
+  outcome.log_omitted = kept.omitted;
+  return outcome;
+}
+
+/// Collects the files in the output directory, if there is one and the program exited normally.
+void Call::take_files(Outcome& outcome) {
+  const bool ended = outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code;
+  if (!ended || !invocation.output_directory || !wasi.files) return;
+  auto written = wasi.files->written();
+  if (written) {
+    outcome.files = std::make_shared<const OutputFiles>(std::move(*written));
+  } else {
+    const bool is_too_large = written.error().code == Code::too_large;
+    outcome.status = is_too_large ? RunStatus::output_too_large : RunStatus::node_error;
+    outcome.detail = std::move(written.error().message);
+  }
+}
+
+/// Computes the gas used. The module checks the limit only at some instructions, so a count above
+/// it means out of gas, however the program ended. If the count is not exact, the whole limit is
+/// charged.
+void Call::settle_gas(Outcome& outcome) {
+  const std::uint64_t limit = gas_limit();
+  const bool is_over = gas_used() > limit;
+  outcome.gas_used = !gas_exact_ || is_over ? limit : gas_used();
+  const bool ended_by_program =
+      outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code ||
+      outcome.status == RunStatus::trap || outcome.status == RunStatus::out_of_memory;
+  if (outcome.status == RunStatus::out_of_gas || (is_over && gas_exact_ && ended_by_program)) {
+    outcome.status = RunStatus::out_of_gas;
+    outcome.detail = fmt::format("the gas limit of {} is used up", limit);
+    outcome.gas_used = limit;
+  }
+}
+
+}  // namespace vcp::wasm

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "engine_code.hpp"
+
+namespace vcp::wasm {
+
+/// Keeps the Counters in a second memory, so that another thread can stop the program by lowering
+/// the limit.
+class WasmtimeCode final : public EngineCode {
+ public:
+  /// `memory` is the index of the memory that holds the counters.
+  WasmtimeCode(CodeWriter& code, std::uint32_t memory) : EngineCode(code), memory_(memory) {}
+
+  void load_and_check_gas() override;
+  void load_gas() override;
+  void save_gas(std::uint64_t pending) override;
+  void check_gas(std::uint64_t pending) override;
+  void save_and_check_gas(std::uint64_t pending) override;
+  void check_stop() override;
+  void check_depth() override;
+  void check_and_raise_depth() override;
+  void lower_depth() override;
+  void recover_from_exception() override;
+  void mark_program_trap(const Instruction& instruction) override;
+  void write(const Instruction& instruction, std::string_view encoding) override;
+
+  /// Makes the engine compute the value of a local here instead of later. Locals that are used
+  /// together need different slots, below kMaxLoopInvariants.
+  void use(std::uint32_t local, std::size_t slot);
+
+ private:
+  void push_address();
+  void access(unsigned opcode, std::size_t member);
+  void name_member(std::size_t member);
+  void load(unsigned opcode, std::size_t member);
+  void trap_if(unsigned comparison);
+
+  std::uint32_t memory_;
+};
+
+}  // namespace vcp::wasm
