@@ -32,9 +32,9 @@ std::span<const std::string_view> names_of(RunStatus) { return kRunStatusNames; 
 std::string_view to_string(RunStatus status) { return kRunStatusNames[std::to_underlying(status)]; }
 
 std::optional<RunStatus> parse_run_status(std::string_view text) {
-  const auto* const found = std::ranges::find(kRunStatusNames, text);
-  if (found == kRunStatusNames.end()) return std::nullopt;
-  return static_cast<RunStatus>(found - kRunStatusNames.begin());
+  const auto index = std::ranges::find(kRunStatusNames, text) - kRunStatusNames.begin();
+  if (index == std::ssize(kRunStatusNames)) return std::nullopt;
+  return static_cast<RunStatus>(index);
 }
 
 bool is_deterministic(RunStatus outcome) {

@@ -3,6 +3,7 @@ find_package(Wasmtime REQUIRED)
 
 vcp_module(
   wasm
+  EXCLUDES "^/browser/"
   LINKS base
   PRIVATE PkgConfig::SODIUM Wasmtime::Wasmtime spdlog::spdlog)
 target_compile_definitions(vcp_wasm PRIVATE VCP_WASMTIME_VERSION="${Wasmtime_VERSION}"
@@ -19,3 +20,5 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   set_source_files_properties(matrix/kernels/avx512.cpp
                               PROPERTIES COMPILE_OPTIONS "${kernel_options};-mavx512f")
 endif()
+
+add_subdirectory(browser)
