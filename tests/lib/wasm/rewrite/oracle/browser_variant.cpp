@@ -29,7 +29,11 @@ wasm_engine_t* browser_like_engine() {
     wasmtime_config_wasm_relaxed_simd_deterministic_set(config, !has_fused_multiply_add());
     wasmtime_config_wasm_exceptions_set(config, true);
     wasmtime_config_wasm_multi_memory_set(config, false);
-    // Compiling is most of the time of the tests.
+    // Compiling is most of the time of the tests. Unoptimised frames need more than the oracle's
+    // stack.
+    constexpr std::size_t kStackBytes = std::size_t{4} << 20;
+    wasmtime_config_max_wasm_stack_set(config, kStackBytes);
+    wasmtime_config_async_stack_size_set(config, kStackBytes);
     wasmtime_config_cranelift_opt_level_set(config, WASMTIME_OPT_LEVEL_NONE);
 #ifdef WASMTIME_FEATURE_PARALLEL_COMPILATION
     wasmtime_config_parallel_compilation_set(config,
@@ -96,9 +100,8 @@ class BrowserVariant::Instance {
     const auto mark = static_cast<AddedTrap>(get(AddedGlobal::trap).i32);
     wasmtime_trap_code_t code = 0;
     const bool has_code = trap_ != nullptr && wasmtime_trap_code(trap_.get(), &code);
-    if (mark == AddedTrap::growth_refused || mark == AddedTrap::many_throws) {
-      return {RunStatus::handed_back, 0};
-    }
+    if (mark == AddedTrap::growth_refused) return {RunStatus::node_error, 0};
+    if (mark == AddedTrap::many_throws) return {RunStatus::handed_back, 0};
     if (mark == AddedTrap::failed_check && used >= gas_) return {RunStatus::out_of_gas, gas_};
     if (mark == AddedTrap::failed_check ||
         (has_code && code == WASMTIME_TRAP_CODE_STACK_OVERFLOW)) {

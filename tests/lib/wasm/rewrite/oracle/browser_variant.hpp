@@ -17,8 +17,8 @@ class BrowserVariant {
   /// Compiles a valid module without imports. Throws if the rewritten one is invalid.
   explicit BrowserVariant(std::string_view binary);
 
-  /// Works like Oracle::run, but gives no details. The status is `handed_back` if the added code
-  /// has given up.
+  /// Works like Oracle::run, but gives no details. The status is `handed_back` after too many
+  /// exceptions, and `node_error` if the engine has refused growth.
   [[nodiscard]] Observation run(std::span<const Step> steps, std::uint64_t gas) const;
 
  private:

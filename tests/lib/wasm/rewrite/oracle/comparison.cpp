@@ -100,6 +100,8 @@ bool is_same_outcome(std::string_view binary, const Outcome& expected, const Out
 
 /// Compares everything but the words of a trap, which in a browser are the browser's.
 AssertionResult agrees_in_browsers(const Observation& wanted, Observation actual) {
+  // A browser gives no result for a program that throws very often.
+  if (actual.outcome.status == RunStatus::handed_back) return AssertionSuccess();
   // A run that has exceeded the oracle's stack or gas may have come further, or less far.
   const RunStatus status = wanted.outcome.status;
   const bool is_cut_short = status == RunStatus::out_of_gas || status == RunStatus::stack_overflow;
