@@ -38,6 +38,19 @@ bool resize_reserved(MemoryPool::Slot& slot, std::size_t bytes) {
   return true;
 }
 
+/// Zeroes a reserved slot from the address `from` on, and frees those pages.
+bool discard(const MemoryPool::Slot& slot, std::size_t from) {
+  return from == slot.accessible ||
+         madvise(slot.base + from, slot.accessible - from, MADV_DONTNEED) == 0;
+}
+
+/// Zeroes a reserved slot, which removes its image. Returns false on failure.
+bool clear_slot(MemoryPool::Slot& slot) {
+  if (std::exchange(slot.image_id, 0) == 0) return discard(slot, 0);
+  return mmap(slot.base, slot.accessible, PROT_READ | PROT_WRITE,
+              MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS, -1, 0) != MAP_FAILED;
+}
+
 /// Returns the size to map. Even an empty memory needs an address.
 std::size_t mapped_bytes(std::size_t accessible) { return std::max<std::size_t>(accessible, 1); }
 
@@ -123,16 +136,15 @@ wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t mi
     *out = {current_use->counters, get_counters, grow_counters, nullptr};
     return nullptr;
   }
-  const MemoryPool::Slot slot = pool->acquire(minimum);
-  auto memory =
-      slot.base == nullptr ? nullptr : std::make_unique<LinearMemory>(pool, current_use, slot);
   // The exception heap begins empty, so only the program's memory can take the image.
   VCP_CHECK(current_use->size == 0);
-  if (memory != nullptr && minimum > 0) memory->image = current_use->image;
-  if (memory == nullptr || (memory->image != nullptr && !memory->image->place(slot.base))) {
+  const MemoryImage* image = minimum > 0 ? current_use->image : nullptr;
+  const MemoryPool::Slot slot = pool->acquire(minimum, image);
+  if (slot.base == nullptr) {
     current_use->host_failed = true;
     return wasmtime_error_new("the system cannot provide memory");
   }
+  auto memory = std::make_unique<LinearMemory>(pool, current_use, slot, image);
   // The engine creates the program's memory after the exception heap, and before any code runs.
   if (current_use->image != nullptr) current_use->program_memory = memory.get();
   memory->publish();
@@ -158,24 +170,38 @@ void MemoryPool::install(wasm_config_t& config) {
   wasmtime_config_host_memory_creator_set(&config, &creator);
 }
 
-MemoryPool::Slot MemoryPool::acquire(std::size_t bytes) {
+MemoryPool::Slot MemoryPool::acquire(std::size_t bytes, const MemoryImage* image) {
   Slot slot;
-  if (layout_ == MemoryLayout::compact) return grow(slot, bytes) ? slot : Slot{};
-  {
-    const std::lock_guard lock(mutex_);
-    if (!free_.empty()) {
-      slot = free_.back();
-      free_.pop_back();
-    }
+  if (layout_ == MemoryLayout::compact) {
+    // Its image is copied, which cannot fail.
+    return grow(slot, bytes) && (image == nullptr || image->place(slot.base)) ? slot : Slot{};
   }
+  const std::uint64_t image_id = image == nullptr ? 0 : image->id();
+  slot = take_free(image_id);
   if (slot.base == nullptr) {
     void* base = mmap(nullptr, kSlotBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (base == MAP_FAILED) return {};
     slot.base = static_cast<std::uint8_t*>(base);
   }
-  if (resize_reserved(slot, bytes)) return slot;
+  const bool has_image = image_id != 0 && slot.image_id == image_id;
+  if ((has_image || slot.image_id == 0 || clear_slot(slot)) && resize_reserved(slot, bytes) &&
+      (has_image || image == nullptr || image->place(slot.base))) {
+    slot.image_id = image_id;
+    return slot;
+  }
   munmap(slot.base, kSlotBytes);
   return {};
+}
+
+/// Prefers the latest slot with this image, and otherwise takes the one that was free the longest.
+MemoryPool::Slot MemoryPool::take_free(std::uint64_t image_id) {
+  const std::lock_guard lock(mutex_);
+  if (free_.empty()) return {};
+  const auto after = std::ranges::find(free_.rbegin(), free_.rend(), image_id, &Slot::image_id);
+  const auto found = after == free_.rend() ? free_.begin() : std::prev(after.base());
+  const Slot slot = *found;
+  free_.erase(found);
+  return slot;
 }
 
 void MemoryPool::release(Slot slot, const MemoryImage* image) {
@@ -183,10 +209,12 @@ void MemoryPool::release(Slot slot, const MemoryImage* image) {
     munmap(slot.base, mapped_bytes(slot.accessible));
     return;
   }
-  const bool cleared =
-      (image == nullptr || image->remove(slot.base)) &&
-      (slot.accessible == 0 || madvise(slot.base, slot.accessible, MADV_DONTNEED) == 0);
-  if (cleared && resize_reserved(slot, std::min(slot.accessible, kKeptBytes))) {
+  // Under a limit on memory, a kept image would take room from the next call.
+  const bool may_keep = slot.image_id != 0 && !spare_memory_bytes();
+  const std::size_t restored = may_keep ? image->restore({slot.base, slot.accessible}) : 0;
+  const bool is_clean = restored > 0 ? discard(slot, restored) : clear_slot(slot);
+  const std::size_t kept = restored > 0 ? restored : std::min(slot.accessible, kKeptBytes);
+  if (is_clean && resize_reserved(slot, kept)) {
     const std::lock_guard lock(mutex_);
     if (free_.size() < kMaxFreeSlots) {
       free_.push_back(slot);

@@ -40,7 +40,8 @@ struct MemoryUse {
 
 /// Allocates linear memories in place of Wasmtime's allocator, which is the only way for the host
 /// to detect a failed `memory.grow`. In the reserved layout, address ranges are reused between
-/// calls, because reserving one costs more than clearing the touched pages. Thread-safe.
+/// calls, because reserving one costs more than clearing the touched pages. A free range may
+/// keep its image for the next call of the same module. Thread-safe.
 class MemoryPool {
  public:
   explicit MemoryPool(MemoryLayout layout) : layout_(layout) {}
@@ -55,10 +56,12 @@ class MemoryPool {
   struct Slot {
     std::uint8_t* base = nullptr;
     std::size_t accessible = 0;
+    std::uint64_t image_id = 0;  ///< the image that is mapped in it, or 0
   };
 
-  /// Returns a slot with exactly `bytes` accessible, all zero. On failure its `base` is null.
-  [[nodiscard]] Slot acquire(std::size_t bytes);
+  /// Returns a slot with exactly `bytes` accessible, which hold the image, if any, and otherwise
+  /// zeros. On failure its `base` is null.
+  [[nodiscard]] Slot acquire(std::size_t bytes, const MemoryImage* image);
 
   /// Takes a slot back. `image` is the one that was placed in it, if any.
   void release(Slot slot, const MemoryImage* image);
@@ -69,6 +72,8 @@ class MemoryPool {
   [[nodiscard]] MemoryLayout layout() const { return layout_; }
 
  private:
+  [[nodiscard]] Slot take_free(std::uint64_t image_id);
+
   MemoryLayout layout_;
   std::mutex mutex_;
   std::vector<Slot> free_;

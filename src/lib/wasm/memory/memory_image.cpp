@@ -5,8 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
+#include <cstring>
 
 #include "vcp/wasm/reader.hpp"
+#include "written_pages.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -16,6 +19,13 @@ constexpr std::size_t kMinMappedBytes = std::size_t{1} << 20;
 
 /// The gaps of a mapped image take up memory once they are read, so a sparse image is copied.
 constexpr std::size_t kMaxSparseness = 8;
+
+/// The memory above the image that is restored with it. A program's heap begins there.
+constexpr std::size_t kRestoredHeapBytes = std::size_t{1} << 20;
+
+// These bound the time that restoring takes, and the memory that an unused slot holds on to.
+constexpr std::size_t kMaxRestoredBytes = std::size_t{256} << 20;
+constexpr std::size_t kMaxWrittenBytes = std::size_t{8} << 20;
 
 }  // namespace
 
@@ -46,6 +56,8 @@ bool MemoryImage::write_file(std::span<const MemoryPiece> pieces) {
         pwrite(file.get(), bytes.data(), bytes.size(), static_cast<off_t>(address - begin_));
     if (std::cmp_not_equal(written, bytes.size())) return false;
   }
+  static std::atomic<std::uint64_t> last_id = 0;
+  id_ = ++last_id;
   file_ = std::move(file);
   return true;
 }
@@ -58,9 +70,28 @@ bool MemoryImage::place(std::uint8_t* base) const {
                               MAP_PRIVATE | MAP_FIXED, file_.get(), 0) != MAP_FAILED;
 }
 
-bool MemoryImage::remove(std::uint8_t* base) const {
-  return !is_mapped() || mmap(base + begin_, size(), PROT_READ | PROT_WRITE,
-                              MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS, -1, 0) != MAP_FAILED;
+std::size_t MemoryImage::restore(std::span<std::uint8_t> memory) const {
+  const std::size_t bytes = std::min(memory.size(), end_ + kRestoredHeapBytes);
+  if (!is_mapped() || bytes > kMaxRestoredBytes) return 0;
+  const auto runs = written_pages(memory.first(bytes));
+  if (!runs) return 0;
+  std::size_t written = 0;
+  for (const std::span<std::uint8_t> run : *runs) written += run.size();
+  if (written > kMaxWrittenBytes) return 0;
+  for (const std::span<std::uint8_t> run : *runs) {
+    if (!read_into(run, static_cast<std::size_t>(run.data() - memory.data()))) return 0;
+  }
+  return bytes;
+}
+
+/// Gives the part of a memory that begins at `address` its initial contents.
+bool MemoryImage::read_into(std::span<std::uint8_t> part, std::size_t address) const {
+  const std::size_t from = std::max(address, begin_);
+  const std::size_t to = std::min(address + part.size(), end_);
+  if (to != from + part.size()) std::memset(part.data(), 0, part.size());
+  if (from >= to) return true;
+  const auto offset = static_cast<off_t>(from - begin_);
+  return std::cmp_equal(pread(file_.get(), &part[from - address], to - from, offset), to - from);
 }
 
 }  // namespace vcp::wasm

@@ -24,8 +24,13 @@ class MemoryImage {
   /// Puts the image into a memory of zeros that is large enough. Returns false on failure.
   [[nodiscard]] bool place(std::uint8_t* base) const;
 
-  /// Undoes the mapping that `place` made, if any. Returns false on failure.
-  [[nodiscard]] bool remove(std::uint8_t* base) const;
+  /// Returns the start of a used memory to the state in which `place` left it, by overwriting the
+  /// pages that were written. They stay mapped, which saves the next call their page faults.
+  /// Returns the number of bytes that are restored, or 0 if that failed or is not worth it.
+  [[nodiscard]] std::size_t restore(std::span<std::uint8_t> memory) const;
+
+  /// Returns a number that no other mapped image in this process has, or 0 if this one is copied.
+  [[nodiscard]] std::uint64_t id() const { return id_; }
 
   /// Returns the memory that the image itself may occupy.
   [[nodiscard]] std::size_t size() const { return end_ - begin_; }
@@ -33,8 +38,10 @@ class MemoryImage {
  private:
   [[nodiscard]] bool is_mapped() const { return file_.get() >= 0; }
   bool write_file(std::span<const MemoryPiece> pieces);
+  [[nodiscard]] bool read_into(std::span<std::uint8_t> part, std::size_t address) const;
 
   Descriptor file_{-1};
+  std::uint64_t id_ = 0;
   std::size_t begin_ = 0;  ///< the range of addresses that the file covers, or 0 and the size
   std::size_t end_ = 0;
   std::vector<std::pair<std::uint32_t, std::string>> copied_;

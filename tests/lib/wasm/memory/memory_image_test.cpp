@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
+#include <random>
 #include <string>
 
 #include "lib/wasm/sandbox.hpp"
@@ -94,6 +97,36 @@ TEST(InitialMemory, NoCallSeesWhatAnotherWrote) {
   const std::string module = large_module();
   EXPECT_EQ(call(module, "swap", "[500000, 7]").output, "[120]");
   EXPECT_EQ(call(module, "swap", "[500000, 7]").output, "[120]");
+}
+
+/// A module with an image from 1 MiB to 3 MiB. `step` grows the memory and returns the sum of one
+/// byte in every 4 KiB. Then it changes every `stride`-th of those bytes.
+std::string scribbler(char letter) {
+  return "(module (memory 49)" + segment(1 << 20, std::string(2 << 20, letter)) + R"(
+    (func (export "step") (param $pages i32) (param $stride i32) (result i32)
+      (local $at i32) (local $sum i32)
+      (drop (memory.grow (local.get $pages)))
+      (loop $next
+        (local.set $sum (i32.add (local.get $sum) (i32.load8_u (local.get $at))))
+        (if (i32.eqz (i32.rem_u (i32.shr_u (local.get $at) (i32.const 12)) (local.get $stride)))
+          (then (i32.store8 (local.get $at) (i32.const 255))))
+        (local.set $at (i32.add (local.get $at) (i32.const 4096)))
+        (br_if $next (i32.lt_u (local.get $at) (i32.shl (memory.size) (i32.const 16)))))
+      (local.get $sum))))";
+}
+
+TEST(InitialMemory, AReusedMemoryIsAsGoodAsNew) {
+  const std::array modules = {scribbler('a'), scribbler('b')};
+  std::mt19937 random(1);
+  for (int round = 0; round < 200; ++round) {
+    const std::size_t which = random() % 4 / 3;
+    // The largest size has too many written pages to be restored.
+    const int pages = std::array{0, 3, 40, 150}[random() % 4];
+    const auto arguments = fmt::format("[{}, {}]", pages, 1 + random() % 5);
+    ASSERT_EQ(call(modules[which], "step", arguments).output,
+              fmt::format("[{}]", 512 * ('a' + which)))
+        << "in round " << round;
+  }
 }
 
 TEST(InitialMemory, TheNextModuleSeesNothingOfAnImage) {
