@@ -7,6 +7,10 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
+#include <array>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
 #include <vector>
 
 #include "vcp/base/text/text.hpp"
@@ -18,6 +22,14 @@ namespace vcp::client {
 namespace {
 
 constexpr std::size_t kMaxAuthorityBytes = std::size_t{16} << 20;
+
+/// The files in which distributions keep their certificate authorities.
+constexpr std::array kSystemBundles{
+    "/etc/ssl/certs/ca-certificates.crt",                 // Debian, Alpine, Arch
+    "/etc/pki/tls/certs/ca-bundle.crt",                   // Red Hat
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora
+    "/etc/ssl/ca-bundle.pem",                             // SUSE
+};
 
 using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
@@ -47,6 +59,22 @@ Result<> add_certificates(const std::string& file, X509_STORE& authorities) {
     return fail(Code::invalid, file + ": contains no certificate in PEM format");
   for (const Certificate& each : certificates) X509_STORE_add_cert(&authorities, each.get());
   return {};
+}
+
+/// Adds the system's authorities. An OpenSSL that is linked statically knows only the paths of the
+/// distribution that built it, so the usual files are tried if those paths do not exist.
+void add_system_authorities(X509_STORE& authorities) {
+  X509_STORE_set_default_paths(&authorities);  // honours SSL_CERT_FILE and SSL_CERT_DIR
+  std::error_code ignored;
+  if (std::getenv(X509_get_default_cert_file_env()) != nullptr ||
+      std::getenv(X509_get_default_cert_dir_env()) != nullptr ||
+      std::filesystem::exists(X509_get_default_cert_file(), ignored) ||
+      std::filesystem::exists(X509_get_default_cert_dir(), ignored)) {
+    return;
+  }
+  for (const char* const bundle : kSystemBundles) {
+    if (X509_STORE_load_file(&authorities, bundle) == 1) return;
+  }
 }
 
 /// Returns the certificate in `chain` whose key has this fingerprint, or null.
@@ -115,7 +143,7 @@ Result<std::shared_ptr<Authorities>> load_authorities(const std::string& ca_file
   if (fingerprint) return loaded;
   // Treat every certificate in the store as a trust anchor, regardless of its issuer.
   X509_STORE_set_flags(authorities.get(), X509_V_FLAG_PARTIAL_CHAIN);
-  X509_STORE_set_default_paths(authorities.get());  // honours SSL_CERT_FILE and SSL_CERT_DIR
+  add_system_authorities(*authorities);
   const Result<> added = ca_file.empty() ? Result<>() : add_certificates(ca_file, *authorities);
   ERR_clear_error();
   VCP_TRY(added);
