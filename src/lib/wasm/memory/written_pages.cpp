@@ -7,7 +7,7 @@
 
 #include <utility>
 
-#include "files/descriptor.hpp"
+#include "host/descriptor.hpp"
 
 namespace vcp::wasm {
 namespace {
