@@ -6,14 +6,14 @@
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
-         startup_matrix tab timeouts wheel witnesses_takeover)
+         snapshot startup_matrix tab timeouts wheel witnesses_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared client_failover database_faults database_settings lost_commits
                      outages ownership service startup_matrix takeover witnesses_takeover)
 set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
-set(systemd systemd manual_operations)
+set(systemd systemd invited_services manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.
 set(long numpy pandas function_data real_models real_packages)
 
