@@ -66,10 +66,10 @@ class Interpreter:
             raise Unavailable(f"cannot build the interpreter {self.name}:\n{done.stderr[-3000:]}")
 
 
-PLAIN = Interpreter("python", "dcbcd31cb22f2fa510add68210d7c4198eda53c18d03e24dc63c315a9e184e57")
+PLAIN = Interpreter("python", "320fd0bb304c5bdaa63be9c730c5be462a6f8333ecb9e910592dbafde57e23c9")
 NUMPY = Interpreter(
     "python-numpy",
-    "53b6099b69731e1a1d3711a096d613fef13f81b880bde133675db7ec390f370c",
+    "d798388056123aed27b8b4761a88891370ad7e3aa2e45d75ae8a0d4b6cbe27a8",
     frozenset({"numpy"}),
     ("--numpy",),
 )
