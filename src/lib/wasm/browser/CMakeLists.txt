@@ -39,6 +39,10 @@ if(CMAKE_COMPILE_WARNING_AS_ERROR)
   list(APPEND compile_flags -Werror)
 endif()
 
+# Custom commands are missing from compile_commands.json, so scripts/check-tidy reads this file.
+string(JOIN "\n" flag_lines ${flags} ${compile_flags})
+file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/tab/compile_flags.txt" CONTENT "${flag_lines}\n")
+
 # Each library is compiled as one file, like a unity build.
 foreach(library base wasm)
   list(TRANSFORM ${library}_patterns PREPEND "${lib}/${library}/")

@@ -13,7 +13,7 @@
 namespace std {
 
 /// A tab stops a call by ending its worker, so no token is ever consulted.
-class stop_token {};
+class stop_token {};  // NOLINT(readability-identifier-naming): the standard's name
 
 /// Parses a valid JSON number. Unlike the real function, it rounds an underflow to zero.
 template <floating_point Float>

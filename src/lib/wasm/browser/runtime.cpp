@@ -10,6 +10,7 @@
 
 extern "C" void* __cxa_allocate_exception(std::size_t size) noexcept { return std::malloc(size); }
 
+// NOLINTNEXTLINE(readability-identifier-naming): the C++ ABI chose this name
 extern "C" [[noreturn]] void __cxa_throw(void* exception, std::type_info* type, void* (*)(void*)) {
   using namespace vcp::wasm;
   if (*type != typeid(Refusal)) worker::give_up("this browser is out of memory");
