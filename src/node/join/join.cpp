@@ -51,7 +51,7 @@ Result<client::Token> take_invitation() {
 }
 
 Result<Installation> choose_installation(const Settings& settings, bool as_service) {
-  const Installation system = Installation::of_system();
+  Installation system = Installation::of_system();
   const bool is_root = ::geteuid() == 0;
   if (!settings.data_dir.empty()) {
     if (!is_root || !as_service) return Installation::of_user(settings.data_dir);

@@ -24,7 +24,7 @@ constexpr std::chrono::seconds kMaxTimeToStop{60};
 constexpr std::chrono::milliseconds kStopCheckInterval{100};
 
 Result<Installation> find_installation(const std::string& data_dir) {
-  const Installation system = Installation::of_system();
+  Installation system = Installation::of_system();
   const bool has_system = data_dir.empty() && system.exists();
   if (has_system && ::geteuid() == 0) return system;
   VCP_TRY_ASSIGN(Installation own, Installation::of_user(data_dir));
@@ -63,7 +63,7 @@ Result<std::string> tell_coordinator(const Installation& installation, const Ser
   // Stopping first lets the running tasks finish.
   if (service.is_installed()) VCP_TRY(service.stop());
   VCP_TRY_ASSIGN(const auto departure, membership->leave(name, identity.token()));
-  const std::string left = "The node " + name + " has left " + settings.coordinator + ".";
+  std::string left = "The node " + name + " has left " + settings.coordinator + ".";
   if (departure.kept_because.empty()) return left;
   return left + " It stays listed as offline until the operator removes it, because " +
          plain_text(departure.kept_because) + ".";
