@@ -6,7 +6,8 @@
 
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
-long_steps=("${all_steps[@]}" cmake suites peers calls models wheels science asan-api tsan-api pgo)
+long_steps=("${all_steps[@]}" cmake suites browsers peers calls models wheels science
+  asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -24,9 +25,10 @@ declare -A titles=(
   [tsan]='ThreadSanitizer'
   [cmake]='A plain CMake build without optional libraries'
   [suites]="WebAssembly's own test suites"
+  [browsers]='The sandbox in Chromium and Firefox'
   [peers]='Proofs compared with snarkjs, arkworks and gnark'
   [calls]='Python calls compared with Dask and Ray'
-  [science]='numpy in the sandbox, beside native numpy'
+  [science]='numpy and pandas in the sandbox, beside the native ones'
   [models]='Real models compared with onnxruntime and PyTorch'
   [wheels]='Python packages from PyPI in the sandbox'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
@@ -157,18 +159,32 @@ compare_with_oracle() {
     "$root/build/release/bin/test_rewrite_suite" --gtest_brief=1 --gtest_filter="$filter"
 }
 
-step_suites() {
+find_wasi_suite() {
   : "${VCP_WASI_SUITE:=$(checkout WebAssembly/wasi-testsuite 9f80ca35444cfd9e63100725615140a346652e6c)}"
+  [ -d "$VCP_WASI_SUITE" ] || die 'cannot get the WASI suite; VCP_WASI_SUITE may name a checkout'
+  export VCP_WASI_SUITE
+}
+
+step_suites() {
+  find_wasi_suite
   : "${VCP_WASM_SUITE:=$(checkout WebAssembly/testsuite 193e551ff22663995b1ac95dc62344133669e14b)}"
-  [ -d "$VCP_WASI_SUITE" ] && [ -d "$VCP_WASM_SUITE" ] ||
-    die 'cannot get the suites; VCP_WASI_SUITE and VCP_WASM_SUITE may name checkouts of them'
-  export VCP_WASI_SUITE VCP_WASM_SUITE
+  [ -d "$VCP_WASM_SUITE" ] || die 'cannot get the core suite; VCP_WASM_SUITE may name a checkout'
+  export VCP_WASM_SUITE
   build release long_tests vcpd vcp vcp-node
   "$root/build/release/bin/test_wasi_suite" --gtest_brief=1
   "$python" -B -m pytest -q "$root/tests/e2e/cli/wasi_suite.py" \
     --bin-dir "$root/build/release/bin"
   "$root/build/release/bin/test_wasm_suite" --gtest_brief=1
   compare_with_oracle
+}
+
+step_browsers() {
+  local tests=$root/tests/e2e/web programs=(--bin-dir "$root/build/release/bin")
+  find_wasi_suite
+  build release
+  # The step `slow` runs test_tab.py in Chromium.
+  "$python" -B -m pytest -q "$tests/tab_suite.py" "${programs[@]}"
+  VCP_TEST_BROWSER=firefox "$python" -B -m pytest -q "$tests"/{test_tab,tab_suite}.py "${programs[@]}"
 }
 
 step_peers() {
@@ -205,8 +221,9 @@ step_calls() {
 step_science() {
   local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin")
   build release vcpd vcp vcp-node
-  "$python" -B -m pytest -q "$tests/test_numpy.py" "${programs[@]}"
+  "$python" -B -m pytest -q "$tests"/test_{numpy,pandas}.py "${programs[@]}"
   "$python" -B "$tests/numpy_suite.py" "${programs[@]}"
+  "$python" -B "$tests/numpy_suite.py" --pandas "${programs[@]}"
   "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
 }
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the preview 1 programs of WebAssembly/wasi-testsuite in a browser and on a node.
 
-The step `suites` runs this file, with a checkout of the suite in VCP_WASI_SUITE.
+The step `browsers` runs this file, with a checkout of the suite in VCP_WASI_SUITE.
 """
 
 import json
