@@ -7,7 +7,7 @@
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
 long_steps=("${all_steps[@]}" cmake suites browsers peers calls models wheels science
-  asan-api tsan-api pgo)
+  release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -31,6 +31,7 @@ declare -A titles=(
   [science]='numpy and pandas in the sandbox, beside the native ones'
   [models]='Real models compared with onnxruntime and PyTorch'
   [wheels]='Python packages from PyPI in the sandbox'
+  [release]='The files of a release, on other systems'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
   [tsan-api]='Black-box tests with ThreadSanitizer'
   [pgo]='The profile-guided build')
@@ -225,6 +226,13 @@ step_science() {
   "$python" -B "$tests/numpy_suite.py" "${programs[@]}"
   "$python" -B "$tests/numpy_suite.py" --pandas "${programs[@]}"
   "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
+}
+
+step_release() {
+  build release vcpd vcp vcp-node
+  "$root/scripts/release"
+  "$python" -B -m pytest -q "$root/tests/e2e/install/release_suite.py" \
+    --bin-dir "$root/build/release/bin"
 }
 
 step_models() {

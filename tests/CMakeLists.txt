@@ -10,3 +10,7 @@ target_link_libraries(consumer PRIVATE vcp::client vcp::zk vcp::log)
 add_library(store_without_postgresql OBJECT EXCLUDE_FROM_ALL ../src/lib/store/postgresql/not_built.cpp)
 target_include_directories(store_without_postgresql PRIVATE ../src/lib/store)
 target_link_libraries(store_without_postgresql PRIVATE vcp::store)
+if(VCP_WITH_SYSTEMD)
+  add_library(release_parts OBJECT EXCLUDE_FROM_ALL ../deploy/release/sd_daemon.cpp
+                                                    ../deploy/release/static_glibc.cpp)
+endif()
