@@ -30,5 +30,5 @@ GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
 
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
-    aggregation architecture circuit-compiler contributing dependencies groth16 http json
+    aggregation architecture browser circuit-compiler contributing dependencies groth16 http json
     performance placement python-calls sandbox simulation storage transparency-log verification""")
