@@ -34,7 +34,7 @@ make_debian_packages() {
   repack_for_arm64 vcp-node
 }
 
-# Prints the newest version of glibc that vcpd needs, such as 2.35.
+# Prints the newest version of glibc that vcpd needs, such as 2.36.
 glibc_version() {
   objdump --private-headers "$dist/vcpd-linux-amd64" | grep -oP 'GLIBC_\K\d+\.\d+' |
     sort --version-sort | tail -n 1
