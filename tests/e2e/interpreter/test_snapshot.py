@@ -12,7 +12,8 @@ from harness.tools.interpreters import python_interpreter
 DESCRIBE_TASK = """
 import os, sys, warnings
 print(sys.argv, __name__, __debug__, sys.getrecursionlimit(), sorted(globals()))
-print(os.environ["A"], repr(os.environ["EMPTY"]), open("data.txt").read())
+with open("data.txt") as file:
+    print(os.environ["A"], repr(os.environ["EMPTY"]), file.read())
 print(repr(sys.stdin.read()), warnings.filters[0][0] == "error", "é")
 for s in (sys.stdin, sys.stdout, sys.stderr):
     print(s, s.errors, s.line_buffering, s.write_through, type(s.buffer))
