@@ -67,6 +67,7 @@ download_source() {
     wanted=$1/bookworm
     (cd "$work/sources" && private_apt source --download-only "$wanted")
   fi
+  # shellcheck disable=SC2034 # libraries.sh reads it
   description=$work/sources/$(identify source "$wanted" | grep -o '^[^ ]*\.dsc')
 }
 
