@@ -238,7 +238,8 @@ def test_arm64_agrees_with_amd64(use: Use, programs: Programs, tmp_path: Path) -
     assert "aarch64" in json.dumps(ok(daemon.admin.get("nodes/arm64")))
 
     for source in [FLOATS, modules.clock_and_random(), modules.writing("a", "b")]:
-        options = ["--verify", "quorum", "--out-mb", "1", "--json", "--ca-file", str(daemon.ca_file)]
+        options = ["--verify", "quorum", "--out-mb", "1", "--json"]
+        options += ["--ca-file", str(daemon.ca_file)]
         task = json.loads(submit(arm64, daemon, daemon.url, source, *options))
         assert task["status"] == "completed"
         assert sorted(answer["node_id"] for answer in task["answers"]) == ["amd64", "arm64"]
