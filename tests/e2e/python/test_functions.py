@@ -380,6 +380,23 @@ def test_a_memory_error_names_the_limit(mesh):
     assert failed.value.reason == "out_of_memory"
 
 
+@pytest.mark.filterwarnings("ignore:.*uses exec")
+@pytest.mark.parametrize("code, advice", [
+    ("open('my.csv')", r"files=\["),
+    ("open('out.csv', 'w')", "files_bytes.*scratch_bytes"),
+    ("import openpyxl", r"packages=\[")])
+def test_a_common_mistake_gets_advice(mesh, code, advice):
+    with pytest.raises(ambient_vcp.TaskFailed, match=advice):
+        mesh.function(lambda text: exec(text))(code)
+
+
+def test_mistaken_options_are_explained(mesh):
+    with pytest.raises(ambient_vcp.ApiError, match="use time_limit="):
+        mesh.function(timeout=5)(lambda: 0)()
+    with pytest.raises(TypeError, match="copies must be True or False, not 'no'"):
+        list(mesh.function(copies="no")(lambda x: x).map([1]))
+
+
 @pytest.mark.parametrize("option, member", [
     ("memory_mb", "memory_mb"), ("gas", "gas"), ("scratch_mb", "scratch_bytes")])
 def test_a_limit_that_is_given_as_an_option_is_pointed_to_limits(mesh, option, member):

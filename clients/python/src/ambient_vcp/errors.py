@@ -19,7 +19,17 @@ LIMITS = {
     "out_mb": "files_bytes",
     "scratch_mb": "scratch_bytes",
 }
-MEMORY_ERROR = re.compile(r"[\w.]*MemoryError\b")  # the last line of Python's traceback
+MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
+# What to do, by the start of the last line of Python's traceback.
+ADVICE = {
+    r"[\w.]*MemoryError\b": MORE_MEMORY,
+    r"FileNotFoundError: ": "A task does not see this machine's files. Send them with files=[...].",
+    r"OSError: .*Read-only file system": (
+        'To get files back, write them below /out and use limits={"files_bytes": ...}. '
+        'For temporary files, use limits={"scratch_bytes": ...}.'
+    ),
+    r"ModuleNotFoundError: ": "A function gets pure-Python packages with packages=[...].",
+}
 
 _WARNED: dict[Any, Any] = {}
 
@@ -48,6 +58,8 @@ class Unreachable(MeshError):
 
 
 def _advice_on_limits(fields: dict[str, str]) -> str:
+    if fields.get("/timeout") == "unknown member":
+        return "; use time_limit=SECONDS"
     unknown = (pointer for pointer, detail in fields.items() if detail == "unknown member")
     names = (pointer.removeprefix("/limits").removeprefix("/") for pointer in unknown)
     members = ", ".join(f'"{LIMITS[name]}": ...' for name in names if name in LIMITS)
@@ -120,10 +132,10 @@ class TaskFailed(MeshError):
         return f"task {task.id} {task.status}{where}{why}{item}{said}{self._advice()}"
 
     def _advice(self) -> str:
+        if self.reason == "out_of_memory":
+            return f"\n{MORE_MEMORY}"
         last_line = self.log.rstrip().rpartition("\n")[2]
-        if self.reason == "out_of_memory" or MEMORY_ERROR.match(last_line):
-            return '\nTo allow more memory, use limits={"memory_mb": ...}.'
-        return ""
+        return "".join(f"\n{text}" for start, text in ADVICE.items() if re.match(start, last_line))
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.task,), {"args": self.args, "index": self.index}

@@ -15,7 +15,10 @@ def with_copy_group(options: Mapping[str, Any]) -> dict[str, Any]:
     """Replaces the option `copies` with a new group, which makes all tasks that are submitted with
     the returned options siblings."""
     members = {**options}
-    if members.pop("copies", False):
+    copies = members.pop("copies", None)
+    if copies not in (True, False, None):
+        raise TypeError(f"copies must be True or False, not {copies!r}")
+    if copies:
         members.setdefault("copy_group", uuid.uuid4().hex)
     return members
 
