@@ -110,7 +110,8 @@ void Scheduler::start(Time now) {
 
 // --- Nodes
 
-Result<NodePtr> Scheduler::register_node(Time now, Registration registration, bool again) {
+Result<NodePtr> Scheduler::register_node(Time now, Registration registration, bool again,
+                                         bool is_leaving) {
   Parts& parts = at(now);
   std::optional<Handle> node = parts.nodes.find(registration.id);
   if (node && !again) {
@@ -120,6 +121,12 @@ Result<NodePtr> Scheduler::register_node(Time now, Registration registration, bo
   }
   if (!node && again) return no_such_node(registration.id);
   if (node) {
+    // A tab that a task has crashed may register again before its lease expires.
+    if (parts.nodes[*node].is_transient() && !is_leaving) {
+      for (const Epoch epoch : parts.leases.held_by(*node)) {
+        parts.refusals.note_transient_loss(parts.leases.at(epoch).task);
+      }
+    }
     vacate(*node);
     parts.nodes.register_again(*node, std::move(registration));
   } else {
@@ -152,10 +159,6 @@ void Scheduler::vacate(Handle node) {
   parts.gangs.release_node(node);
   while (!parts.leases.held_by(node).empty()) {
     const Epoch epoch = *parts.leases.held_by(node).begin();
-    // A tab that the task has crashed may register again before its lease expires.
-    if (parts.nodes[node].is_transient()) {
-      parts.refusals.note_transient_loss(parts.leases.at(epoch).task);
-    }
     parts.lifecycle.revoke(epoch);
   }
   parts.refusals.forget_node(parts.nodes[node].id());

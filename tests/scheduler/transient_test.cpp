@@ -64,6 +64,14 @@ TEST_F(TransientNodes, DoNotGetATaskThatKeepsMakingThemRegisterAgain) {
   expect_only_other_nodes_to_get_it();
 }
 
+TEST_F(TransientNodes, StillGetATaskThatOthersGaveBackWhenTheyLeft) {
+  for (int i = 0; i < kMaxTransientLosses; ++i) {
+    const Registration last = mesh_.node(open_tab().at(0).lease.node.value)->registration;
+    ASSERT_TRUE(mesh_.scheduler().register_node(mesh_.now(), last, true, true).has_value());
+  }
+  EXPECT_EQ(open_tab().size(), 1U);
+}
+
 TEST_F(TransientNodes, DoNotGetATaskThatSeveralOfThemHadNoRoomFor) {
   for (int i = 0; i < kMaxTransientLosses; ++i) mesh_.refuse(open_tab().at(0), "out of stack");
   expect_only_other_nodes_to_get_it();

@@ -51,8 +51,9 @@ class Scheduler {
   // --- Commands. Each takes effect immediately; `take_changes` returns the resulting changes.
 
   /// Registers a new node. If `again` is true, re-registers an existing node instead and requeues
-  /// the tasks that it had leased.
-  [[nodiscard]] Result<NodePtr> register_node(Time now, Registration registration, bool again);
+  /// the tasks that it had leased. A transient node has lost those, unless it `is_leaving`.
+  [[nodiscard]] Result<NodePtr> register_node(Time now, Registration registration, bool again,
+                                              bool is_leaving = false);
   [[nodiscard]] Result<> remove_node(Time now, const NodeId& id);
   [[nodiscard]] Result<NodePtr> set_draining(Time now, const NodeId& id, bool draining);
 

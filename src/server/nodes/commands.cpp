@@ -87,7 +87,7 @@ Result<NodePtr> RegisterNode::run(Transaction& transaction) {
   const bool again =
       kind == Kind::local ? scheduler.find_node(node.id) != nullptr : kind == Kind::returning;
   VCP_TRY_ASSIGN(NodePtr registered,
-                 scheduler.register_node(transaction.now, std::move(node), again));
+                 scheduler.register_node(transaction.now, std::move(node), again, leaving));
   if (leaving) {
     VCP_TRY_ASSIGN(registered, scheduler.set_offline(transaction.now, registered->id()));
   }
