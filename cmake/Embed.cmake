@@ -1,13 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 # cmake -D "FILES=a;b" -D NAME=files -D NAMESPACE=vcp -D TYPE=File -D PREFIX=/ -P Embed.cmake
-# Writes text files into NAME.cpp, as the function NAME() that NAME.hpp declares. It returns a span
+# Writes files into NAME.cpp, as the function NAME() that NAME.hpp declares. It returns a span
 # of TYPE, a struct of two strings: PREFIX followed by a file's name, and its content.
-set(text "// Made by cmake/Embed.cmake.\n#include \"${NAME}.hpp\"\n\nnamespace ${NAMESPACE} {\n\n")
+# Files must be text, unless their names end in .wasm.
+set(text "// Made by cmake/Embed.cmake.\n#include \"${NAME}.hpp\"\n\n")
+string(APPEND text "#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n\nnamespace ${NAMESPACE} {\n\n")
 string(APPEND text "std::span<const ${TYPE}> ${NAME}() {\n  static constexpr ${TYPE} kFiles[] = {\n")
 foreach(file IN LISTS FILES)
   cmake_path(GET file FILENAME name)
-  file(READ "${file}" content)
-  string(APPEND text "{\"${PREFIX}${name}\", R\"embedded(${content})embedded\"},\n")
+  if(name MATCHES "\\.wasm$")
+    file(READ "${file}" content HEX)
+    file(SIZE "${file}" size)
+    string(REGEX REPLACE ".." "\\\\x\\0" content "${content}")
+    string(APPEND text "{\"${PREFIX}${name}\", {\"${content}\", ${size}}},\n")
+  else()
+    file(READ "${file}" content)
+    string(APPEND text "{\"${PREFIX}${name}\", R\"embedded(${content})embedded\"},\n")
+  endif()
 endforeach()
 string(APPEND text "  };\n  return kFiles;\n}\n\n}  // namespace ${NAMESPACE}\n")
 file(WRITE "${NAME}.cpp" "${text}")

@@ -71,7 +71,7 @@ function(vcp_program name)
 endfunction()
 
 # vcp_embed(NAME HEADER_IN folder NAMESPACE namespace TYPE type PREFIX text FILES file...)
-# Makes the library vcp_NAME, which contains text files; see Embed.cmake. It is a separate library,
+# Makes the library vcp_NAME, which contains the files; see Embed.cmake. It is a separate library,
 # because a target with a generated source is not compiled until everything that it links is built.
 function(vcp_embed name)
   cmake_parse_arguments(arg "" "HEADER_IN;NAMESPACE;TYPE;PREFIX" "FILES" ${ARGN})

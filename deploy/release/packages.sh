@@ -9,6 +9,8 @@ print_notices() {
   notice 'Ambient VCP and Wasmtime' "$root/deploy/debian/copyright"
   cat "$root/build/portable-amd64/libraries/notices"
   local name
+  # The sandbox for browsers, which vcpd serves, contains these.
+  for name in wasi-libc libc++-19-dev-wasm32; do notice $name /usr/share/doc/$name/copyright; done
   for name in Apache-2.0 GPL-3 LGPL-2.1; do notice $name /usr/share/common-licenses/$name; done
 }
 

@@ -3,6 +3,16 @@
 file(GLOB web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
      "${PROJECT_SOURCE_DIR}/web/*.css" "${PROJECT_SOURCE_DIR}/web/*.svg")
 vcp_embed(web_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/ FILES ${web_files})
+file(GLOB tab_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/tab/*.html" "${PROJECT_SOURCE_DIR}/web/tab/*.js"
+     "${PROJECT_SOURCE_DIR}/web/tab/*.css")
+if(TARGET tab_core)
+  get_target_property(core tab_core VCP_FILE)
+  list(APPEND tab_files "${core}")
+endif()
+vcp_embed(tab_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/tab/ FILES ${tab_files})
+if(TARGET tab_core)
+  add_dependencies(vcp_tab_files tab_core)
+endif()
 vcp_embed(embedded_scripts HEADER_IN invitations/routes NAMESPACE vcp::rest TYPE EmbeddedScript
           FILES "${PROJECT_SOURCE_DIR}/deploy/install.sh")
 
@@ -23,7 +33,8 @@ vcp_module(
   INCLUDES "${routes}"
   LINKS server wasm circom http
   PUBLIC nlohmann_json::nlohmann_json
-  PRIVATE vcp_embedded_scripts vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core spdlog::spdlog)
+  PRIVATE vcp_embedded_scripts vcp_tab_files vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core
+          spdlog::spdlog)
 
 vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::config vcp::service CLI11::CLI11
                                       OpenSSL::Crypto)

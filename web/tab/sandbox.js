@@ -74,16 +74,18 @@ export class Sandbox {
    * the outcome. The time limit does not count loading and preparing the module.
    * @param {TabModule} module
    * @param {Invocation} invocation
-   * @param {{signal?: AbortSignal, onLog?: (bytes: Bytes) => void}} options `onLog` receives the
-   *   first half of the log as it is written.
+   * @param {{signal?: AbortSignal, onStart?: () => void, onLog?: (bytes: Bytes) => void}} options
+   *   `onStart` is called when the time limit begins. `onLog` receives the first half of the log
+   *   as it is written.
    * @returns {Promise<Outcome>}
    */
-  async run(module, invocation, { signal, onLog } = {}) {
+  async run(module, invocation, { signal, onStart, onLog } = {}) {
     const preparation = await unlessAborted(this.#prepare(module), signal);
     if ("failure" in preparation) return outcomeOf(preparation.failure, 0);
     const { timeMs } = invocation.limits;
     /** @type {Failure} */
     const onTimeout = { status: "timeout", detail: `not finished after ${timeMs} ms` };
+    onStart?.();
     const start = performance.now();
     const request = { prepared: preparation.answer, invocation };
     const reply = await this.#ask("run", request, { timeMs, onTimeout, signal, onLog });

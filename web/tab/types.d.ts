@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The types of sandbox.js, and of the messages that it exchanges with worker.js.
+// The types of the scripts in this folder. Only scripts/check-web reads this file.
+
+// --- The sandbox, and the messages that sandbox.js exchanges with worker.js.
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -116,4 +118,164 @@ interface CoreExports {
   setScratch(bytes: bigint, availableBytes: bigint): void;
   findImport(module: number, name: number): number;
   run(outline: number, instantiationGas: bigint, instantiationTraps: boolean): void;
+}
+
+// --- The node, and the members that it uses of the messages in include/vcp/model/protocol.
+
+interface Terms {
+  status: "open" | "used_up" | "expired";
+  inviter: string;
+  expires_at: string;
+  timestamp: string;
+}
+
+interface Registration {
+  region: string;
+  node_type: string;
+  capabilities: Record<string, number | boolean>;
+  slots: number;
+  labels: Record<string, string>;
+  engine: string;
+  features: string[];
+}
+
+interface LeaseRef {
+  task_id: string;
+  epoch: number;
+}
+
+/** The coordinator keeps all its numbers below 2^53, apart from those in `args`. */
+interface Lease extends LeaseRef {
+  owner: string;
+  expires_in_ms: number;
+  task_type: string;
+  module_id: string;
+  function: string | null;
+  /** A JSON array, as text. */
+  args: string;
+  argv: string[];
+  env: Record<string, string>;
+  input?: string;
+  input_blob?: string;
+  limits: {
+    gas: number;
+    memory_mb: number;
+    output_bytes: number;
+    files_bytes?: number;
+    scratch_bytes?: number;
+  };
+  max_execution_time_sec: number;
+  rank: number;
+  size: number;
+  proof: object | null;
+  fl: object | null;
+  files?: { path: string; content: number; offset: number; size: number }[];
+  file_contents?: { blob_id?: string; bytes?: string }[];
+  seed?: number;
+  clock_ns?: number;
+}
+
+interface Renewal extends LeaseRef {
+  progress?: number;
+  preparing?: boolean;
+}
+
+interface Heartbeat {
+  telemetry: { avg_latency_ms?: number };
+  leases: Renewal[];
+}
+
+interface HeartbeatReply {
+  node_status: string;
+  cancelled: LeaseRef[];
+  version: string;
+}
+
+interface FollowedLog extends LeaseRef {
+  from: number;
+}
+
+interface LogPart extends FollowedLog {
+  size: number;
+  text: string;
+}
+
+interface LeaseReport {
+  status: RunStatus;
+  unfit?: boolean;
+  detail: string;
+  output?: string;
+  log?: string;
+  log_truncated?: boolean;
+  log_cut?: { offset: number; omitted_bytes: number };
+  exit_code?: number;
+  gas_used?: number;
+  execution_time_ms?: number;
+  clock_ns?: number;
+  files?: { path: string; size: number }[];
+}
+
+interface LeaseResult {
+  report: LeaseReport;
+  /** The bytes of the report's files, one after another. */
+  fileParts?: Bytes[];
+}
+
+interface RequestOptions {
+  token?: string;
+  json?: object;
+  body?: Blob;
+  idempotencyKey?: string;
+  signal?: AbortSignal;
+  keepalive?: boolean;
+  /** How long to wait for the response to begin. */
+  silenceMs?: number;
+  mostBytes?: number;
+}
+
+/** What all jobs of a node share. */
+interface JobMeans {
+  coordinator: import("./coordinator.js").Coordinator;
+  sandbox: import("./sandbox.js").Sandbox;
+  contents: import("./contents.js").Contents;
+  roomBytes: number;
+}
+
+interface NodeListener {
+  /** The obstacle says why the node gets no work, or is empty. */
+  onState(running: number, obstacle: string): void;
+  onReport(lease: Lease, report: LeaseReport): void;
+  onHeartbeat(coordinatorVersion: string): void;
+  /** The node cannot go on, and must be stopped. */
+  onError(error: unknown): void;
+}
+
+interface MembershipRecord {
+  secret: string;
+  inviter: string;
+  /** It is set before the invitation is redeemed, and the token after that. */
+  name: string;
+  token: string;
+  cores: number;
+  tasks: number;
+  busyMs: number;
+  /** The page that last used it, and when. */
+  user?: string;
+  usedAt?: number;
+}
+
+interface FinishedTask {
+  id: string;
+  epoch: number;
+  owner: string;
+  status: RunStatus;
+  ms: number;
+}
+
+interface SessionState {
+  stage: "new" | "starting" | "working" | "stopped" | "removed" | "left";
+  running: number;
+  obstacle: string;
+  error: string;
+  recent: FinishedTask[];
 }

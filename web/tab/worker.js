@@ -332,6 +332,10 @@ addEventListener("message", (/** @type {MessageEvent<WorkerRequest>} */ { data: 
   /** @type {Core | undefined} */
   let core;
   try {
+    if (request.core && !WebAssembly.validate(request.core)) {
+      const detail = "its WebAssembly lacks parts that the sandbox needs, such as SIMD";
+      return postMessage({ failure: { status: "handed_back", detail } });
+    }
     if (request.core) coreModule = new WebAssembly.Module(request.core);
     core = new Core(coreModule);
     if (request.kind === "probe") postMessage({ answer: probe(core) });

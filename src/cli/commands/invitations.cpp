@@ -29,6 +29,7 @@ struct InvitationArguments {
   std::string valid_for = "24h";
   std::string url;
   bool service = false;
+  bool link = false;
   ListArguments list;
   bool json = false;
 };
@@ -73,11 +74,11 @@ Result<JoinTarget> find_join_target(Session& session, const std::string& given_u
   return target;
 }
 
-void warn_of_join_target(const JoinTarget& target) {
+void warn_of_join_target(const JoinTarget& target, bool needs_program) {
   const client::Url& url = target.coordinators.front();
   if (names_this_machine(url)) {
     print_warning("no other machine can reach " + whole_url(url) +
-                  ", so the line works only on this one. Start vcpd with --auto-tls --listen "
+                  ", so the invitation works only on this one. Start vcpd with --auto-tls --listen "
                   "0.0.0.0:" +
                   std::to_string(url.port) +
                   " or, if a proxy is in front of it, give the proxy's address with --url");
@@ -86,7 +87,7 @@ void warn_of_join_target(const JoinTarget& target) {
                   " has no TLS, so anyone on the network can read the invitation, the node's token "
                   "and all tasks. Start vcpd with --auto-tls, or give an https address with --url");
   }
-  if (!target.script) {
+  if (needs_program && !target.script) {
     print_warning(
         "the coordinator has no vcp-node to offer, so the other machine must have it installed. "
         "Install it beside vcpd, or set node_programs");
@@ -122,19 +123,60 @@ std::string join_command(const JoinTarget& target, std::string secret, bool serv
   return service ? line + " --service" : line;
 }
 
-void explain_invitation(const Json& invitation, const JoinTarget& target, bool service) {
+void explain_invitation(const Json& invitation, const JoinTarget& target,
+                        const InvitationArguments& arguments) {
   const std::string nodes = cell(invitation, "/max_nodes");
-  std::cerr << plain_text("Paste this line on " +
+  const std::string action =
+      arguments.link ? "Open this link in a browser on " : "Paste this line on ";
+  std::cerr << plain_text(action +
                           (nodes == "1" ? "the other machine" : "up to " + nodes + " machines") +
                           " before " + cell(invitation, "/expires_at") + ". The owner will be " +
                           cell(invitation, "/owner") + ".")
             << '\n';
-  if (service) std::cerr << "For a system service instead of a user's, put sudo in front of it.\n";
+  if (arguments.service)
+    std::cerr << "For a system service instead of a user's, put sudo in front of it.\n";
   if (!target.other_urls.empty()) {
     std::cerr << "The coordinator has more addresses, which --url selects:";
     for (const std::string& url : target.other_urls) std::cerr << ' ' << plain_text(url);
     std::cerr << '\n';
   }
+}
+
+void explain_certificate_warning(const JoinTarget& target) {
+  if (!target.authority) return;
+  std::cerr << "A browser will warn that it does not know the mesh's certificate authority.\n";
+}
+
+/// Prints the line, the link or the JSON. Whatever is only for people goes to standard error.
+Result<Exit> print_invitation(Json invitation, const JoinTarget& target,
+                              const InvitationArguments& arguments) {
+  const std::string secret = cell(invitation, "/secret");
+  // A request that had to be repeated gets no secret.
+  if (secret.empty()) return fail(Code::unavailable, "the invitation's secret was lost; try again");
+  const bool has_link = invitation.contains("link");
+  if (arguments.link && !has_link) {
+    return fail(Code::unavailable,
+                "browsers cannot join, because this vcpd was built without their sandbox. Use a "
+                "released vcpd, or run scripts/install-dependencies and build it again");
+  }
+  const std::string command = join_command(target, secret, arguments.service);
+  const std::string link = whole_url(target.coordinators.front()) + "/join#" + secret;
+  invitation["command"] = command;
+  if (has_link) invitation["link"] = link;
+  warn_of_join_target(target, !arguments.link);
+  if (arguments.json) return print(to_text(invitation) + "\n");
+
+  explain_invitation(invitation, target, arguments);
+  if (arguments.link) {
+    explain_certificate_warning(target);
+    return print(link + "\n");
+  }
+  Result<Exit> printed = print(command + "\n");
+  if (printed && has_link) {
+    std::cerr << "Or open this link in a browser, on any system:\n" << plain_text(link) << '\n';
+    explain_certificate_warning(target);
+  }
+  return printed;
 }
 
 Result<Exit> invite(Session& session, const InvitationArguments& arguments) {
@@ -147,17 +189,9 @@ Result<Exit> invite(Session& session, const InvitationArguments& arguments) {
   if (!arguments.inviter.empty()) body["inviter"] = arguments.inviter;
   VCP_TRY_ASSIGN(const std::string response,
                  session.post("/invitations", to_text(body), "application/json"));
-  VCP_TRY_ASSIGN(Json invitation, parse_json(response));
+  VCP_TRY_ASSIGN(const Json invitation, parse_json(response));
 
-  // A request that had to be repeated gets no secret.
-  Result<Exit> printed = fail(Code::unavailable, "the invitation's secret was lost; try again");
-  if (const std::string secret = cell(invitation, "/secret"); !secret.empty()) {
-    const std::string command = join_command(target, secret, arguments.service);
-    invitation["command"] = command;
-    warn_of_join_target(target);
-    if (!arguments.json) explain_invitation(invitation, target, arguments.service);
-    printed = print((arguments.json ? to_text(invitation) : command) + "\n");
-  }
+  Result<Exit> printed = print_invitation(invitation, target, arguments);
   if (printed) return printed;
   const std::string id = cell(invitation, "/invitation_id");
   if (session.remove("/invitations/" + client::percent_encode(id))) {
@@ -177,10 +211,12 @@ constexpr auto kInvitationColumns = std::to_array<Column>({
 });
 
 void declare_invite(CLI::App& verb, InvitationArguments& arguments) {
-  verb.add_flag(
+  CLI::Option* const service = verb.add_flag(
       "--service", arguments.service,
       "make the line install a systemd service, instead of running the node in a terminal");
-  verb.add_option("--max-nodes", arguments.max_nodes, "how many machines can join with the line")
+  verb.add_flag("--link", arguments.link, "print only the link, which makes a browser tab a node")
+      ->excludes(service);
+  verb.add_option("--max-nodes", arguments.max_nodes, "how many machines or tabs can join")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
   verb.add_option("--valid-for", arguments.valid_for,
@@ -202,7 +238,7 @@ void declare_invite(CLI::App& verb, InvitationArguments& arguments) {
         const auto urls = client::parse_urls(text);
         return urls ? std::string() : urls.error().message;
       });
-  verb.add_flag("--json", arguments.json, "print JSON, with the line in the member command");
+  verb.add_flag("--json", arguments.json, "print JSON, with the members command and link");
 }
 
 }  // namespace
@@ -210,8 +246,8 @@ void declare_invite(CLI::App& verb, InvitationArguments& arguments) {
 void add_invitations(CLI::App& nodes, Commands& commands) {
   auto arguments = std::make_shared<InvitationArguments>();
 
-  CLI::App* const inviting =
-      nodes.add_subcommand("invite", "Print a line that makes another Linux machine a node");
+  CLI::App* const inviting = nodes.add_subcommand(
+      "invite", "Print a line that makes a Linux machine a node, and a link for browsers");
   declare_invite(*inviting, *arguments);
   commands.push_back({inviting, [arguments](Session& s) { return invite(s, *arguments); }});
 

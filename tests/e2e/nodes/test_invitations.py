@@ -105,7 +105,15 @@ def test_only_administrators_manage_invitations(server: Daemon, role: str) -> No
 def test_the_list_has_all_invitations_in_order_without_secrets(server: Daemon) -> None:
     made = [invite(server) for _ in range(3)]
     listed = [item for page in server.admin.pages("invitations", 2) for item in page["items"]]
-    assert listed[-3:] == [{k: v for k, v in each.items() if k != "secret"} for each in made]
+    secret = ("secret", "link")
+    assert listed[-3:] == [{k: v for k, v in each.items() if k not in secret} for each in made]
+
+
+def test_the_link_has_the_secret_in_its_fragment(server: Daemon, start_daemon: StartDaemon) -> None:
+    invitation = invite(server)
+    assert invitation["link"] == f"{server.url}/join#{invitation['secret']}"
+    behind_proxy = start_daemon(args=["--url", "https://vcp.example.org"])
+    assert invite(behind_proxy)["link"].startswith("https://vcp.example.org/join#")
 
 
 def test_an_invitation_survives_a_crash_and_its_secret_is_not_stored(
@@ -320,6 +328,17 @@ def test_vcp_prints_one_line_and_warns_of_a_poor_address(
     [line] = done.stdout.decode().splitlines()
     assert line.endswith(f" {url} --service")
     assert (warning or "Paste this line") in done.stderr.decode().splitlines()[0]
+
+
+def test_vcp_prints_the_link_beside_the_line_or_alone(server: Daemon, vcp: Vcp) -> None:
+    address = "https://vcp.example.org/mesh"
+    both = vcp("nodes", "invite", "--url", address)
+    secret = both.stdout.decode().split()[0].removeprefix("VCP_INVITATION=")
+    assert f"{address}/join#{secret}" in both.stderr.decode().splitlines()
+
+    page, secret = vcp("nodes", "invite", "--link", "--url", address).stdout.decode().split("#")
+    assert page == f"{address}/join"
+    assert ok(inspect(server, {"secret": secret.strip()}))["status"] == "open"
 
 
 def test_without_programs_the_line_needs_an_installed_one(

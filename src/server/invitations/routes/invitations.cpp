@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "invitations/addresses.hpp"
 #include "invitations/commands.hpp"
 #include "nodes/routes/nodes.hpp"
 #include "rest/all_endpoints.hpp"
@@ -11,6 +12,7 @@
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "system/routes/page.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
@@ -47,6 +49,7 @@ struct InvitationResponse {
   const Invitation& invitation;
   Time now = {};
   std::string_view secret = {};
+  std::string_view link = {};
 };
 
 template <class Visitor>
@@ -56,6 +59,12 @@ void describe(Visitor& visit, const InvitationResponse& r) {
                    .help = "It appears only in the first response to the request that created the "
                            "invitation; the server stores only its hash.",
                    .empty = Empty::left_out});
+  visit(r.link,
+        {.name = "link",
+         .help = "Makes a browser tab a node. It has the secret in its fragment, and appears only "
+                 "with it. Its address is the setting `url` or else the server's guess. Absent if "
+                 "the server was built without the sandbox for browsers.",
+         .empty = Empty::left_out});
   visit(invitation.id, {.name = "invitation_id"});
   visit(invitation.status(r.now), {.name = "status", .schema = "InvitationStatus"});
   visit(invitation.owner, {.name = "owner", .schema = "Owner"});
@@ -67,10 +76,21 @@ void describe(Visitor& visit, const InvitationResponse& r) {
   visit(invitation.expires_at, {.name = "expires_at"});
 }
 
-std::string render_invitation(const Invitation& invitation, Time now,
-                              std::string_view secret = {}) {
-  const InvitationResponse response{.invitation = invitation, .now = now, .secret = secret};
+std::string render_invitation(const Invitation& invitation, Time now, std::string_view secret = {},
+                              std::string_view link = {}) {
+  const InvitationResponse response{
+      .invitation = invitation, .now = now, .secret = secret, .link = link};
   return protocol::to_json(response, Empty::written);
+}
+
+/// Returns the link for browsers, or an empty string if this server has no sandbox for them.
+std::string invitation_link(const State& api, std::string_view secret) {
+  if (!accepts_tabs()) return {};
+  std::string url = api.services.url();
+  const auto reachable = server::reachable_urls(url, server::network_addresses());
+  if (!reachable.empty()) url = reachable.front();
+  if (url.ends_with('/')) url.pop_back();
+  return url.append(kJoinPagePath).append("#").append(secret);
 }
 
 /// Renders the response that is stored, which must not contain the secret.
@@ -121,7 +141,8 @@ Async<Handled> post_invitation(State& api, http::Request& request) {
   if (!created.replayed) {
     Invitation& invitation = command->invitation;
     invitation.id = *InvitationId::parse(created.response.subject);
-    created.response.body = render_invitation(invitation, invitation.created_at, secret);
+    created.response.body =
+        render_invitation(invitation, invitation.created_at, secret, invitation_link(api, secret));
     log_change(request, "invitation " + created.response.subject + " was created: " +
                             std::to_string(invitation.max_nodes) + " of " + invitation.owner);
   }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes for browsers: the web page at /, the API reference at /docs, and their static files.
+// Routes for browsers: the web page at /, the API reference at /docs, the page at /join that
+// makes a tab a node, and their static files.
 #include "page.hpp"
 
 #include <algorithm>
 
+#include "tab_files.hpp"
 #include "web_files.hpp"
 
 namespace vcp::rest {
@@ -21,35 +23,58 @@ constexpr std::string_view kPolicy =
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'";
 
+/// The page at /join also starts workers and passes compiled modules between them.
+constexpr std::string_view kJoinPagePolicy =
+    "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; "
+    "style-src 'self'; img-src 'self'; connect-src 'self'; "
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'; trusted-types default";
+
+/// A worker has the policy of its script, and this one lets it fetch and load nothing.
+constexpr std::string_view kWorkerPolicy = "default-src 'none'; script-src 'wasm-unsafe-eval'";
+
 std::string_view media_type_of(std::string_view path) {
+  if (path.ends_with(".wasm")) return "application/wasm";
   if (path.ends_with(".html")) return kHtml;
   if (path.ends_with(".css")) return "text/css; charset=utf-8";
   if (path.ends_with(".svg")) return "image/svg+xml";
   return "text/javascript; charset=utf-8";
 }
 
-Response file_response(std::string_view media_type, std::string content) {
+Response file_response(std::string_view media_type, std::string content,
+                       std::string_view policy = kPolicy) {
   return {.status = 200,
           .content_type = media_type,
           .body = std::move(content),
-          .headers = {{"Content-Security-Policy", std::string(kPolicy)},
+          .headers = {{"Content-Security-Policy", std::string(policy)},
                       {"Cache-Control", "no-cache"},
                       {"Referrer-Policy", "no-referrer"},
                       {"X-Content-Type-Options", "nosniff"}}};
 }
 
-http::Route file_route(std::string_view pattern, const WebFile& file) {
+http::Route file_route(std::string_view pattern, const WebFile& file,
+                       std::string_view policy = kPolicy) {
   return {.method = Method::get,
           .pattern = pattern,
           .roles = kPublic,
           .etag = true,
-          .handler = http::Reply([&file](Request&) {
-            return file_response(media_type_of(file.path), std::string(file.content));
+          .handler = http::Reply([&file, policy](Request&) {
+            return file_response(media_type_of(file.path), std::string(file.content), policy);
           })};
 }
 
-const WebFile& find_file(std::string_view path) {
-  return *std::ranges::find(web_files(), path, &WebFile::path);
+const WebFile& find_file(std::span<const WebFile> files, std::string_view path) {
+  return *std::ranges::find(files, path, &WebFile::path);
+}
+
+void add_tab_routes(std::vector<http::Route>& routes) {
+  for (const WebFile& file : tab_files()) {
+    if (file.path.ends_with(".html")) continue;  // Its links are relative to /join.
+    // Browsers ignore the policy of a file unless it is a worker's script.
+    routes.push_back(file_route(file.path, file, kWorkerPolicy));
+  }
+  const std::string_view page = accepts_tabs() ? "/web/tab/join.html" : "/web/tab/no_core.html";
+  routes.push_back(file_route(kJoinPagePath, find_file(tab_files(), page), kJoinPagePolicy));
 }
 
 }  // namespace
@@ -57,9 +82,16 @@ const WebFile& find_file(std::string_view path) {
 std::vector<http::Route> page_routes() {
   std::vector<http::Route> routes;
   for (const WebFile& file : web_files()) routes.push_back(file_route(file.path, file));
-  http::Route& front = routes.emplace_back(file_route("/", find_file("/web/index.html")));
+  http::Route& front =
+      routes.emplace_back(file_route("/", find_file(web_files(), "/web/index.html")));
   front.for_browsers = true;
+  add_tab_routes(routes);
   return routes;
+}
+
+bool accepts_tabs() {
+  return std::ranges::count(tab_files(), std::string_view("/web/tab/core.wasm"), &WebFile::path) >
+         0;
 }
 
 std::string render_docs(const Endpoints& endpoints) {
@@ -69,7 +101,7 @@ std::string render_docs(const Endpoints& endpoints) {
     list.append(endpoint.summary).append("</li>\n");
   }
   list += "</ul></noscript>\n";
-  std::string page(find_file("/web/docs.html").content);
+  std::string page(find_file(web_files(), "/web/docs.html").content);
   page.insert(page.rfind("</body>"), list);
   return page;
 }

@@ -2,14 +2,21 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "rest/endpoint.hpp"
 
 namespace vcp::rest {
 
-/// Returns the routes of the web page and its files, which are not part of the API.
+/// Returns the routes of the web pages and their files, which are not part of the API.
 [[nodiscard]] std::vector<http::Route> page_routes();
+
+/// The path of the page that makes a browser tab a node. An invitation's secret is its fragment.
+inline constexpr std::string_view kJoinPagePath = "/join";
+
+/// Returns whether this server was built with the sandbox for browsers.
+[[nodiscard]] bool accepts_tabs();
 
 /// Renders the page at /docs, which displays /openapi.json. Without JavaScript, it lists the
 /// endpoints.

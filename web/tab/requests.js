@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Sends requests to the coordinator, tells its refusals from outages, and retries.
+import { sleep } from "./timers.js";
+
+/** It is relative to this file, so a proxy may serve the coordinator below any path. */
+const API_URL = new URL("../../api/v1/", import.meta.url);
+
+const SILENCE_MS = 30_000;
+const RESPONSE_BYTES = 256 << 20;
+const FIRST_PAUSE_MS = 200;
+const LONGEST_PAUSE_MS = 5_000;
+const LONGEST_ASKED_PAUSE_MS = 60_000;
+
+/** A failed request. The status is 0 unless the coordinator has answered or a size was refused. */
+export class Problem extends Error {
+  /**
+   * @param {number} status
+   * @param {string} detail
+   * @param {number} pauseMs how long the coordinator has asked us to wait
+   */
+  constructor(status, detail, pauseMs = 0) {
+    super(detail);
+    this.status = status;
+    this.pauseMs = pauseMs;
+  }
+
+  get isTransient() {
+    return [0, 408, 429].includes(this.status) || this.status >= 500;
+  }
+}
+
+/** @param {unknown} error */
+export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+
+/** @param {unknown} error */
+export const statusOf = (error) => (error instanceof Problem ? error.status : 0);
+
+/**
+ * Sends a request to a path below /api/v1, and returns the body of the response. Throws a Problem
+ * unless it succeeds. The request is under way when this function returns.
+ * @param {string} method
+ * @param {string} path
+ * @param {RequestOptions} options
+ * @returns {Promise<Bytes>}
+ */
+export async function request(method, path, options) {
+  const { signal, keepalive, silenceMs = SILENCE_MS, mostBytes = RESPONSE_BYTES } = options;
+  signal?.throwIfAborted();
+  const ending = new AbortController();
+  const end = () => ending.abort();
+  signal?.addEventListener("abort", end);
+  let timer = setTimeout(end, silenceMs);
+  const onProgress = () => {
+    clearTimeout(timer);
+    timer = setTimeout(end, SILENCE_MS);
+  };
+  try {
+    const response = await fetch(new URL(path, API_URL), {
+      method,
+      headers: headersOf(options),
+      body: options.json ? JSON.stringify(options.json) : options.body,
+      cache: "no-store",
+      signal: ending.signal,
+      keepalive,
+    });
+    if (!response.ok) throw await problemOf(response);
+    return await readBody(response, mostBytes, onProgress);
+  } catch (error) {
+    end();
+    signal?.throwIfAborted();
+    throw error instanceof Problem ? error : new Problem(0, "the coordinator is not responding");
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", end);
+  }
+}
+
+/**
+ * Parses a response. Anything but JSON comes from a proxy or a login page, and so is an outage.
+ * @param {Bytes} body
+ * @param {(text: string) => any} parse
+ */
+export function readJson(body, parse = JSON.parse) {
+  try {
+    return parse(new TextDecoder().decode(body));
+  } catch {
+    throw new Problem(0, "something other than the coordinator has answered");
+  }
+}
+
+/**
+ * Repeats an attempt after transient problems, with growing pauses, until the signal aborts.
+ * @template T
+ * @param {() => Promise<T>} attempt
+ * @param {AbortSignal | undefined} signal
+ * @param {(problem: Problem) => void} [onFailure] It may throw to give up.
+ */
+export async function retry(attempt, signal, onFailure) {
+  for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
+    signal?.throwIfAborted();
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof Problem && error.isTransient)) throw error;
+      onFailure?.(error);
+      await sleep(Math.max(error.pauseMs, pause * (0.5 + Math.random() / 2)), signal);
+    }
+  }
+}
+
+/** @param {RequestOptions} options */
+function headersOf({ token, json, idempotencyKey }) {
+  const headers = new Headers();
+  if (token) headers.set("Authorization", `Bearer ${token}`);
+  if (json) headers.set("Content-Type", "application/json");
+  if (idempotencyKey) headers.set("Idempotency-Key", idempotencyKey);
+  return headers;
+}
+
+/** @param {Response} response */
+async function problemOf(response) {
+  const { status, headers } = response;
+  const pauseMs = Math.min(1_000 * Number(headers.get("Retry-After")) || 0, LONGEST_ASKED_PAUSE_MS);
+  if (headers.get("Content-Type")?.startsWith("application/problem+json")) {
+    return new Problem(status, (await response.json()).detail, pauseMs);
+  }
+  return new Problem(status === 413 ? status : 0, `a proxy has answered ${status}`, pauseMs);
+}
+
+/**
+ * @param {Response} response
+ * @param {number} mostBytes
+ * @param {() => void} onProgress
+ */
+async function readBody(response, mostBytes, onProgress) {
+  const tooLarge = () => new Problem(413, "it is larger than this tab has room for");
+  if (Number(response.headers.get("Content-Length")) > mostBytes) throw tooLarge();
+  const reader = response.body?.getReader();
+  const parts = [];
+  let size = 0;
+  while (reader) {
+    onProgress();
+    const { value } = await reader.read();
+    if (!value) break;
+    size += value.length;
+    if (size > mostBytes) throw tooLarge();
+    parts.push(value);
+  }
+  const body = new Uint8Array(size);
+  for (const part of parts.reverse()) {
+    size -= part.length;
+    body.set(part, size);
+  }
+  return body;
+}
