@@ -291,9 +291,11 @@ def test_a_program_that_takes_too_long_times_out(mesh: Mesh, tab: JoinPage) -> N
 
 
 def test_a_full_stack_is_never_the_result(mesh: Mesh, tab: JoinPage, start_node: Any) -> None:
-    down = """(func $down (param i32) (if (local.get 0) (then
-      (call $down (i32.sub (local.get 0) (i32.const 1))) (drop (call $sched_yield)))))"""
-    source = modules.command("(call $down (i32.const 19990))", ["sched_yield"], functions=down)
+    """Each call keeps 32 numbers on the stack, which is too much for any browser."""
+    loads = " ".join(f"(i64.load (i32.const {8 * i}))" for i in range(32))
+    down = f"""(func $down (param i32) (if (local.get 0) (then (i32.const 0) {loads}
+      (call $down (i32.sub (local.get 0) (i32.const 1))) {"i64.xor " * 31} i64.store)))"""
+    source = modules.command("(call $down (i32.const 19990))", functions=down)
     task = mesh.submit(source, max_retries=0)
     tab.sees("given back")
     start_node(mesh.daemon, node_id="native")
