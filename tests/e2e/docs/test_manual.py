@@ -80,11 +80,10 @@ def test_the_tutorial(reader, programs):
 
     def vcp_nodes():
         return programs.run("vcp", "--server", f"https://127.0.0.1:{port}",
-                            "--ca-file", folder / "cert.pem",
                             "--token-file", folder / "coordinator/admin.token", "nodes")
 
     def wait_as_a_person_would(block):
-        if block.marker == "keeps running" and "vcp-node" in block.text:
+        if block.marker == "keeps running" and "invitation" in block.text:
             eventually(lambda: b"online" in vcp_nodes().stdout, "the node", 60, 0.1)
         elif block.marker == "keeps running":
             eventually(lambda: vcp_nodes().returncode == 0, "the coordinator", 60, 0.1)
