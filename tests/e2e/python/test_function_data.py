@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Arrays, frames and notebooks. A native Python with numpy and pandas stands in for the node."""
 
+import datetime
 import importlib
 import json
 import math
 import random
+import struct
 import sys
+import zoneinfo
 
 import pytest
 
@@ -70,6 +73,42 @@ def test_frames_travel_both_ways(pd, call, frames):
     for sent, back in zip(frames, call(same, frames), strict=True):
         assert repr(back) == repr(sent)
         assert_same(pd, back, sent, check_exact=True)
+
+
+def test_the_types_of_columns_travel_both_ways(np, call, frames):
+    types = [*frames[0].dtypes, np.dtype(">u2"), np.dtype("U3")]
+    assert call(same, types) == types
+    assert call(lambda frame: frame.dtypes, frames[0]).equals(frames[0].dtypes)
+
+
+def test_a_frame_that_loses_its_flags_gets_a_warning(pd):
+    with pytest.warns(MeshWarning, match="a Series that arrives without its flags"):
+        Definition(same, False, (), ()).call([pd.Series().set_flags(allows_duplicate_labels=False)])
+
+
+def test_a_fixed_zone_of_dateutil_can_be_returned(site):
+    moment = importlib.import_module("dateutil.parser").parse("2026-01-02T03:04+05:30")
+    assert decode_result(encode(moment, {}), {}).isoformat() == "2026-01-02T03:04:00+05:30"
+
+
+@pytest.fixture
+def two_zones(tmp_path):
+    """Defines the zones Before and After, which are an hour apart."""
+    header = b"TZif" + bytes(16) + struct.pack(">6i", 0, 0, 0, 0, 1, 4)
+    for name, hours in (("Before", -8), ("After", -7)):
+        (tmp_path / name).write_bytes(header + struct.pack(">ibb4s", hours * 3600, 0, 0, b"ABC"))
+    zoneinfo.reset_tzpath([tmp_path])
+    yield
+    zoneinfo.reset_tzpath()
+
+
+def test_a_time_is_refused_if_the_two_sides_have_other_rules_for_its_zone(pd, two_zones):
+    moment = datetime.datetime(2026, 12, 1, 12, tzinfo=zoneinfo.ZoneInfo("Before"))
+    for value in (moment, pd.Timestamp(moment), pd.Series([moment, None])):
+        content = encode(value, {})
+        assert_same(pd, decode_result(content, {}), value)
+        with pytest.raises(ValueError, match="zone After has other rules on nodes.*tzdata"):
+            decode_result(content.replace(b'"Before"', b'"After"'), {})
 
 
 def test_a_function_uses_numpys_functions_types_and_objects(np, call):

@@ -395,6 +395,8 @@ def test_mistaken_options_are_explained(mesh):
         mesh.function(timeout=5)(lambda: 0)()
     with pytest.raises(TypeError, match="copies must be True or False, not 'no'"):
         list(mesh.function(copies="no")(lambda x: x).map([1]))
+    with pytest.raises(TypeError, match=r"to run a Python function, use mesh\.function"):
+        list(mesh.map(lambda x: x, [1]))
 
 
 @pytest.mark.parametrize("option, member", [

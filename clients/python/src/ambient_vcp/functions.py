@@ -157,7 +157,7 @@ class Calls:
 
     def result(self, task: TaskInfo) -> Any:
         if changes := CHANGES.search(task.shown_log):
-            is_exact = self._function._exact
-            hint = "" if is_exact else "; @mesh.function(exact=True) keeps tuples and keys"
+            would_help = not self._function._exact and "arrives as" in changes[1]
+            hint = "; @mesh.function(exact=True) keeps tuples and keys" if would_help else ""
             warn(f"the result of {self._definition.name} contains {changes[1]}{hint}")
         return self._definition.result(Answer.read(task).bytes)

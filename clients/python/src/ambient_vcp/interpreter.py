@@ -66,17 +66,17 @@ class Interpreter:
             raise Unavailable(f"cannot build the interpreter {self.name}:\n{done.stderr[-3000:]}")
 
 
-PLAIN = Interpreter("python", "320fd0bb304c5bdaa63be9c730c5be462a6f8333ecb9e910592dbafde57e23c9")
+PLAIN = Interpreter("python", "e431c752038381f6751c1211fa7563ef15586d2ec1aa323aa5d41970b6c1c5fc")
 NUMPY = Interpreter(
     "python-numpy",
-    "d798388056123aed27b8b4761a88891370ad7e3aa2e45d75ae8a0d4b6cbe27a8",
+    "4adca4e4da185cc61bf7293720a523939194adfcfae1d58338ffb128505519a2",
     frozenset({"numpy"}),
     ("--numpy",),
 )
 # The usual wheel lacks this one.
 PANDAS = Interpreter(
     "python-pandas",
-    "8eeb8c09f906d71a6999116794b6524f69910fdb03844022fec7e03ff725ecd7",
+    "a7f6f67d2cb5ba326246a2a5124efeba7143bef258a866bd9e0974ec629b2a4b",
     frozenset({"numpy", "pandas", "dateutil"}),
     ("--pandas",),
 )

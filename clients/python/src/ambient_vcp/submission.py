@@ -32,6 +32,11 @@ VERIFY: dict[str, dict[str, Any]] = {
 
 def read_program(program: Program) -> tuple[str, bytes]:
     """Returns a module's media type and bytes."""
+    if callable(program):
+        raise TypeError(
+            "a program is a WebAssembly module; to run a Python function, use "
+            "mesh.function(f)(...) or mesh.function(f).map(...)"
+        )
     content = program if isinstance(program, bytes) else Path(program).read_bytes()
     return "application/wasm" if content.startswith(b"\0asm") else "text/wat", content
 

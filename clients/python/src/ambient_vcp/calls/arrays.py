@@ -32,11 +32,18 @@ def encode(encoder: Encoder, value: Any) -> list[Any] | None:
         return ["array", *encode_array(encoder, np.asarray(value))]
     if isinstance(value, np.generic):
         return ["scalar", *encode_array(encoder, np.asarray(value))]
+    if isinstance(value, np.dtype) and _is_simple(value):
+        return ["dtype", *encode_array(encoder, np.empty(0, value))]
     if type(value).__name__ == "MaskedArray" and not value.dtype.hasobject:
         data, mask = np.asarray(value.data), np.ma.getmaskarray(value)
         parts = (data, mask, np.asarray(value.fill_value))
         return ["masked", *(encode_array(encoder, part) for part in parts)]
     return None
+
+
+def _is_simple(dtype: Any) -> bool:
+    is_portable = dtype.kind == "O" or PORTABLE.fullmatch(dtype.str) is not None
+    return is_portable and dtype.kind != "V" and dtype.metadata is None
 
 
 def decode(decoder: Decoder, index: int | None, kind: str, *parts: Any) -> Any:
@@ -49,6 +56,8 @@ def decode(decoder: Decoder, index: int | None, kind: str, *parts: Any) -> Any:
     array = decode_array(decoder.items, *parts)
     if kind == "scalar" and array.shape == ():
         return array[()]
+    if kind == "dtype":
+        return array.dtype
     if kind != "array":
         raise ValueError("expected an array or a scalar")
     return array

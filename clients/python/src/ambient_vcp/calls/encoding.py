@@ -131,6 +131,8 @@ class Encoder:
     def _other(self, value: Any) -> Any:
         tree = self._extended(value) or self._as_base(value)
         if tree is None:
+            tree = extension("standard").encode_fixed_zone(self, value)
+        if tree is None:
             is_local = "<locals>" in type(value).__qualname__
             hint = "; define its class outside the function" if is_local else ""
             raise TypeError(f"a {type_name(type(value))} cannot be returned{hint}")

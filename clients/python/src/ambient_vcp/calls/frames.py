@@ -7,6 +7,7 @@ versions of pandas.
 
 from __future__ import annotations
 
+import binascii
 import datetime
 import re
 from typing import TYPE_CHECKING, Any
@@ -16,6 +17,7 @@ import pandas as pd
 
 from .arrays import ReadItems, decode_array, encode_array, objects
 from .decoding import expect
+from .standard import check_offsets
 
 if TYPE_CHECKING:
     from .decoding import Decoder
@@ -33,6 +35,8 @@ NULLABLE = {
 
 def encode(encoder: Encoder, value: Any) -> list[Any] | None:
     kind = type(value)
+    if kind in (pd.DataFrame, pd.Series) and not value.flags.allows_duplicate_labels:
+        encoder.note(f"a {kind.__name__} that arrives without its flags")
     if kind is pd.DataFrame:
         columns = [_column(encoder, column) for _, column in value.items()]
         axes = [_index(encoder, axis) for axis in value.axes]
@@ -46,7 +50,18 @@ def encode(encoder: Encoder, value: Any) -> list[Any] | None:
         return ["array", _column(encoder, pd.Series(value))]
     if kind in (pd.Timestamp, pd.Timedelta, pd.Period, pd.Interval):
         return ["scalar", _column(encoder, pd.Series([value]))]
+    if isinstance(value, pd.api.extensions.ExtensionDtype):
+        return _dtype(encoder, value)
     return next((["missing", name] for name, each in MISSING.items() if each is value), None)
+
+
+def _dtype(encoder: Encoder, dtype: Any) -> list[Any] | None:
+    """Encodes a type as an empty column, if that describes it exactly."""
+    try:
+        column = pd.Series([], dtype=dtype)
+        return ["dtype", _column(encoder, column)] if column.dtype == dtype else None
+    except TypeError:
+        return None
 
 
 def _index(encoder: Encoder, index: Any) -> list[Any]:
@@ -75,7 +90,7 @@ def _column(encoder: Encoder, column: Any) -> list[Any]:
         return ["categories", codes, _column(encoder, dtype.categories), bool(dtype.ordered)]
     if isinstance(dtype, pd.DatetimeTZDtype):
         instants = encode_array(encoder, values.tz_convert(None).to_numpy())
-        return ["zoned", instants, encoder.encode(dtype.tz)]
+        return ["zoned", instants, encoder.encode(dtype.tz), _checksum_of_offsets(values)]
     if isinstance(dtype, pd.PeriodDtype):
         return ["periods", encode_array(encoder, values.asi8), values.freqstr]
     if isinstance(dtype, pd.IntervalDtype):
@@ -87,6 +102,11 @@ def _column(encoder: Encoder, column: Any) -> list[Any]:
         filled = values.to_numpy(dtype.numpy_dtype, na_value=dtype.numpy_dtype.type(0))
         return ["nullable", *(encode_array(encoder, part) for part in (filled, values.isna()))]
     raise TypeError(f"a column of {dtype} cannot travel; convert it with astype")
+
+
+def _checksum_of_offsets(times: Any) -> int:
+    offsets = times.tz_localize(None).asi8 - times.asi8
+    return binascii.crc32(offsets.astype("<i8").tobytes())
 
 
 def decode(decoder: Decoder, index: int | None, kind: str, *parts: Any) -> Any:
@@ -104,6 +124,8 @@ def decode(decoder: Decoder, index: int | None, kind: str, *parts: Any) -> Any:
             return _series(_read_column(decoder, decoder.items, column)).array
         case "scalar", (column,):
             return _series(_read_column(decoder, decoder.items, column)).iloc[0]
+        case "dtype", (column,):
+            return _read_column(decoder, decoder.items, column).dtype
         case "missing", (str(name),):
             return MISSING[name]
     raise ValueError("expected a value of pandas")
@@ -163,11 +185,13 @@ def _read_column(decoder: Decoder, read: ReadItems, tree: Any) -> Any:
         case ["categories", codes, categories, bool(ordered)]:
             labels = _read_labels(decoder, categories)
             return pd.Categorical.from_codes(_vector(codes, "i"), labels, ordered)
-        case ["zoned", instants, zone]:
+        case ["zoned", instants, zone, int(checksum)]:
             if not isinstance(tzinfo := decoder.decode(zone), datetime.tzinfo):
                 raise ValueError("expected a time zone")  # pandas would open a file of that name.
             universal = pd.DatetimeIndex(_vector(instants, "M")).tz_localize("UTC")
-            return universal.tz_convert(tzinfo).array
+            times = universal.tz_convert(tzinfo).array
+            check_offsets(tzinfo, checksum, _checksum_of_offsets(times))
+            return times
         case ["periods", ordinals, frequency]:
             dtype = pd.PeriodDtype(_frequency(frequency))
             return pd.arrays.PeriodArray(_vector(ordinals, "i"), dtype=dtype)

@@ -46,8 +46,9 @@ def encode(encoder: Encoder, value: Any) -> list[Any] | None:
         return None
     if name in NUMERIC:
         numbers = [getattr(value, attribute) for attribute in NUMERIC[name][1]]
-        has_zone = name in ("time", "datetime")
-        return [name, numbers, *([encoder.encode(value.tzinfo), value.fold] if has_zone else [])]
+        if name not in ("time", "datetime"):
+            return [name, numbers]
+        return [name, numbers, encoder.encode(value.tzinfo), value.fold, _offset_by_rules(value)]
     if name == "timezone":
         return [name, *encoder.items(value.__getinitargs__())]
     if name == "ZoneInfo":
@@ -64,8 +65,10 @@ def encode(encoder: Encoder, value: Any) -> list[Any] | None:
 def decode(decoder: Decoder, index: int | None, name: str, *parts: Any) -> Any:
     kind = getattr(__import__(MODULES[name]), name)
     if name in ("time", "datetime"):
-        numbers, zone, fold = parts
-        return kind(*_numbers(numbers), tzinfo=decoder.decode(zone), fold=expect(int, fold))
+        numbers, zone, fold, offset = parts
+        moment = kind(*_numbers(numbers), tzinfo=decoder.decode(zone), fold=expect(int, fold))
+        check_offsets(moment.tzinfo, offset, _offset_by_rules(moment))
+        return moment
     if name in NUMERIC:
         return kind(*_numbers(*parts))
     if name == "timezone":
@@ -87,6 +90,35 @@ def decode(decoder: Decoder, index: int | None, name: str, *parts: Any) -> Any:
     if name == "ZoneInfo" and ("." in expect(str, text) or "\\" in text):
         raise ValueError("a time zone has an invalid name")
     return kind(expect(str, text))
+
+
+def _offset_by_rules(moment: Any) -> float | None:
+    """Returns the seconds ahead of UTC, if they depend on this machine's database of zones."""
+    is_named = type(moment.tzinfo) is getattr(sys.modules.get("zoneinfo"), "ZoneInfo", None)
+    offset = moment.utcoffset() if is_named else None
+    return None if offset is None else float(offset.total_seconds())
+
+
+def check_offsets(zone: object, sent: object, found: object) -> None:
+    """A zone travels by its name, so the two sides may disagree about its offsets."""
+    if sent != found:
+        raise ValueError(
+            f"the time zone {zone} has other rules on nodes than in the caller, so times would "
+            "shift; convert them to UTC, or update the caller's tzdata"
+        )
+
+
+def encode_fixed_zone(encoder: Encoder, value: Any) -> Any:
+    """Encodes a zone of dateutil or pytz as `timezone` if its offset is fixed, or returns None."""
+    package = str(type(value).__module__).partition(".")[0]
+    if package not in ("dateutil", "pytz"):
+        return None
+    import datetime
+
+    if not isinstance(value, datetime.tzinfo) or (offset := value.utcoffset(None)) is None:
+        return None
+    encoder.note(f"a time zone of {package} that becomes a plain offset")
+    return encoder.encode(datetime.timezone(offset))
 
 
 def _numbers(trees: Any) -> list[Any]:
