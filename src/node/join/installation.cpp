@@ -98,6 +98,14 @@ Result<> Installation::check_is_ours() const {
                     (is_system() ? "Remove that node first, or join without sudo"
                                  : "Choose another place with --data-dir"));
   }
+  if (kind_ != Kind::chosen_by_user) return {};
+  // Leaving removes these names, and so does a failed attempt to join.
+  for (const std::string_view name : kDataDirEntries) {
+    if (!is_present(folder_ / name)) continue;
+    return fail(Code::conflict, (folder_ / name).string() +
+                                    " is in the way, because the node keeps its own data under "
+                                    "that name. Choose an empty or new folder with --data-dir");
+  }
   return {};
 }
 

@@ -268,6 +268,19 @@ def test_a_node_that_was_set_up_by_hand_is_left_alone(
     assert list(token.parent.iterdir()) == [token]
 
 
+def test_a_folder_with_files_that_leaving_would_remove_is_refused(
+    server: Daemon, computer: Computer, join: Callable[..., str], tmp_path: Path
+) -> None:
+    page = tmp_path / "site/content/index.md"
+    page.parent.mkdir(parents=True)
+    page.write_text("mine")
+    line = f"{join(invite(server)['text'], server.url)} --data-dir {tmp_path / 'site'}"
+
+    assert "content is in the way" in computer.run(line, 1)
+
+    assert page.read_text() == "mine"
+
+
 def test_a_lost_response_does_not_use_the_invitation_twice(
     computer: Computer, join: Callable[..., str], start_daemon: StartDaemon
 ) -> None:
