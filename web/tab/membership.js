@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the browser remembers of a node that it has become: its name, its token and its totals. It
-// is in localStorage, which outlives the tab and which no worker can read.
+// Stores a tab's node name, token and totals. They are kept in localStorage, because it outlives
+// the tab and workers cannot read it.
 import { hex } from "../hashes.js";
 
 const KEY_PREFIX = "vcp.tab.";
