@@ -77,10 +77,9 @@ void describe(Visitor& visit, Is<Requirements> auto& r) {
                       .help = "How many different nodes run the task, each with its own rank. They "
                               "all start together.",
                       .least = 1,
-                      .greatest = 1'000,
-                      .required = true});
+                      .greatest = 1'000});
   visit(r.max_execution_time_sec,
-        {.name = "max_execution_time_sec", .least = 1, .greatest = 3'600, .required = true});
+        {.name = "max_execution_time_sec", .least = 1, .greatest = 3'600});
   visit(r.constraints, Flat{});
 }
 

@@ -293,9 +293,9 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
   visit(r.type, {.name = "task_type",
                  .help = "`wasm_execution` and `computation` are the same. A `zk_proof` has a "
                          "`circuit_id` instead of a module and its call. Its input is the "
-                         "circuit's input signals, its output the public signals.",
-                 .greatest = static_cast<double>(TaskType::zk_proof),
-                 .required = true});
+                         "circuit's input signals, its output the public signals. Default: "
+                         "`wasm_execution`.",
+                 .greatest = static_cast<double>(TaskType::zk_proof)});
   const bool runs_module = r.type != TaskType::zk_proof;
   visit(r.owner);
   visit(r.module, {.name = "module_id", .when = runs_module});
@@ -320,7 +320,7 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
   visit(r.env,
         {.name = "env", .count = 1'024, .text = Text::no_nul, .shown = true, .when = runs_module});
   visit(r.input);
-  visit(r.requirements, {.name = "requirements", .required = true, .schema = "Requirements"});
+  visit(r.requirements, {.name = "requirements", .schema = "Requirements"});
   visit(r.limits, {.name = "limits", .schema = "TaskLimits"});
   visit(r.verification, {.name = "verification", .schema = "Verification"});
   visit(r.strategy,
