@@ -8,19 +8,22 @@
 #include <string_view>
 
 #include "vcp/base/result.hpp"
+#include "vcp/fl/roles.hpp"
 #include "vcp/fl/safetensors.hpp"
 
 namespace vcp::fl {
 
 /// Validates a model or an update as its bytes arrive, without holding all of it in memory. Checks
-/// the header with parse_header(), then that every value is finite, and finally the length. Buffers
-/// only the header and at most seven bytes of data. The first error is final. Not thread-safe.
+/// the header with parse_header(), then that combined values are finite, and finally the length.
+/// Buffers only the header and at most seven bytes of data. The first error is final. Not
+/// thread-safe.
 class IncomingModel {
  public:
   /// Expects an initial global model, which may have any tensors but needs at least one parameter.
   IncomingModel() = default;
+  explicit IncomingModel(TensorRoles roles) : roles_(std::move(roles)) {}
 
-  /// Expects an update with the tensors of `expected`, in any order.
+  /// Expects an update with the tensors of `expected`, in any order. Frozen ones are optional.
   explicit IncomingModel(Layout expected) : expected_(std::move(expected)) {}
 
   /// Validates the next chunk, which may have any size.
@@ -35,6 +38,7 @@ class IncomingModel {
   [[nodiscard]] Result<> take_data(std::string_view& bytes);
   [[nodiscard]] Result<> check_finite(const Tensor& tensor, std::string_view bytes);
 
+  TensorRoles roles_;
   std::optional<Layout> expected_;
   std::optional<Layout> layout_;
   std::string pending_;         // a partial header, or a value split between two chunks

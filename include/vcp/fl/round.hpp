@@ -13,6 +13,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/fl/parallel.hpp"
 #include "vcp/fl/privacy.hpp"
+#include "vcp/fl/roles.hpp"
 #include "vcp/fl/strategy.hpp"
 
 namespace vcp::fl {
@@ -47,6 +48,8 @@ struct Round {
   std::optional<PrivateRound> privacy;
   std::filesystem::path next_model;  ///< output path
   std::filesystem::path next_state;  ///< output path, used only if the strategy keeps state
+  TensorRoles tensors = {};
+  double variance_floor = 0;  ///< without `privacy`: the scale of noise that the clients added
 };
 
 struct RoundOutcome {
@@ -66,7 +69,7 @@ struct RoundOutcome {
 [[nodiscard]] Result<RoundOutcome> close_round(const Round& round, Random& random,
                                                const ParallelFor& parallel);
 
-/// The norms of an update's Δ over the whole model. Finite unless an F64 model overflows them.
+/// The norms of an update's Δ over the combined tensors. Finite unless an F64 model overflows them.
 struct Norms {
   double l1;
   double l2;
@@ -74,6 +77,7 @@ struct Norms {
 
 /// Computes the norms of `update`, so that a private job can reject non-finite ones on upload.
 [[nodiscard]] Result<Norms> update_norms(const std::filesystem::path& model, const Update& update,
-                                         const ParallelFor& parallel);
+                                         const ParallelFor& parallel,
+                                         const TensorRoles& roles = {});
 
 }  // namespace vcp::fl

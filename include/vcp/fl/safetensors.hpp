@@ -55,6 +55,14 @@ enum class Dtype : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(Dtype dtype);  ///< for example, "BF16"
 
+/// How a round treats a tensor of an averaged type. See assign_roles().
+enum class Role : std::uint8_t {
+  trained,    ///< combined by the rule, and stepped by its optimizer
+  statistic,  ///< combined by the rule, but not stepped
+  variance,   ///< a statistic that must not become negative
+  frozen,     ///< copied from the previous model
+};
+
 /// A tensor, stored row-major and little-endian in bytes [begin, end) of the file's data section.
 struct Tensor {
   std::string name;
@@ -62,6 +70,10 @@ struct Tensor {
   std::vector<std::uint64_t> shape = {};  ///< empty for a scalar
   std::uint64_t begin = 0;
   std::uint64_t end = 0;
+  Role role = Role::trained;  ///< not part of the file
+
+  /// Returns whether the clients' values enter the next model.
+  [[nodiscard]] bool is_combined() const { return is_averaged(dtype) && role != Role::frozen; }
 
   /// Returns the size of the tensor in units of size_of(dtype).
   [[nodiscard]] std::uint64_t elements() const { return (end - begin) / size_of(dtype); }
@@ -78,11 +90,11 @@ struct Layout {
   [[nodiscard]] std::uint64_t data_begin() const { return kLengthBytes + header_bytes; }
   [[nodiscard]] std::uint64_t data_bytes() const;
   [[nodiscard]] std::uint64_t file_bytes() const { return data_begin() + data_bytes(); }
-  [[nodiscard]] std::uint64_t parameters() const;  ///< total elements of all averaged tensors
+  [[nodiscard]] std::uint64_t parameters() const;  ///< total elements of all combined tensors
 };
 
 /// Reads the header length from the first eight bytes. Fails with `too_large` if it exceeds
-/// kMaxHeaderBytes.
+/// kMaxHeaderBytes, or with `invalid` if the bytes show that the file has another format.
 [[nodiscard]] Result<std::uint64_t> parse_header_length(std::string_view bytes);
 
 /// Parses the JSON of a header. Rejects gaps and overlaps in the data, sizes that do not match the
@@ -100,7 +112,7 @@ struct Layout {
 [[nodiscard]] std::string write_header(const Layout& layout);
 
 /// Checks that both layouts have the same tensor names, shapes and types, in any order. `given` may
-/// omit tensors that are not averaged. Fails with `invalid` and names the mismatched tensor.
+/// omit tensors that are not combined. Fails with `invalid` and names the mismatched tensor.
 [[nodiscard]] Result<> check_same_tensors(const Layout& expected, const Layout& given);
 
 }  // namespace vcp::fl

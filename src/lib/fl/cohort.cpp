@@ -54,11 +54,12 @@ void add_distances(const Rows& rows, std::vector<double>& squares) {
 }  // namespace
 
 Result<CohortFiles> CohortFiles::open(const std::filesystem::path& path,
-                                      std::vector<Update> updates) {
+                                      std::vector<Update> updates, const TensorRoles& roles) {
   std::ranges::sort(updates, {}, order_of);
   VCP_TRY(check_updates(updates));
   VCP_TRY_ASSIGN(const ModelFile original, ModelFile::open(path));
   Layout layout = make_layout(original.layout().tensors, original.layout().metadata);
+  VCP_TRY(assign_roles(layout, roles));
   VCP_TRY_ASSIGN(ModelFile model, ModelFile::open(path, layout));
 
   std::vector<Client> clients;

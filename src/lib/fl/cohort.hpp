@@ -30,7 +30,8 @@ class CohortFiles {
   };
 
   [[nodiscard]] static Result<CohortFiles> open(const std::filesystem::path& model,
-                                                std::vector<Update> updates);
+                                                std::vector<Update> updates,
+                                                const TensorRoles& roles);
 
   /// Returns the layout of the next model. Tiles refer to tensors by their index in it.
   [[nodiscard]] const Layout& layout() const { return layout_; }

@@ -2,6 +2,7 @@
 #include "vcp/fl/incoming.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "kernels.hpp"
@@ -18,6 +19,13 @@ bool fill(std::string& pending, std::string_view& bytes, std::size_t size) {
   pending.append(bytes.substr(0, count));
   bytes.remove_prefix(count);
   return pending.size() >= size;
+}
+
+/// Gives each tensor of an update the role that it has in the model.
+void copy_roles(const Layout& model, Layout& update) {
+  std::map<std::string_view, Role> roles;
+  for (const Tensor& tensor : model.tensors) roles.emplace(tensor.name, tensor.role);
+  for (Tensor& tensor : update.tensors) tensor.role = roles.at(tensor.name);
 }
 
 }  // namespace
@@ -41,7 +49,11 @@ Result<> IncomingModel::accept(std::string_view json) {
   VCP_TRY_ASSIGN(Layout layout, parse_header(json));
   if (expected_) {
     VCP_TRY(check_same_tensors(*expected_, layout));
-  } else if (layout.parameters() == 0) {
+    copy_roles(*expected_, layout);
+  } else {
+    VCP_TRY(assign_roles(layout, roles_));
+  }
+  if (!expected_ && layout.parameters() == 0) {
     return fail(Code::invalid, layout.data_bytes() == 0
                                    ? "the model has no parameters"
                                    : "the model has no tensor of floating-point numbers to train");
@@ -73,7 +85,7 @@ Result<> IncomingModel::check_finite(const Tensor& tensor, std::string_view byte
   const std::size_t width = size_of(tensor.dtype);
   const std::size_t count = bytes.size() / width;
   const std::size_t good =
-      is_averaged(tensor.dtype) ? count_finite(tensor.dtype, bytes.data(), count) : count;
+      tensor.is_combined() ? count_finite(tensor.dtype, bytes.data(), count) : count;
   if (good < count) {
     const std::uint64_t element = (position_ - tensor.begin) / width + good;
     return fail(Code::invalid, "tensor " + json::quote(tensor.name) +

@@ -16,7 +16,7 @@ namespace vcp::fl {
 std::vector<Tile> cut_into_tiles(const Layout& layout, std::size_t max_count, Part part) {
   std::vector<Tile> tiles;
   for (std::size_t i = 0; i < layout.tensors.size(); ++i) {
-    if (is_averaged(layout.tensors[i].dtype) != (part == Part::averaged)) continue;
+    if (layout.tensors[i].is_combined() != (part == Part::averaged)) continue;
     const std::uint64_t elements = layout.tensors[i].elements();
     for (std::uint64_t first = 0; first < elements; first += max_count) {
       const std::uint64_t count = std::min<std::uint64_t>(max_count, elements - first);

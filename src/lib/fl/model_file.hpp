@@ -43,7 +43,7 @@ using RunBody = std::function<Result<>(std::size_t run, std::span<const Tile> ti
                                     std::size_t max_runs, const RunBody& body);
 
 /// Reads tiles from a safetensors file, whose tensors may be in any order. Tensors that are not
-/// averaged may be missing from the file, and must not be read in that case. Thread-safe.
+/// combined may be missing from the file, and must not be read in that case. Thread-safe.
 class ModelFile {
  public:
   /// Opens a file with any layout.

@@ -59,7 +59,7 @@ class ServerState {
     std::uint64_t first = 0;
     for (const Tensor& tensor : model.tensors) {
       firsts_.push_back(first);
-      if (is_averaged(tensor.dtype)) first += tensor.elements();
+      if (tensor.is_combined()) first += tensor.elements();
     }
   }
 
@@ -82,12 +82,43 @@ class ServerState {
   std::optional<NewModelFile> next_;
 };
 
+/// Returns the scale of the noise in w̄. A smaller variance cannot be told from zero, and dividing
+/// by its root would amplify the noise.
+double variance_floor(const Round& round) {
+  if (!round.privacy) return round.variance_floor;
+  const PrivateRound& privacy = *round.privacy;
+  return privacy.clip * privacy.sum_multiplier / static_cast<double>(privacy.cohort);
+}
+
+/// Returns a small number that stays positive when it is rounded to `dtype`.
+double small_positive(Dtype dtype) {
+  if (dtype == Dtype::f8_e4m3) return 0x1p-9;
+  return dtype == Dtype::f8_e5m2 ? 0x1p-16 : 0x1p-24;
+}
+
+/// Raises noisy variances to `floor`. Without noise, only a stale or wrong Δ can overshoot zero,
+/// and such a variance keeps its previous value.
+void bound_variances(Dtype dtype, double floor, std::span<const double> w, std::span<double> next) {
+  for (std::size_t i = 0; i < next.size(); ++i) {
+    if (floor > 0) {
+      next[i] = std::max({next[i], floor, small_positive(dtype)});
+    } else if (next[i] < 0) {
+      next[i] = std::max(w[i], small_positive(dtype));
+    }
+  }
+}
+
 /// Moves the model one step from w towards w̄, tile by tile.
 class Stepper {
  public:
   Stepper(const CohortFiles& files, const Rule& rule, const Center& center, ServerState& state,
-          NewModelFile& next)
-      : files_(files), rule_(rule), center_(center), state_(state), next_(next) {}
+          NewModelFile& next, double floor)
+      : files_(files),
+        rule_(rule),
+        center_(center),
+        state_(state),
+        next_(next),
+        variance_floor_(floor) {}
 
   Result<> run(const ParallelFor& parallel) const {
     const std::vector<Tile> tiles = cut_into_tiles(files_.layout(), center_.tile_elements());
@@ -127,7 +158,11 @@ class Stepper {
       VCP_TRY(state_.read(tile, i, buffers.slots[i]));
       slots.emplace_back(buffers.slots[i]);
     }
-    rule_.step(buffers.w, buffers.next, slots);
+    const Tensor& tensor = files_.layout().tensors[tile.tensor];
+    if (tensor.role == Role::trained) rule_.step(buffers.w, buffers.next, slots);
+    if (tensor.role == Role::variance) {
+      bound_variances(tensor.dtype, variance_floor_, buffers.w, buffers.next);
+    }
     for (std::size_t i = 0; i < slots.size(); ++i) {
       VCP_TRY(state_.write(tile, i, slots[i]));
     }
@@ -151,15 +186,16 @@ class Stepper {
   const Center& center_;
   ServerState& state_;
   NewModelFile& next_;
+  double variance_floor_;
 };
 
-/// Copies the tensors that are not averaged from the current model. The clients' values for them
+/// Copies the tensors that are not combined from the current model. The clients' values for them
 /// are ignored under every rule, so they cost no privacy budget.
 Result<> copy_unaveraged(const CohortFiles& files, NewModelFile& next) {
-  constexpr std::size_t kPartBytes = std::size_t{1} << 20;
+  constexpr std::size_t kPartElements = std::size_t{1} << 18;
   std::string bytes;
-  for (const Tile& tile : cut_into_tiles(files.layout(), kPartBytes, Part::copied)) {
-    bytes.resize(tile.count);
+  for (const Tile& tile : cut_into_tiles(files.layout(), kPartElements, Part::copied)) {
+    bytes.resize(tile.count * size_of(files.dtype(tile)));
     VCP_TRY(files.model().read(tile, bytes));
     VCP_TRY(next.write(tile, bytes));
   }
@@ -198,14 +234,15 @@ std::span<const std::string_view> names_of(Kind) {
 
 Result<RoundOutcome> close_round(const Round& round, Random& random, const ParallelFor& parallel) {
   VCP_TRY(check_strategy(round));
-  VCP_TRY_ASSIGN(const CohortFiles files, CohortFiles::open(round.model, round.updates));
+  VCP_TRY_ASSIGN(const CohortFiles files,
+                 CohortFiles::open(round.model, round.updates, round.tensors));
   const std::unique_ptr<Rule> rule = make_rule(round.strategy);
   VCP_TRY_ASSIGN(PrivateCenter center, choose_center(round, files, *rule, random, parallel));
   VCP_TRY_ASSIGN(ServerState state,
                  ServerState::open(files.layout(), rule->slots(), round.state, round.next_state));
   VCP_TRY_ASSIGN(NewModelFile next, NewModelFile::create(round.next_model, files.layout()));
 
-  const Stepper stepper(files, *rule, *center.center, state, next);
+  const Stepper stepper(files, *rule, *center.center, state, next, variance_floor(round));
   VCP_TRY(stepper.run(parallel));
   VCP_TRY(copy_unaveraged(files, next));
   VCP_TRY(state.commit());
@@ -216,8 +253,8 @@ Result<RoundOutcome> close_round(const Round& round, Random& random, const Paral
 }
 
 Result<Norms> update_norms(const std::filesystem::path& model, const Update& update,
-                           const ParallelFor& parallel) {
-  VCP_TRY_ASSIGN(const CohortFiles files, CohortFiles::open(model, {update}));
+                           const ParallelFor& parallel, const TensorRoles& roles) {
+  VCP_TRY_ASSIGN(const CohortFiles files, CohortFiles::open(model, {update}, roles));
   VCP_TRY_ASSIGN(const std::vector<Norms> norms, measure_norms(files, parallel));
   return norms.front();
 }

@@ -74,19 +74,39 @@ std::optional<std::uint64_t> byte_size(const std::vector<std::uint64_t>& shape, 
   return bits / 8 + (bits % 8 == 0 ? 0 : 1);
 }
 
-/// Identifies formats that are often uploaded by mistake from their first bytes. Returns an empty
-/// string for anything else.
+/// Identifies formats that are often uploaded by mistake from their first eight bytes. Returns an
+/// empty string for anything else.
 std::string_view other_format(std::string_view bytes) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kFormats = {{
-      {"PK\x03\x04", "a zip archive, as written by torch.save or numpy.savez"},
-      {"\x93NUMPY", "a NumPy array"},
-      {"\x89HDF", "HDF5, as written by Keras"},
+  constexpr std::string_view kPickle =
+      "a Python pickle, as written by pickle, joblib or an old torch.save; for PyTorch see "
+      "safetensors.torch.save_file";
+  constexpr auto kFormats = std::to_array<std::pair<std::string_view, std::string_view>>({
+      {"PK\x03\x04",
+       "a zip archive, as written by torch.save or numpy.savez; for PyTorch see "
+       "safetensors.torch.save_file"},
+      {"\x93NUMPY", "a NumPy array; see safetensors.numpy.save_file"},
+      {"\x89HDF", "HDF5, as written by Keras; see safetensors.numpy.save_file"},
       {"GGUF", "GGUF"},
-      {"\x80\x02", "a Python pickle"},
-  }};
-  const auto found = std::ranges::find_if(
-      kFormats, [bytes](const auto& format) { return bytes.starts_with(format.first); });
-  return found == kFormats.end() ? "" : found->second;
+      {"\x1f\x8b\x08", "compressed with gzip; unpack it first"},
+      {"\x80\x02", kPickle},
+      {"\x80\x03", kPickle},
+      {"\x80\x04", kPickle},
+      {"\x80\x05", kPickle},
+      {"version ", "a Git LFS pointer; fetch the model itself with git lfs pull"},
+  });
+  for (const auto& [magic, format] : kFormats) {
+    if (bytes.starts_with(magic)) return format;
+  }
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  constexpr std::string_view kSpace = " \t\r\n";
+  if (bytes.starts_with(kByteOrderMark)) bytes.remove_prefix(kByteOrderMark.size());
+  const auto is_text = [&](char c) { return (c >= ' ' && c <= '~') || kSpace.contains(c); };
+  if (!std::ranges::all_of(bytes, is_text)) return "";
+  bytes.remove_prefix(std::min(bytes.find_first_not_of(kSpace), bytes.size()));
+  if (bytes.starts_with('<'))
+    return "a web page (HTML or XML); check the download's link and login";
+  if (bytes.starts_with('{')) return "JSON, such as a model's configuration or index";
+  return "text, such as a web page or the error message of a download";
 }
 
 std::string describe(const std::vector<std::uint64_t>& shape) {
@@ -181,6 +201,11 @@ std::string header_json(const Layout& layout) {
   return json;
 }
 
+/// Also accepts the shape [1], which the Python client of release 0.2.0 gives to every scalar.
+bool is_scalar(const Tensor& tensor) {
+  return tensor.shape.empty() || (tensor.shape.size() == 1 && tensor.shape.front() == 1);
+}
+
 std::vector<const Tensor*> by_name(const Layout& layout) {
   std::vector<const Tensor*> tensors;
   for (const Tensor& tensor : layout.tensors) tensors.push_back(&tensor);
@@ -201,7 +226,7 @@ std::uint64_t Layout::data_bytes() const { return tensors.empty() ? 0 : tensors.
 std::uint64_t Layout::parameters() const {
   std::uint64_t count = 0;
   for (const Tensor& tensor : tensors) {
-    if (is_averaged(tensor.dtype)) count += tensor.elements();
+    if (tensor.is_combined()) count += tensor.elements();
   }
   return count;
 }
@@ -213,10 +238,10 @@ Result<std::uint64_t> parse_header_length(std::string_view bytes) {
     length |= static_cast<std::uint64_t>(static_cast<unsigned char>(bytes[i])) << (8 * i);
   }
   if (length > kMaxHeaderBytes) {
-    if (const std::string_view other = other_format(bytes); !other.empty()) {
-      return fail_header("the file is " + std::string(other) +
-                         "; for PyTorch see safetensors.torch.save_file");
-    }
+    const std::string_view other = other_format(bytes.substr(0, kLengthBytes));
+    if (!other.empty()) return fail_header("the file is " + std::string(other));
+    // No header is as long as 4 GiB, so these bytes are not a length at all.
+    if (length > UINT32_MAX) return fail_header("the file has another format");
     return fail(Code::too_large,
                 "the safetensors header is over " + std::to_string(kMaxHeaderBytes) + " bytes");
   }
@@ -274,7 +299,7 @@ Result<> check_same_tensors(const Layout& expected, const Layout& given) {
   for (const Tensor* mine : by_name(expected)) {
     if (next != theirs.end() && (*next)->name < mine->name) break;
     if (next == theirs.end() || (*next)->name != mine->name) {
-      if (is_averaged(mine->dtype)) return fail_tensor(mine->name, "is missing");
+      if (mine->is_combined()) return fail_tensor(mine->name, "is missing");
       continue;
     }
     const Tensor& other = **next++;
@@ -283,7 +308,7 @@ Result<> check_same_tensors(const Layout& expected, const Layout& given) {
                                          "; in the model it is " +
                                          std::string(to_string(mine->dtype)));
     }
-    if (mine->shape != other.shape) {
+    if (mine->shape != other.shape && !(is_scalar(*mine) && is_scalar(other))) {
       return fail_tensor(mine->name, "has the shape " + describe(other.shape) +
                                          "; in the model it is " + describe(mine->shape));
     }

@@ -37,8 +37,8 @@ void check(const fl::Layout& layout, std::size_t size) {
   const fl::Layout ours = fl::make_layout(layout.tensors, layout.metadata);
   const std::string header = fl::write_header(ours);
   assert(header.size() == ours.data_begin() && header.size() % 8 == 0);
-  const fl::Layout again =
-      fl::parse_header(std::string_view(header).substr(fl::kLengthBytes)).value();
+  fl::Layout again = fl::parse_header(std::string_view(header).substr(fl::kLengthBytes)).value();
+  fl::assign_roles(again, {}).value();
   assert(again.tensors == ours.tensors && again.metadata == ours.metadata);
   assert(fl::check_same_tensors(layout, again));
 }
