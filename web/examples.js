@@ -174,6 +174,12 @@ const kJob = {
 const kNewJob = take("ID", "job_id", "fl/jobs", ...json(kJob));
 const kModel = `printf '\\070\\0\\0\\0\\0\\0\\0\\0{"w":{"dtype":"F32","shape":[1],"data_offsets":[0,4]}}  \\0\\0\\0\\0' |\n  `;
 const kRunningJob = kNewJob + kModel + prepare("fl/jobs/$ID/model", "-T -", kSafetensors);
+const kUpdate = "fl/jobs/$ID/rounds/1/updates?client_id=me&num_samples=10";
+const kTrainedJob =
+  kRunningJob +
+  kModel +
+  prepare(kUpdate, "--data-binary @-", kSafetensors) +
+  prepare("fl/jobs/$ID/model?round=2", "--retry 4 --retry-all-errors --no-show-error");
 
 // --- Proofs
 
@@ -359,14 +365,20 @@ const kCommands = {
   post_fl_jobs_id_pause: kRunningJob + call("fl/jobs/$ID/pause", kPost),
   post_fl_jobs_id_resume:
     kRunningJob + prepare("fl/jobs/$ID/pause", kPost) + call("fl/jobs/$ID/resume", kPost),
-  post_fl_jobs_id_rounds_n_updates:
-    kRunningJob +
-    kModel +
+  post_fl_jobs_id_stop: kRunningJob + call("fl/jobs/$ID/stop", kPost),
+  post_fl_jobs_id_extend: kRunningJob + call("fl/jobs/$ID/extend", ...json({ rounds: 5 })),
+  post_fl_jobs_id_announce: kRunningJob + call("fl/jobs/$ID/announce?client_id=me", kPost),
+  get_fl_jobs_id_clients: kTrainedJob + call("fl/jobs/$ID/clients"),
+  get_fl_jobs_id_metrics: kTrainedJob + call("fl/jobs/$ID/metrics"),
+  put_fl_jobs_id_rounds_n_evaluation:
+    kTrainedJob +
     call(
-      "fl/jobs/$ID/rounds/1/updates?client_id=me&num_samples=10",
-      "--data-binary @-",
-      kSafetensors,
+      "fl/jobs/$ID/rounds/1/evaluation?client_id=me",
+      "-X PUT",
+      ...json({ num_samples: 10, metrics: { auc: 0.875 } }),
     ),
+  post_fl_jobs_id_rounds_n_updates:
+    kRunningJob + kModel + call(kUpdate, "--data-binary @-", kSafetensors),
 };
 
 const kAsNewOwner = "It works as a new owner, so that your own circuits stay as they are.";

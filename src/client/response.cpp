@@ -15,10 +15,10 @@ namespace {
 constexpr std::size_t kMaxWords = 100;
 
 /// The media types of successful API responses. Log keys and checkpoints use text/plain.
-constexpr std::array<std::string_view, 8> kMediaTypes = {
+constexpr std::array<std::string_view, 9> kMediaTypes = {
     "application/json", "application/x-ndjson",        "application/octet-stream",
     "application/wasm", "application/vnd.safetensors", "text/event-stream",
-    "text/plain",       "application/x-tar",
+    "text/plain",       "application/x-tar",           "text/csv",
 };
 
 std::string_view media_type(std::string_view content_type) {

@@ -29,11 +29,11 @@ void read(std::string_view bytes) {
 }
 
 constexpr std::array kReaders{
-    &read<decode_node>,      &read<decode_task>,     &read<decode_token>,
-    &read<decode_module>,    &read<decode_blob>,     &read<decode_idempotency_record>,
-    &read<decode_content>,   &read<decode_counts>,   &read<decode_fl_job>,
-    &read<decode_fl_update>, &read<decode_fl_round>, &read<decode_circuit>,
-    &read<decode_invitation>};
+    &read<decode_node>,       &read<decode_task>,     &read<decode_token>,
+    &read<decode_module>,     &read<decode_blob>,     &read<decode_idempotency_record>,
+    &read<decode_content>,    &read<decode_counts>,   &read<decode_fl_job>,
+    &read<decode_fl_update>,  &read<decode_fl_round>, &read<decode_circuit>,
+    &read<decode_invitation>, &read<decode_fl_site>,  &read<decode_fl_evaluation>};
 
 }  // namespace
 

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "fl.hpp"
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +15,7 @@
 #include "output/curve.hpp"
 #include "output/print.hpp"
 #include "vcp/base/text/append.hpp"
+#include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -33,11 +36,22 @@ struct FlArguments {
   std::string state;
   std::string metric;
   std::uint64_t round = 0;
+  std::uint64_t rounds = 0;
   ListArguments list;
+  bool clients = false;
   bool json = false;
 };
 
-std::string job_path(std::string_view id) { return "/fl/jobs/" + client::percent_encode(id); }
+std::uint64_t closed_rounds(const JobInfo& job) {
+  return std::max<std::uint64_t>(job.round, 1) - 1;
+}
+
+std::string progress_of(const JobInfo& job) {
+  std::string line = plain_text(job.name) + ": " + job.state + ", ";
+  append(line, Numeral(closed_rounds(job)), " of ", Numeral(job.rounds), " rounds done, ",
+         Numeral(job.cohort.accepted), " of ", Numeral(job.cohort.target_clients), " updates");
+  return line;
+}
 
 // --- create
 
@@ -53,9 +67,9 @@ void warn_if_budget_short(const JobInfo& job) {
 /// Uploads a new job's initial model. On failure, deletes the job or else names it in the error, so
 /// that a retry does not leave an orphaned job behind.
 Result<std::string> start(Session& session, const std::string& id, const std::string& model) {
-  auto started = session.put(job_path(id) + "/model", model, "application/vnd.safetensors");
+  auto started = session.put(fl_job_path(id) + "/model", model, "application/vnd.safetensors");
   if (started) return started;
-  if (!session.remove(job_path(id))) {
+  if (!session.remove(fl_job_path(id))) {
     started.error().message += "; the job " + id + " is left without a model";
   }
   return started;
@@ -108,19 +122,40 @@ void add_round(const RoundInfo& round, TrainingView& training) {
   training.news.push_back(std::move(line));
 }
 
+Result<RoundInfo> fetch_round(Session& session, std::string_view job, std::uint64_t round) {
+  return fetch<RoundInfo>(session, fl_job_path(job) + "/rounds/" + std::to_string(round));
+}
+
+/// Appends the newest evaluation to `line`. Evaluations follow their round, so this also looks at
+/// the round before the last.
+Result<> add_evaluation(Session& session, const JobInfo& job, std::string& line) {
+  const std::uint64_t last = closed_rounds(job);
+  for (std::uint64_t number = last; number > 0 && number + 1 >= last; --number) {
+    VCP_TRY_ASSIGN(const auto round, fetch_round(session, job.job_id, number));
+    const auto& [count, metrics] = round.evaluation;
+    if (count == 0) continue;
+    append(line, "\nevaluation of round ", Numeral(number), ": ", Numeral(count), " clients");
+    for (const auto& [name, value] : metrics) append(line, "  ", name, ' ', Numeral(value));
+    break;
+  }
+  return {};
+}
+
 /// Fetches the job's state and the rounds that have closed since the last call.
 Result<> poll_job(Session& session, const FlArguments& arguments, TrainingView& training) {
-  VCP_TRY_ASSIGN(const auto job, fetch<JobInfo>(session, job_path(arguments.id)));
-  const std::uint64_t closed = std::max<std::uint64_t>(job.round, 1) - 1;
-  training.line = job.name + ": " + job.state + ", ";
-  append(training.line, Numeral(closed), " of ", Numeral(job.rounds), " rounds done, ",
-         Numeral(job.cohort.accepted), " of ", Numeral(job.cohort.target_clients), " updates");
+  VCP_TRY_ASSIGN(const auto job, fetch<JobInfo>(session, fl_job_path(arguments.id)));
+  const std::uint64_t closed = closed_rounds(job);
+  training.line = progress_of(job);
+  VCP_TRY(add_evaluation(session, job, training.line));
   training.reason = job.reason;
   if (!training.reason.empty()) training.line += "\n" + training.reason;
+  for (const std::string& client : job.waiting_for) {
+    training.line += &client == &job.waiting_for.front() ? "\nwaiting for " : ", ";
+    training.line += client;
+  }
+  if (job.state == "paused") training.line += "\nto continue: vcp fl resume " + job.job_id;
   for (; training.closed < closed; ++training.closed) {
-    const std::string target =
-        job_path(arguments.id) + "/rounds/" + std::to_string(training.closed + 1);
-    VCP_TRY_ASSIGN(const auto round, fetch<RoundInfo>(session, target));
+    VCP_TRY_ASSIGN(const auto round, fetch_round(session, arguments.id, training.closed + 1));
     add_round(round, training);
   }
   training.state = job.state;
@@ -164,9 +199,74 @@ Result<Exit> watch(Session& session, const FlArguments& arguments) {
 // --- model
 
 Result<Exit> save_model(Session& session, const FlArguments& arguments) {
-  std::string target = job_path(arguments.id) + "/model";
+  std::string target = fl_job_path(arguments.id) + "/model";
   if (arguments.round > 0) target += "?round=" + std::to_string(arguments.round);
   return save(session, std::move(target), arguments.file);
+}
+
+// --- metrics and clients
+
+Result<Exit> save_metrics(Session& session, const FlArguments& arguments) {
+  const char* const resource = arguments.clients ? "/metrics?clients=true" : "/metrics";
+  return save(session, fl_job_path(arguments.id) + resource, arguments.file);
+}
+
+constexpr auto kFlClientColumns = std::to_array<Column>({
+    {"CLIENT", "/client_id"},
+    {"ANNOUNCED", "/announced"},
+    {"DRAWN", "/rounds_drawn"},
+    {"COUNTED", "/rounds_counted"},
+    {"LAST", "/last_counted"},
+});
+
+Result<Exit> list_fl_clients(Session& session, const FlArguments& arguments) {
+  return print_list(session, fl_job_path(arguments.id) + "/clients", arguments.list,
+                    kFlClientColumns);
+}
+
+void add_fl_reports(CLI::App& fl, Commands& commands) {
+  auto arguments = std::make_shared<FlArguments>();
+  CLI::App* metrics = add_fl_verb(
+      fl, "metrics", "Export a job's training and evaluation metrics as CSV", arguments->id);
+  metrics->add_flag("--clients", arguments->clients, "include each client's values");
+  metrics->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
+      ->type_name("FILE");
+  commands.push_back({metrics, [arguments](Session& s) { return save_metrics(s, *arguments); }});
+
+  CLI::App* clients =
+      add_fl_verb(fl, "clients", "List a job's clients and how often each counted", arguments->id);
+  declare_list(*clients, arguments->list);
+  commands.push_back({clients, [arguments](Session& s) { return list_fl_clients(s, *arguments); }});
+}
+
+// --- pause, resume, stop and extend
+
+Result<Exit> control_job(Session& session, const FlArguments& arguments, const std::string& verb) {
+  const std::string body =
+      verb == "extend" ? R"({"rounds":)" + std::to_string(arguments.rounds) + "}" : "{}";
+  const auto response =
+      session.post(fl_job_path(arguments.id) + "/" + verb, body, "application/json");
+  if (!response || arguments.json) return print_object(response, arguments.json);
+  VCP_TRY_ASSIGN(const auto job, parse_response<JobInfo>(*response));
+  return print(progress_of(job) + "\n");
+}
+
+void add_fl_controls(CLI::App& fl, Commands& commands) {
+  auto arguments = std::make_shared<FlArguments>();
+  const auto add = [&](const char* name, const char* help) {
+    CLI::App* verb = add_fl_verb(fl, name, help, arguments->id);
+    verb->add_flag("--json", arguments->json, "print JSON");
+    commands.push_back(
+        {verb, [arguments, name](Session& s) { return control_job(s, *arguments, name); }});
+    return verb;
+  };
+  add("pause", "Pause a job and keep the updates that it has");
+  add("resume", "Continue a paused job");
+  add("stop", "Complete a job now and keep its model");
+  add("extend", "Give a job more rounds, even if it has completed")
+      ->add_option("--rounds", arguments->rounds,
+                   "the new total, including the rounds that are done")
+      ->required();
 }
 
 // --- list
@@ -191,13 +291,19 @@ Result<Exit> list(Session& session, const FlArguments& arguments) {
 
 }  // namespace
 
+std::string fl_job_path(std::string_view id) { return "/fl/jobs/" + client::percent_encode(id); }
+
+CLI::App* add_fl_verb(CLI::App& fl, const char* name, const char* help, std::string& id) {
+  CLI::App* verb = fl.add_subcommand(name, help);
+  verb->add_option("id", id, "the job")->type_name("JOB")->required();
+  return verb;
+}
+
 void add_fl(CLI::App& app, Commands& commands) {
   CLI::App* fl = app.add_subcommand("fl", "Train models with federated learning");
   auto arguments = std::make_shared<FlArguments>();
   auto add_verb = [fl, arguments](const char* name, const char* help) {
-    CLI::App* verb = fl->add_subcommand(name, help);
-    verb->add_option("id", arguments->id, "the job")->type_name("JOB")->required();
-    return verb;
+    return add_fl_verb(*fl, name, help, arguments->id);
   };
 
   CLI::App* create_app = fl->add_subcommand("create", "Create a job and print its id");
@@ -213,7 +319,7 @@ void add_fl(CLI::App& app, Commands& commands) {
   CLI::App* status_app = add_verb("status", "Show a job");
   status_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({status_app, [arguments](Session& s) {
-                        return print_object(s.get(job_path(arguments->id)), arguments->json);
+                        return print_object(s.get(fl_job_path(arguments->id)), arguments->json);
                       }});
 
   CLI::App* watch_app =
@@ -228,6 +334,9 @@ void add_fl(CLI::App& app, Commands& commands) {
       ->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
       ->type_name("FILE");
   commands.push_back({model_app, [arguments](Session& s) { return save_model(s, *arguments); }});
+
+  add_fl_reports(*fl, commands);
+  add_fl_controls(*fl, commands);
 
   auto declare_filter = [arguments](CLI::App& verb) {
     verb.add_option("--state", arguments->state, "only jobs in this state")

@@ -143,12 +143,16 @@ void from_json(const Json& object, JobInfo::Cohort& r) {
 void from_json(const Json& object, JobInfo& r) {
   read_members(object, "job_id", r.job_id, "name", r.name, "state", r.state, "reason", r.reason,
                "round", r.round, "rounds", r.rounds, "affordable_rounds", r.affordable_rounds,
-               "cohort", r.cohort);
+               "cohort", r.cohort, "waiting_for", r.waiting_for);
+}
+
+void from_json(const Json& object, RoundInfo::Evaluation& r) {
+  read_members(object, "client_count", r.client_count, "metrics", r.metrics);
 }
 
 void from_json(const Json& object, RoundInfo& r) {
   read_members(object, "round", r.round, "client_count", r.client_count, "metrics", r.metrics,
-               "epsilon_spent", r.epsilon_spent);
+               "epsilon_spent", r.epsilon_spent, "evaluation", r.evaluation);
 }
 
 void from_json(const Json& object, DeletionCounts& r) {

@@ -177,13 +177,20 @@ struct JobInfo {
   std::uint64_t rounds = 0;
   std::optional<std::uint64_t> affordable_rounds;
   Cohort cohort;
+  std::vector<std::string> waiting_for;
 };
 
 struct RoundInfo {
+  struct Evaluation {
+    std::uint64_t client_count = 0;
+    Members<double> metrics;
+  };
+
   std::uint64_t round = 0;
   std::uint64_t client_count = 0;
   Members<std::optional<double>> metrics;  ///< a metric is null if it was not finite
   std::optional<double> epsilon_spent;
+  Evaluation evaluation;
 };
 
 struct DeletionCounts {

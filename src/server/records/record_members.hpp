@@ -171,6 +171,7 @@ void describe(Visitor& visit, Is<FlUpdate> auto& r) {
 template <class Visitor>
 void describe(Visitor& visit, Is<FlRound::Member> auto& r) {
   visit(r.client, r.num_samples, r.norm);
+  visit(r.metrics, {.since = 5});
 }
 
 template <class Visitor>

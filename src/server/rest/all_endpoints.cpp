@@ -40,6 +40,8 @@ Endpoints all_endpoints(const Limits& limits) {
   add_fl_job_endpoints(endpoints);
   add_fl_model_endpoints(endpoints);
   add_fl_round_endpoints(endpoints);
+  add_fl_client_endpoints(endpoints);
+  add_fl_evaluation_endpoints(endpoints);
   add_log_endpoints(endpoints);
   add_token_endpoints(endpoints);
   add_common_schemas(endpoints);

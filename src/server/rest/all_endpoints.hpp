@@ -41,6 +41,8 @@ void add_proof_endpoints(Endpoints& endpoints);
 void add_fl_job_endpoints(Endpoints& endpoints);
 void add_fl_model_endpoints(Endpoints& endpoints);
 void add_fl_round_endpoints(Endpoints& endpoints);
+void add_fl_client_endpoints(Endpoints& endpoints);
+void add_fl_evaluation_endpoints(Endpoints& endpoints);
 void add_log_endpoints(Endpoints& endpoints);
 void add_token_endpoints(Endpoints& endpoints);
 

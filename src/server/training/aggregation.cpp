@@ -21,7 +21,8 @@ FlAggregation plan_aggregation(const FlJobEntry& entry, Contents& contents) {
                                       .state = job.optimizer.transform(path),
                                       .privacy = {},
                                       .next_model = contents.new_path(),
-                                      .next_state = contents.new_path()},
+                                      .next_state = contents.new_path(),
+                                      .tensors = job.terms.tensors},
                             .updates = {},
                             .files = {}};
   if (entry.plan) aggregation.round.privacy = entry.plan->round(job.clip, job.terms.target_clients);

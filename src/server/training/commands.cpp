@@ -8,6 +8,23 @@
 
 namespace vcp::server {
 
+namespace {
+
+/// Returns a private job's plan for `rounds` rounds. The noise stays the same, because the
+/// accountant assumes equal rounds, and so does the budget, on which the clients have relied.
+Result<fl::PrivacyPlan> extend_plan(const FlJobEntry& entry, std::uint64_t rounds) {
+  const FlJob& job = *entry.job;
+  fl::Privacy privacy = *job.terms.privacy;
+  privacy.noise_multiplier = entry.plan->noise_multiplier();
+  VCP_TRY_ASSIGN(auto plan, fl::PrivacyPlan::make(privacy, job.terms.strategy, rounds));
+  const bool only_continues = rounds == job.terms.rounds && job.round <= plan.affordable_rounds();
+  if (only_continues || plan.affordable_rounds() == rounds) return plan;
+  return fail(Code::conflict, "the job's privacy budget covers only " +
+                                  std::to_string(plan.affordable_rounds()) + " rounds");
+}
+
+}  // namespace
+
 Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
   const std::uint64_t there = transaction.fl_jobs().count(owner);
   const std::uint64_t most = transaction.views.policy(owner).max_fl_jobs;
@@ -54,7 +71,7 @@ Result<Stored<FlUpdate>> AcceptFlUpdate::run(Transaction& transaction) const {
     }
     return fail(Code::conflict, "this client has already sent a different update for " + round);
   }
-  VCP_TRY(entry.check_accepts(update.round));
+  VCP_TRY(entry.check_accepts(update.round, update.client));
   const auto node = node_of(update.client);
   if (node && !end_training(transaction, *entry.job, *node, update.round)) {
     return fail(Code::conflict, "this node has no active training lease for " + round);
@@ -67,6 +84,27 @@ bool AcceptFlUpdate::replay(Transaction& transaction, const OriginalResponse& or
   return transaction.fl_jobs().find(id) && original.response.subject == update.client;
 }
 
+Result<FlInstructions> AnnounceFlClient::run(Transaction& transaction) const {
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  VCP_TRY(editor.entry().roster.check_room(client));
+  editor.announce_client(client, term);
+  return editor.entry().instruct(client);
+}
+
+Result<> PutFlEvaluation::run(Transaction& transaction) const {
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  const FlJobEntry& entry = editor.entry();
+  if (!entry.job->terms.takes_metrics()) {
+    return fail(Code::conflict, "a private job takes no metrics of single clients");
+  }
+  if (round > entry.job->rounds_done()) {
+    return fail(Code::conflict, "round " + std::to_string(round) + " has not produced a model yet");
+  }
+  VCP_TRY(entry.roster.check_room(evaluation.client));
+  editor.add_evaluation(round, evaluation);
+  return {};
+}
+
 Result<FlJobView> PauseFlJob::run(Transaction& transaction) const {
   VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
   VCP_TRY(editor.entry().check_under_way());
@@ -76,8 +114,38 @@ Result<FlJobView> PauseFlJob::run(Transaction& transaction) const {
 
 Result<FlJobView> ResumeFlJob::run(Transaction& transaction) const {
   VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  if (editor.entry().job->state == FlState::completed) {
+    return fail(Code::conflict, "the job has already completed; extend it to train further");
+  }
   VCP_TRY(editor.entry().check_under_way());
   if (editor.entry().job->state == FlState::paused) editor.resume();
+  return editor.entry().view();
+}
+
+Result<FlJobView> StopFlJob::run(Transaction& transaction) const {
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  if (editor.entry().job->state != FlState::completed) {
+    VCP_TRY(editor.entry().check_under_way());
+    editor.complete("stopped on request");
+  }
+  return editor.entry().view();
+}
+
+Result<FlJobView> ExtendFlJob::run(Transaction& transaction) const {
+  VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
+  const FlJob& job = *editor.entry().job;
+  if (rounds < job.terms.rounds) {
+    return fail_field(
+        "/rounds", "is the new total, so it must be at least " + std::to_string(job.terms.rounds));
+  }
+  if (job.terms.trainer && !transaction.has_module(job.owner, job.terms.trainer->module)) {
+    return fail(Code::conflict, "the job's training module was deleted; upload it again");
+  }
+  std::optional<fl::PrivacyPlan> plan;
+  if (editor.entry().plan) {
+    VCP_TRY_ASSIGN(plan, extend_plan(editor.entry(), rounds));
+  }
+  editor.extend(rounds, plan);
   return editor.entry().view();
 }
 

@@ -43,6 +43,24 @@ struct AcceptFlUpdate {
 };
 static_assert(HandlesReplay<AcceptFlUpdate>);
 
+/// Records that a client is available for `term`, or that it has left if `term` is zero.
+struct AnnounceFlClient {
+  FlJobId id;
+  std::string client;
+  Duration term;
+
+  [[nodiscard]] Result<FlInstructions> run(Transaction& transaction) const;
+};
+
+/// Stores a client's evaluation of the model that a closed round produced.
+struct PutFlEvaluation {
+  FlJobId id;
+  std::uint64_t round;
+  FlEvaluation evaluation;
+
+  [[nodiscard]] Result<> run(Transaction& transaction) const;
+};
+
 /// Stops accepting updates, and cancels the job's training tasks.
 struct PauseFlJob {
   FlJobId id;
@@ -53,6 +71,22 @@ struct PauseFlJob {
 /// Continues the open round of a paused job, with a new deadline.
 struct ResumeFlJob {
   FlJobId id;
+
+  [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
+};
+
+/// Completes a job before its last round, and keeps its models.
+struct StopFlJob {
+  FlJobId id;
+
+  [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
+};
+
+/// Raises a job's total number of rounds, and continues the job if it has completed. Fails with
+/// `conflict` if the privacy budget does not cover the rounds.
+struct ExtendFlJob {
+  FlJobId id;
+  std::uint64_t rounds;
 
   [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
 };

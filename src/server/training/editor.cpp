@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "engine/transaction.hpp"
+#include "metrics.hpp"
 #include "nodes.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
@@ -22,7 +24,9 @@ std::string render_metrics(const FlRound& round, const std::optional<double>& ep
   std::string text;
   json::Writer writer(text);
   writer.begin_object().member("clients", round.count);
-  for (const auto& [name, value] : round.metrics) writer.member(name, value);
+  for (const auto& [name, value] : round.metrics | std::views::take(kMaxFlMetrics)) {
+    if (name != "clients" && name != "epsilon_spent") writer.member(name, value);
+  }
   if (epsilon) writer.member("epsilon_spent", *epsilon);
   writer.end_object();
   return text;
@@ -65,6 +69,7 @@ void FlJobEditor::start(const StoredFile& model) {
   job_.state = FlState::running;
   open_next_round();
   save();
+  advance();
   jobs_.arm_timer(transaction_.now);
 }
 
@@ -89,6 +94,26 @@ void FlJobEditor::resume() {
   jobs_.arm_timer(transaction_.now);
 }
 
+void FlJobEditor::complete(std::string reason) {
+  release_nodes(transaction_, job_);
+  job_.state = FlState::completed;
+  job_.reason = std::move(reason);
+  announce(job_.rounds_done(), "completed");
+  save();
+}
+
+void FlJobEditor::extend(std::uint64_t rounds, std::optional<fl::PrivacyPlan> plan) {
+  job_.terms.rounds = rounds;
+  if (plan) {
+    // Otherwise a restart would derive other noise from the new number of rounds.
+    job_.terms.privacy->noise_multiplier = plan->noise_multiplier();
+    entry_.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
+  }
+  if (job_.state != FlState::completed || job_.round > rounds) return save();
+  job_.opened_at = transaction_.now;
+  resume();
+}
+
 void FlJobEditor::erase() {
   release_nodes(transaction_, job_);
   for (const FlModel& model : job_.models) transaction_.release(job_.owner, model.file.digest);
@@ -100,6 +125,7 @@ void FlJobEditor::erase() {
   for (std::uint64_t round = 1; round <= job_.rounds_done(); ++round) {
     transaction_.batch.erase(Table::fl_rounds, fl_round_key(job_.id, round));
   }
+  erase_sites();
   transaction_.batch.erase(Table::fl_jobs, job_.id.view());
   announce(job_.round, "deleted");
   jobs_.entries_.erase(job_.id);
@@ -110,6 +136,7 @@ void FlJobEditor::erase() {
 /// Opens the round that trains from the newest model, or completes the job.
 void FlJobEditor::open_next_round() {
   job_.round = job_.models.back().round;
+  entry_.roster.open_round(job_.round);
   job_.opened_at = transaction_.now;
   restart_timeout();
   job_.extended = false;
@@ -121,10 +148,7 @@ void FlJobEditor::open_next_round() {
     if (job_.state == FlState::running) request_training(transaction_, entry_, job_);
     return announce(job_.round, "open");
   }
-  release_nodes(transaction_, job_);
-  job_.state = FlState::completed;
-  job_.reason = job_.round > job_.terms.rounds ? "" : admitted.error().message;
-  announce(job_.rounds_done(), "completed");
+  complete(job_.round > job_.terms.rounds ? "" : admitted.error().message);
 }
 
 void FlJobEditor::restart_timeout() {
@@ -132,6 +156,7 @@ void FlJobEditor::restart_timeout() {
 }
 
 void FlJobEditor::follow_clock(Duration by) {
+  entry_.roster.follow_clock(by);
   if (entry_.retry_at) *entry_.retry_at += by;
   if (job_.state != FlState::running) return;
   job_.closes_at += by;
@@ -140,6 +165,7 @@ void FlJobEditor::follow_clock(Duration by) {
 
 void FlJobEditor::add_update(FlUpdate update) {
   transaction_.refer(job_.owner, update.file.digest, update.file.size);
+  entry_.roster.note_sent(update);
   save(std::move(update));
   ++entry_.accepted;
   ++jobs_.updates_accepted_;
@@ -147,6 +173,13 @@ void FlJobEditor::add_update(FlUpdate update) {
 }
 
 void FlJobEditor::advance() {
+  entry_.roster.expire(transaction_.now);
+  advance_round();
+  draw_cohort();
+  save_sites();
+}
+
+void FlJobEditor::advance_round() {
   if (job_.state != FlState::running || entry_.closing) return;
   if (entry_.retry_at && *entry_.retry_at > transaction_.now) return;
   if (entry_.accepted >= job_.terms.target()) {
@@ -171,6 +204,29 @@ void FlJobEditor::time_out() {
   save();
 }
 
+// --- Clients
+
+void FlJobEditor::announce_client(const std::string& client, Duration term) {
+  const Time deadline = entry_.deadline();
+  entry_.roster.announce(client, term, transaction_.now);
+  advance();
+  if (entry_.deadline() < deadline) jobs_.arm_timer(transaction_.now);
+}
+
+void FlJobEditor::draw_cohort() {
+  if (job_.terms.sampling != FlSampling::random || !entry_.check_accepts(job_.round)) return;
+  // A cohort that has missed one timeout may never deliver, so ask everyone rather than pause.
+  const std::uint64_t places = job_.extended ? kMaxFlSites : job_.terms.target() - entry_.accepted;
+  entry_.roster.draw(places, jobs_.coordinator_.random());
+}
+
+void FlJobEditor::add_evaluation(std::uint64_t round, const FlEvaluation& evaluation) {
+  transaction_.batch.put(Table::meta, fl_evaluation_key(job_.id, round, evaluation.client),
+                         encode(evaluation));
+  entry_.roster.note_evaluated(evaluation.client, round);
+  save_sites();
+}
+
 // --- Closing a round
 
 void FlJobEditor::start_closing() {
@@ -183,6 +239,7 @@ void FlJobEditor::start_closing() {
 void FlJobEditor::finish_round(const FlAggregation& aggregation,
                                const Result<FlAggregated>& aggregated) {
   entry_.closing = false;
+  if (job_.state == FlState::completed) return;  // It was stopped, and its model is final.
   if (aggregated) {
     publish(aggregation, *aggregated);
   } else if (aggregated.error().code == Code::unavailable) {
@@ -205,6 +262,7 @@ void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& 
   round.closed_at = transaction_.now;
   transaction_.batch.put(Table::fl_rounds, fl_round_key(job_.id, round.round), encode(round));
   announce(round.round, "closed", render_metrics(round, entry_.view().epsilon_after(round.round)));
+  for (const FlRound::Member& member : round.clients) entry_.roster.note_counted(member.client);
   spend_updates(aggregation);
 
   const StoredFile model = aggregated.model.record();
@@ -284,6 +342,25 @@ void FlJobEditor::save(FlUpdate update) {
   FlJobEntry::UpdateKey key{update.round, update.client};
   entry_.updates.insert_or_assign(std::move(key), std::move(update));
   entry_.commit = transaction_.commit;
+}
+
+void FlJobEditor::save_sites() {
+  for (const std::string& client : entry_.roster.take_changed()) {
+    transaction_.batch.put(Table::meta, fl_site_key(job_.id, client),
+                           encode(entry_.roster.sites().at(client)));
+    entry_.commit = transaction_.commit;
+  }
+}
+
+void FlJobEditor::erase_sites() {
+  for (const auto& [client, site] : entry_.roster.sites()) {
+    transaction_.batch.erase(Table::meta, fl_site_key(job_.id, client));
+    for (const auto& [first, last] : site.evaluated) {
+      for (std::uint64_t round = first; round <= last; ++round) {
+        transaction_.batch.erase(Table::meta, fl_evaluation_key(job_.id, round, client));
+      }
+    }
+  }
 }
 
 void FlJobEditor::announce(std::uint64_t round, std::string_view state, std::string metrics) {

@@ -34,7 +34,14 @@ class FlJobEditor {
   /// Adds an update to the open round, which closes if that was the last one it wanted.
   void add_update(FlUpdate update);
 
+  /// Starts or renews a client's announcement, or ends it if `term` is zero.
+  void announce_client(const std::string& client, Duration term);
+
+  /// Stores a client's evaluation of a closed round, replacing any earlier one.
+  void add_evaluation(std::uint64_t round, const FlEvaluation& evaluation);
+
   /// Closes the round if it has all its updates, or handles its timeout if that has passed.
+  /// Then draws clients for the free places, including those of clients that have gone silent.
   void advance();
 
   /// Records the next model and opens the next round. If aggregation failed, retries later or
@@ -43,6 +50,12 @@ class FlJobEditor {
 
   void pause(std::string reason);
   void resume();
+
+  /// Ends the job with its newest model. The open round's updates are kept in case it is extended.
+  void complete(std::string reason);
+
+  /// Sets the total number of rounds, and continues a completed job that then has rounds left.
+  void extend(std::uint64_t rounds, std::optional<fl::PrivacyPlan> plan);
 
   /// Shifts the deadline after a clock adjustment, so that the round keeps its duration.
   void follow_clock(Duration by);
@@ -55,6 +68,8 @@ class FlJobEditor {
 
   void open_next_round();
   void restart_timeout();
+  void advance_round();
+  void draw_cohort();
   void time_out();
   void start_closing();
   void publish(const FlAggregation& aggregation, const FlAggregated& aggregated);
@@ -63,6 +78,8 @@ class FlJobEditor {
 
   void save();
   void save(FlUpdate update);
+  void save_sites();
+  void erase_sites();
   void announce(std::uint64_t round, std::string_view state, std::string metrics = {});
 
   Transaction& transaction_;

@@ -2,29 +2,12 @@
 #include "entry.hpp"
 
 #include <algorithm>
+#include <ranges>
 
+#include "metrics.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
-
-namespace {
-
-/// Returns the sample-weighted mean of each metric, over the clients that reported it.
-FlMetrics mean_metrics(std::span<const FlUpdate* const> updates) {
-  FlMetrics sums;
-  std::map<std::string, double> samples;
-  for (const FlUpdate* update : updates) {
-    const auto weight = static_cast<double>(update->num_samples);
-    for (const auto& [name, value] : update->metrics) {
-      sums[name] += weight * value;
-      samples[name] += weight;
-    }
-  }
-  for (auto& [name, sum] : sums) sum /= samples[name];
-  return sums;
-}
-
-}  // namespace
 
 std::optional<double> FlJobView::epsilon_after(std::uint64_t round) const {
   if (!plan) return std::nullopt;
@@ -43,12 +26,13 @@ std::vector<const FlUpdate*> FlJobEntry::pending() const {
   return waiting;
 }
 
-std::optional<Time> FlJobEntry::deadline() const {
-  if (job->state != FlState::running || closing) return std::nullopt;
-  return retry_at.value_or(job->closes_at);
+Time FlJobEntry::deadline() const {
+  if (job->state != FlState::running || closing) return roster.next_expiry();
+  return std::min(retry_at.value_or(job->closes_at), roster.next_expiry());
 }
 
 bool FlJobEntry::is_due(Time now) const {
+  if (roster.next_expiry() <= now) return true;
   if (job->state != FlState::running || closing) return false;
   if (retry_at && *retry_at > now) return false;
   return accepted >= job->terms.target() || job->closes_at <= now;
@@ -83,6 +67,43 @@ Result<> FlJobEntry::check_accepts(std::uint64_t round) const {
   return fail(Code::conflict, name + " already has all its clients");
 }
 
+Result<> FlJobEntry::check_accepts(std::uint64_t round, const std::string& client) const {
+  VCP_TRY(check_accepts(round));
+  if (job->terms.sampling == FlSampling::first || !roster.undrawn().contains(client)) return {};
+  return fail(Code::conflict, "this client was not drawn for round " + std::to_string(round));
+}
+
+FlInstructions FlJobEntry::instruct(const std::string& client) const {
+  const FlSite& site = roster.sites().at(client);
+  FlInstructions instructions{.job = job};
+  instructions.train = site.announced_ms > 0 && !roster.has_sent(client) &&
+                       check_accepts(job->round, client).has_value();
+  const std::uint64_t newest = job->rounds_done();
+  if (job->terms.takes_metrics() && newest > 0 && !site.has_evaluated(newest)) {
+    instructions.evaluate = newest;
+  }
+  return instructions;
+}
+
+FlRoster::Names FlJobEntry::awaited(const FlRoster::Names& token_holders) const {
+  FlRoster::Names names;
+  const std::uint64_t target = job->terms.target();
+  if (job->terms.privacy || !check_under_way() || closing || accepted >= target) return names;
+  const auto add = [&](const auto& clients) {
+    for (const std::string& client : clients) {
+      if (names.size() == kMaxFlAwaited) return;
+      if (!roster.has_sent(client) && !node_of(client)) names.insert(client);
+    }
+  };
+  const auto& asked = job->terms.sampling == FlSampling::random ? roster.drawn() : roster.undrawn();
+  add(asked);
+  if (accepted + asked.size() < target) {
+    add(token_holders);
+    add(std::views::keys(roster.sites()));
+  }
+  return names;
+}
+
 FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates) {
   FlRound round{.round = job.round,
                 .opened_at = job.opened_at,
@@ -92,10 +113,10 @@ FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates) {
                 .metrics = {}};
   if (job.terms.privacy) return round;
   for (const FlUpdate* update : updates) {
-    round.clients.push_back({update->client, update->num_samples, update->norm});
+    round.clients.push_back({update->client, update->num_samples, update->norm, update->metrics});
   }
+  round.metrics = mean_metrics(round.clients);
   std::ranges::sort(round.clients, {}, &FlRound::Member::client);
-  round.metrics = mean_metrics(updates);
   return round;
 }
 

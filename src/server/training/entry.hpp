@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "records.hpp"
+#include "roster.hpp"
 #include "vcp/fl/privacy.hpp"
 
 namespace vcp::server {
@@ -22,10 +23,21 @@ struct FlJobView {
   std::uint64_t accepted = 0;                   ///< updates in the open round
   bool closing = false;                         ///< whether the updates are being aggregated
   std::uint64_t commit = 0;                     ///< must be durable before this is shown
+  FlRoster::Names awaited = {};                 ///< set only by FlJobs::add_awaited()
 
   /// Returns the ε spent by the end of `round`, or nothing if the job is not private.
   [[nodiscard]] std::optional<double> epsilon_after(std::uint64_t round) const;
 };
+
+/// The work that a job has for a client that has announced itself.
+struct FlInstructions {
+  std::shared_ptr<const FlJob> job;
+  bool train = false;
+  std::optional<std::uint64_t> evaluate = {};  ///< the round whose result it should evaluate
+};
+
+/// The maximum number of awaited clients that a job names.
+inline constexpr std::size_t kMaxFlAwaited = 100;
 
 /// Everything that the server holds in memory about one job.
 struct FlJobEntry {
@@ -38,16 +50,18 @@ struct FlJobEntry {
   bool closing = false;                         ///< whether the updates are being aggregated
   std::optional<Time> retry_at;                 ///< when to retry a round that failed to close
   std::uint64_t commit = 0;                     ///< the commit of the last change
+  FlRoster roster;
 
   [[nodiscard]] FlJobView view() const;
 
   /// Returns the updates that have not been aggregated yet.
   [[nodiscard]] std::vector<const FlUpdate*> pending() const;
 
-  /// Returns when the open round next needs attention, or nothing if no round is taking updates.
-  [[nodiscard]] std::optional<Time> deadline() const;
+  /// Returns when the open round or an announcement next needs attention, or Time::max() if never.
+  [[nodiscard]] Time deadline() const;
 
-  /// Returns whether the open round has reached its target or its deadline, and may be closed now.
+  /// Returns whether an announcement has run out, or the open round has reached its target or its
+  /// deadline and may be closed now.
   [[nodiscard]] bool is_due(Time now) const;
 
   /// Fails with `conflict` unless the job has started and has not completed.
@@ -55,6 +69,16 @@ struct FlJobEntry {
 
   /// Checks whether a new update that was trained in `round` can be accepted.
   [[nodiscard]] Result<> check_accepts(std::uint64_t round) const;
+
+  /// Also checks that the draw has not passed over this client.
+  [[nodiscard]] Result<> check_accepts(std::uint64_t round, const std::string& client) const;
+
+  /// Returns the instructions for a client that is on the roster.
+  [[nodiscard]] FlInstructions instruct(const std::string& client) const;
+
+  /// Returns the clients that were asked to train and have not sent an update. If those cannot fill
+  /// the round, adds the others on the roster or in `token_holders`. A private job names nobody.
+  [[nodiscard]] FlRoster::Names awaited(const FlRoster::Names& token_holders) const;
 };
 
 /// Returns the record of a round made up of these updates. For a private job, it omits individual

@@ -15,6 +15,27 @@ namespace vcp::server {
 
 using store::Table;
 
+namespace {
+
+/// Reads the records of Table::meta whose keys are `prefix` followed by a client's name.
+template <class Record>
+Result<std::vector<Record>> read_by_client(const store::Backend& backend, const std::string& prefix,
+                                           Result<Record> (*decode)(std::string_view)) {
+  Result<std::vector<Record>> records;
+  const auto visit = [&](std::string_view, std::string_view bytes) {
+    if (Result<Record> record = decode(bytes)) {
+      records->push_back(std::move(*record));
+    } else {
+      records = std::unexpected(record.error());
+    }
+    return records.has_value();
+  };
+  VCP_TRY(backend.scan(Table::meta, prefix, prefix + '\xff', store::Order::ascending, visit));
+  return records;
+}
+
+}  // namespace
+
 // --- Recovery
 
 Result<std::unique_ptr<FlJobs>> FlJobs::open(Coordinator& coordinator,
@@ -45,7 +66,14 @@ Result<> FlJobs::load() {
   if (scanned && restored) {
     scanned = backend_.scan(Table::fl_updates, "", "", store::Order::ascending, visit_update);
   }
-  return scanned ? restored : scanned;
+  VCP_TRY(scanned);
+  VCP_TRY(restored);
+  for (auto& [id, entry] : entries_) {
+    VCP_TRY_ASSIGN(const auto stored,
+                   read_by_client(backend_, fl_site_key(id, ""), decode_fl_site));
+    for (const FlSite& site : stored) entry.roster.restore(site, coordinator_.clock().now());
+  }
+  return {};
 }
 
 Result<> FlJobs::restore(FlJob job) {
@@ -60,6 +88,7 @@ Result<> FlJobs::restore(FlJob job) {
   // The clock may have been fast when the deadline was stored.
   const Duration longest(job.terms.round_timeout_ms);
   job.closes_at = std::min(job.closes_at, coordinator_.clock().now() + longest);
+  entry.roster.open_round(job.round);
   entry.job = std::make_shared<const FlJob>(std::move(job));
   entries_.emplace(id, std::move(entry));
   return {};
@@ -71,6 +100,7 @@ Result<> FlJobs::restore(const FlJobId& id, FlUpdate update) {
   FlJobEntry& entry = found->second;
   if (!entry.job->model(update.round)) return fail(Code::corrupt, "an FL update has no model");
   if (update.counted_in == 0) ++entry.accepted;
+  entry.roster.note_sent(update);
   FlJobEntry::UpdateKey key{update.round, update.client};
   entry.updates.emplace(std::move(key), std::move(update));
   return {};
@@ -119,12 +149,35 @@ Result<std::optional<FlRound>> FlJobs::closed_round(const FlJobId& id, std::uint
   return decode_fl_round(*stored);
 }
 
+Result<std::vector<FlEvaluation>> FlJobs::evaluations(const FlJobId& id,
+                                                      std::uint64_t round) const {
+  return read_by_client(backend_, fl_evaluation_key(id, round, ""), decode_fl_evaluation);
+}
+
+std::map<std::string, FlSite> FlJobs::sites(const FlJobId& id, const std::string& first,
+                                            std::size_t limit) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return {};
+  const auto& all = found->second.roster.sites();
+  const auto begin = all.lower_bound(first);
+  return {begin, std::ranges::next(begin, static_cast<std::ptrdiff_t>(limit), all.end())};
+}
+
+void FlJobs::add_awaited(FlJobView& view, const FlRoster::Names& token_holders) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(view.job->id);
+  if (found == entries_.end() || found->second.job->round != view.job->round) return;
+  view.awaited = found->second.awaited(token_holders);
+  view.commit = found->second.commit;
+}
+
 Result<> FlJobs::may_send(const FlJobId& id, std::uint64_t round, const std::string& client) const {
   const std::shared_lock lock(mutex_);
   const auto found = entries_.find(id);
   if (found == entries_.end()) return not_found("FL job");
   if (found->second.updates.contains({round, client})) return {};
-  return found->second.check_accepts(round);
+  return found->second.check_accepts(round, client);
 }
 
 FlJobs::Statistics FlJobs::statistics() const {
@@ -156,13 +209,11 @@ std::vector<FlJobId> FlJobs::due_jobs(Time now) const {
 }
 
 void FlJobs::arm_timer(Time now) {
-  std::optional<Time> next;
-  for (const auto& [id, entry] : entries_) {
-    if (const auto due = entry.deadline()) next = std::min(next.value_or(*due), *due);
-  }
+  Time next = Time::max();
+  for (const auto& [id, entry] : entries_) next = std::min(next, entry.deadline());
   timer_.cancel();
-  if (!next) return;
-  timer_.expires_after(std::max(*next - now, Duration{1}));
+  if (next == Time::max()) return;
+  timer_.expires_after(std::max(next - now, Duration{1}));
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (!cancelled) asio::co_spawn(io_, tick(), asio::detached);
   });

@@ -60,6 +60,17 @@ class FlJobs {
   [[nodiscard]] Result<std::optional<FlRound>> closed_round(const FlJobId& id,
                                                             std::uint64_t round) const;
 
+  /// Reads the evaluations of a round from the store, sorted by client.
+  [[nodiscard]] Result<std::vector<FlEvaluation>> evaluations(const FlJobId& id,
+                                                              std::uint64_t round) const;
+
+  /// Returns up to `limit` of the job's clients by name, beginning at `first`.
+  [[nodiscard]] std::map<std::string, FlSite> sites(const FlJobId& id, const std::string& first,
+                                                    std::size_t limit) const;
+
+  /// Adds the awaited clients to a snapshot, unless its round has closed, and updates its commit.
+  void add_awaited(FlJobView& view, const FlRoster::Names& token_holders) const;
+
   /// Succeeds if this client's update for this round would be accepted now, or already has been.
   /// Otherwise fails with `conflict` and the reason.
   [[nodiscard]] Result<> may_send(const FlJobId& id, std::uint64_t round,
@@ -78,10 +89,10 @@ class FlJobs {
 
   // --- Only for the writer.
 
-  /// Returns the ids of the jobs with a round that has reached its target or its deadline.
+  /// Returns the ids of the jobs that are due; see FlJobEntry::is_due().
   [[nodiscard]] std::vector<FlJobId> due_jobs(Time now) const;
 
-  /// Sets the timer to wake the writer at the earliest deadline of any round.
+  /// Sets the timer to wake the writer at the earliest deadline of any job.
   void arm_timer(Time now);
 
   /// Shifts deadlines after a clock adjustment, so that rounds keep their duration.

@@ -28,7 +28,7 @@ enum class FlState : std::uint8_t {
   waiting,    ///< the first global model has not been uploaded
   running,    ///< a round is open
   paused,     ///< paused on request, or because a round could not close
-  completed,  ///< all rounds are done, or the privacy budget is spent
+  completed,  ///< all rounds are done, the privacy budget is spent, or it was stopped
 };
 
 [[nodiscard]] std::span<const std::string_view> names_of(FlState);
@@ -71,7 +71,37 @@ void describe(Visitor& visit, Is<FlTrainer> auto& r) {
 /// The maximum number of clients per round. Closing a round opens one file per client.
 inline constexpr std::uint64_t kMaxFlClients = 10'000;
 
-/// The settings that a job was created with.
+inline constexpr std::uint64_t kMaxFlRounds = 100'000;
+
+/// How the clients of a round are chosen.
+enum class FlSampling : std::uint8_t {
+  first,   ///< all clients train, and the first updates count
+  random,  ///< a cohort is drawn from the clients that have announced themselves
+};
+
+[[nodiscard]] std::span<const std::string_view> names_of(FlSampling);
+
+/// The maximum size of a job's settings for clients, with all their changes.
+inline constexpr std::size_t kMaxFlConfigBytes = 64 << 10;
+
+/// A change to the settings that a job gives its clients.
+struct FlConfigChange {
+  std::uint64_t from_round = 1;
+  std::string config = "{}";
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlConfigChange> auto& r) {
+  visit(r.from_round,
+        {.name = "from_round", .least = 1, .greatest = kMaxFlRounds, .required = true});
+  visit(r.config, {.name = "config",
+                   .help = "An object whose members replace those of the same name.",
+                   .greatest = kMaxFlConfigBytes,
+                   .text = Text::json,
+                   .required = true});
+}
+
+/// The settings of a job.
 struct FlTerms {
   std::string name = {};
   std::uint64_t rounds = 1;
@@ -83,6 +113,16 @@ struct FlTerms {
   std::uint64_t max_update_bytes = 0;
   std::optional<fl::Privacy> privacy = {};
   std::optional<FlTrainer> trainer = {};
+  FlSampling sampling = FlSampling::first;
+  fl::TensorRoles tensors = {};
+  std::string config = "{}";                         ///< a JSON object for the clients
+  std::vector<FlConfigChange> config_schedule = {};  ///< sorted by round
+
+  /// Returns the clients' settings for a round, as a JSON object.
+  [[nodiscard]] std::string config_of(std::uint64_t round) const;
+
+  /// Returns whether the job records the metrics that single clients report.
+  [[nodiscard]] bool takes_metrics() const { return !privacy; }
 
   /// Returns the number of updates that closes a round immediately.
   [[nodiscard]] std::uint64_t target() const;
@@ -97,7 +137,7 @@ struct FlTerms {
 template <class Visitor>
 void describe(Visitor& visit, Is<FlTerms> auto& r) {
   visit(r.name, {.name = "name", .least = 1, .greatest = 256, .required = true});
-  visit(r.rounds, {.name = "rounds", .least = 1, .greatest = 100'000, .required = true});
+  visit(r.rounds, {.name = "rounds", .least = 1, .greatest = kMaxFlRounds, .required = true});
   visit(r.strategy, {.name = "strategy", .required = true, .schema = "FlStrategy"});
   visit(r.min_clients, {.name = "min_clients",
                         .help = "How many updates a round needs to close.",
@@ -120,6 +160,24 @@ void describe(Visitor& visit, Is<FlTerms> auto& r) {
          .least = 1});
   visit(r.privacy, {.name = "privacy", .schema = "FlPrivacy"});
   visit(r.trainer, {.name = "client", .schema = "FlTrainer"});
+  visit(r.sampling, {.name = "sampling",
+                     .help = "With `random`, each round's cohort is drawn from the clients that "
+                             "have announced themselves. With `first`, the default, the first "
+                             "updates count. `fedbuff` always uses `first`.",
+                     .since = 5});
+  visit(r.tensors, {.name = "tensors", .since = 5, .schema = "FlTensors"});
+  visit(
+      r.config,
+      {.name = "config",
+       .help =
+           "An object with settings for the clients. Modules on nodes get `client.config` instead.",
+       .greatest = kMaxFlConfigBytes,
+       .text = Text::json,
+       .since = 5});
+  visit(r.config_schedule, {.name = "config_schedule",
+                            .help = "Changes to `config`, in the order of their rounds.",
+                            .count = 1'000,
+                            .since = 5});
 }
 
 struct FlJob {
@@ -174,6 +232,7 @@ struct FlRound {
     std::string client;
     std::uint64_t num_samples = 1;
     double norm = 0;
+    FlMetrics metrics = {};
 
     friend bool operator==(const Member&, const Member&) = default;
   };
@@ -188,17 +247,57 @@ struct FlRound {
   friend bool operator==(const FlRound&, const FlRound&) = default;
 };
 
+/// The record that a job keeps of one of its clients.
+struct FlSite {
+  std::string client;
+  std::uint32_t announced_ms = 0;  ///< the term of its announcement; 0 if it has none
+  std::uint64_t last_drawn = 0;
+  std::uint64_t rounds_drawn = 0;
+  std::uint64_t last_counted = 0;                         ///< stays 0 in a private job
+  std::uint64_t rounds_counted = 0;                       ///< stays 0 in a private job
+  std::map<std::uint64_t, std::uint64_t> evaluated = {};  ///< ranges of rounds, first to last
+
+  [[nodiscard]] bool has_evaluated(std::uint64_t round) const;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlSite> auto& r) {
+  visit(r.client, r.announced_ms, r.last_drawn, r.rounds_drawn, r.last_counted, r.rounds_counted,
+        r.evaluated);
+}
+
+/// A client's measurements of the model that a round produced.
+struct FlEvaluation {
+  std::string client;
+  std::uint64_t num_samples = 1;
+  FlMetrics metrics = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlEvaluation> auto& r) {
+  visit(r.client, r.num_samples, r.metrics);
+}
+
 [[nodiscard]] std::string encode(const FlJob& job);
 [[nodiscard]] std::string encode(const FlUpdate& update);
 [[nodiscard]] std::string encode(const FlRound& round);
+[[nodiscard]] std::string encode(const FlSite& site);
+[[nodiscard]] std::string encode(const FlEvaluation& evaluation);
 
 // The decoders fail with `corrupt` on any input that `encode` could not have produced.
 [[nodiscard]] Result<FlJob> decode_fl_job(std::string_view bytes);
 [[nodiscard]] Result<FlUpdate> decode_fl_update(std::string_view bytes);
 [[nodiscard]] Result<FlRound> decode_fl_round(std::string_view bytes);
+[[nodiscard]] Result<FlSite> decode_fl_site(std::string_view bytes);
+[[nodiscard]] Result<FlEvaluation> decode_fl_evaluation(std::string_view bytes);
 
 /// The keys of Table::fl_rounds and Table::fl_updates, which sort by job, then by round.
 [[nodiscard]] std::string fl_round_key(const FlJobId& job, std::uint64_t round);
 [[nodiscard]] std::string fl_update_key(const FlJobId& job, const FlUpdate& update);
+
+/// The keys of sites and evaluations in Table::meta. Each ends with the client's name.
+[[nodiscard]] std::string fl_site_key(const FlJobId& job, std::string_view client);
+[[nodiscard]] std::string fl_evaluation_key(const FlJobId& job, std::uint64_t round,
+                                            std::string_view client);
 
 }  // namespace vcp::server

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`vcp fl`: create, status, watch, model, list."""
+"""The subcommands of `vcp fl`."""
 
 import json
 import math
@@ -103,3 +103,26 @@ def test_a_token_for_one_client_of_a_job(vcp, server):
     ok(own.update(1, "a", model(w=[1.0])), 202)
     problem(own.update(1, "b", model(w=[1.0])), 403)
     vcp("tokens", "create", "--role", "fl_client", "--job", job.id, code=2)
+
+
+def test_a_job_is_paused_resumed_stopped_and_extended(vcp, server):
+    job = Job(server.admin, model(w=[0.0]))
+    job.announce("north")
+    job.announce("south")
+    assert b"test: paused" in vcp("fl", "pause", job.id)
+    assert b"waiting for north, south" in vcp("fl", "watch", job.id, code=1)
+    assert b"south" in vcp("fl", "status", job.id)
+    assert b"test: running" in vcp("fl", "resume", job.id)
+    assert json.loads(vcp("fl", "stop", job.id, "--json"))["state"] == "completed"
+    vcp("fl", "resume", job.id, code=1)
+    assert b"running, 0 of 7 rounds" in vcp("fl", "extend", job.id, "--rounds", "7")
+
+
+def test_evaluations_and_clients_are_shown(vcp, server):
+    job = Job(server.admin, model(w=[0.0]), rounds=1, min_clients=1)
+    job.train(1, a=model(w=[1.0]))
+    job.evaluate(1, "a", 5, {"auc": 0.75})
+    assert b"evaluation of round 1: 1 clients  auc 0.75" in vcp("fl", "watch", job.id)
+    assert vcp("fl", "metrics", job.id).splitlines()[1:] == [b"1,evaluation,,auc,0.75"]
+    assert b"1,evaluation,a,auc,0.75" in vcp("fl", "metrics", job.id, "--clients")
+    assert vcp("fl", "clients", job.id).split()[-3:] == [b"0", b"1", b"1"]

@@ -101,6 +101,27 @@ class Job:
         return self.client.send("POST", f"{self.path}/rounds/{number}/updates?{query}",
                                 SAFETENSORS, content, **options)
 
+    def as_client(self, server, client_id):
+        """Returns the same job as seen with a new token for one client."""
+        body = {"role": "fl_client", "fl": {"job_id": self.id, "client_id": client_id}}
+        return self.seen_by(server.client(ok(self.client.post("tokens", json=body), 201)["token"]))
+
+    def post(self, action, **options):
+        return self.client.post(f"{self.path}/{action}", **options)
+
+    def announce(self, client_id, valid_sec=600):
+        return ok(self.post(f"announce?client_id={client_id}&valid_sec={valid_sec}"))
+
+    def evaluate(self, number, client_id, num_samples, metrics):
+        return self.client.put(f"{self.path}/rounds/{number}/evaluation?client_id={client_id}",
+                               json={"num_samples": num_samples, "metrics": metrics})
+
+    def train(self, number, **contents):
+        """Sends an update for each named client, and waits until the round has closed."""
+        for client_id, content in contents.items():
+            ok(self.update(number, client_id, content), 202)
+        return self.reach(number + 1)
+
     def round(self, number):
         return ok(self.client.get(f"{self.path}/rounds/{number}"))
 

@@ -223,10 +223,6 @@ def test_metrics_of_clients_are_kept_as_means_over_samples(job):
     assert job.round(1)["metrics"] == {"loss": 2.5, "accuracy": 0.5}
 
 
-def test_a_metric_that_is_no_number_is_refused(job):
-    problem(job.update(1, "a", model({"loss": "nan"}, w=[1.0, 2.0], b=[0.5])), 422)
-
-
 def test_fedprox_tells_its_mu(client):
     job = Job(client, FIRST, strategy={"name": "fedprox", "mu": 0.25})
     assert job.round(1)["mu"] == 0.25

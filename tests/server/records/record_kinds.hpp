@@ -80,9 +80,20 @@ struct FlRoundRecords {
   static auto make(RandomRecords& records) { return records.make<FlRound>(); }
   static auto decode(std::string_view bytes) { return decode_fl_round(bytes); }
 };
+struct FlSiteRecords {
+  static constexpr const char* kName = "fl_site";
+  static auto make(RandomRecords& records) { return records.make<FlSite>(); }
+  static auto decode(std::string_view bytes) { return decode_fl_site(bytes); }
+};
+struct FlEvaluationRecords {
+  static constexpr const char* kName = "fl_evaluation";
+  static auto make(RandomRecords& records) { return records.make<FlEvaluation>(); }
+  static auto decode(std::string_view bytes) { return decode_fl_evaluation(bytes); }
+};
 
-using RecordKinds = testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits,
-                                   Answers, ContentRecords, Counts, EventLists, FlJobRecords,
-                                   FlUpdateRecords, FlRoundRecords>;
+using RecordKinds =
+    testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits, Answers,
+                   ContentRecords, Counts, EventLists, FlJobRecords, FlUpdateRecords,
+                   FlRoundRecords, FlSiteRecords, FlEvaluationRecords>;
 
 }  // namespace vcp::server

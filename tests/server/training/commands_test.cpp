@@ -2,6 +2,7 @@
 #include "training/commands.hpp"
 
 #include "server/fixture.hpp"
+#include "training/editor.hpp"
 
 namespace vcp::server {
 namespace {
@@ -59,6 +60,56 @@ TEST_F(FlCommands, AClientCanRepeatItsUpdateButNotChangeIt) {
   EXPECT_FALSE(send_update("update").value().is_new);
   EXPECT_EQ(send_update("another").error().code, Code::conflict);
   EXPECT_EQ(jobs_->find(id_)->accepted, 1U);
+}
+
+/// Fills the round and stops the job before the pool can have aggregated it.
+struct FillRoundAndStop {
+  FlJobId id;
+
+  Result<FlJobView> run(Transaction& transaction) const {
+    for (const char* client : {"a", "b"}) {
+      const AcceptFlUpdate accept{id, {.client = client, .round = 1, .file = {sha256(client), 1}}};
+      EXPECT_TRUE(accept.run(transaction).has_value());
+    }
+    return StopFlJob{id}.run(transaction);
+  }
+};
+
+TEST_F(FlCommands, AnAggregationThatOutlastsAStopChangesNothing) {
+  EXPECT_TRUE(await(coordinator_->send(FillRoundAndStop{id_})).value().closing);
+  run_until([this] { return !jobs_->find(id_)->closing; });
+  EXPECT_EQ(job().state, FlState::completed);
+  EXPECT_EQ(job().reason, "stopped on request");
+}
+
+TEST_F(FlCommands, RenewingAnAnnouncementChangesNoRecord) {
+  const AnnounceFlClient announce{id_, "a", kRoundTimeout};
+  ASSERT_TRUE(await(coordinator_->send(announce)).has_value());
+  const std::uint64_t commit = jobs_->find(id_)->commit;
+  EXPECT_TRUE(await(coordinator_->send(announce)).value().train);
+  EXPECT_EQ(jobs_->find(id_)->commit, commit);
+}
+
+/// Stores evaluations out of order, without waiting for their rounds.
+struct EvaluateSomeRounds {
+  FlJobId id;
+
+  Result<> run(Transaction& transaction) const {
+    for (const std::uint64_t round : {3U, 1U, 2U, 4U, 9U, 3U}) {
+      FlJobEditor::open(transaction, id)->add_evaluation(round, {.client = "a"});
+    }
+    return {};
+  }
+};
+
+TEST_F(FlCommands, DeletingAJobErasesItsClientsAndEvaluations) {
+  ASSERT_TRUE(await(coordinator_->send(EvaluateSomeRounds{id_})).has_value());
+  ASSERT_EQ(jobs_->evaluations(id_, 9).value().size(), 1U);
+  ASSERT_TRUE(await(coordinator_->send(DeleteFlJob{id_})).has_value());
+  EXPECT_FALSE(backend_.get(store::Table::meta, fl_site_key(id_, "a")).value().has_value());
+  for (std::uint64_t round = 1; round <= 9; ++round) {
+    EXPECT_TRUE(jobs_->evaluations(id_, round).value().empty());
+  }
 }
 
 }  // namespace

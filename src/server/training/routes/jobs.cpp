@@ -15,6 +15,7 @@
 #include "training/commands.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::rest {
 
@@ -29,31 +30,36 @@ namespace {
 constexpr Parameter kFlState{"state", param::Choice<FlState>{"FlState"},
                              "Only jobs in this state."};
 
+struct FlExtension {
+  std::uint64_t rounds = 1;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlExtension> auto& r) {
+  visit(r.rounds, {.name = "rounds",
+                   .help = "The new total, including the rounds that are done.",
+                   .least = 1,
+                   .greatest = server::kMaxFlRounds,
+                   .required = true});
+}
+
 /// Sends a command for the job named in the path, and responds with the updated job.
 template <server::Command Change>
 Async<Handled> change_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
   const Change command{job.job->id};
-  VCP_CO_TRY_ASSIGN(const auto changed, co_await api.coordinator().send(command));
-  co_return json_response(render_fl_job(changed));
+  VCP_CO_TRY_ASSIGN(auto changed, co_await api.coordinator().send(command));
+  co_return co_await show_fl_job(api, request, changed);
 }
 
-/// Returns whether the node holds a lease on, or has finished, one of the job's current trainings.
-bool takes_part(State& api, const server::FlJob& job, std::string_view node) {
-  const auto is_node = [node](const NodeId& id) { return id.value == node; };
-  return std::ranges::any_of(job.trainings, [&](const TaskId& id) {
-    const auto task = api.views().tasks.find(id);
-    if (!task || !*task) return false;
-    return std::ranges::any_of((*task)->leases, is_node, &model::Lease::node) ||
-           std::ranges::any_of((*task)->node_results, [&](const model::NodeResult& answer) {
-             return is_node(answer.lease.node);
-           });
-  });
-}
-
-bool may_see(State& api, const http::Principal& who, const server::FlJob& job) {
-  if (who.role == Role::node) return takes_part(api, job, who.subject);
-  return can_see(who, job.owner) && (who.role != Role::fl_client || who.job == job.id.to_string());
+Async<Handled> extend_fl_job(State& api, Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
+  json::Document document;
+  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
+  VCP_CO_TRY_ASSIGN(const auto asked, protocol::read_message<FlExtension>(body));
+  const server::ExtendFlJob command{.id = job.job->id, .rounds = asked.rounds};
+  VCP_CO_TRY_ASSIGN(auto changed, co_await api.coordinator().send(command));
+  co_return co_await show_fl_job(api, request, changed);
 }
 
 /// Checks that nodes can train with the job's module, if it names one, and notes the features that
@@ -103,7 +109,11 @@ Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
   auto jobs =
       api.services.fl_jobs.list(visible_owner(request.principal), state, before, asked.limit + 1);
   std::uint64_t newest = 0;
-  for (const FlJobView& job : jobs) newest = std::max(newest, job.commit);
+  auto holders = fl_token_holders(api);
+  for (FlJobView& job : jobs) {
+    api.services.fl_jobs.add_awaited(job, holders[job.job->id]);
+    newest = std::max(newest, job.commit);
+  }
   VCP_CO_TRY(co_await api.coordinator().durable(newest));
 
   std::optional<std::string> next;
@@ -125,9 +135,8 @@ Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
 }
 
 Async<Handled> get_fl_job(State& api, Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
-  VCP_CO_TRY(co_await api.coordinator().durable(job.commit));
-  co_return json_response(render_fl_job(job));
+  VCP_CO_TRY_ASSIGN(auto job, find_fl_job(api, request));
+  co_return co_await show_fl_job(api, request, job);
 }
 
 Async<Handled> delete_fl_job(State& api, Request& request) {
@@ -147,15 +156,26 @@ constexpr std::string_view kPrivacy =
     "With `epsilon` alone, the noise is chosen so that all rounds fit. With both, `epsilon` is the "
     "budget.";
 
-}  // namespace
+constexpr std::string_view kTensors =
+    "Tensors that are not ordinary weights, by names in which `*` matches any text. Each name must "
+    "match a tensor, and the first list that matches applies. The statistics of batch "
+    "normalisation need not be listed if they have their usual names.";
 
-Result<FlJobView> find_fl_job(State& api, const Request& request) {
-  const auto id = kFlJobId.in_path(request);
-  if (!id) return not_found("FL job");
-  auto job = api.services.fl_jobs.find(*id);
-  if (!job || !may_see(api, request.principal, *job->job)) return not_found("FL job");
-  return std::move(*job);
+void define_fl_job_schemas(Endpoints& endpoints) {
+  endpoints.define("FlJobRequest", request_schema("", FlRequest{}));
+  endpoints.define("FlTrainer", request_schema(kTrainer, server::FlTrainer{}));
+  endpoints.define("FlStrategy", request_schema("The name of an aggregation rule, together with "
+                                                "its parameters. Responses include the defaults.",
+                                                fl::Strategy{}));
+  endpoints.define("FlPrivacy", request_schema(kPrivacy, fl::Privacy{}));
+  endpoints.define("FlTensors", request_schema(kTensors, fl::TensorRoles{}));
+  endpoints.define("FlExtension", request_schema("", FlExtension{}));
+  endpoints.define("FlJobList", list_schema("FlJob"));
+  endpoints.define("FlState", Schema::choice(names_of(FlState{})));
+  define_fl_response_schemas(endpoints);
 }
+
+}  // namespace
 
 void add_fl_job_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::training);
@@ -208,16 +228,28 @@ void add_fl_job_endpoints(Endpoints& endpoints) {
                  .success = {.schema = "FlJob"},
                  .errors = {409},
                  .handler = change_job<server::ResumeFlJob>});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/fl/jobs/{id}/stop",
+                 .roles = kSubmitters,
+                 .summary = "Complete a job now and keep its models; 409 before its first model",
+                 .detail = "The open round's updates count only if the job is extended later.",
+                 .parameters = {kFlJobId},
+                 .body = Body::ignored(),
+                 .success = {.schema = "FlJob"},
+                 .errors = {409},
+                 .handler = change_job<server::StopFlJob>});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/fl/jobs/{id}/extend",
+                 .roles = kSubmitters,
+                 .summary = "Give a job more rounds; 409 if its privacy budget does not cover them",
+                 .detail = "A job that has completed or was stopped runs again.",
+                 .parameters = {kFlJobId},
+                 .body = Body::json("FlExtension"),
+                 .success = {.schema = "FlJob"},
+                 .errors = {409},
+                 .handler = extend_fl_job});
 
-  endpoints.define("FlJobRequest", request_schema("", FlRequest{}));
-  endpoints.define("FlTrainer", request_schema(kTrainer, server::FlTrainer{}));
-  endpoints.define("FlStrategy", request_schema("The name of an aggregation rule, together with "
-                                                "its parameters. Responses include the defaults.",
-                                                fl::Strategy{}));
-  endpoints.define("FlPrivacy", request_schema(kPrivacy, fl::Privacy{}));
-  endpoints.define("FlJobList", list_schema("FlJob"));
-  endpoints.define("FlState", Schema::choice(names_of(FlState{})));
-  define_fl_response_schemas(endpoints);
+  define_fl_job_schemas(endpoints);
 }
 
 }  // namespace vcp::rest

@@ -6,7 +6,6 @@
 
 #include "access.hpp"
 #include "content/routes/content.hpp"
-#include "render.hpp"
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/responses.hpp"
@@ -50,14 +49,15 @@ Async<Handled> put_fl_model(State& api, Exchange& exchange) {
   if (job.job->state != FlState::waiting) {
     co_return fail(Code::conflict, "the job already has its first model");
   }
-  fl::IncomingModel incoming;
+  fl::IncomingModel incoming(job.job->terms.tensors);
   VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive_model(api, exchange, job.job->owner, std::move(incoming),
                                            api.services.limits.fl_model_bytes));
   const server::SetFlModel command{.id = job.job->id, .model = received.file()};
-  VCP_CO_TRY_ASSIGN(const auto started, co_await api.coordinator().send(
-                                            command, token_of(exchange.request().principal)));
-  http::Response response = json_response(render_fl_job(started), 201);
+  VCP_CO_TRY_ASSIGN(auto started, co_await api.coordinator().send(
+                                      command, token_of(exchange.request().principal)));
+  VCP_CO_TRY_ASSIGN(auto response, co_await show_fl_job(api, exchange.request(), started));
+  response.status = 201;
   response.headers.emplace_back("Location", exchange.request().path);
   co_return response;
 }

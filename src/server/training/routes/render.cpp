@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "rest/openapi/member_schemas.hpp"
+#include "training/metrics.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -63,6 +64,14 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(terms.max_samples, {.name = "max_samples_per_client"});
   visit(terms.max_update_bytes, {.name = "max_update_bytes"});
   visit(terms.trainer, {.name = "client", .schema = "FlTrainer"});
+  visit(terms.sampling, {.name = "sampling"});
+  visit(terms.tensors, {.name = "tensors", .schema = "FlTensors"});
+  visit(terms.config, {.name = "config", .text = Text::json});
+  visit(terms.config_schedule, {.name = "config_schedule"});
+  visit(r.view.awaited, {.name = "waiting_for",
+                         .help = "Up to 100 clients whose update the open round lacks: those that "
+                                 "were asked to train and, if they are too few, all others that "
+                                 "the job knows. Empty in a private job, and for a client."});
   visit(Cohort{.accepted = r.view.accepted, .least = terms.least(), .target = terms.target()},
         {.name = "cohort",
          .help = "The number of updates in the open round, the minimum required by its timeout, "
@@ -115,11 +124,37 @@ void describe(Visitor& visit, const FlMember& r) {
   visit(std::isfinite(norm) ? std::optional(norm) : std::nullopt,
         {.name = "norm",
          .help = "The L2 norm of the difference from the round's model; null if not finite."});
+  visit(r.member.metrics, {.name = "metrics", .empty = Empty::left_out});
+}
+
+struct FlEvaluator {
+  server::FlEvaluation evaluation = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FlEvaluator& r) {
+  visit(r.evaluation.client, {.name = "client_id"});
+  visit(r.evaluation.num_samples, {.name = "num_samples"});
+  visit(r.evaluation.metrics, {.name = "metrics"});
+}
+
+struct FlEvaluations {
+  std::uint64_t count = 0;
+  std::vector<server::FlEvaluation> shown = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FlEvaluations& r) {
+  visit(r.count, {.name = "client_count"});
+  visit(server::mean_metrics(r.shown),
+        {.name = "metrics", .help = "The means over `clients`, weighted by evaluation samples."});
+  visit(std::vector<FlEvaluator>(r.shown.begin(), r.shown.end()), {.name = "clients"});
 }
 
 struct FlRoundResponse {
   const FlJobView& view;
   const FlRound& round;
+  FlEvaluations evaluations = {};
 };
 
 std::string_view state_of(const FlJobView& view, const FlRound& round) {
@@ -148,8 +183,14 @@ void describe(Visitor& visit, const FlRoundResponse& r) {
   visit(clients, {.name = "clients", .empty = Empty::left_out});
   visit(is_private ? nullptr : &round.metrics,
         {.name = "metrics",
-         .help = "The metrics reported by clients, averaged over samples.",
+         .help = "The metrics sent with updates, averaged over training samples.",
          .empty = Empty::left_out});
+  visit(r.evaluations.count == 0 ? nullptr : &r.evaluations,
+        {.name = "evaluation",
+         .help = "What clients have measured so far on the model that this round produced.",
+         .empty = Empty::left_out});
+  visit(r.view.job->terms.config_of(round.round),
+        {.name = "config", .help = "The clients' settings for this round.", .text = Text::json});
   visit(mu == parameters.end() ? std::nullopt : std::optional(mu->second),
         {.name = "mu",
          .help = "FedProx: the weight of the client's proximal term.",
@@ -160,6 +201,7 @@ void describe(Visitor& visit, const FlRoundResponse& r) {
 struct FlUpdateResponse {
   const FlJob& job;
   const FlUpdate& update;
+  std::vector<std::string> ignored_metrics = {};
 };
 
 template <class Visitor>
@@ -169,6 +211,46 @@ void describe(Visitor& visit, const FlUpdateResponse& r) {
   describe(visit, Sender{r.update.client});
   visit(r.update.num_samples, {.name = "num_samples"});
   visit(r.update.kind, {.name = "kind"});
+  visit(r.ignored_metrics,
+        {.name = "ignored_metrics",
+         .help = "Metrics that are not finite, have unusable names, or exceed the limit of 256.",
+         .empty = Empty::left_out});
+}
+
+struct FlSiteResponse {
+  const server::FlSite& site;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FlSiteResponse& r) {
+  describe(visit, Sender{r.site.client});
+  visit(r.site.announced_ms > 0,
+        {.name = "announced", .help = "Whether the client's last announcement is still valid."});
+  visit(r.site.rounds_drawn, {.name = "rounds_drawn"});
+  visit(r.site.rounds_counted, {.name = "rounds_counted"});
+  visit(r.site.last_counted == 0 ? std::nullopt : std::optional(r.site.last_counted),
+        {.name = "last_counted", .help = "The last round in which the client counted."});
+}
+
+struct FlInstructionsResponse {
+  const server::FlInstructions& instructions;
+  std::string_view client = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const FlInstructionsResponse& r) {
+  const FlJob& job = *r.instructions.job;
+  visit(job.id, {.name = "job_id"});
+  visit(r.client, {.name = "client_id"});
+  visit(job.state, {.name = "state", .schema = "FlState"});
+  visit(job.round, {.name = "round"});
+  visit(r.instructions.train,
+        {.name = "train", .help = "Whether `round` wants an update from this client now."});
+  visit(r.instructions.evaluate,
+        {.name = "evaluate",
+         .help = "The newest closed round, if the job takes evaluations and lacks this client's."});
+  visit(job.terms.config_of(job.round),
+        {.name = "config", .help = "The settings for `round`.", .text = Text::json});
 }
 
 }  // namespace
@@ -183,12 +265,33 @@ std::string render_fl_job(const FlJobView& view) {
   return protocol::to_json(response, Empty::written);
 }
 
-std::string render_fl_round(const FlJobView& view, const FlRound& round) {
-  return protocol::to_json(FlRoundResponse{.view = view, .round = round}, Empty::written);
+std::string render_fl_round(const FlJobView& view, FlRound round,
+                            std::vector<server::FlEvaluation> evaluations,
+                            const std::optional<std::string>& only_client) {
+  const std::uint64_t count = evaluations.size();
+  if (only_client) {
+    server::hide_others(round, *only_client);
+    std::erase_if(evaluations, [&](const auto& each) { return each.client != *only_client; });
+  }
+  const FlRoundResponse response{.view = view,
+                                 .round = round,
+                                 .evaluations = {.count = count, .shown = std::move(evaluations)}};
+  return protocol::to_json(response, Empty::written);
 }
 
-std::string render_fl_update(const FlJob& job, const FlUpdate& update) {
-  return protocol::to_json(FlUpdateResponse{.job = job, .update = update}, Empty::written);
+std::string render_fl_update(const FlJob& job, const FlUpdate& update,
+                             const std::vector<std::string>& ignored_metrics) {
+  const FlUpdateResponse response{.job = job, .update = update, .ignored_metrics = ignored_metrics};
+  return protocol::to_json(response, Empty::written);
+}
+
+std::string render_fl_site(const server::FlSite& site) {
+  return protocol::to_json(FlSiteResponse{site}, Empty::written);
+}
+
+std::string render_fl_instructions(const server::FlInstructions& instructions,
+                                   std::string_view client) {
+  return protocol::to_json(FlInstructionsResponse{instructions, client}, Empty::written);
 }
 
 void define_fl_response_schemas(Endpoints& endpoints) {
@@ -198,6 +301,9 @@ void define_fl_response_schemas(Endpoints& endpoints) {
                                               FlRoundResponse{.view = job, .round = {}}));
   endpoints.define("FlUpdate",
                    response_schema("", FlUpdateResponse{.job = *job.job, .update = {}}));
+  endpoints.define("FlSite", response_schema("", FlSiteResponse{.site = {}}));
+  endpoints.define("FlInstructions",
+                   response_schema("", FlInstructionsResponse{.instructions = {.job = job.job}}));
 }
 
 }  // namespace vcp::rest

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Receives the updates of clients, and shows rounds.
-#include <array>
-#include <charconv>
 #include <cmath>
 
 #include "access.hpp"
@@ -12,8 +10,8 @@
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
-#include "terms.hpp"
 #include "training/commands.hpp"
+#include "training/metrics.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/fl/round.hpp"
 
@@ -25,7 +23,6 @@ using server::Contents;
 using server::Created;
 using server::FlJob;
 using server::FlJobView;
-using server::FlMetrics;
 using server::FlModel;
 using server::FlRound;
 using server::FlState;
@@ -37,24 +34,7 @@ using store::ContentStore;
 namespace {
 
 constexpr Roles kFlClients{Role::admin, Role::submitter, Role::fl_client, Role::node};
-constexpr std::array<std::string_view, 2> kMetricNames{"loss", "accuracy"};
 
-/// The id that a client chooses for itself.
-struct ClientId {
-  static Parsed<std::string> parse(std::string_view text) {
-    if (is_client_id(text)) return std::string(text);
-    return std::unexpected("must be 1 to 64 letters, digits, '_', '-' and '.'");
-  }
-
-  static Schema schema() {
-    return Schema::string().at_least(1).at_most(64).pattern("^[A-Za-z0-9_.-]+$");
-  }
-};
-
-constexpr Parameter kRoundNumber{"n", param::Integer{.least = 1}, "The round's number."};
-constexpr Parameter kClientId{
-    "client_id", ClientId{},
-    "The client that sends the update. Not needed with the token of an FL client or a node."};
 constexpr Parameter kNumSamples{
     "num_samples", param::Integer{.least = 1, .greatest = fl::kMaxSamples},
     "How many samples the client trained on. Required here or in the file's metadata."};
@@ -64,26 +44,14 @@ constexpr Parameter kUpdateKind{
                               .complaint = "must be weights or delta"},
     "Whether the file has the client's model, or its difference from the round's."};
 
-Result<fl::Layout> read_layout(const ContentStore& files, const StoredFile& model) {
+Result<fl::Layout> read_layout(const ContentStore& files, const StoredFile& model,
+                               const fl::TensorRoles& roles) {
   VCP_TRY_ASSIGN(const auto prefix, files.read(model.digest, 0, fl::kLengthBytes));
   VCP_TRY_ASSIGN(const auto length, fl::parse_header_length(prefix));
   VCP_TRY_ASSIGN(const auto header, files.read(model.digest, fl::kLengthBytes, length));
-  return fl::parse_header(header);
-}
-
-/// Returns the id under which the sender of an update is recorded.
-Result<std::string> sender_of(const Request& request, const Query& query) {
-  VCP_TRY(query.check());
-  const http::Principal& who = request.principal;
-  const bool bound = who.role == Role::fl_client || who.role == Role::node;
-  const std::string_view client =
-      query.find(kClientId.name)
-          .value_or(bound ? std::string_view(who.subject) : std::string_view());
-  if (bound && client != who.subject) {
-    return fail(Code::forbidden, "this token is for another client");
-  }
-  if (who.role == Role::node) return server::client_of(NodeId{who.subject});
-  return kClientId.parse(client);
+  VCP_TRY_ASSIGN(auto layout, fl::parse_header(header));
+  VCP_TRY(fl::assign_roles(layout, roles));
+  return layout;
 }
 
 /// Reads `num_samples` and `kind` from the query, falling back to the file's metadata. `metadata`
@@ -120,48 +88,36 @@ Result<FlUpdate> parse_update(const Request& request, const Query& query, const 
   return update;
 }
 
-/// Reads the metrics that the client reports in its file's metadata.
-Result<FlMetrics> read_metrics(const fl::Layout& layout) {
-  FlMetrics metrics;
-  for (const std::string_view name : kMetricNames) {
-    const auto found = layout.metadata.find(std::string(name));
-    if (found == layout.metadata.end()) continue;
-    const std::string& text = found->second;
-    double value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size() || !std::isfinite(value)) {
-      return fail(Code::invalid, "the metadata's " + std::string(name) + " is not a finite number");
-    }
-    metrics.emplace(name, value);
-  }
-  return metrics;
-}
-
-/// Returns the L2 norm of the update's difference from the model. Private jobs set
-/// `must_be_finite`.
+/// Returns the L2 norm of the update's difference from the model, which a private job must be able
+/// to clip.
 Result<double> measure_norm(State& api, const FlUpdate& update, const StoredFile& model,
-                            bool must_be_finite) {
+                            const server::FlTerms& terms) {
   const ContentStore& files = api.coordinator().contents().files();
   const fl::Update measured{.client_id = update.client,
                             .file = files.path(update.file.digest),
                             .num_samples = update.num_samples,
                             .kind = update.kind};
   VCP_TRY_ASSIGN(const auto norms,
-                 fl::update_norms(files.path(model.digest), measured, fl::serial()));
-  if (must_be_finite && !(std::isfinite(norms.l1) && std::isfinite(norms.l2))) {
+                 fl::update_norms(files.path(model.digest), measured, fl::serial(), terms.tensors));
+  if (terms.privacy && !(std::isfinite(norms.l1) && std::isfinite(norms.l2))) {
     return fail(Code::invalid, "the norm of the update is not finite");
   }
   return norms.l2;
 }
 
+struct ReceivedUpdate {
+  Contents::Pin pin;
+  std::vector<std::string> ignored_metrics;
+};
+
 /// Receives the update's file, and completes `update` with its metadata and norm.
-Async<Result<Contents::Pin>> receive_update(State& api, Exchange& exchange, const Query& query,
-                                            const FlJob& job, FlUpdate& update) {
+Async<Result<ReceivedUpdate>> receive_update(State& api, Exchange& exchange, const Query& query,
+                                             const FlJob& job, FlUpdate& update) {
   const FlModel* const model = job.model(update.round);
   if (model == nullptr) co_return fail(Code::conflict, "the model of this round is not stored");
   server::Pool& pool = api.coordinator().pools().quick;
-  std::move_only_function<Result<fl::Layout>()> read = [&api, &file = model->file] {
-    return read_layout(api.coordinator().contents().files(), file);
+  std::move_only_function<Result<fl::Layout>()> read = [&api, &job, &file = model->file] {
+    return read_layout(api.coordinator().contents().files(), file, job.terms.tensors);
   };
   VCP_CO_TRY_ASSIGN(auto expected, co_await pool.run(std::move(read)));
   fl::IncomingModel incoming(std::move(expected));
@@ -173,16 +129,15 @@ Async<Result<Contents::Pin>> receive_update(State& api, Exchange& exchange, cons
   if (update.num_samples == 0) {
     co_return fail_field("?num_samples", "missing: set it in the query or in the file's metadata");
   }
-  VCP_CO_TRY_ASSIGN(auto metrics, read_metrics(received.layout));
-  const bool is_private = job.terms.privacy.has_value();
-  if (!is_private) update.metrics = std::move(metrics);
-  std::move_only_function<Result<double>()> measure = [&api, &update, &file = model->file,
-                                                       is_private] {
-    return measure_norm(api, update, file, is_private);
+  server::ReportedMetrics metrics = server::read_metrics(received.layout.metadata);
+  if (job.terms.takes_metrics()) update.metrics = std::move(metrics.kept);
+  std::move_only_function<Result<double>()> measure = [&api, &job, &update, &file = model->file] {
+    return measure_norm(api, update, file, job.terms);
   };
   VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.run(std::move(measure)));
   update.norm = norm;
-  co_return std::move(received.pin);
+  co_return ReceivedUpdate{.pin = std::move(received.pin),
+                           .ignored_metrics = std::move(metrics.ignored)};
 }
 
 /// Returns the digest that identifies an update for idempotency. It covers the file and the query.
@@ -202,16 +157,16 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const Query
     // Fail early. A request with a key may be a repeat, which is only known once the body is read.
     VCP_CO_TRY(api.services.fl_jobs.may_send(view.job->id, round, update->client));
   }
-  VCP_CO_TRY_ASSIGN(const auto pin,
+  VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive_update(api, exchange, query, *view.job, *update));
   VCP_CO_TRY_ASSIGN(
       const auto idempotency_key,
-      idempotency_key_of(request, fingerprint(request, pin.digest()), update->client));
+      idempotency_key_of(request, fingerprint(request, received.pin.digest()), update->client));
   Result<server::AcceptFlUpdate> command =
       server::AcceptFlUpdate{.id = view.job->id, .update = std::move(*update)};
-  const auto render = [&job = *view.job](const server::Stored<FlUpdate>& stored) {
+  const auto render = [&job = *view.job, &received](const server::Stored<FlUpdate>& stored) {
     return StoredResponse{.status = stored.is_new ? 202U : 200U,
-                          .body = render_fl_update(job, stored.record),
+                          .body = render_fl_update(job, stored.record, received.ignored_metrics),
                           .subject = stored.record.client};
   };
   co_return co_await api.coordinator().create(command, render, token_of(request.principal),
@@ -259,8 +214,14 @@ Async<Handled> get_fl_round(State& api, Request& request) {
   const auto view = api.services.fl_jobs.find(job.job->id);
   if (!view) co_return not_found("FL job");
   VCP_CO_TRY(co_await api.coordinator().durable(view->commit));
-  VCP_CO_TRY_ASSIGN(const auto round, find_round(api, *view, std::move(open), *number));
-  co_return json_response(render_fl_round(*view, round));
+  VCP_CO_TRY_ASSIGN(auto round, find_round(api, *view, std::move(open), *number));
+  std::move_only_function<Result<std::string>()> render = [&]() -> Result<std::string> {
+    VCP_TRY_ASSIGN(auto evaluations, api.services.fl_jobs.evaluations(job.job->id, *number));
+    return render_fl_round(*view, std::move(round), std::move(evaluations),
+                           only_client(request.principal));
+  };
+  VCP_CO_TRY_ASSIGN(auto body, co_await api.coordinator().pools().quick.run(std::move(render)));
+  co_return json_response(std::move(body));
 }
 
 }  // namespace
@@ -272,14 +233,14 @@ void add_fl_round_endpoints(Endpoints& endpoints) {
        .path = "/api/v1/fl/jobs/{id}/rounds/{n}/updates",
        .roles = kFlClients,
        .summary = "Send a client's update for a round",
-       .detail = "The file must have the same tensors as the round's model, with only finite "
-                 "values; those that are not averaged may be left out. `num_samples` and `kind` "
-                 "can be in its metadata instead. If the metadata has `loss` and `accuracy` as "
-                 "decimal numbers, they are averaged over samples and kept for the round, unless "
-                 "the job is private. Returns 200 if the same update was already accepted. 409, "
-                 "with `open_round`, if the round is closed, full or not open yet, the job is "
-                 "paused or completed, or "
-                 "the client already sent a different update.",
+       .detail =
+           "The file must have the same tensors as the round's model, with only finite "
+           "values; those that are frozen or not averaged may be left out. `num_samples` and "
+           "`kind` can be in its metadata instead. Other decimal numbers there are metrics, which "
+           "are averaged over samples and kept for the round, unless the job is private. Returns "
+           "200 if the same update was already accepted. 409, with `open_round`, if the round is "
+           "closed, full or not open yet, the job is paused or completed, the client has announced "
+           "itself but was not drawn, or it already sent a different update.",
        .parameters = {kFlJobId, kRoundNumber, kClientId, kNumSamples, kUpdateKind},
        .body = Body::bytes(endpoints.limits().fl_model_bytes, {kSafetensors, kBytes}),
        .success = {.status = 202, .schema = "FlUpdate", .or_existing = true},
@@ -289,6 +250,9 @@ void add_fl_round_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/fl/jobs/{id}/rounds/{n}",
                  .roles = kFlReaders,
                  .summary = "A round: who took part, and what they reported",
+                 .detail =
+                     "A client sees only its own entries and evaluation. It sees a mean over other "
+                     "clients only if there are at least two of them and the round is closed.",
                  .parameters = {kFlJobId, kRoundNumber},
                  .success = {.schema = "FlRound", .etag = true},
                  .handler = get_fl_round});

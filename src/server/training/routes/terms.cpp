@@ -38,6 +38,26 @@ void check_trainer(Fields& fields, const server::FlTrainer& trainer, const Limit
   fields.errors().add(fields.pointer("client") + "/limits/scratch_bytes", std::move(problem));
 }
 
+void check_config(Fields& fields, const FlTerms& terms) {
+  if (!terms.config.starts_with('{')) fields.fail("config", "must be an object");
+  std::size_t bytes = terms.config.size();
+  for (std::size_t i = 0; i < terms.config_schedule.size(); ++i) {
+    const server::FlConfigChange& change = terms.config_schedule[i];
+    const std::string pointer = json::pointer(fields.pointer("config_schedule"), i);
+    if (!change.config.starts_with('{')) {
+      fields.errors().add(pointer + "/config", "must be an object");
+    }
+    if (i > 0 && change.from_round <= terms.config_schedule[i - 1].from_round) {
+      fields.errors().add(pointer + "/from_round", "must be later than in the previous entry");
+    }
+    bytes += change.config.size();
+  }
+  if (bytes > server::kMaxFlConfigBytes) {
+    fields.fail("config_schedule", "must not exceed " + std::to_string(server::kMaxFlConfigBytes) +
+                                       " bytes together with config");
+  }
+}
+
 FlRequest read_job(Fields& fields, const Limits& limits) {
   FlRequest asked;
   FlTerms& terms = asked.terms;
@@ -53,6 +73,9 @@ FlRequest read_job(Fields& fields, const Limits& limits) {
   }
   if (terms.trainer) check_trainer(fields, *terms.trainer, limits);
   check_strategy(fields, terms);
+  check_config(fields, terms);
+  // An asynchronous job counts late updates too, so nobody trains in vain.
+  if (terms.accepts_stale_updates()) terms.sampling = server::FlSampling::first;
   if (!terms.privacy || !fields.errors().empty()) return asked;
   auto plan = fl::PrivacyPlan::make(*terms.privacy, terms.strategy, terms.rounds);
   if (plan) {

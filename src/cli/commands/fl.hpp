@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "command.hpp"
+
+/// Functions shared by the subcommands of `vcp fl`.
+namespace vcp::cli {
+
+/// Returns the path of a job in the API.
+[[nodiscard]] std::string fl_job_path(std::string_view id);
+
+/// Adds a subcommand to `fl` whose first argument is a job, which it stores in `id`.
+CLI::App* add_fl_verb(CLI::App& fl, const char* name, const char* help, std::string& id);
+
+}  // namespace vcp::cli
