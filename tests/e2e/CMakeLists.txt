@@ -6,7 +6,8 @@
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
-         snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover)
+         snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover
+         fl_client flower)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared client_failover database_faults database_settings lost_commits

@@ -13,7 +13,7 @@ from manual import contents
 from manual.pages import ROOT
 from manual.reader import FILES, TABLE, Reader
 
-WHEELS = [*FOR_THE_PACKAGE, "scikit-learn==1.9.1", "scipy==1.17.1"]
+WHEELS = [*FOR_THE_PACKAGE, "flwr==1.42.0", "scikit-learn==1.9.1", "scipy==1.17.1"]
 
 
 @pytest.fixture
@@ -89,6 +89,12 @@ def test_federated_learning(reader):
             reader.has_another_node("other", "--fl-data", f"digits={data}")
 
     reader.follow("docs/guides/federated-learning.md", after_block=start_the_other_machine)
+
+
+def test_flower(reader):
+    give_wheels(reader)
+    reader.env["FLWR_TELEMETRY_ENABLED"] = "0"
+    reader.follow("docs/guides/flower.md")
 
 
 def test_proving(reader):
