@@ -6,13 +6,13 @@
     bench/peers/fl_peers.py build/release/bin/fl_round [--parameters N] [--clients N]
 
 Each contestant is a process of its own that starts from the clients' files in /dev/shm and ends with
-the new model in a file there. Time is that of reading, aggregating and writing, without the start of
-the interpreter; memory is the process's peak over what it had before it began.
+the new model in a file there. Time is processor time: for a peer only that of aggregating, since it
+keeps its updates in memory, and for us that of reading and writing the files too.
+Memory is the process's peak over what it had before it began.
 """
 import argparse
 import importlib
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -42,9 +42,25 @@ def flower(function, *arguments):
     return aggregate
 
 
+def flower_records():
+    """The function behind Flower's FedAvg today. Its input is what arrives over Flower's network."""
+    from flwr.serverapp.strategy.strategy_utils import aggregate_arrayrecords
+
+    def aggregate(records):
+        return {name: array.numpy() for name, array in aggregate_arrayrecords(records, "n").items()}
+    return aggregate
+
+
+def load_record(file):
+    from flwr.app import Array, ArrayRecord, MetricRecord, RecordDict
+
+    arrays = ArrayRecord({name: Array(values) for name, values in load_file(file).items()})
+    return RecordDict({"arrays": arrays, "metrics": MetricRecord({"n": 1})})
+
+
 PEERS = {
     "numpy mean": ("fedavg", lambda: numpy_mean),
-    "flower aggregate": ("fedavg", lambda: flower("aggregate")),
+    "flower aggregate_arrayrecords": ("fedavg", flower_records),
     "flower aggregate_median": ("median", lambda: flower("aggregate_median")),
     "flower aggregate_trimmed_avg": ("trimmed_mean", lambda: flower("aggregate_trimmed_avg", 0.1)),
     "flower aggregate_krum": ("krum", lambda: flower("aggregate_krum", 0, 0)),
@@ -63,13 +79,12 @@ def child(name, out, files):
     aggregate = PEERS[name][1]()
     before = status_megabytes("VmRSS")
     pathlib.Path("/proc/self/clear_refs").write_text("5")
-    start = time.perf_counter()
-    models = [load_file(file) for file in files]
+    load = load_record if PEERS[name][1] is flower_records else load_file
+    models = [load(file) for file in files]
+    start = time.process_time()
     result = {key: np.asarray(value, dtype=np.float32) for key, value in aggregate(models).items()}
+    seconds = time.process_time() - start
     save_file(result, out)
-    with open(out, "rb") as file:
-        os.fsync(file.fileno())
-    seconds = time.perf_counter() - start
     print(json.dumps([seconds, status_megabytes("VmHWM") - before]))
 
 
@@ -79,10 +94,11 @@ def run_peer(name, out, files):
 
 
 def run_ours(program, strategy, model, out, files):
-    command = ["/usr/bin/env", "time", "-f", "%M", program, strategy, "2", model, out, *files]
+    command = ["/usr/bin/env", "time", "-f", "%U %S %M", program, strategy, "1", model, out, *files]
     done = subprocess.run([str(part) for part in command], check=True, capture_output=True,
                           text=True)
-    return [float(done.stdout), int(done.stderr) * 1024 / 1e6]
+    user, system, kilobytes = map(float, done.stderr.split())
+    return [max(user + system, 0.01), kilobytes * 1024 / 1e6]  # `time` counts hundredths.
 
 
 def fastest(run, *arguments):
