@@ -6,7 +6,7 @@
 
 plain_steps=(build quick slow)
 all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
-long_steps=("${all_steps[@]}" cmake suites browsers peers calls models wheels science
+long_steps=("${all_steps[@]}" cmake suites browsers peers calls models learning wheels science
   release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
@@ -30,6 +30,7 @@ declare -A titles=(
   [calls]='Python calls compared with Dask and Ray'
   [science]='numpy and pandas in the sandbox, beside the native ones'
   [models]='Real models compared with onnxruntime and PyTorch'
+  [learning]="Federated learning with PyTorch and Flower's quickstarts"
   [wheels]='Python packages from PyPI in the sandbox'
   [release]='The files of a release, on other systems'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
@@ -201,10 +202,17 @@ step_peers() {
   done
 }
 
-# install_call_peers DIRECTORY: makes a virtual environment with Dask and Ray.
-install_call_peers() {
+# install_environment DIRECTORY REQUIREMENTS: makes a virtual environment with those packages.
+install_environment() {
   "$python" -m venv --system-site-packages "$1" &&
-    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$root/bench/peers/calls.txt"
+    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
+}
+
+# environment_with NAME REQUIREMENTS: prints the directory of a cached virtual environment.
+environment_with() {
+  local directory
+  directory=$cache/$1-$({ "$python" --version && cat "$2"; } | sha256sum | cut -c 1-16)
+  install_once "$directory" install_environment "$directory" "$2" >&2 && printf '%s\n' "$directory"
 }
 
 step_calls() {
@@ -213,8 +221,7 @@ step_calls() {
     echo 'Skipped: Dask and Ray: no namespaces'
     return
   fi
-  peers=$cache/call-peers-$({ "$python" --version && cat "$root/bench/peers/calls.txt"; } | sha256sum | cut -c 1-16)
-  install_once "$peers" install_call_peers "$peers"
+  peers=$(environment_with call-peers "$root/bench/peers/calls.txt")
   build release vcpd vcp-node
   interpreter=$(built_interpreter)
   "$peers/bin/python" -B "$root/bench/peers/calls.py" --python "$interpreter"
@@ -239,6 +246,17 @@ step_release() {
 step_models() {
   build release
   "$python" -B -m pytest -q "$root/tests/e2e/models/test_real_models.py" \
+    --bin-dir "$root/build/release/bin"
+}
+
+step_learning() {
+  local tests=$root/tests/e2e/learning tools
+  : "${VCP_FLOWER:=$(checkout adap/flower fdef7afb1dca3030553be302366cfd285ed6632c)}"
+  [ -d "$VCP_FLOWER" ] || die "cannot get Flower's examples; VCP_FLOWER may name a checkout"
+  export VCP_FLOWER
+  tools=$(environment_with learning "$tests/requirements.txt")
+  build release vcpd
+  HF_HUB_OFFLINE=1 OMP_NUM_THREADS=1 "$tools/bin/python" -B -m pytest -q "$tests"/*_suite.py \
     --bin-dir "$root/build/release/bin"
 }
 

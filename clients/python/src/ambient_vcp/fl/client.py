@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A client's loop in a job without secure aggregation: ask what to do, evaluate, train, deliver."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from functools import partial
+from hashlib import sha256
+from typing import Any, NamedTuple
+
+from ..errors import ApiError, MeshError, warn
+from . import presence, tensors
+from .learner import Learner
+from .presence import Request, logger
+
+QUICK, SLOW = 0.05, 5.0  # polling interval in seconds, which grows while the client is idle
+UPLOAD_TIMEOUT_SECONDS = 300
+RESERVED = ("num_samples", "kind")  # These entries of an update's metadata are not metrics.
+
+
+class Instructions(NamedTuple):
+    state: str
+    round: int
+    train: bool
+    evaluate: int | None  # the round whose result the client should evaluate
+
+
+class Upload(NamedTuple):
+    round: int
+    samples: int
+    file: bytes
+
+
+class Delivery(NamedTuple):
+    answer: dict[str, Any]  # the coordinator's record of the update
+    digest: str  # of the uploaded file
+
+
+class Client:
+    """One client of the job at `path`. `name` is None if the token determines it."""
+
+    def __init__(self, request: Request, path: str, name: str | None, learner: Learner) -> None:
+        self._request_once = request
+        self._request = presence.outlasting(request)
+        self._path = path
+        self._who = {} if name is None else {"client_id": name}
+        self._learner = learner
+        self._terms = self._request("GET", path).json()
+        self._model = (0, b"")  # the last download, which serves both evaluation and training
+        self._undelivered: Upload | None = None
+        self._last_sent = 0  # the newest round that `_read_job` need not try again
+        self._last_evaluated = 0
+
+    def run(self) -> None:
+        """Takes part until the job has completed and its last model is evaluated."""
+        if self._terms.get("secure"):
+            raise MeshError(
+                "this job uses secure aggregation: pass site=secure.Site(FOLDER) to join, and as "
+                "charter= the fingerprint that you have confirmed with the other sites"
+            )
+        if "sampling" in self._terms:
+            with presence.staying_announced(partial(self._announce, self._request_once)):
+                self._follow(partial(self._announce, self._request, presence.VALID_SECONDS))
+        else:
+            if self._learner.evaluate:
+                warn("this coordinator is too old to record evaluations; upgrade it")
+            self._follow(self._read_job)
+
+    def _follow(self, ask: Callable[[], Instructions]) -> None:
+        longest_pause = min(SLOW, self._terms["round_timeout_sec"] / 4)
+        pause, state = QUICK, "running"
+        while True:
+            told = ask()
+            if told.state != state:
+                state = told.state
+                logger.info("the job is %s", state)
+            if self._learner.evaluate and told.evaluate and told.evaluate != self._last_evaluated:
+                self._evaluate(told.evaluate)
+            if told.state == "completed":
+                return
+            if told.train and self._take_part(told.round):
+                pause = QUICK
+            else:
+                time.sleep(pause)
+                pause = min(pause * 1.3, longest_pause)
+
+    def _announce(self, request: Request, seconds: int) -> Instructions:
+        query = {"valid_sec": seconds, **self._who}
+        told = request("POST", f"{self._path}/announce", params=query).json()
+        return Instructions(told["state"], told["round"], told["train"], told.get("evaluate"))
+
+    def _read_job(self) -> Instructions:
+        """Stands in for `_announce` with coordinators up to 0.2.0, where everybody trains."""
+        job = self._request("GET", self._path).json()
+        train = job["state"] == "running" and job["round"] != self._last_sent
+        return Instructions(job["state"], job["round"], train, None)
+
+    def _take_part(self, round: int) -> bool:
+        """Returns whether the round accepted an update. One that it refused, as it does during a
+        pause, is kept for the next attempt."""
+        if self._undelivered is None or self._undelivered.round != round:
+            self._undelivered = None  # Training needs the memory.
+            if (model := self._download(round)) is None:
+                return False
+            self._undelivered = self._train(model, round)
+        if self._deliver(self._undelivered) is None:
+            return False
+        self._undelivered, self._last_sent = None, round
+        return True
+
+    def _download(self, round: int) -> bytes | None:
+        """Returns the model that `round` starts from, or None if the job has left it far behind."""
+        if self._model[0] != round:
+            try:
+                answer = self._request("GET", f"{self._path}/model", params={"round": round})
+            except ApiError as refused:
+                if refused.status not in (404, 410):
+                    raise
+                logger.warning("round %d is skipped: %s", round, refused)
+                return None
+            self._model = (round, answer.content)
+        return self._model[1]
+
+    def _train(self, model: bytes, round: int) -> Upload:
+        update = self._learner.make_update(model, round, self._terms)
+        # Metrics get no noise, so in a private job they do not leave the client.
+        metrics = {} if self._terms.get("privacy") else update.metrics
+        for name in metrics.keys() & RESERVED:
+            warn(f"the metric {name!r} is left out, because that name is reserved")
+        metadata = {name: repr(value) for name, value in metrics.items() if name not in RESERVED}
+        return Upload(round, update.samples, tensors.save(update.arrays, update.types, metadata))
+
+    def _deliver(self, upload: Upload) -> Delivery | None:
+        """Sends an update. Returns None if the job is paused or the round has no place for it."""
+        try:
+            answer = self._request(
+                "POST",
+                f"{self._path}/rounds/{upload.round}/updates",
+                params={"num_samples": upload.samples, **self._who},
+                content=upload.file,
+                headers={"Content-Type": tensors.MEDIA_TYPE},
+                timeout=UPLOAD_TIMEOUT_SECONDS,
+            ).json()
+        except ApiError as refused:
+            if refused.status != 409:
+                raise
+            logger.warning("the update for round %d was not accepted: %s", upload.round, refused)
+            if "paused" not in str(refused):
+                self._last_sent = upload.round
+            return None
+        logger.info("the update for round %d was accepted", upload.round)
+        if ignored := answer.get("ignored_metrics"):
+            warn(f"these metrics are left out, for their names or their number: {ignored}")
+        return Delivery(answer, f"sha256:{sha256(upload.file).hexdigest()}")
+
+    def _evaluate(self, round: int) -> None:
+        self._last_evaluated = round
+        if (model := self._download(round + 1)) is None:
+            return
+        if (result := self._learner.make_evaluation(model, round, self._terms)) is None:
+            return
+        path = f"{self._path}/rounds/{round}/evaluation"
+        report = {"num_samples": result.samples, "metrics": result.metrics}
+        try:
+            self._request("PUT", path, params=self._who, json=report)
+        except ApiError as refused:
+            if refused.status not in (409, 413, 422):
+                raise
+            warn(f"an evaluation was refused, and training goes on without it: {refused}")

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Creates, joins, inspects and controls a federated learning job."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from ..errors import ApiError
+from . import tensors
+from .client import Client
+from .learner import Evaluate, Learner, Train, Weights, read_weights
+from .tensors import Array
+
+if TYPE_CHECKING:
+    from ..blocking import Mesh
+
+Model = Mapping[str, Array] | str | os.PathLike[str]
+
+
+class Job:
+    """A federated learning job, identified by its id."""
+
+    def __init__(self, mesh: Mesh, id: str) -> None:
+        self.id = id
+        self._mesh = mesh
+        self._path = f"/fl/jobs/{id}"
+
+    @classmethod
+    def create(cls, mesh: Mesh, model: Model, *, rounds: int, clients: int, **options: Any) -> Job:
+        """Creates a job that starts with `model` and draws `clients` clients for each round.
+
+        `model` is a dict of numpy arrays or PyTorch tensors, or the path of a safetensors file.
+        `options` are other members of a job in the REST API, such as `strategy`, `config`,
+        `privacy` and `round_timeout_sec`.
+        """
+        file = _file_of(model)
+        terms = {"name": "job", "strategy": {"name": "fedavg"}, "round_timeout_sec": 600, **options}
+        job = cls(mesh, _submit(mesh, {"rounds": rounds, "min_clients": clients, **terms}))
+        try:
+            headers = {"Content-Type": tensors.MEDIA_TYPE}
+            mesh.request("PUT", f"{job._path}/model", content=file, headers=headers)
+        except BaseException:
+            mesh.request("DELETE", job._path)
+            raise
+        return job
+
+    def token(self, client: str) -> str:
+        """Creates a token that is only valid for this client of this job."""
+        wish = {"role": "fl_client", "fl": {"job_id": self.id, "client_id": client}}
+        made = self._mesh.request("POST", "/tokens", json=wish).json()
+        if "token" not in made:  # The request was retried; only the lost response had the secret.
+            made = self._mesh.request("POST", "/tokens", json=wish).json()
+        return str(made["token"])
+
+    def join(
+        self, train: Train, client: str | None = None, *, evaluate: Evaluate | None = None
+    ) -> None:
+        """Trains whenever this client is drawn, until the job ends. Waits while the job is paused
+        or the coordinator is away.
+
+        `client` is the id of this client, unless the token determines it. `evaluate` is called with
+        each new model, including the last.
+        """
+        if evaluate is None and isinstance(train, Learner):
+            evaluate = train.evaluate
+        Client(self._mesh.request, self._path, client, Learner(train, evaluate)).run()
+
+    def model(self, round: int | None = None) -> Weights:
+        """Returns the newest model, or the one that a round starts from."""
+        answer = self._mesh.request(
+            "GET", f"{self._path}/model", params={} if round is None else {"round": round}
+        )
+        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), self.info())
+
+    def info(self) -> dict[str, Any]:
+        """Returns the job's current state in the API's format."""
+        return self._get("")
+
+    def round_info(self, round: int) -> dict[str, Any]:
+        """Returns a round in the API's format, with its `clients`, `metrics` and `evaluation`."""
+        return self._get(f"/rounds/{round}")
+
+    def clients(self) -> list[dict[str, Any]]:
+        """Returns the job's clients, with how often each was drawn and counted."""
+        page = self._get("/clients")
+        clients = list(page["items"])
+        while cursor := page.get("next_cursor"):
+            page = self._get("/clients", cursor=cursor)
+            clients += page["items"]
+        return clients
+
+    def metrics_csv(self, *, clients: bool = False) -> str:
+        """Returns the mean metrics of all rounds as CSV, and with `clients` each client's too."""
+        return self._mesh.request("GET", f"{self._path}/metrics", params={"clients": clients}).text
+
+    def pause(self) -> None:
+        """Pauses the job. Its clients wait, and keep the updates that they finish meanwhile."""
+        self._mesh.request("POST", f"{self._path}/pause")
+
+    def resume(self) -> None:
+        """Continues a paused job."""
+        self._mesh.request("POST", f"{self._path}/resume")
+
+    def stop(self) -> None:
+        """Completes the job now, and keeps its newest model."""
+        self._mesh.request("POST", f"{self._path}/stop")
+
+    def extend(self, *, rounds: int) -> None:
+        """Raises the total number of rounds. If the job had completed, clients must join again."""
+        self._mesh.request("POST", f"{self._path}/extend", json={"rounds": rounds})
+
+    def _get(self, path: str, **query: str) -> dict[str, Any]:
+        return dict(self._mesh.request("GET", self._path + path, params=query).json())
+
+
+def _file_of(model: Model) -> bytes:
+    if isinstance(model, str | os.PathLike):
+        return Path(model).read_bytes()
+    arrays, types = tensors.convert(model)
+    if isinstance(model, Weights):
+        types |= {name: kind for name, kind in model.types.items() if kind == "BF16"}
+    return tensors.save(arrays, types, tensors.describe_order(arrays))
+
+
+def _submit(mesh: Mesh, terms: dict[str, Any]) -> str:
+    """Creates a job, with random cohorts unless it chooses its clients otherwise."""
+
+    def post(**defaults: str) -> str:
+        return str(mesh.request("POST", "/fl/jobs", json=terms | defaults).json()["job_id"])
+
+    if any(terms.get(member) for member in ("sampling", "secure", "client")):
+        return post()
+    try:
+        return post(sampling="random")
+    except ApiError as refused:
+        if "/sampling" not in refused.fields:
+            raise
+    return post()  # Coordinators up to 0.2.0 draw no cohorts.
