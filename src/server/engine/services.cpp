@@ -29,9 +29,7 @@ namespace {
 Result<> check_objects(const Views& views, const std::string& owner, std::uint64_t objects) {
   if (objects == 0) return {};
   const std::uint64_t most = views.policy(owner).max_objects;
-  const std::uint64_t there = views.modules.count(owner) + views.blobs.count(owner) +
-                              views.circuits.count(owner) + views.sets.count(owner) +
-                              views.tokens.count_clients(owner);
+  const std::uint64_t there = views.count_objects(owner);
   if (there < most && most - there >= objects) return {};
   return fail(Code::no_space,
               "owner " + owner + " has " + std::to_string(there) +
@@ -41,6 +39,11 @@ Result<> check_objects(const Views& views, const std::string& owner, std::uint64
 }
 
 }  // namespace
+
+std::uint64_t Views::count_objects(const std::string& owner) const {
+  return modules.count(owner) + blobs.count(owner) + circuits.count(owner) + sets.count(owner) +
+         tokens.count_clients(owner);
+}
 
 Result<> Views::may_store(const std::string& owner, std::uint64_t bytes,
                           std::uint64_t objects) const {

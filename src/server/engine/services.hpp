@@ -61,6 +61,9 @@ struct Views {
     return owner == kPublisher ? kNoQuotas : settings.policy(owner);
   }
 
+  /// Returns how many objects count towards the owner's quota.
+  [[nodiscard]] std::uint64_t count_objects(const std::string& owner) const;
+
   /// Fails with `no_space` unless the owner's quota allows `bytes` more content and `objects` more
   /// objects. Objects are modules, blobs, circuits, sets and FL client tokens.
   [[nodiscard]] Result<> may_store(const std::string& owner, std::uint64_t bytes,

@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <shared_mutex>
 #include <string>
 #include <unordered_map>
@@ -164,6 +165,9 @@ class TokenRegistry {
   [[nodiscard]] Ptr find_for_node(const NodeId& node) const;
   [[nodiscard]] std::vector<Ptr> all() const;  ///< in creation order
 
+  /// Returns the token's children, their children and so on, in no particular order.
+  [[nodiscard]] std::vector<Ptr> descendants(const TokenId& id) const;
+
   /// Returns the number of tokens issued to clients of the owner's FL jobs.
   [[nodiscard]] std::size_t count_clients(const std::string& owner) const;
 
@@ -177,6 +181,7 @@ class TokenRegistry {
   std::map<TokenId, Ptr> by_id_;
   std::unordered_map<Digest, Ptr> by_secret_;
   std::unordered_map<std::string, Ptr> by_node_;
+  std::set<std::pair<TokenId, TokenId>> children_;        ///< pairs of a parent and its child
   std::unordered_map<std::string, std::size_t> clients_;  ///< FL client tokens per owner
 };
 

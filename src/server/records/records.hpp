@@ -53,6 +53,8 @@ struct Token {
   std::optional<Time> expires_at = {};
   std::optional<FlClient> fl = {};
   std::optional<std::uint32_t> max_nodes = {};  ///< for a join token, its node limit
+  std::optional<TokenId> parent = {};           ///< the token that it is revoked with
+  bool is_session = false;                      ///< whether it came from a sign-in link
 
   friend bool operator==(const Token&, const Token&) = default;
 };
@@ -69,16 +71,15 @@ void describe(Visitor& visit, Is<Token> auto& r) {
                  .names = kTokenRoles,
                  .required = true});
   visit(r.owner, {.name = "owner",
-                  .help = "Default: `default`.",
+                  .help = "Default: `default` for an administrator, otherwise your own.",
                   .least = 1,
                   .greatest = 64,
                   .schema = "Owner"});
   visit(r.name, {.name = "name", .help = "A human-readable description.", .greatest = 256});
   visit(r.node, r.created_at);
-  visit(r.expires_at,
-        {.name = "expires_at",
-         .help =
-             "A future time, with any UTC offset. By default, the token is valid until revoked."});
+  visit(r.expires_at, {.name = "expires_at",
+                       .help = "A future time, with any UTC offset. By default, the token is valid "
+                               "until revoked, or for as long as its parent."});
   visit(r.fl, {.name = "fl",
                .help = "Required for `fl_client`: the job and the client. The token belongs to the "
                        "job's owner.",
@@ -93,6 +94,8 @@ void describe(Visitor& visit, Is<Token> auto& r) {
          .greatest = 1'000'000,
          .since = 2,
          .when = r.role == "join"});
+  visit(r.parent, {.since = 5});
+  visit(r.is_session, {.since = 5});
 }
 
 /// The owner of the modules that administrators publish for all owners. No token can have it.

@@ -24,6 +24,7 @@ void add_submit_endpoints(Endpoints& endpoints);
 void add_batch_endpoints(Endpoints& endpoints);
 void add_task_endpoints(Endpoints& endpoints);
 void add_task_file_endpoints(Endpoints& endpoints);
+void add_link_endpoints(Endpoints& endpoints);
 void add_opening_endpoints(Endpoints& endpoints);
 void add_task_event_endpoints(Endpoints& endpoints);
 void add_receipt_endpoints(Endpoints& endpoints);
@@ -45,5 +46,6 @@ void add_fl_client_endpoints(Endpoints& endpoints);
 void add_fl_evaluation_endpoints(Endpoints& endpoints);
 void add_log_endpoints(Endpoints& endpoints);
 void add_token_endpoints(Endpoints& endpoints);
+void add_sign_in_endpoints(Endpoints& endpoints);
 
 }  // namespace vcp::rest
