@@ -221,6 +221,14 @@ const kCommands = {
   post_tokens: call("tokens", ...json({ role: "reader", name: "example" })),
   delete_tokens_id:
     take("ID", "token_id", "tokens", ...json({ role: "reader" })) + call("tokens/$ID", kDelete),
+  "post_sign-ins": call("sign-ins", ...json({})),
+  "post_sign-ins_redeem":
+    take("SECRET", "secret", "sign-ins", ...json({})) +
+    wrap(`curl "${kApi}/sign-ins/redeem"`, ...json({ secret: "$SECRET" })),
+  "post_sign-out":
+    take("SECRET", "secret", "sign-ins", ...json({})) +
+    take("TOKEN", "token", "sign-ins/redeem", ...json({ secret: "$SECRET" })) +
+    wrap(`curl -H "Authorization: Bearer $TOKEN" "${kApi}/sign-out"`, kPost),
 
   get_log_tile_path___: `${kEndedTask}${prepare("tasks/$ID/receipt")}curl -fsS "$URL/log/tile/0/000.p/1" | base64`,
   get_log_ended_log_checkpoint: 'curl "$URL/log/ended/0/checkpoint"',
@@ -232,6 +240,9 @@ const kCommands = {
   get_tasks_id: kEndedTask + call("tasks/$ID"),
   get_tasks_id_input: kEndedTask + call("tasks/$ID/input"),
   get_tasks_id_output: kEndedTask + call("tasks/$ID/output"),
+  get_tasks_id_settings: kEndedTask + call("tasks/$ID/settings"),
+  post_tasks_id_links: kEndedTask + call("tasks/$ID/links", ...json({ filename: "sum.json" })),
+  get_links_id_filename: `${kEndedTask}${take("LINK", "path", "tasks/$ID/links", ...json({}))}curl "$URL$LINK"`,
   get_tasks_id_events: kEndedTask + call("tasks/$ID/events", "-N"),
   get_tasks_id_receipt: kEndedTask + call("tasks/$ID/receipt"),
   get_tasks_id_explain: kEndedTask + call("tasks/$ID/explain"),

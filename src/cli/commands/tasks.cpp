@@ -20,7 +20,9 @@ namespace {
 
 struct TaskArguments {
   std::string id;
-  std::string status;
+  std::vector<std::string> statuses;
+  std::string updated_after;
+  std::string node;
   std::string name;
   std::vector<std::string> tags;
   std::string file;
@@ -53,7 +55,13 @@ Result<Exit> list(Session& session, const TaskArguments& arguments) {
     target.append(target.contains('?') ? "&" : "?").append(name);
     target += "=" + client::percent_encode(value);
   };
-  filter("status", arguments.status);
+  std::string statuses;
+  for (const std::string& status : arguments.statuses) {
+    statuses.append(statuses.empty() ? "" : ",").append(status);
+  }
+  filter("status", statuses);
+  filter("updated_after", arguments.updated_after);
+  filter("node_id", arguments.node);
   filter("name", arguments.name);
   for (const std::string& tag : arguments.tags) filter("tag", tag);
   return print_list(session, target, arguments.list, kTaskColumns);
@@ -155,6 +163,7 @@ void add_tasks(CLI::App& app, Commands& commands) {
                         return exit;
                       }});
 
+  add_tasks_link(*tasks, commands);
   add_tasks_rm(*tasks, commands);
 
   CLI::App* dead_app =
@@ -165,9 +174,15 @@ void add_tasks(CLI::App& app, Commands& commands) {
                       }});
 
   auto declare_filter = [arguments](CLI::App& verb) {
-    verb.add_option("--status", arguments->status, "only tasks in this state")
+    verb.add_option("--status", arguments->statuses,
+                    "only tasks in these states, separated by commas")
+        ->delimiter(',')
+        ->allow_extra_args(false)
         ->check(
             CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
+    verb.add_option("--updated-after", arguments->updated_after,
+                    "only tasks that changed after this time, such as 2030-01-01T00:00:00Z");
+    verb.add_option("--node", arguments->node, "only tasks that this node runs or has run");
     verb.add_option("--name", arguments->name, "only tasks with this name");
     verb.add_option("--tag", arguments->tags, "only tasks with this tag, as K=V; can be repeated")
         ->allow_extra_args(false);

@@ -91,7 +91,8 @@ void add_tokens(CLI::App& app, Commands& commands) {
   create_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({create_app, [arguments](Session& s) { return create(s, *arguments); }});
 
-  CLI::App* revoke_app = tokens->add_subcommand("revoke", "Revoke a token");
+  CLI::App* revoke_app =
+      tokens->add_subcommand("revoke", "Revoke a token, and those that descend from it");
   revoke_app->add_option("id", arguments->id, "the token's id, from vcp tokens list")
       ->type_name("TOKEN")
       ->required();

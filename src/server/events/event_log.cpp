@@ -27,7 +27,8 @@ std::string key_of(std::uint64_t number) {
 bool EventFilter::admits(const Event& event) const {
   const auto is_owned = [this](const std::string& by) { return !owner || *owner == by; };
   if (const auto* task = std::get_if<Event::OfTask>(&event.subject)) {
-    return tasks && is_owned(task->owner);
+    return tasks && is_owned(task->owner) &&
+           (task_ids.empty() || std::ranges::binary_search(task_ids, task->task));
   }
   if (const auto* round = std::get_if<Event::OfRound>(&event.subject)) {
     return rounds && is_owned(round->owner);

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <shared_mutex>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +28,7 @@ struct EventFilter {
   bool tasks = true;
   bool nodes = true;
   bool rounds = true;
+  std::span<const TaskId> task_ids = {};  ///< sorted; empty for all tasks
 
   [[nodiscard]] bool admits(const Event& event) const;
 };

@@ -10,7 +10,17 @@ namespace {
 std::int64_t number_of(Time time) { return time.time_since_epoch() / History::kInterval; }
 
 std::size_t place_of(std::int64_t number) {
-  return static_cast<std::size_t>(number) % History::kIntervals;
+  return static_cast<std::size_t>(number) % (History::kIntervals * History::kHours);
+}
+
+void add_interval(History::Interval& sum, const History::Interval& part) {
+  sum.submitted += part.submitted;
+  sum.started += part.started;
+  sum.completed += part.completed;
+  sum.failed += part.failed;
+  sum.cancelled += part.cancelled;
+  sum.waited += part.waited;
+  sum.longest_wait = std::max(sum.longest_wait, part.longest_wait);
 }
 
 }  // namespace
@@ -48,21 +58,24 @@ void History::ended(Time at, model::TaskStatus status) {
 
 History::Interval& History::at(Time time) {
   const std::int64_t number = number_of(time);
-  Slot& slot = slots_.at(place_of(number));
+  Slot& slot = slots_[place_of(number)];
   if (slot.number != number) slot = {.number = number, .interval = {}};
   return slot.interval;
 }
 
-History::Series History::read(Time now) const {
-  const std::int64_t last = number_of(now);
+History::Series History::read(Time now, std::size_t hours) const {
+  const auto width = static_cast<std::int64_t>(hours);  // the slots in each returned interval
+  const std::int64_t last = number_of(now) / width;
   const std::int64_t earliest = last - static_cast<std::int64_t>(kIntervals) + 1;
   // The clock may have been set back since.
-  const std::int64_t first = std::clamp(number_of(begun_), earliest, last);
-  Series series{.from = Time(first * kInterval), .intervals = {}};
+  const std::int64_t first = std::clamp(number_of(begun_) / width, earliest, last);
+  Series series{
+      .from = Time(first * width * kInterval), .intervals = {}, .length = width * kInterval};
   const std::lock_guard lock(mutex_);
-  for (std::int64_t number = first; number <= last; ++number) {
-    const Slot& slot = slots_.at(place_of(number));
-    series.intervals.push_back(slot.number == number ? slot.interval : Interval{});
+  for (std::int64_t number = first * width; number < (last + 1) * width; ++number) {
+    if (number % width == 0) series.intervals.emplace_back();
+    const Slot& slot = slots_[place_of(number)];
+    if (slot.number == number) add_interval(series.intervals.back(), slot.interval);
   }
   return series;
 }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <mutex>
 #include <vector>
@@ -13,12 +12,13 @@
 
 namespace vcp::server {
 
-/// Task counts and wait times for each interval of the last hour, for charts. Uses a fixed amount
+/// Task counts and wait times for each interval of the last day, for charts. Uses a fixed amount
 /// of memory and is not persisted. Thread-safe.
 class History {
  public:
   static constexpr Duration kInterval{30'000};
-  static constexpr std::size_t kIntervals = 120;
+  static constexpr std::size_t kIntervals = 120;  ///< per hour
+  static constexpr std::size_t kHours = 24;
 
   struct Interval {
     std::uint64_t submitted = 0;
@@ -39,8 +39,11 @@ class History {
   struct Series {
     Time from;                        ///< start of the first interval
     std::vector<Interval> intervals;  ///< contiguous; the last one is still in progress
+    Duration length = kInterval;      ///< the length of each interval
   };
-  [[nodiscard]] Series read(Time now) const;
+
+  /// Returns the last `hours`, from 1 to kHours, in at most kIntervals intervals.
+  [[nodiscard]] Series read(Time now, std::size_t hours = 1) const;
 
  private:
   struct Slot {
@@ -53,7 +56,7 @@ class History {
 
   const Time begun_;
   mutable std::mutex mutex_;
-  std::array<Slot, kIntervals> slots_;
+  std::vector<Slot> slots_ = std::vector<Slot>(kIntervals * kHours);
 };
 
 template <class Visitor>
@@ -72,7 +75,7 @@ void describe(Visitor& visit, const History::Interval& r) {
 template <class Visitor>
 void describe(Visitor& visit, const History::Series& r) {
   visit(r.from, {.name = "from", .help = "The start of the first interval."});
-  visit(History::kInterval, {.name = "interval_ms"});
+  visit(r.length, {.name = "interval_ms"});
   visit(r.intervals, {.name = "intervals", .help = "Without gaps, oldest first."});
 }
 

@@ -20,7 +20,7 @@ class EventRecorder final : public Consumer {
   const store::Backend& backend_;
 };
 
-/// Counts the status changes of tasks in the history of the last hour.
+/// Counts the status changes of tasks in the history of the last day.
 class HistoryRecorder final : public Consumer {
  public:
   explicit HistoryRecorder(History& history) : history_(history) {}

@@ -23,6 +23,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_batch_endpoints(endpoints);
   add_task_endpoints(endpoints);
   add_task_file_endpoints(endpoints);
+  add_link_endpoints(endpoints);
   add_opening_endpoints(endpoints);
   add_task_event_endpoints(endpoints);
   add_receipt_endpoints(endpoints);
@@ -44,6 +45,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_fl_evaluation_endpoints(endpoints);
   add_log_endpoints(endpoints);
   add_token_endpoints(endpoints);
+  add_sign_in_endpoints(endpoints);
   add_common_schemas(endpoints);
   return endpoints;
 }

@@ -85,8 +85,10 @@ class Api {
   std::vector<http::Route> routes_;
 };
 
-/// Creates the secret of a new token: 256 random bits as text.
-[[nodiscard]] std::string make_secret(Random& random);
+inline constexpr std::size_t kSecretBytes = 32;
+
+/// Creates the secret of a new token: the prefix, and kSecretBytes random bytes in hexadecimal.
+[[nodiscard]] std::string make_secret(Random& random, std::string_view prefix = "vcp_");
 
 /// Creates the administrator's token when the server first starts. Its record is durable before the
 /// secret is returned.

@@ -40,6 +40,10 @@ void check_owner_name(protocol::Fields& fields, std::string_view name) {
 
 std::optional<TokenId> token_of(const http::Principal& who) { return who.token_id; }
 
+server::TokenRegistry::Ptr token_record(State& api, const http::Principal& who) {
+  return who.token_id ? api.views().tokens.find(*who.token_id) : nullptr;
+}
+
 Result<> check_token(State& api, const http::Principal& who) {
   const auto token = token_of(who);
   if (!token) return {};

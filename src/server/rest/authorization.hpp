@@ -23,6 +23,9 @@ void check_owner_name(protocol::Fields& fields, std::string_view name);
 /// Returns the id of the request's token, or nothing if the server does not require one.
 [[nodiscard]] std::optional<TokenId> token_of(const http::Principal& who);
 
+/// Returns the record of the request's token, or null if it has none or it has just been revoked.
+[[nodiscard]] server::TokenRegistry::Ptr token_record(State& api, const http::Principal& who);
+
 /// Fails with `unauthenticated` if the request's token has expired or been revoked. Long-running
 /// handlers must call this again whenever they send or receive data.
 [[nodiscard]] Result<> check_token(State& api, const http::Principal& who);

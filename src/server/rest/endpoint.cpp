@@ -47,7 +47,7 @@ http::Route Endpoint::route(State& api) const {
     if (is_in_path(parameter)) continue;
     rules.known.push_back(parameter.name);
     if (parameter.repeatable) rules.repeatable = parameter.name;
-    if (lenient_query) rules.only_with = parameter.name;
+    if (lenient_query) rules.only_with.push_back(parameter.name);
   }
   return {.method = method,
           .pattern = path,
@@ -64,9 +64,8 @@ void Endpoints::add(Endpoint endpoint) {
   const auto path_parameters = std::ranges::count_if(endpoint.parameters, in_path);
   const auto query_parameters = std::ssize(endpoint.parameters) - path_parameters;
   VCP_CHECK(path_parameters == std::ranges::count(endpoint.path, '{'));
-  // Either mistake would make the server ignore a parameter silently.
+  // Otherwise the server would ignore a parameter silently.
   VCP_CHECK(query_parameters == 0 || endpoint.handler.takes_query());
-  VCP_CHECK(query_parameters == 1 || !endpoint.lenient_query);
   endpoint.tag = tag_;
   endpoints_.push_back(std::move(endpoint));
 }

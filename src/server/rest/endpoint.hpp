@@ -159,7 +159,7 @@ struct Endpoint {
   std::string_view summary;
   std::string_view detail = {};
   std::vector<AnyParameter> parameters = {};  ///< those in the path, then those in the query
-  /// Whether a query is ignored unless it mentions the only query parameter. This keeps an endpoint
+  /// Whether a query is ignored unless it mentions one of the parameters. This keeps an endpoint
   /// compatible with the releases in which it had no query parameters.
   bool lenient_query = false;
   std::vector<std::string_view> ignored_parameters = {};  ///< accepted, but not documented

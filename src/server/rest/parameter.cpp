@@ -71,7 +71,11 @@ Schema String::schema() const {
 }  // namespace param
 
 Query::Query(const http::Request& request, const QueryRules& rules) {
-  if (request.query.empty() || !request.query.contains(rules.only_with)) return;
+  if (request.query.empty()) return;
+  const auto is_mentioned = [&request](std::string_view name) {
+    return request.query.contains(name);
+  };
+  if (!rules.only_with.empty() && std::ranges::none_of(rules.only_with, is_mentioned)) return;
   given_ = request.query_params(rules.known, rules.repeatable);
 }
 

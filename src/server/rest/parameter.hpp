@@ -163,8 +163,8 @@ struct ChoiceOr {
 struct QueryRules {
   std::vector<std::string_view> known = {};
   std::string_view repeatable = {};
-  /// If not empty, a query that does not contain this text is ignored.
-  std::string_view only_with = {};
+  /// If not empty, a query that contains none of these texts is ignored.
+  std::vector<std::string_view> only_with = {};
 };
 
 /// The query of a request. If it is malformed or has an unknown parameter, every `get` fails with

@@ -18,6 +18,7 @@ struct State {
       : services(std::move(given)), node_programs(services.node_programs) {}
 
   Services services;
+  const Time started_at = services.coordinator.clock().now();
   ModuleInfoCache modules;
   InFlightKeys keys;
   NodePrograms node_programs;

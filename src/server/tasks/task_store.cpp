@@ -50,19 +50,25 @@ Source source_of(const TaskFilter& filter) {
   const std::string owner = filter.owner.value_or("");
   if (!filter.tags.empty()) return {Table::by_tag, tag_prefix(owner, filter.tags.front())};
   if (!filter.owner) return {Table::finished, ""};
-  const bool only_failed = filter.status == model::TaskStatus::failed;
+  const bool only_failed = filter.status == TaskStatuses(model::TaskStatus::failed);
   return {only_failed ? Table::dead : Table::by_owner, owned_key(owner, "")};
 }
 
-}  // namespace
-
-bool TaskFilter::admits(const Task& task) const {
-  return (!owner || task.spec->owner == *owner) && (!status || task.status == *status) &&
-         (!type || task.spec->type == *type) && (!module || task.spec->module == *module) &&
-         (!created_after || task.created_at > *created_after) &&
-         (!created_before || task.created_at < *created_before) &&
-         std::ranges::all_of(tags, [&task](const Tag& tag) { return has_tag(*task.spec, tag); });
+/// Returns the end of the zone that starts at `begin`, or nothing if too few tasks are left for
+/// one.
+Result<std::optional<TaskId>> find_zone_end(const store::Backend& backend, const TaskId& begin) {
+  std::optional<TaskId> end;
+  std::size_t seen = 0;
+  const auto count = [&](std::string_view id, std::string_view) {
+    if (++seen <= ZoneMap::kTasksPerZone || id.size() != begin.bytes.size()) return true;
+    std::ranges::copy(id, end.emplace().bytes.begin());
+    return false;
+  };
+  VCP_TRY(backend.scan(store::Table::finished, begin.view(), "", store::Order::ascending, count));
+  return end;
 }
+
+}  // namespace
 
 Result<TaskPtr> TaskStore::find(const TaskId& id) const {
   {
@@ -96,8 +102,10 @@ Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId>
   // Scan memory first: a task that is evicted in the meantime is already in the store.
   std::vector<Walk> walks;
   walks.push_back(walk_memory(filter, before, limit));
-  if (!filter.status || is_final(*filter.status)) {
-    VCP_TRY_ASSIGN(Walk stored, walk_store(filter, before, limit));
+  if (filter.admits_ended()) {
+    const Walk& memory = walks.front();
+    const IdRange range{.begin = memory.exhausted ? TaskId() : memory.reached, .end = before};
+    VCP_TRY_ASSIGN(Walk stored, walk_store(filter, range, limit));
     walks.push_back(std::move(stored));
   }
 
@@ -124,8 +132,7 @@ Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId>
 }
 
 Result<SetPage> TaskStore::list_set(const model::SetId& set, std::uint32_t first,
-                                    std::optional<model::TaskStatus> status,
-                                    std::size_t limit) const {
+                                    std::optional<TaskStatuses> status, std::size_t limit) const {
   std::vector<TaskId> ids;
   const auto take = [&ids](std::string_view, std::string_view id) {
     std::ranges::copy(id, ids.emplace_back().bytes.begin());
@@ -141,7 +148,7 @@ Result<SetPage> TaskStore::list_set(const model::SetId& set, std::uint32_t first
     if (page.tasks.size() == limit || read > kMaxRead) break;
     VCP_TRY_ASSIGN(const TaskPtr task, find_member(id));
     if (task) read += record_bytes(*task);
-    if (task && (!status || task->status == *status)) page.tasks.push_back(task);
+    if (task && (!status || status->contains(task->status))) page.tasks.push_back(task);
     ++index;
   }
   if (index < first + ids.size() || ids.size() == kMaxScanned) page.next = index;
@@ -206,8 +213,7 @@ TaskStore::Walk TaskStore::walk_owner(const Ids& tasks, const TaskFilter& filter
   return walk;
 }
 
-Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter,
-                                              const std::optional<TaskId>& before,
+Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter, const IdRange& range,
                                               std::size_t limit) const {
   Walk walk;
   std::size_t examined = 0;
@@ -239,12 +245,57 @@ Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter,
     if (!record) damage = std::unexpected(record.error());
     return record && (!*record || consider(id, **record));
   };
-  const std::string end = source.prefix + (before ? std::string(before->view()) : kAfterIds);
-  const Result<> scanned =
-      backend_.scan(source.table, source.prefix, end, store::Order::descending, visit);
-  VCP_TRY(damage);
-  VCP_TRY(scanned);
+  std::shared_lock lock(mutex_);
+  const std::vector<IdRange> parts = zones_.candidates(filter, range);
+  lock.unlock();
+  for (const IdRange& part : parts) {
+    const std::string begin = source.prefix + std::string(part.begin.view());
+    const std::string end = source.prefix + (part.end ? std::string(part.end->view()) : kAfterIds);
+    const Result<> scanned =
+        backend_.scan(source.table, begin, end, store::Order::descending, visit);
+    VCP_TRY(damage);
+    VCP_TRY(scanned);
+    if (!walk.exhausted) break;
+  }
   return walk;
+}
+
+Result<bool> TaskStore::summarise_zone() const {
+  const std::unique_lock only_one(summarising_, std::try_to_lock);
+  if (!only_one) return false;
+  std::unique_lock lock(mutex_);
+  const TaskId begin = zones_.prepare_next();
+  lock.unlock();
+  VCP_TRY_ASSIGN(const auto end, find_zone_end(backend_, begin));
+  if (!end) return false;
+
+  // The zone must exist before it is read, or it would miss tasks that leave memory meanwhile.
+  lock.lock();
+  zones_.append(*end);
+  lock.unlock();
+  TaskSummary summary;
+  bool is_damaged = false;
+  const auto add = [&](std::string_view, std::string_view record) {
+    const auto task = decode_task(record);
+    is_damaged = !task;
+    if (task) summary.add(*task);
+    return !is_damaged;
+  };
+  VCP_TRY(backend_.scan(store::Table::finished, begin.view(), end->view(), store::Order::ascending,
+                        add));
+  lock.lock();
+  if (!is_damaged)
+    zones_.complete(summary);  // Otherwise the lists that reach it report the damage.
+  return true;
+}
+
+std::map<std::string, std::size_t> TaskStore::count_active() const {
+  std::map<std::string, std::size_t> counts;
+  const std::shared_lock lock(mutex_);
+  for (const auto& [owner, tasks] : by_owner_) counts[owner] = tasks.size();
+  for (const TaskPtr& task : ended_) --counts[task->spec->owner];
+  std::erase_if(counts, [](const auto& entry) { return entry.second == 0; });
+  return counts;
 }
 
 void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint64_t durable) {
@@ -258,6 +309,7 @@ void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint6
   while (ended_.size() > keep_ended_ && ended_.front()->commit <= durable) {
     const TaskPtr task = std::move(ended_.front());
     ended_.pop_front();
+    zones_.add(*task);
     drop(task);
   }
 }
@@ -285,6 +337,7 @@ void TaskStore::assign(const std::vector<TaskPtr>& active) {
   const std::unique_lock lock(mutex_);
   by_id_.clear();
   by_owner_.clear();
+  for (const TaskPtr& task : ended_) zones_.add(*task);
   ended_.clear();
   for (const TaskPtr& task : active) put(task);
 }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <shared_mutex>
 #include <span>
@@ -12,6 +13,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "lists/task_filter.hpp"
+#include "lists/zone_map.hpp"
 #include "records/copy_out.hpp"
 #include "records/keys.hpp"
 #include "vcp/base/hash.hpp"
@@ -22,18 +25,6 @@
 #include "vcp/store/backend.hpp"
 
 namespace vcp::server {
-
-struct TaskFilter {
-  std::optional<std::string> owner = {};  ///< unset for all owners
-  std::optional<model::TaskStatus> status = {};
-  std::optional<model::TaskType> type = {};
-  std::optional<Digest> module = {};
-  std::optional<Time> created_after = {};
-  std::optional<Time> created_before = {};
-  std::vector<Tag> tags = {};  ///< a task must have all of these
-
-  [[nodiscard]] bool admits(const model::Task& task) const;
-};
 
 /// A page of tasks, newest first. Each call scans a limited number of records, so a page may have
 /// fewer tasks than requested and still not be the last.
@@ -68,11 +59,18 @@ class TaskStore {
   /// Returns up to `limit` of a set's tasks in order, starting at index `first` and optionally
   /// filtered by status. Each call scans a limited number of tasks.
   [[nodiscard]] Result<SetPage> list_set(const model::SetId& set, std::uint32_t first,
-                                         std::optional<model::TaskStatus> status,
+                                         std::optional<TaskStatuses> status,
                                          std::size_t limit) const;
 
   /// Returns the task that now has this position in its set, or null if there is none.
   [[nodiscard]] Result<model::TaskPtr> find_in_set(const model::SetPosition& place) const;
+
+  /// Summarises one more zone of the stored tasks, so that `list` can skip it. Returns false if
+  /// there is none left, or if another thread is doing this. Blocks on disk I/O.
+  [[nodiscard]] Result<bool> summarise_zone() const;
+
+  /// Returns the number of unfinished tasks of each owner that has any.
+  [[nodiscard]] std::map<std::string, std::size_t> count_active() const;
 
   // Only the writer may call the following methods.
 
@@ -104,8 +102,7 @@ class TaskStore {
                                  std::size_t limit) const;
   [[nodiscard]] Walk walk_owner(const Ids& tasks, const TaskFilter& filter,
                                 const std::optional<TaskId>& before, std::size_t limit) const;
-  [[nodiscard]] Result<Walk> walk_store(const TaskFilter& filter,
-                                        const std::optional<TaskId>& before,
+  [[nodiscard]] Result<Walk> walk_store(const TaskFilter& filter, const IdRange& range,
                                         std::size_t limit) const;
 
   const store::Backend& backend_;
@@ -116,6 +113,9 @@ class TaskStore {
   std::map<std::string, Ids, std::less<>> by_owner_;
   std::deque<model::TaskPtr> ended_;  // ended tasks in memory, in the order they ended
   std::unordered_map<TaskId, std::uint64_t> deleted_;  // deleting commits; writer only
+  // A cache, which covers every stored task in its zones that is not also in memory.
+  mutable ZoneMap zones_;
+  mutable std::mutex summarising_;  // taken before `mutex_`
 };
 
 }  // namespace vcp::server

@@ -40,6 +40,22 @@ std::vector<TokenRegistry::Ptr> TokenRegistry::all() const {
   return {tokens.begin(), tokens.end()};
 }
 
+std::vector<TokenRegistry::Ptr> TokenRegistry::descendants(const TokenId& id) const {
+  std::vector<Ptr> found;
+  std::vector<TokenId> parents{id};
+  const std::shared_lock lock(mutex_);
+  while (!parents.empty()) {
+    const TokenId parent = parents.back();
+    parents.pop_back();
+    auto at = children_.lower_bound({parent, TokenId()});
+    for (; at != children_.end() && at->first == parent; ++at) {
+      found.push_back(by_id_.at(at->second));
+      parents.push_back(at->second);
+    }
+  }
+  return found;
+}
+
 std::size_t TokenRegistry::count_clients(const std::string& owner) const {
   const std::shared_lock lock(mutex_);
   const auto found = clients_.find(owner);
@@ -52,6 +68,7 @@ void TokenRegistry::put(Token token) {
   const bool is_new = by_id_.insert_or_assign(record->id, record).second;
   if (is_new && record->fl) ++clients_[record->owner];
   by_secret_.insert_or_assign(record->secret, record);
+  if (record->parent) children_.emplace(*record->parent, record->id);
   if (!record->node.empty()) by_node_.insert_or_assign(record->node, record);
 }
 
@@ -64,6 +81,7 @@ void TokenRegistry::erase(const TokenId& id) {
   const auto node = by_node_.find(token->node);
   if (node != by_node_.end() && node->second->id == id) by_node_.erase(node);
   if (token->fl) --clients_[token->owner];
+  if (token->parent) children_.erase({*token->parent, id});
   by_id_.erase(found);
 }
 
@@ -74,6 +92,7 @@ void TokenRegistry::assign(std::vector<Token> tokens) {
   by_id_.swap(fresh.by_id_);
   by_secret_.swap(fresh.by_secret_);
   by_node_.swap(fresh.by_node_);
+  children_.swap(fresh.children_);
   clients_.swap(fresh.clients_);
 }
 

@@ -181,8 +181,8 @@ def test_owners_see_what_they_have_stored_and_administrators_see_all(limited, pr
     ann, bob = limited.submitter("ann"), limited.submitter("bob")
     status(upload(ann, 1000), 201)
     status(upload(bob, 2000), 201)
-    assert ann.items("usage") == [
-        {"owner": "ann", "stored_bytes": 1000, "max_stored_bytes": 2 * MIB}]
+    [own] = ann.items("usage")
+    assert (own["owner"], own["stored_bytes"], own["max_stored_bytes"]) == ("ann", 1000, 2 * MIB)
     assert {"ann": 1000, "bob": 2000}.items() <= {
         item["owner"]: item["stored_bytes"] for item in limited.admin.items("usage", 1)}.items()
     assert b'vcp_stored_bytes{owner="bob"} 2000' in limited.admin.get("/metrics").body

@@ -174,4 +174,6 @@ def test_history_counts_what_became_of_tasks(start_daemon):
 
 @pytest.mark.parametrize("role", ["admin", "submitter", "reader", "join"])
 def test_whoami_says_what_a_token_is(server, role):
-    assert ok(server.role(role, "ann").get("whoami")) == {"role": role, "owner": "ann"}
+    made = ok(server.admin.post("tokens", json={"role": role, "owner": "ann"}), 201)
+    assert ok(server.client(made["token"]).get("whoami")) == {
+        "role": role, "owner": "ann", "token_id": made["token_id"], "expires_at": None}

@@ -84,8 +84,8 @@ def test_a_bad_field_is_named(server, body, pointer):
     invalid(server.admin.post("tokens", json=body), pointer)
 
 
-@pytest.mark.parametrize("role", ["submitter", "reader", "join"])
-def test_only_an_administrator_makes_tokens(server, role):
+@pytest.mark.parametrize("role", ["reader", "join"])
+def test_only_administrators_and_submitters_make_tokens(server, role):
     answer = server.role(role).post("tokens", json={"role": "reader"})
     problem(answer, 403)
 

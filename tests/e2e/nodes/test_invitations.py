@@ -167,7 +167,7 @@ def test_a_node_gets_a_token_that_shows_nothing_of_its_owner(server: Daemon, nam
 
     node = InvitedNode(server, invitation, names("node"))
 
-    assert ok(node.client.get("whoami")) == {"role": "node", "owner": owner}
+    assert ok(node.client.get("whoami")).items() >= {"role": "node", "owner": owner}.items()
     problem(node.client.get("tasks"), 403)
     problem(node.client.get(f"modules/{module_id}/content"), 404)
     problem(server.client(invitation["secret"]).get("whoami"), 401)

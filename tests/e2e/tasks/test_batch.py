@@ -58,7 +58,7 @@ def test_inputs_of_a_batch_are_the_bytes_as_sent(client, module, node):
 
 @pytest.mark.parametrize("line, state, pointer", [
     ("{ not json", 400, None), ("[]", 422, None), ("null", 422, None), ("1", 422, None),
-    ('{"a":1,"a":2}', 400, None), ("{}", 422, "/task_type"), ("\xff", 400, None),
+    ('{"a":1,"a":2}', 400, None), ("{}", 422, "/module_id"), ("\xff", 400, None),
     ('{"task_type":"dance"}', 422, "/task_type"),
 ], ids=lambda value: str(value)[:20])
 def test_one_bad_line_harms_no_other(client, module, line, state, pointer):

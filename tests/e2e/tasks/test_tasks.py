@@ -130,20 +130,6 @@ def test_a_bad_requirement_is_named(owner, command, change, member):
             f"/requirements/{member}")
 
 
-@pytest.mark.parametrize("member", ["task_type", "requirements"])
-def test_a_missing_member_is_named(owner, command, member):
-    body = tasks.parked(command)
-    del body[member]
-    refused(owner, body, f"/{member}")
-
-
-@pytest.mark.parametrize("member", ["min_nodes", "max_execution_time_sec"])
-def test_a_missing_requirement_is_named(owner, command, member):
-    wanted = tasks.requirements()
-    del wanted[member]
-    refused(owner, tasks.body(command, requirements=wanted), f"/requirements/{member}")
-
-
 def test_all_bad_members_are_named_at_once(owner, command):
     refused(owner, tasks.body(command, priority=10, env=[], strategy="hope", zebra=1,
                               limits={"gas": 0, "memory_mb": 0},

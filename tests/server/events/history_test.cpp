@@ -41,8 +41,22 @@ TEST(History, ForgetsWhatIsOlderThanItsLength) {
 TEST(History, UsesThePlaceOfAnOldIntervalForANewOne) {
   History history(kBegun);
   history.submitted(kBegun);
-  history.submitted(kBegun + kHour);
-  EXPECT_EQ(history.read(kBegun + kHour).intervals.back().submitted, 1U);
+  history.submitted(kBegun + 24 * kHour);
+  EXPECT_EQ(history.read(kBegun + 24 * kHour).intervals.back().submitted, 1U);
+}
+
+TEST(History, CombinesIntervalsToShowADay) {
+  const Time midnight(1'000 * 24 * kHour);
+  History history(midnight);
+  history.started(midnight, Duration(10));
+  history.started(midnight + 23 * History::kInterval, Duration(30));
+  history.started(midnight + 24 * History::kInterval, Duration(50));
+  const History::Series series = history.read(midnight + 24 * kHour - Duration(1), 24);
+  EXPECT_EQ(series.from, midnight);
+  ASSERT_EQ(series.intervals.size(), History::kIntervals);
+  EXPECT_EQ(series.intervals[0].waited, Duration(40));
+  EXPECT_EQ(series.intervals[0].longest_wait, Duration(30));
+  EXPECT_EQ(series.intervals[1].started, 1U);
 }
 
 TEST(History, HasAnIntervalAlsoIfTheClockWasSetBack) {

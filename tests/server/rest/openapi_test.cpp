@@ -220,18 +220,15 @@ TEST(Schemas, SubmissionParserKnowsEveryLimit) {
 
 TEST(Schemas, SubmissionRequiresWhatItsParserMisses) {
   const ParsedJson schema = schema_named("TaskSubmission");
-  EXPECT_EQ(schema.at({"required"})->source(), R"(["task_type","requirements"])");
+  EXPECT_FALSE(schema.at({"required"}));
   EXPECT_THAT(missing_members(parse_submission_text("{}")),
-              UnorderedElementsAre("/task_type", "/requirements", "/module_id"));
+              UnorderedElementsAre("/module_id"));
 }
 
 TEST(Schemas, RequirementsRequireWhatTheirParserMisses) {
   const ParsedJson schema = schema_named("Requirements");
-  EXPECT_EQ(schema.at({"required"})->source(), R"(["min_nodes","max_execution_time_sec"])");
-  EXPECT_THAT(
-      missing_members(parse_submission_text(
-          R"({"task_type":"computation","wasm_module":"","requirements":{}})")),
-      UnorderedElementsAre("/requirements/min_nodes", "/requirements/max_execution_time_sec"));
+  EXPECT_FALSE(schema.at({"required"}));
+  EXPECT_TRUE(parse_submission_text(R"({"wasm_module":"","requirements":{}})"));
 }
 
 TEST(Schemas, ReportParserKnowsEveryMember) {

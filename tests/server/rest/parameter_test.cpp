@@ -14,7 +14,7 @@ constexpr Parameter kLabel{"label", param::String{.may_be_empty = false}, ""};
 Query query_of(std::string_view text, std::string_view only_with = {}) {
   http::Request request;
   request.query = text;
-  return {request, {.known = {"count", "label"}, .repeatable = "label", .only_with = only_with}};
+  return {request, {.known = {"count", "label"}, .repeatable = "label", .only_with = {only_with}}};
 }
 
 TEST(QueryParameter, HasTheSameBoundsAndDefaultInItsParserAndItsSchema) {

@@ -265,6 +265,102 @@ TEST_F(TaskStoreTest, LooksAtABoundedNumberOfStoredTasksAtATime) {
   EXPECT_THAT(walk(failed, 100), ElementsAre(0));
 }
 
+class SummarisedTasks : public TaskStoreTest {
+ protected:
+  void complete(unsigned begin, unsigned end) {
+    std::vector<Task> many;
+    for (unsigned i = begin; i < end; ++i) many.push_back(task(i, "ann", TaskStatus::completed));
+    publish_all(std::move(many));
+  }
+
+  /// Returns the number of new zones.
+  unsigned summarise() {
+    unsigned zones = 0;
+    while (tasks_.summarise_zone().value()) ++zones;
+    return zones;
+  }
+};
+
+TEST_F(SummarisedTasks, OneCallReachesAMatchBehindManyOtherTasks) {
+  model::TaskSpec spec;
+  spec.owner = "ann";
+  spec.type = model::TaskType::computation;
+  spec.module = sha256("rare");
+  spec.name = std::string("Best fit");
+  Task rare = task(0, "ann", TaskStatus::cancelled);
+  rare.spec = std::make_shared<const model::TaskSpec>(spec);
+  rare.updated_at = Time(Duration(50'000));
+  rare.node_results.emplace_back().lease.node.value = "garage";
+  rare.node_results.back().result = std::make_shared<const model::TaskResult>();
+  publish(rare);
+  complete(1, 11'000);
+  summarise();
+  const std::vector<TaskFilter> filters{{.status = TaskStatus::cancelled},
+      {.owner = "ann", .status = TaskStatus::cancelled}, {.type = spec.type}, {.module = spec.module},
+      {.created_before = Time(Duration(1))}, {.updated_after = Time(Duration(49'999))},
+      {.node = "garage"}, {.name_contains = "T FI"}};
+  for (const TaskFilter& filter : filters) {
+    const TaskPage page = list(filter);
+    EXPECT_THAT(numbers(page.tasks), ElementsAre(0));
+    EXPECT_FALSE(page.next);
+  }
+}
+
+TEST_F(SummarisedTasks, PagesLoseNothingAtTheEdgesOfZones) {
+  unsigned begin = 0;
+  for (const unsigned edge : {1'023U, 2'048U, 3'071U, 3'072U, 5'120U}) {
+    complete(begin, edge);
+    publish(task(edge, "ann", TaskStatus::failed));
+    begin = edge + 1;
+  }
+  complete(begin, begin + 10);
+  ASSERT_EQ(summarise(), 5U);
+  EXPECT_THAT(walk({.status = TaskStatus::failed}, 1), ElementsAre(5'120, 3'072, 3'071, 2'048, 1'023));
+}
+
+TEST_F(SummarisedTasks, ATaskThatEndsAfterItsZoneWasSummarisedIsFound) {
+  complete(2, 1'100);
+  ASSERT_EQ(summarise(), 1U);
+  publish(task(0, "ann", TaskStatus::failed));
+  complete(1'100, 1'110);
+  ASSERT_FALSE(in_memory(0));
+  EXPECT_THAT(walk({.status = TaskStatus::failed}, 10), ElementsAre(0));
+
+  publish(task(1, "ann", TaskStatus::cancelled));
+  tasks_.assign({});
+  EXPECT_THAT(walk({.status = TaskStatus::cancelled}, 10), ElementsAre(1));
+}
+
+TEST_F(SummarisedTasks, AZoneThatHasGrownIsDivided) {
+  complete(5'000, 6'200);
+  ASSERT_EQ(summarise(), 1U);
+  complete(0, 5'000);
+  EXPECT_EQ(summarise(), 6U);
+}
+
+TEST_F(SummarisedTasks, AZoneDoesNotHideADamagedRecord) {
+  complete(1, 1'100);
+  store::Batch batch;
+  batch.put(Table::finished, id(0).view(), "damaged");
+  ASSERT_TRUE(backend_.commit(batch).has_value());
+  summarise();
+  EXPECT_EQ(tasks_.list({.status = TaskStatus::failed}, {}, 10).error().code, Code::corrupt);
+}
+
+TEST_F(TaskStoreTest, DoesNotRevealTheNodesOfAnonymousTraining) {
+  for (const unsigned number : {0U, 1U}) {
+    model::Training training;
+    training.anonymous = number == 1;
+    model::TaskSpec spec;
+    spec.training = training;
+    Task round = task(number, "ann", TaskStatus::running);
+    round.spec = std::make_shared<const model::TaskSpec>(spec);
+    round.leases.emplace_back().node.value = "clinic";
+    publish(round);
+  }
+  EXPECT_THAT(walk({.node = "clinic"}, 10), ElementsAre(0));
+}
+
 TEST_F(TaskStoreTest, ReportsADamagedRecord) {
   publish(task(1));
   store::Batch batch;

@@ -20,5 +20,30 @@ TEST_F(TokenCommands, ACommandQueuedBehindTheRevocationOfItsTokenDoesNotRun) {
   EXPECT_EQ(coordinator_->statistics().active.pending, 1U);
 }
 
+TEST_F(TokenCommands, AFamilyIsLimitedUntilItsTokensExpire) {
+  const TokenId root = await(coordinator_->send(CreateToken{{.role = "submitter"}})).value().id;
+  const CreateToken child{{.role = "submitter", .parent = root}};
+  const TokenId parent = await(coordinator_->send(child)).value().id;
+  change([&](Transaction& transaction) {
+    for (std::size_t i = 1; i < kMaxDescendants; ++i) {
+      transaction.put_token({.id = transaction.next_token_id(), .expires_at = transaction.now + Duration(1'000), .parent = root});
+    }
+  });
+  const CreateToken grandchild{{.role = "reader", .parent = parent}};
+  EXPECT_EQ(await(coordinator_->send(grandchild)).error().code, Code::conflict);
+  clock_.pass(Duration(1'000));
+  EXPECT_TRUE(await(coordinator_->send(grandchild)).has_value());
+  EXPECT_EQ(coordinator_->views().tokens.descendants(root).size(), 2U);
+}
+
+TEST_F(TokenCommands, AnExpiredSignInLinkGivesNoSession) {
+  const TokenId root = await(coordinator_->send(CreateToken{{.role = "admin"}})).value().id;
+  const CreateToken link{{.secret = sha256("link"), .role = std::string(kSignInRole), .expires_at = clock_.now() + Duration(1'000), .parent = root}};
+  ASSERT_TRUE(await(coordinator_->send(link)).has_value());
+  clock_.pass(Duration(1'000));
+  const SignIn command{.link = sha256("link"), .secret = sha256("session")};
+  EXPECT_EQ(await(coordinator_->send(command)).error().code, Code::not_found);
+}
+
 }  // namespace
 }  // namespace vcp::server

@@ -333,6 +333,7 @@ class Mesh:
     nodes = _blocking(AsyncMesh.nodes)
     file = _blocking(AsyncMesh.file)
     save = _blocking(AsyncMesh.save)
+    link = _blocking(AsyncMesh.link)
     events = _streaming(AsyncMesh.events)
     log = _streaming(AsyncMesh.log)
     request = _blocking(AsyncMesh.request)

@@ -391,11 +391,40 @@ class AsyncMesh:
                     break
         return {"path": file["path"], "sha256": f"sha256:{hashed.hexdigest()}", "size": size}
 
-    def events(self, /, *kinds: str, after: int | None = None) -> Stream[Event]:
-        """Yields events as they happen, indefinitely. `kinds` are "task", "node" and "round".
-        `after` resumes after the event with that id."""
+    async def link(
+        self,
+        /,
+        answer: Answer | TaskInfo | str,
+        path: str | None = None,
+        *,
+        filename: str | None = None,
+        valid_for: timedelta = timedelta(hours=1),
+    ) -> str:
+        """Returns a URL from which anyone can download the output of an ended task, or its file
+        `path` below `/out`. It works for up to a week, but not without this token or the task."""
+        task = answer.task if isinstance(answer, Answer) else answer
+        id = quote(task if isinstance(task, str) else task.id, safe="")
+        seconds = int(valid_for.total_seconds())
+        asked = {"file": path, "filename": filename, "valid_for_sec": seconds}
+        body = {name: value for name, value in asked.items() if value is not None}
+        link = (await self.request("POST", f"/tasks/{id}/links", json=body)).json()
+        return f"{self.server}{link['path']}"
 
-        return Stream(self._follow("/events", {"types": ",".join(kinds)} if kinds else {}, after))
+    def events(
+        self,
+        /,
+        *kinds: str,
+        after: int | None = None,
+        tags: Mapping[str, str] | None = None,
+        **filters: str,
+    ) -> Stream[Event]:
+        """Yields events as they happen, indefinitely. `kinds` are "task", "node" and "round".
+        `after` resumes after the event with that id. `tags`, `task_id` and `set_id` select
+        tasks."""
+        query = _task_filters(tags, filters)
+        if kinds:
+            query["types"] = ",".join(kinds)
+        return Stream(self._follow("/events", query, after))
 
     def log(self, /, task_id: str) -> Stream[str]:
         """Yields a task's standard error live until the task ends. A line in brackets marks where a
@@ -413,7 +442,7 @@ class AsyncMesh:
         return Stream(groups())
 
     async def _follow(
-        self, path: str, params: dict[str, str], after: int | None = None
+        self, path: str, params: Mapping[str, str | list[str]], after: int | None = None
     ) -> AsyncGenerator[Sequence[Event], None]:
         """Yields a stream's events in groups, and resumes the stream when the connection breaks."""
         while True:

@@ -20,8 +20,9 @@ void append_cors_fields(std::string& fields, const std::vector<std::string>& ori
         "Access-Control-Max-Age: 600\r\n";
   } else {
     fields +=
-        "Access-Control-Expose-Headers: Content-Range, ETag, Link, Location, RateLimit, "
-        "RateLimit-Policy, Retry-After, X-FL-Round, X-Request-Id\r\n";
+        "Access-Control-Expose-Headers: Content-Disposition, Content-Range, ETag, "
+        "Idempotent-Replayed, Link, Location, RateLimit, RateLimit-Policy, Retry-After, "
+        "X-FL-Round, X-Request-Id\r\n";
   }
 }
 

@@ -5,6 +5,7 @@
 #include "rest/authorization.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/logging.hpp"
+#include "rest/responses.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -32,6 +33,7 @@ Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
 
 Async<Result<>> get_backup(State& api, Exchange& exchange) {
   http::Response head{.status = 200, .content_type = kTar, .body = {}};
+  mark_as_attachment(head, "backup.tar");
   if (exchange.request().method == http::Method::head) {
     const Result<> sent = co_await exchange.start(std::move(head), std::nullopt);
     static_cast<void>(sent);

@@ -58,6 +58,7 @@ Response whole_head(const ContentHead& content, const Digest& digest) {
       .status = 200, .content_type = content.media_type, .body = {}, .headers = content.headers};
   head.headers.emplace_back("Accept-Ranges", "bytes");
   head.headers.emplace_back("ETag", "\"" + digest.hex() + "\"");
+  mark_as_attachment(head, content.filename);
   return head;
 }
 

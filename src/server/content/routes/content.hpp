@@ -16,6 +16,7 @@ namespace vcp::rest {
 struct ContentHead {
   std::string_view media_type;  ///< must have static storage duration
   std::vector<std::pair<std::string, std::string>> headers = {};
+  std::string filename = {};  ///< the name to save it under, if it has one
 };
 
 /// Logs a failure to read recorded content. Missing or damaged content becomes `corrupt`, with

@@ -16,6 +16,10 @@ using server::Usage;
 
 namespace {
 
+constexpr Parameter kAllOwners{"all", param::Flag{},
+                               "For administrators: whether to include owners that store nothing, "
+                               "but have tokens, unfinished tasks or quotas of their own."};
+
 /// Returns the usage of each owner that the caller may see, always including the caller's own.
 Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
   const Usage& usage = api.views().usage;
@@ -26,11 +30,13 @@ Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
   return shown;
 }
 
-/// An owner's storage usage and limit.
+/// An owner's usage and quotas.
 struct UsageResponse {
   std::string_view owner = {};
   std::uint64_t stored = 0;
-  std::optional<std::uint64_t> most = {};
+  std::uint64_t objects = 0;
+  std::uint64_t active_tasks = 0;
+  scheduler::OwnerPolicy policy = {};
 };
 
 template <class Visitor>
@@ -41,12 +47,33 @@ void describe(Visitor& visit, const UsageResponse& r) {
       {.name = "stored_bytes",
        .help =
            "Uploads, models, and the inputs and outputs of tasks. Identical content counts once."});
-  visit(r.most, {.name = "max_stored_bytes", .help = "null if there is no limit."});
+  visit(r.objects,
+        {.name = "objects", .help = "Modules, blobs, circuits, sets and FL client tokens."});
+  visit(r.active_tasks, {.name = "active_tasks", .help = "Tasks that have not ended."});
+  visit(r.policy.weight,
+        {.name = "weight", .help = "Its share of the nodes, relative to other owners."});
+  const auto quota = [&visit](std::uint64_t most, json::Name name) {
+    visit(most == UINT64_MAX ? nullptr : &most,
+          {.name = name, .help = "null if there is no limit."});
+  };
+  quota(r.policy.max_stored_bytes, "max_stored_bytes");
+  quota(r.policy.max_objects, "max_objects");
+  quota(r.policy.max_pending, "max_pending");
+  quota(r.policy.max_running, "max_running");
+  quota(r.policy.max_fl_jobs, "max_fl_jobs");
 }
 
 Async<Handled> list_usage(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  const Usage::ByOwner all = visible_usage(api, request.principal);
+  VCP_CO_TRY_ASSIGN(const bool all_owners, query.get(kAllOwners));
+  const server::Views& views = api.views();
+  Usage::ByOwner all = visible_usage(api, request.principal);
+  auto active = views.tasks.count_active();
+  if (all_owners && request.principal.role == Role::admin) {
+    for (const auto& token : views.tokens.all()) all.try_emplace(token->owner);
+    for (const auto& counted : active) all.try_emplace(counted.first);
+    for (const auto& configured : views.settings.owners) all.try_emplace(configured.first);
+  }
   VCP_CO_TRY(co_await api.coordinator().durable_now());
 
   std::string items;
@@ -62,10 +89,12 @@ Async<Handled> list_usage(State& api, http::Request& request, Query query) {
       break;
     }
     const auto& [owner, bytes] = *at;
-    const std::uint64_t most = api.views().policy(owner).max_stored_bytes;
     last = owner;
-    UsageResponse response{.owner = owner, .stored = bytes};
-    if (most != UINT64_MAX) response.most = most;
+    const UsageResponse response{.owner = owner,
+                                 .stored = bytes,
+                                 .objects = views.count_objects(owner),
+                                 .active_tasks = active[owner],
+                                 .policy = views.policy(owner)};
     protocol::write_value(writer, response, Text::any, Empty::written);
   }
   writer.end_array();
@@ -87,9 +116,9 @@ void add_usage_endpoints(Endpoints& endpoints) {
       {.method = Method::get,
        .path = "/api/v1/usage",
        .roles = kReaders,
-       .summary = "How much each owner stores, and its limit",
+       .summary = "How much each owner uses, and its quotas",
        .detail = "Administrators see all owners; everyone else sees only their own usage.",
-       .parameters = {kLimit, kCursor},
+       .parameters = {kLimit, kCursor, kAllOwners},
        .success = {.schema = "UsageList", .paged = true},
        .handler = list_usage});
 

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The live stream of task, node and round events.
 #include <algorithm>
+#include <functional>
 #include <memory>
+#include <vector>
 
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/event_stream.hpp"
 #include "rest/state.hpp"
+#include "tasks/routes/filter.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
@@ -25,8 +28,23 @@ constexpr std::uint64_t kMaxLag = 10'000;  ///< maximum events that a client may
 
 // --- Parsing the request
 
+/// The conditions that need a task's record. Events do not carry a task's set and tags, because
+/// every submission would then pay for storing them.
+struct RecordFilter {
+  std::optional<model::SetId> set = {};
+  std::vector<server::Tag> tags = {};
+
+  [[nodiscard]] bool empty() const { return !set && tags.empty(); }
+
+  [[nodiscard]] bool admits(const model::TaskSpec& spec) const {
+    const auto is_on_task = [&spec](const server::Tag& tag) { return server::has_tag(spec, tag); };
+    return (!set || (spec.set && spec.set->set == *set)) && std::ranges::all_of(tags, is_on_task);
+  }
+};
+
 struct EventQuery {
-  EventFilter filter;
+  EventFilter filter = {};
+  RecordFilter records = {};
   std::uint64_t after = 0;
 };
 
@@ -57,7 +75,23 @@ struct EventTypes {
 
 constexpr Parameter kEventTypes{
     "types", EventTypes{},
-    "Only events of these types, separated by commas: `task`, `node`, `round`."};
+    "Only events of these types, separated by commas: `task`, `node`, `round`. By default all, or "
+    "only `task` if another parameter selects tasks."};
+constexpr Parameter kEventTasks{"task_id", TaskIdList{},
+                                "Only these tasks: up to 200 ids, separated by commas."};
+constexpr Parameter kEventSet{"set_id", param::Id<model::SetId>{}, "Only tasks of this set."};
+
+Result<RecordFilter> record_filter_of(State& api, const http::Principal& who, const Query& query) {
+  RecordFilter filter;
+  VCP_TRY_ASSIGN(filter.set, query.get(kEventSet));
+  VCP_TRY_ASSIGN(filter.tags, query.all(kTaskTag));
+  if (filter.set) {
+    const model::SetPtr set = api.views().sets.find(*filter.set);
+    if (!set || !can_see(who, set->spec.owner))
+      return fail_field("?set_id", "there is no such set");
+  }
+  return filter;
+}
 
 Result<std::uint64_t> start_of(const Request& request, const EventLog& log) {
   const std::uint64_t newest = log.newest();
@@ -113,6 +147,19 @@ void append_gap(std::string& out, std::uint64_t after, std::uint64_t first) {
 
 // --- The stream
 
+/// Removes the events of tasks that do not match or have been deleted. Blocks on disk I/O.
+Result<> keep_matching(const server::TaskStore& tasks, const RecordFilter& filter,
+                       EventLog::Page& page) {
+  for (auto& numbered : std::exchange(page.events, {})) {
+    if (const auto* event = std::get_if<Event::OfTask>(&numbered.second.subject)) {
+      VCP_TRY_ASSIGN(const auto task, tasks.find(event->task));
+      if (!task || !filter.admits(*task->spec)) continue;
+    }
+    page.events.push_back(std::move(numbered));
+  }
+  return {};
+}
+
 class EventStream {
  public:
   EventStream(State& api, Exchange& exchange, const EventQuery& asked)
@@ -120,6 +167,7 @@ class EventStream {
         log_(api.views().events),
         exchange_(exchange),
         filter_(asked.filter),
+        records_(asked.records),
         position_(asked.after),
         last_sent_id_(asked.after),
         max_lag_(log_.newest() - asked.after + kMaxLag),
@@ -150,9 +198,16 @@ class EventStream {
   /// Sends the available events, or waits for more. Returns false once the stream has ended.
   Async<bool> step() {
     if (const auto reason = reason_to_drop()) co_return co_await drop(*reason);
-    const EventLog::Page page = log_.read(position_, filter_, kMaxWritten);
+    EventLog::Page page = log_.read(position_, filter_, kMaxWritten);
     if (page.first > position_ + 1) {
       co_return co_await drop("too slow: the next events are no longer stored");
+    }
+    if (!records_.empty() && !page.events.empty()) {
+      std::move_only_function<Result<>()> filter = [this, &page] {
+        return keep_matching(api_.views().tasks, records_, page);
+      };
+      const Result<> filtered = co_await api_.coordinator().pools().quick.run(std::move(filter));
+      if (!filtered) co_return co_await drop(filtered.error().message);
     }
     position_ = page.reached;
     if (!page.events.empty()) {
@@ -161,7 +216,6 @@ class EventStream {
       last_sent_id_ = page.events.back().first;
       co_return co_await send(text);
     }
-    if (position_ < log_.newest()) co_return true;
     co_return co_await wait();
   }
 
@@ -174,6 +228,7 @@ class EventStream {
       text += "\n";
       co_return co_await send(text);
     }
+    if (position_ < log_.newest()) co_return true;
     std::shared_ptr<Signal> signal(wake_, &wake_->signal);
     co_await wait_until(std::move(signal), due);
     max_lag_ = log_.newest() - position_ + kMaxLag;  // a burst is not the client's fault
@@ -211,6 +266,7 @@ class EventStream {
   const EventLog& log_;
   Exchange& exchange_;
   const EventFilter filter_;
+  const RecordFilter records_;
   std::uint64_t position_;      ///< every event up to this id has been sent or filtered out
   std::uint64_t last_sent_id_;  ///< the last id sent to the client
   std::uint64_t max_lag_;       ///< the allowed lag; shrinks as the client catches up
@@ -222,6 +278,17 @@ class EventStream {
 Async<Result<>> get_events(State& api, Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(const auto types, query.get(kEventTypes));
   EventQuery asked{.filter = types.value_or(EventFilter())};
+  VCP_CO_TRY_ASSIGN(asked.records, record_filter_of(api, exchange.request().principal, query));
+  VCP_CO_TRY_ASSIGN(auto task_ids, query.get(kEventTasks));
+  if (task_ids) {
+    std::ranges::sort(*task_ids);
+    asked.filter.task_ids = *task_ids;
+  }
+  if (task_ids || !asked.records.empty()) {
+    if (!asked.filter.tasks)
+      co_return fail_field("?types", "must include task if tasks are selected");
+    if (!types) asked.filter.nodes = asked.filter.rounds = false;
+  }
   asked.filter.owner = visible_owner(exchange.request().principal);
   VCP_CO_TRY_ASSIGN(asked.after, start_of(exchange.request(), api.views().events));
   EventStream stream(api, exchange, asked);
@@ -244,7 +311,7 @@ void add_event_endpoints(Endpoints& endpoints) {
            "stream starts with the next event or after `Last-Event-ID`, even across a restart. "
            "`gap` comes first if events after that id are no longer stored. `dropped` comes last "
            "if the client was too slow or its token is no longer valid.",
-       .parameters = {kEventTypes},
+       .parameters = {kEventTypes, kEventTasks, kEventSet, kTaskTag},
        .success = {.media_type = kEventStream},
        .handler = get_events});
 }

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "invitations/addresses.hpp"
 #include "invitations/commands.hpp"
 #include "nodes/routes/nodes.hpp"
 #include "rest/all_endpoints.hpp"
@@ -86,11 +85,7 @@ std::string render_invitation(const Invitation& invitation, Time now, std::strin
 /// Returns the link for browsers, or an empty string if this server has no sandbox for them.
 std::string invitation_link(const State& api, std::string_view secret) {
   if (!accepts_tabs()) return {};
-  std::string url = api.services.url();
-  const auto reachable = server::reachable_urls(url, server::network_addresses());
-  if (!reachable.empty()) url = reachable.front();
-  if (url.ends_with('/')) url.pop_back();
-  return url.append(kJoinPagePath).append("#").append(secret);
+  return public_url(api.services.url()).append(kJoinPagePath).append("#").append(secret);
 }
 
 /// Renders the response that is stored, which must not contain the secret.

@@ -63,6 +63,9 @@ constexpr Parameter kPublishModule{
 constexpr Parameter kUnpublishModule{
     "published", param::Flag{},
     "For administrators: whether to delete the published module with this id or name."};
+constexpr Parameter kModuleOwner{"owner",
+                                 param::String{.named_schema = "Owner", .may_be_empty = false},
+                                 "For administrators: the owner whose module to delete."};
 
 using ModulePtr = server::Catalog<Module>::Ptr;
 
@@ -75,7 +78,11 @@ std::string render(const Module& module, std::string_view description) {
       .member("size", module.size)
       .member("created_at", to_rfc3339(module.created_at));
   if (!module.name.empty()) writer.member("name", module.name);
-  if (module.is_published()) writer.member("published", true);
+  if (module.is_published()) {
+    writer.member("published", true);
+  } else {
+    writer.member("owner", module.owner);
+  }
   body.append(",").append(description);
   writer.end_object();
   return body;
@@ -138,6 +145,14 @@ ModulePtr find_usable_module(State& api, const http::Request& request, const std
 Result<ModulePtr> find_visible_module(State& api, const http::Request& request) {
   if (ModulePtr module = find_usable_module(api, request, request.principal.owner)) return module;
   return find_in_path(api.views().modules, request, "module");
+}
+
+/// Returns the module in the path that belongs to `owner` itself, if the caller may see it.
+Result<ModulePtr> find_module_of(State& api, const http::Request& request,
+                                 const std::string& owner) {
+  ModulePtr module = find_usable_module(api, request, owner);
+  if (module && !module->is_published() && can_see(request.principal, owner)) return module;
+  return not_found("module");
 }
 
 /// Finds the module to delete. A published one is deleted only on explicit request, because all
@@ -212,7 +227,10 @@ Async<Result<>> get_module_content(State& api, http::Exchange& exchange) {
 
 Async<Handled> delete_module(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const bool published, query.get(kUnpublishModule));
-  VCP_CO_TRY_ASSIGN(const auto module, find_deletable_module(api, request, published));
+  VCP_CO_TRY_ASSIGN(const auto owner, query.get(kModuleOwner));
+  if (owner && published) co_return fail_field("?owner", "a published module has no owner");
+  VCP_CO_TRY_ASSIGN(const auto module, owner ? find_module_of(api, request, std::string(*owner))
+                                             : find_deletable_module(api, request, published));
   const server::DeleteModule command{.owner = module->owner, .digest = module->digest};
   VCP_CO_TRY(co_await api.coordinator().send(command));
   if (published) log_change(request, "module " + module->digest.to_string() + " was unpublished");
@@ -226,6 +244,7 @@ Schema module_schema() {
       .required("size", Schema::integer().at_least(1).help("The size of the binary in bytes."))
       .required("created_at", Schema::named("Time"))
       .optional("name", Schema::string().help("The name it was given, if any."))
+      .optional("owner", Schema::named("Owner").help("Absent if the module is published."))
       .optional("published",
                 Schema::boolean().help("True if all owners can run it; absent otherwise."))
       .required("abi", Schema::choice(kAbis).help("How tasks call the module."))
@@ -339,7 +358,7 @@ void add_module_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/modules/{id}",
                  .roles = kSubmitters,
                  .summary = "Delete a module; 409 while unfinished tasks need it",
-                 .parameters = {kModuleId, kUnpublishModule},
+                 .parameters = {kModuleId, kUnpublishModule, kModuleOwner},
                  .lenient_query = true,
                  .success = {.status = 204},
                  .errors = {409},

@@ -144,7 +144,8 @@ Position position_of(const model::Node& node, NodeOrder order) {
     case NodeOrder::least_healthy:
       return {node.health_score(), node.id().value};
     case NodeOrder::busiest:
-      return {static_cast<double>(node.slots_free()) / node.registration.slots, node.id().value};
+      return {1 - static_cast<double>(node.leases) / std::max(node.registration.threads, 1U),
+              node.id().value};
   }
   return {0, node.id().value};
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+#include <algorithm>
+
 #include "nodes.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -40,6 +42,10 @@ void describe(Visitor& visit, const NodeResponse& r) {
   visit(node.health_score(), {.name = "health_score", .greatest = 100});
   visit(node.status(), {.name = "status", .schema = "NodeStatus"});
   visit(node.slots_free(), {.name = "slots_free"});
+  visit(node.leases, {.name = "leases", .help = "How many tasks it holds."});
+  visit(std::min(node.leases, registered.threads),
+        {.name = "running",
+         .help = "How many of those have one of its `threads`; the others wait for one."});
   visit(node.reputation(), {.name = "reputation", .greatest = 1});
   visit(node.registered_at, {.name = "registered_at"});
   visit(node.last_seen, {.name = "last_seen"});

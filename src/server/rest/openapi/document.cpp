@@ -189,6 +189,9 @@ Json success_object(const Endpoint& endpoint, unsigned status) {
   const Success& success = endpoint.success;
   Json response{{"description", success_description(success, status)}, {"headers", Json::object()}};
   if (status == 201) add_header(response, "Location");
+  if (endpoint.idempotency_key && success.media_type == kJson) {
+    add_header(response, "Idempotent-Replayed");
+  }
   if (success.paged) add_header(response, "Link");
   if (has_etag(endpoint)) add_header(response, "ETag");
   if (status != 204) response["content"] = content_object(success.media_type, success.schema);
@@ -302,6 +305,8 @@ Json header_objects() {
     return Json{{"description", help}, {"schema", schema.json()}};
   };
   return {{"Location", header("The path of the new resource.")},
+          {"Idempotent-Replayed", header("`true` if this is the response to an earlier request "
+                                         "with the same `Idempotency-Key`; absent otherwise.")},
           {"Link", header("The next page, with `rel=\"next\"`.")},
           {"ETag", header("Changes whenever the content does.")},
           {"Retry-After",

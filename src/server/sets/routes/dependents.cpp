@@ -173,7 +173,7 @@ Async<Handled> store_response(State& api, const Principal& who,
   const FixedRenderer render{.body = std::move(body)};
   VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(
                                       no_change, render, token_of(who), idempotency_key));
-  co_return json_response(std::move(created.response.body));
+  co_return created_response(std::move(created), "");
 }
 
 Async<Handled> retry_with_dependents(State& api, Request& request, Result<FirstStage> first) {

@@ -16,6 +16,8 @@
 #include "retry_members.hpp"
 #include "sets/commands.hpp"
 #include "tasks/routes/filter.hpp"
+#include "tasks/routes/render.hpp"
+#include "tasks/routes/search.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "tasks/short_ids.hpp"
 #include "vcp/base/json.hpp"
@@ -37,17 +39,21 @@ constexpr std::string_view kSets = "/api/v1/sets/";
 
 constexpr Parameter kSetWait{"wait", param::Seconds{.greatest = 3'600},
                              "How many seconds to wait for the set to end."};
+constexpr Parameter kSetStatus{"status", StatusList<model::SetStatus>{},
+                               "Only sets in one of these states, separated by commas."};
+constexpr Parameter kWithOutputs{"outputs", param::Flag{.fallback = true},
+                                 "Whether to include each task's output, log and list of files."};
 
 /// A set as it appears in responses.
 struct SetResponse {
   const model::Set& set;
-  Time now;
 };
 
 template <class Visitor>
 void describe(Visitor& visit, const SetResponse& r) {
   const model::Set& set = r.set;
-  const auto left = set.time_left(r.now);
+  // An estimate that depended on the time of the request would change the ETag every time.
+  const auto left = set.time_left(set.updated_at);
   visit(set.id, {.name = "set_id"});
   visit(set.spec.name, {.name = "name"});
   visit(set.spec.owner, {.name = "owner", .schema = "Owner"});
@@ -69,7 +75,7 @@ void describe(Visitor& visit, const SetResponse& r) {
   visit(set.cancelled, {.name = "cancelled"});
   visit(left ? std::optional(static_cast<double>(left->count()) / 1'000) : std::nullopt,
         {.name = "seconds_left",
-         .help = "Estimated from the rate so far; null until a task has ended."});
+         .help = "Estimated from the rate up to `updated_at`; null until a task has ended."});
   visit(set.given_up, {.name = "given_up",
                        .help = "Why the remaining tasks were cancelled, if they were.",
                        .empty = Empty::left_out});
@@ -83,13 +89,13 @@ void describe(Visitor& visit, const SetResponse& r) {
          .empty = Empty::left_out});
 }
 
-std::string render_set(const model::Set& set, Time now) {
-  return protocol::to_json(SetResponse{.set = set, .now = now}, Empty::written);
+std::string render_set(const model::Set& set) {
+  return protocol::to_json(SetResponse{.set = set}, Empty::written);
 }
 
 Async<Handled> show(State& api, SetPtr set) {
   VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
-  co_return json_response(render_set(*set, api.now()));
+  co_return json_response(render_set(*set));
 }
 
 Async<Handled> show(State& api, Result<SetPtr> set) {
@@ -100,10 +106,9 @@ Async<Handled> show(State& api, Result<SetPtr> set) {
 /// Renders a set as a response that can be stored.
 struct SetRenderer {
   unsigned status;
-  Time now;
 
   StoredResponse operator()(const SetPtr& set) const {
-    return {.status = status, .body = render_set(*set, now), .subject = set->id.to_string()};
+    return {.status = status, .body = render_set(*set), .subject = set->id.to_string()};
   }
 };
 
@@ -114,10 +119,10 @@ Async<Handled> respond_once(State& api, const http::Principal& who,
                             std::optional<SetId> id) {
   Result<server::GetSet> command = not_found("set");
   if (id) command = server::GetSet{*id};
-  const SetRenderer render{.status = 200, .now = api.now()};
+  const SetRenderer render{.status = 200};
   VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render, token_of(who),
                                                                     idempotency_key));
-  co_return json_response(std::move(created.response.body));
+  co_return created_response(std::move(created), "");
 }
 
 Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
@@ -138,11 +143,34 @@ Async<Handled> post_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(auto spec, protocol::read_message<model::SetSpec>(body));
   spec.owner = request.principal.owner;
   Result<server::CreateSet> command = server::CreateSet{std::move(spec)};
-  const SetRenderer render{.status = 201, .now = api.now()};
+  const SetRenderer render{.status = 201};
   VCP_CO_TRY_ASSIGN(const auto created,
                     co_await api.coordinator().create(command, render, token_of(request.principal),
                                                       idempotency_key));
   co_return created_response(created, kSets);
+}
+
+/// Returns up to `limit` sets before `before` that match the query's filters, newest first.
+Result<std::vector<SetPtr>> find_sets(State& api, const http::Principal& who, const Query& query,
+                                      std::optional<SetId> before, std::size_t limit) {
+  VCP_TRY_ASSIGN(const auto status, query.get(kSetStatus));
+  VCP_TRY_ASSIGN(const auto updated_after, query.get(kUpdatedAfter));
+  VCP_TRY_ASSIGN(const auto updated_before, query.get(kUpdatedBefore));
+  const auto admits = [&](const model::Set& set) {
+    return (!status || status->contains(set.status())) &&
+           (!updated_after || set.updated_at > *updated_after) &&
+           (!updated_before || set.updated_at < *updated_before);
+  };
+  std::vector<SetPtr> found;
+  while (found.size() < limit) {
+    const std::vector<SetPtr> sets = api.views().sets.list(visible_owner(who), before, limit);
+    if (sets.empty()) break;
+    for (const SetPtr& set : sets) {
+      if (found.size() < limit && admits(*set)) found.push_back(set);
+    }
+    before = sets.back()->id;
+  }
+  return found;
 }
 
 Async<Handled> list_sets(State& api, Request& request, Query query) {
@@ -152,8 +180,7 @@ Async<Handled> list_sets(State& api, Request& request, Query query) {
     before = SetId::parse(*asked.cursor);
     if (!before) co_return fail_field("?cursor", "is not a cursor from this list");
   }
-  std::vector<SetPtr> sets =
-      api.views().sets.list(visible_owner(request.principal), before, asked.limit + 1);
+  VCP_CO_TRY_ASSIGN(auto sets, find_sets(api, request.principal, query, before, asked.limit + 1));
   std::optional<std::string> next;
   if (sets.size() > asked.limit) {
     sets.pop_back();
@@ -165,7 +192,7 @@ Async<Handled> list_sets(State& api, Request& request, Query query) {
   std::uint64_t commit = 0;
   for (const SetPtr& set : sets) {
     commit = std::max(commit, set->commit);
-    writer.raw(render_set(*set, api.now()));
+    writer.raw(render_set(*set));
   }
   writer.end_array();
   VCP_CO_TRY(co_await api.coordinator().durable(commit));
@@ -183,13 +210,36 @@ Async<Handled> get_set(State& api, Request& request, Query query) {
   co_return co_await show(api, std::move(set));
 }
 
+/// Returns the statuses that the set's tasks can have, according to its counters.
+server::TaskStatuses statuses_in(const model::Set& set) {
+  using model::TaskStatus;
+  server::TaskStatuses statuses;
+  if (set.submitted > set.running + set.ended()) statuses.add(TaskStatus::pending);
+  if (set.running > 0) {
+    statuses.add(TaskStatus::running);
+    statuses.add(TaskStatus::verifying);
+  }
+  if (set.completed > 0) statuses.add(TaskStatus::completed);
+  if (set.failed > 0) statuses.add(TaskStatus::failed);
+  if (set.cancelled > 0) statuses.add(TaskStatus::cancelled);
+  return statuses;
+}
+
 Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   VCP_CO_TRY_ASSIGN(const auto status, query.get(kTaskStatus));
   VCP_CO_TRY_ASSIGN(const auto first, first_index(asked.cursor));
-  VCP_CO_TRY_ASSIGN(const auto page,
-                    api.views().tasks.list_set(set->id, first, status, asked.limit));
+  VCP_CO_TRY_ASSIGN(const bool with_outputs, query.get(kWithOutputs));
+  if (status && !status->intersects(statuses_in(*set))) {
+    VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
+    co_return list_response(request, "[]", std::nullopt);
+  }
+  const auto read_from = [&api, id = set->id, status, limit = asked.limit](std::uint32_t index) {
+    return api.views().tasks.list_set(id, index, status, limit);
+  };
+  VCP_CO_TRY_ASSIGN(auto nearest, read_from(first));
+  VCP_CO_TRY_ASSIGN(const auto page, co_await skip_empty_pages(api, std::move(nearest), read_from));
 
   std::string items;
   json::Writer writer(items);
@@ -197,7 +247,12 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
   std::uint64_t commit = 0;
   std::optional<std::uint32_t> next = page.next;
   for (const TaskPtr& task : page.tasks) {
-    const auto shown = co_await render_with_output(api, task);
+    Result<std::string> shown;
+    if (with_outputs) {
+      shown = co_await render_with_output(api, task);
+    } else {
+      shown = render_task(*task, nullptr);
+    }
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     VCP_CO_TRY(shown);
     commit = std::max(commit, task->commit);
@@ -269,7 +324,7 @@ void add_set_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/sets",
                  .roles = kReaders,
                  .summary = "List sets, newest first",
-                 .parameters = {kLimit, kCursor},
+                 .parameters = {kLimit, kCursor, kSetStatus, kUpdatedAfter, kUpdatedBefore},
                  .success = {.schema = "SetList", .paged = true},
                  .handler = list_sets});
   endpoints.add({.method = Method::get,
@@ -277,14 +332,14 @@ void add_set_endpoints(Endpoints& endpoints) {
                  .roles = kReaders,
                  .summary = "A set",
                  .parameters = {kSetId, kSetWait},
-                 .success = {.schema = "Set"},
+                 .success = {.schema = "Set", .etag = true},
                  .long_poll = true,
                  .handler = get_set});
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/sets/{id}/tasks",
                  .roles = kReaders,
                  .summary = "The tasks of a set with their outputs, in order",
-                 .parameters = {kSetId, kTaskStatus, kLimit, kCursor},
+                 .parameters = {kSetId, kTaskStatus, kLimit, kCursor, kWithOutputs},
                  .success = {.schema = "TaskList", .paged = true},
                  .handler = list_set_tasks});
   endpoints.add({.method = Method::post,
@@ -312,7 +367,7 @@ void add_set_endpoints(Endpoints& endpoints) {
        .handler = retry_set});
 
   endpoints.define("SetRequest", request_schema("", model::SetSpec{}));
-  endpoints.define("Set", response_schema("", SetResponse{.set = {}, .now = {}}));
+  endpoints.define("Set", response_schema("", SetResponse{.set = {}}));
   endpoints.define("SetList", list_schema("Set", "Newest first."));
 }
 

@@ -5,6 +5,7 @@
 #include "content/routes/usage.hpp"
 #include "page.hpp"
 #include "rest/all_endpoints.hpp"
+#include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -33,6 +34,10 @@ namespace {
 
 constexpr Roles kAllRoles{Role::admin, Role::submitter, Role::reader,
                           Role::join,  Role::node,      Role::fl_client};
+
+constexpr Parameter kHistoryHours{
+    "hours", param::Integer{.least = 1, .greatest = History::kHours, .fallback = 1},
+    "How far to look back. A longer history has longer intervals."};
 
 /// The response to a liveness or readiness probe.
 struct ProbeResponse {
@@ -68,12 +73,26 @@ void describe(Visitor& visit, const HealthResponse& r) {
 /// The caller's role and owner.
 struct WhoAmIResponse {
   const http::Principal& who;
+  std::optional<Time> expires_at = {};
 };
 
 template <class Visitor>
 void describe(Visitor& visit, const WhoAmIResponse& r) {
   visit(r.who.role, {.name = "role"});
   visit(r.who.owner, {.name = "owner", .schema = "Owner"});
+  visit(r.who.token_id, {.name = "token_id", .help = "null if the request needed no token."});
+  visit(r.expires_at, {.name = "expires_at"});
+}
+
+struct LeaderResponse {
+  std::string url = {};
+  Time since = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const LeaderResponse& r) {
+  visit(r.url, {.name = "url", .help = "Its setting `url`, or else its guess at its address."});
+  visit(r.since, {.name = "since", .help = "When it started or took over."});
 }
 
 struct StatisticsResponse {
@@ -143,8 +162,14 @@ Handled get_openapi(State& api, Request&) { return json_response(api.openapi); }
 
 Handled get_docs(State& api, Request&) { return html_response(api.docs); }
 
-Handled get_whoami(State&, Request& request) {
-  return respond(WhoAmIResponse{.who = request.principal});
+Handled get_whoami(State& api, Request& request) {
+  const auto token = token_record(api, request.principal);
+  return respond(WhoAmIResponse{.who = request.principal,
+                                .expires_at = token ? token->expires_at : std::nullopt});
+}
+
+Handled get_leader(State& api, Request&) {
+  return respond(LeaderResponse{.url = public_url(api.services.url()), .since = api.started_at});
 }
 
 Async<Handled> get_statistics(State& api, Request&) {
@@ -153,8 +178,9 @@ Async<Handled> get_statistics(State& api, Request&) {
   co_return respond(StatisticsResponse{.now = now});
 }
 
-Async<Handled> get_history(State& api, Request&) {
-  const History::Series series = api.views().history.read(api.now());
+Async<Handled> get_history(State& api, Request&, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto hours, query.get(kHistoryHours));
+  const History::Series series = api.views().history.read(api.now(), hours);
   VCP_CO_TRY(co_await api.coordinator().durable_now());
   co_return respond(series);
 }
@@ -215,11 +241,21 @@ void add_system_endpoints(Endpoints& endpoints) {
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/cluster/history",
                  .roles = kReaders,
-                 .summary = "Task activity over the last hour",
+                 .summary = "Task activity over the last hour, or up to a day",
                  .detail = "Covers all owners, and starts over when the server restarts. The last "
                            "interval is still in progress.",
+                 .parameters = {kHistoryHours},
+                 .lenient_query = true,
                  .success = {.schema = "History"},
                  .handler = get_history});
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/cluster/leader",
+       .roles = kReaders,
+       .summary = "The coordinator that leads the mesh",
+       .detail = "A coordinator that stands by returns 503, and names the leader in `detail`.",
+       .success = {.schema = "Leader"},
+       .handler = get_leader});
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/whoami",
                  .roles = kAllRoles,
@@ -230,6 +266,7 @@ void add_system_endpoints(Endpoints& endpoints) {
   endpoints.define("Status", response_schema("", ProbeResponse{}));
   endpoints.define("Health", response_schema("", HealthResponse{}));
   endpoints.define("WhoAmI", response_schema("", WhoAmIResponse{.who = {}}));
+  endpoints.define("Leader", response_schema("", LeaderResponse{}));
   endpoints.define("Statistics", response_schema("", StatisticsResponse{.now = {}}));
   endpoints.define("History", response_schema("", History::Series{}));
 }

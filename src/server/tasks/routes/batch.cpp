@@ -25,6 +25,11 @@ using server::StoredResponse;
 
 namespace {
 
+// This is optional because clients may expect a repeated batch to return the same bytes.
+constexpr Parameter kMarkReplays{
+    "mark_replays", param::Flag{},
+    "Whether lines that were accepted before, with the same `Idempotency-Key`, say `replayed`."};
+
 /// Lets groups through in line order, however long each one takes to prepare.
 class Sequencer {
  public:
@@ -69,6 +74,7 @@ struct BatchContext {
   http::Principal who;
   std::optional<IdempotencyKey>
       idempotency_key;  ///< each line's key is this key plus the line's index
+  bool marks_replays = false;
   Sequencer order = {};
 };
 
@@ -162,6 +168,9 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
       append_problem(text, index, outcomes.error());
     } else if (const Result<Created>& outcome = (*outcomes)[i]; !outcome) {
       append_problem(text, index, outcome.error());
+    } else if (outcome->replayed && context.marks_replays) {
+      append(text, R"({"index":)", Numeral(index), R"(,"task_id":")", outcome->response.subject,
+             R"(","replayed":true})", "\n");
     } else {
       append(text, R"({"index":)", Numeral(index), R"(,"task_id":")", outcome->response.subject,
              "\"}\n");
@@ -170,9 +179,10 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
   co_return text;
 }
 
-Async<Result<>> post_batch(State& api, http::Exchange& exchange) {
+Async<Result<>> post_batch(State& api, http::Exchange& exchange, Query query) {
   BatchContext context{.api = api, .who = exchange.request().principal, .idempotency_key = {}};
   VCP_CO_TRY_ASSIGN(context.idempotency_key, idempotency_key_of(exchange.request(), Digest{}));
+  VCP_CO_TRY_ASSIGN(context.marks_replays, query.get(kMarkReplays));
   ProcessGroup process = [&context](const LineGroup& group) {
     return submit_group(context, group);
   };
@@ -186,7 +196,8 @@ Schema submission_outcome_schema() {
       .help("The outcome of one line.")
       .one_of(Schema::object()
                   .required("index", Schema::integer().at_least(0))
-                  .required("task_id", Schema::named("TaskId")))
+                  .required("task_id", Schema::named("TaskId"))
+                  .optional("replayed", Schema::boolean().help("Only with `mark_replays`.")))
       .one_of(Schema::named("LineProblem"));
 }
 
@@ -203,6 +214,8 @@ void add_batch_endpoints(Endpoints& endpoints) {
                      "line has `index` (the position among the non-blank lines, from 0) and either "
                      "`task_id` or `problem`. An invalid line does not affect the others. Line "
                      "endings may be LF or CRLF.",
+                 .parameters = {kMarkReplays},
+                 .lenient_query = true,
                  .body = Body::json_lines("TaskSubmission", endpoints.limits().batch_bytes),
                  .success = {.schema = "SubmissionOutcome", .media_type = kJsonLines},
                  .idempotency_key = true,

@@ -34,6 +34,11 @@ Result<server::TaskFilter> task_filter_of(const Query& query) {
   VCP_TRY_ASSIGN(filter.module, query.get(kTaskModule));
   VCP_TRY_ASSIGN(filter.created_after, query.get(kCreatedAfter));
   VCP_TRY_ASSIGN(filter.created_before, query.get(kCreatedBefore));
+  VCP_TRY_ASSIGN(filter.updated_after, query.get(kUpdatedAfter));
+  VCP_TRY_ASSIGN(filter.updated_before, query.get(kUpdatedBefore));
+  VCP_TRY_ASSIGN(filter.node, query.get(kTaskNode));
+  VCP_TRY_ASSIGN(filter.name_contains, query.get(kNameContains));
+  VCP_TRY_ASSIGN(filter.first_of_sets, query.get(kFirstOfSets));
   VCP_TRY_ASSIGN(const auto name, query.get(kTaskName));
   VCP_TRY_ASSIGN(filter.tags, query.all(kTaskTag));
   // The name is a tag without a key. It comes first because it is the most selective.

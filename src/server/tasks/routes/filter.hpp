@@ -2,6 +2,7 @@
 // The query parameters that select tasks.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -16,6 +17,40 @@ struct TaskIdList {
   [[nodiscard]] static Schema schema() { return Schema::string(); }
 };
 
+/// One or more statuses, separated by commas.
+template <class Status>
+struct StatusList {
+  [[nodiscard]] static Parsed<server::EnumSet<Status>> parse(std::string_view text) {
+    server::EnumSet<Status> statuses;
+    while (true) {
+      const std::size_t comma = text.find(',');
+      const Parsed<Status> status = param::Choice<Status>{}.parse(text.substr(0, comma));
+      if (!status) {
+        return std::unexpected("must be one or more of " + names(", ") + ", separated by commas");
+      }
+      statuses.add(*status);
+      if (comma == std::string_view::npos) return statuses;
+      text.remove_prefix(comma + 1);
+    }
+  }
+
+  [[nodiscard]] static Schema schema() {
+    const std::string any = names("|");
+    return Schema::string()
+        .pattern("^(" + any + ")(,(" + any + "))*$")
+        .example(R"("failed,cancelled")");
+  }
+
+  [[nodiscard]] static std::string names(std::string_view separator) {
+    std::string all;
+    for (const std::string_view name : names_of(Status{})) {
+      if (!all.empty()) all += separator;
+      all += name;
+    }
+    return all;
+  }
+};
+
 /// A tag as KEY=VALUE.
 struct TagFilter {
   static constexpr bool kRepeatable = true;
@@ -28,9 +63,10 @@ struct TagFilter {
 
 inline constexpr Parameter kTaskIds{"ids", TaskIdList{},
                                     "Up to 200 task ids, separated by commas. Unknown ones are "
-                                    "left out. Only `cursor` can be combined with this."};
-inline constexpr Parameter kTaskStatus{"status", param::Choice<model::TaskStatus>{"TaskStatus"},
-                                       "Only tasks in this state."};
+                                    "left out. Only `cursor` and `limit` can be combined with "
+                                    "this; without `limit`, a page holds as many as fit."};
+inline constexpr Parameter kTaskStatus{"status", StatusList<model::TaskStatus>{},
+                                       "Only tasks in one of these states, separated by commas."};
 inline constexpr Parameter kTaskType{"task_type", param::Choice<model::TaskType>{"TaskType"},
                                      "Only tasks of this type."};
 inline constexpr Parameter kTaskModule{"module_id", param::Id<Digest>{"Digest"},
@@ -43,6 +79,19 @@ inline constexpr Parameter kCreatedAfter{"created_after", param::Timestamp{},
                                          "Only tasks created after this time."};
 inline constexpr Parameter kCreatedBefore{"created_before", param::Timestamp{},
                                           "Only tasks created before this time."};
+inline constexpr Parameter kUpdatedAfter{"updated_after", param::Timestamp{},
+                                         "Only those that last changed after this time."};
+inline constexpr Parameter kUpdatedBefore{"updated_before", param::Timestamp{},
+                                          "Only those that last changed before this time."};
+inline constexpr Parameter kTaskNode{
+    "node_id", param::String{.may_be_empty = false},
+    "Only tasks that this node is running, or for which it returned a result."};
+inline constexpr Parameter kNameContains{
+    "name_contains", param::String{.may_be_empty = false},
+    "Only tasks whose name contains this text, ignoring the case of ASCII letters."};
+inline constexpr Parameter kFirstOfSets{
+    "first_of_sets", param::Flag{},
+    "Whether to leave out the tasks of sets, except those with index 0."};
 
 /// Parses all of the filters above except `ids`. Leaves the owner unset.
 [[nodiscard]] Result<server::TaskFilter> task_filter_of(const Query& query);

@@ -250,6 +250,39 @@ void describe(Visitor& visit, const TaskResponse& r) {
   visit(after ? &after->on_failure : nullptr, {.name = "after_failure", .empty = Empty::left_out});
 }
 
+struct AwaitedFileResponse {
+  model::BorrowedFiles files = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const AwaitedFileResponse& r) {
+  visit(r.files.path, {.name = "path", .required = true});
+  visit(r.files.from, {.name = "from"});
+  visit(r.files.from_path, {.name = "from_path"});
+}
+
+struct TaskSettingsResponse {
+  const TaskSpec& spec;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const TaskSettingsResponse& r) {
+  const TaskSpec& spec = r.spec;
+  std::vector<AwaitedFileResponse> awaited;
+  if (spec.borrowed) {
+    for (const model::BorrowedFiles& files : *spec.borrowed) awaited.push_back({files});
+  }
+  visit(spec.requirements, {.name = "requirements"});
+  visit(spec.limits, {.name = "limits"});
+  visit(spec.strategy, {.name = "strategy"});
+  visit(spec.max_retries, {.name = "max_retries"});
+  visit(spec.reuse, {.name = "reuse"});
+  visit(spec.is_private() ? nullptr : &spec.standard_input().size,
+        {.name = "input_size", .help = "In bytes; absent if the task has private arguments."});
+  visit(awaited, {.name = "awaited_files",
+                  .help = "The files of other tasks that this one has not received yet."});
+}
+
 }  // namespace
 
 void define_task_schemas(Endpoints& endpoints) {
@@ -266,6 +299,8 @@ void define_task_schemas(Endpoints& endpoints) {
                       "failed task can have a "
                       "result too, for its `log`; only `exit_code` failures keep the output.",
                       ResultResponse{.whole = run}));
+  endpoints.define("TaskSettings",
+                   response_schema("", TaskSettingsResponse{*task.spec}, Empty::left_out));
   endpoints.define("TaskFile", response_schema("", model::TaskFile{}));
   endpoints.define("TaskPart", response_schema("", PartResponse{.run = run}));
   endpoints.define("TaskAnswer", response_schema("", NodeResultResponse{&answer}));
@@ -291,6 +326,10 @@ std::string render_task(const Task& task, const Outputs* outputs) {
     return protocol::to_json(TaskResponse{.task = shown, .outputs = outputs}, Empty::written);
   };
   return model::replication_of(task).anonymous ? to_text(visible(task)) : to_text(task);
+}
+
+std::string render_task_settings(const TaskSpec& spec) {
+  return protocol::to_json(TaskSettingsResponse{spec});
 }
 
 server::StoredResponse render_new_task(const model::TaskPtr& task) {

@@ -21,6 +21,9 @@ struct Outputs {
 /// Renders a task. If `outputs` is null, as it is for lists, the output and the log are omitted.
 [[nodiscard]] std::string render_task(const model::Task& task, const Outputs* outputs);
 
+/// Renders the members of a submission that `render_task` leaves out.
+[[nodiscard]] std::string render_task_settings(const model::TaskSpec& spec);
+
 /// Renders the response to a submission. It is replayed even after the task has been deleted, so
 /// that a repeated request never runs twice.
 [[nodiscard]] server::StoredResponse render_new_task(const model::TaskPtr& task);

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "content/routes/content.hpp"
+#include "download.hpp"
 #include "records/payload.hpp"
-#include "render.hpp"
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/pagination.hpp"
@@ -36,14 +36,7 @@ constexpr Parameter kGiven{
 Result<TaskPtr> find_task_with_files(State& api, const http::Request& request) {
   auto task = find_task(api, request);
   VCP_TRY(task);
-  if (!(*task)->spec->keeps_files()) return fail(Code::conflict, "the task keeps no files");
-  if ((*task)->next && !(*task)->spec->keep_state) {
-    return fail(Code::conflict, "the next segment has the files: " + (*task)->next->to_string());
-  }
-  if (!has_output(**task)) {
-    return fail(Code::conflict,
-                "the task has no files: it is " + std::string(to_string((*task)->status)));
-  }
+  VCP_TRY(output_files_of(**task));
   return task;
 }
 
@@ -164,27 +157,16 @@ Async<Handled> list_files(State& api, http::Request& request, Query query) {
 
 Async<Result<>> get_file(State& api, http::Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(const auto chosen, choose_files(api, exchange.request(), query));
-  const model::TaskFiles& files = *chosen.files;
-  const TaskFile* const file = files.find(exchange.request().param(kFilePath.name));
-  if (file == nullptr) co_return not_found("file");
-  VCP_CO_TRY(co_await api.coordinator().durable(chosen.task->commit));
-  ContentHead head{.media_type = kBytes};
-  const model::Payload& content = files.contents[file->content];
-  if (content.content) {
-    const StoredBytes bytes{.content = *content.content,
-                            .offset = file->offset,
-                            .size = file->size,
-                            .sha256 = file->sha256};
-    co_return co_await send_content(api, exchange, bytes, std::move(head));
-  }
-  co_return co_await send_bytes(exchange, content.bytes.substr(file->offset, file->size),
-                                file->sha256, std::move(head));
+  const std::string_view path = exchange.request().param(kFilePath.name);
+  VCP_CO_TRY_ASSIGN(auto download, file_download(chosen.task, *chosen.files, path));
+  co_return co_await send_download(api, exchange, std::move(download));
 }
 
 Async<Result<>> get_files_archive(State& api, http::Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task_with_files(api, exchange.request()));
   VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
   http::Response head{.status = 200, .content_type = kTar, .body = {}};
+  mark_as_attachment(head, "files.tar");
   Archive archive(api.coordinator().contents().files(), task);
   const Result<> started = co_await exchange.start(std::move(head), archive.size());
   // If we stop early, the client notices that the body is shorter than its Content-Length.

@@ -3,8 +3,10 @@
 #include "tasks.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 #include "content/routes/content.hpp"
+#include "download.hpp"
 #include "filter.hpp"
 #include "render.hpp"
 #include "rest/all_endpoints.hpp"
@@ -12,6 +14,7 @@
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "search.hpp"
 #include "tasks/short_ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
@@ -27,6 +30,32 @@ using server::TaskPage;
 
 namespace {
 
+constexpr Parameter kTaskOwner{
+    "owner", param::String{.named_schema = "Owner", .may_be_empty = false},
+    "Only tasks of this owner. Only administrators can name another owner."};
+constexpr Parameter kPartialSearch{"partial", param::Flag{},
+                                   "Whether to return an empty page with a cursor, instead of "
+                                   "searching on, if none of the next 10,000 tasks matches."};
+
+/// Spends a moment on summarising stored tasks, which shortens this search and all later ones.
+Result<> summarise_stored_tasks(State& api) {
+  const Clock& clock = api.coordinator().clock();
+  const Time until = clock.steady() + std::chrono::milliseconds(100);
+  bool more = true;
+  while (more && clock.steady() < until) {
+    VCP_TRY_ASSIGN(more, api.views().tasks.summarise_zone());
+  }
+  return {};
+}
+
+/// Returns the owner whose tasks to list, or nothing for all owners.
+Result<std::optional<std::string>> listed_owner(const http::Principal& who, const Query& query) {
+  VCP_TRY_ASSIGN(const auto owner, query.get(kTaskOwner));
+  if (!owner) return visible_owner(who);
+  if (can_see(who, *owner)) return std::string(*owner);
+  return fail(Code::forbidden, "only an administrator can list the tasks of another owner");
+}
+
 Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter filter) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   std::optional<TaskId> before;
@@ -37,9 +66,20 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
     }
     std::ranges::copy(*asked.cursor, before->bytes.begin());
   }
-  filter.owner = visible_owner(request.principal);
+  VCP_CO_TRY_ASSIGN(filter.owner, listed_owner(request.principal, query));
+  VCP_CO_TRY_ASSIGN(const bool partial, query.get(kPartialSearch));
 
-  VCP_CO_TRY_ASSIGN(const TaskPage page, api.views().tasks.list(filter, before, asked.limit));
+  VCP_CO_TRY_ASSIGN(TaskPage page, api.views().tasks.list(filter, before, asked.limit));
+  if (page.tasks.empty() && !partial) {
+    const auto read_from = [&api, filter, limit = asked.limit](TaskId from) -> Result<TaskPage> {
+      if (filter.admits_ended()) {
+        VCP_TRY(summarise_stored_tasks(api));
+      }
+      return api.views().tasks.list(filter, from, limit);
+    };
+    VCP_CO_TRY_ASSIGN(auto found, co_await skip_empty_pages(api, std::move(page), read_from));
+    page = std::move(found);
+  }
   std::string items;
   json::Writer writer(items);
   writer.begin_array();
@@ -62,7 +102,7 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
 /// Lists the tasks in `?ids=` in that order, with their outputs, and skips unknown ids. The cursor
 /// is the number of ids already processed.
 Async<Handled> list_by_ids(State& api, Request& request) {
-  const QueryRules only_these{.known = {kTaskIds.name, kCursor.name}};
+  const QueryRules only_these{.known = {kTaskIds.name, kCursor.name, kLimit.name}};
   const Query query(request, only_these);
   VCP_CO_TRY_ASSIGN(const auto ids, query.require(kTaskIds));
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
@@ -75,7 +115,8 @@ Async<Handled> list_by_ids(State& api, Request& request) {
   json::Writer writer(items);
   writer.begin_array();
   std::uint64_t commit = 0;
-  for (; next < ids.size() && items.size() < kPageBytes; ++next) {
+  std::size_t room = query.find(kLimit.name) ? asked.limit : ids.size();
+  for (; next < ids.size() && room > 0 && items.size() < kPageBytes; ++next) {
     VCP_CO_TRY_ASSIGN(const auto task, api.views().tasks.find(ids[next]));
     if (!task || !can_see(request.principal, task->spec->owner)) continue;
     const auto shown = co_await render_with_output(api, task);
@@ -83,6 +124,7 @@ Async<Handled> list_by_ids(State& api, Request& request) {
     VCP_CO_TRY(shown);
     commit = std::max(commit, task->commit);
     writer.raw(*shown);
+    --room;
   }
   writer.end_array();
   VCP_CO_TRY(co_await api.coordinator().durable(commit));
@@ -116,25 +158,16 @@ Async<Handled> get_task(State& api, Request& request, Query query) {
   co_return json_response(std::move(shown));
 }
 
-/// Sends a task's input or output once the task is durable. `digest` is used only for inline bytes.
-Async<Result<>> send_payload(State& api, http::Exchange& exchange, const Task& task,
-                             const model::Payload& payload, Digest digest) {
-  VCP_CO_TRY(co_await api.coordinator().durable(task.commit));
-  ContentHead head{.media_type = kBytes};
-  if (payload.content) {
-    co_return co_await send_content(api, exchange, *payload.content, payload.size, std::move(head));
-  }
-  co_return co_await send_bytes(exchange, payload.bytes, digest, std::move(head));
+Async<Handled> get_task_settings(State& api, Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
+  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  co_return json_response(render_task_settings(*task->spec));
 }
 
 Async<Result<>> get_output(State& api, http::Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, exchange.request()));
-  if (!has_output(*task)) {
-    co_return fail(Code::conflict,
-                   "the task has no output: it is " + std::string(to_string(task->status)));
-  }
-  const model::TaskResult& result = *task->result();
-  co_return co_await send_payload(api, exchange, *task, result.output, result.output_sha256);
+  VCP_CO_TRY_ASSIGN(auto download, output_download(task));
+  co_return co_await send_download(api, exchange, std::move(download));
 }
 
 Async<Result<>> get_input(State& api, http::Exchange& exchange) {
@@ -145,8 +178,8 @@ Async<Result<>> get_input(State& api, http::Exchange& exchange) {
   if (task->spec->is_private() && exchange.request().principal.role == Role::reader) {
     co_return fail(Code::forbidden, "the input is private");
   }
-  const model::Payload& input = task->spec->input;
-  co_return co_await send_payload(api, exchange, *task, input, sha256(input.bytes));
+  Download download = input_download(task);
+  co_return co_await send_download(api, exchange, std::move(download));
 }
 
 }  // namespace
@@ -190,20 +223,22 @@ Async<Result<std::string>> render_with_output(State& api, TaskPtr task) {
 
 void add_task_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::tasks);
-  endpoints.add({.method = Method::get,
-                 .path = "/api/v1/tasks",
-                 .roles = kReaders,
-                 .summary = "List tasks, newest first",
-                 .detail = "With `ids`: those tasks, in the given order and with their outputs.",
-                 .parameters = {kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag,
-                                kCreatedAfter, kCreatedBefore, kTaskIds, kLimit, kCursor},
-                 .success = {.schema = "TaskList", .paged = true},
-                 .handler = list_tasks});
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/tasks",
+       .roles = kReaders,
+       .summary = "List tasks, newest first",
+       .detail = "With `ids`: those tasks, in the given order and with their outputs.",
+       .parameters = {kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag, kCreatedAfter,
+                      kCreatedBefore, kTaskIds, kLimit, kCursor, kUpdatedAfter, kUpdatedBefore,
+                      kTaskOwner, kTaskNode, kNameContains, kFirstOfSets, kPartialSearch},
+       .success = {.schema = "TaskList", .paged = true},
+       .handler = list_tasks});
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/tasks/dead",
                  .roles = kReaders,
                  .summary = "List tasks that failed and will not be retried",
-                 .parameters = {kLimit, kCursor},
+                 .parameters = {kLimit, kCursor, kPartialSearch},
                  .success = {.schema = "TaskList", .paged = true},
                  .handler = list_dead_tasks});
   endpoints.add({.method = Method::get,
@@ -214,6 +249,13 @@ void add_task_endpoints(Endpoints& endpoints) {
                  .success = {.schema = "TaskInfo", .etag = true},
                  .long_poll = true,
                  .handler = get_task});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tasks/{id}/settings",
+                 .roles = kReaders,
+                 .summary = "The requirements and limits that a task was submitted with",
+                 .parameters = {kTaskId},
+                 .success = {.schema = "TaskSettings", .etag = true},
+                 .handler = get_task_settings});
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/tasks/{id}/output",
                  .roles = kReaders,

@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "tokens.hpp"
+
+#include <algorithm>
+
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
@@ -57,15 +61,15 @@ void describe(Visitor& visit, const TokenResponse& r) {
   visit(token.max_nodes, {.name = "max_nodes",
                           .help = "Present only if the token has this limit.",
                           .empty = Empty::left_out});
-}
-
-std::string render(const Token& token, std::string_view secret = {}) {
-  return protocol::to_json(TokenResponse{.token = token, .secret = secret}, Empty::written);
+  visit(token.parent,
+        {.name = "parent_id",
+         .help = "The token that created this one, if revoking it revokes this one too.",
+         .empty = Empty::left_out});
 }
 
 /// Renders the response that is stored, which must not contain the secret.
 StoredResponse render_new_token(const Token& token) {
-  return {.status = 201, .body = render(token), .subject = token.id.to_string()};
+  return {.status = 201, .body = render_token(token), .subject = token.id.to_string()};
 }
 
 /// Checks that an `fl_client` token has a valid client id and is for a job that its creator may
@@ -86,10 +90,23 @@ void check_fl_client(Fields& fields, State& api, const http::Principal& maker, T
   token.owner = job->job->owner;
 }
 
+/// Makes a submitter's new token a child of the submitter's own.
+void set_parent(Fields& fields, State& api, const http::Principal& maker, Token& token) {
+  token.parent = maker.token_id;
+  const TokenPtr parent = token_record(api, maker);
+  if (parent && parent->expires_at && token.expires_at > parent->expires_at) {
+    fields.fail("expires_at", "must not be later than your own token expires, at " +
+                                  to_rfc3339(*parent->expires_at));
+  }
+}
+
 Token read_token(Fields& fields, State& api, const http::Principal& maker) {
-  Token token{.owner = "default", .created_at = api.now()};
+  const bool is_admin = maker.role == Role::admin;
+  Token token{.owner = is_admin ? "default" : maker.owner, .created_at = api.now()};
   protocol::read_members(fields, token);
   check_owner_name(fields, token.owner);
+  // The tokens of FL clients belong to their job, which must outlast a change of its owner's token.
+  if (!is_admin && !token.fl) set_parent(fields, api, maker, token);
   if (token.expires_at && *token.expires_at <= token.created_at) {
     fields.fail("expires_at", "is in the past");
   }
@@ -97,34 +114,52 @@ Token read_token(Fields& fields, State& api, const http::Principal& maker) {
   return token;
 }
 
-bool may_make(Role maker, json::Value body) {
-  if (maker == Role::admin) return true;
-  const auto role = body.find("role");
-  return role && role->as_plain_string() == to_string(Role::fl_client);
+Result<> check_may_create(const http::Principal& maker, const Token& token) {
+  if (maker.role == Role::admin) return {};
+  constexpr Roles kAllowed{Role::submitter, Role::reader, Role::fl_client};
+  if (!kAllowed.contains(http::parse_role(token.role).value_or(Role::none))) {
+    return fail(Code::forbidden,
+                "submitters can only create submitter, reader and fl_client tokens");
+  }
+  if (token.owner == maker.owner) return {};
+  return fail(Code::forbidden, "you can only create tokens for your own owner, " + maker.owner);
+}
+
+/// Returns the tokens that the caller may list and revoke, oldest first.
+std::vector<TokenPtr> managed_tokens(State& api, const http::Principal& who) {
+  const server::TokenRegistry& registry = api.views().tokens;
+  std::vector<TokenPtr> tokens;
+  if (who.role == Role::admin) {
+    tokens = registry.all();
+  } else if (who.token_id) {
+    tokens = registry.descendants(*who.token_id);
+    std::ranges::sort(tokens, {}, &Token::id);
+  }
+  std::erase_if(tokens, [](const TokenPtr& token) { return token->role == server::kSignInRole; });
+  return tokens;
 }
 
 Async<Handled> post_token(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  if (!may_make(request.principal.role, body)) {
-    co_return fail(Code::forbidden, "submitters can only create fl_client tokens");
-  }
   const std::string secret = make_secret(api.coordinator().random());
   auto command = protocol::read_object(body, [&](Fields& fields) {
     server::CreateToken create{read_token(fields, api, request.principal)};
     create.token.secret = sha256(secret);
     return create;
   });
+  if (command) {
+    VCP_CO_TRY(check_may_create(request.principal, command->token));
+  }
   VCP_CO_TRY_ASSIGN(auto created,
                     co_await api.coordinator().create(
                         command, render_new_token, token_of(request.principal), idempotency_key));
   if (!created.replayed) {
-    Token& token = command->token;
-    token.id = *TokenId::parse(created.response.subject);
-    created.response.body = render(token, secret);
-    log_change(request, "token " + token.id.to_string() + " was created: " + token.role + " of " +
-                            token.owner);
+    const Token& token = command->token;
+    created.response.body.insert(1, "\"token\":" + json::quote(secret) + ",");
+    log_change(request, "token " + created.response.subject + " was created: " + token.role +
+                            " of " + token.owner);
   }
   http::Response response = created_response(created, "/api/v1/tokens/");
   response.headers.emplace_back("Cache-Control", "no-store");
@@ -134,7 +169,7 @@ Async<Handled> post_token(State& api, http::Request& request) {
 Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
 
-  std::vector<TokenPtr> tokens = api.views().tokens.all();
+  const std::vector<TokenPtr> tokens = managed_tokens(api, request.principal);
   VCP_CO_TRY(co_await api.coordinator().durable_now());
   std::string items;
   json::Writer writer(items);
@@ -150,7 +185,7 @@ Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
     }
     ++count;
     last = token->id.view();
-    writer.raw(render(*token));
+    writer.raw(render_token(*token));
   }
   writer.end_array();
   co_return list_response(request, std::move(items), next);
@@ -159,18 +194,27 @@ Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
 Async<Handled> delete_token(State& api, http::Request& request) {
   const auto id = kTokenId.in_path(request);
   if (!id) co_return not_found("token");
+  const http::Principal& who = request.principal;
+  if (who.role != Role::admin &&
+      std::ranges::count(managed_tokens(api, who), *id, &Token::id) == 0) {
+    co_return not_found("token among those that your token created");
+  }
   const server::RevokeToken command{*id};
-  VCP_CO_TRY(co_await api.coordinator().send(command));
+  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(who)));
   log_change(request, "token " + id->to_string() + " was revoked");
   co_return no_content();
 }
 
 }  // namespace
 
-std::string make_secret(Random& random) {
-  std::string bytes(32, '\0');
+std::string render_token(const Token& token, std::string_view secret) {
+  return protocol::to_json(TokenResponse{.token = token, .secret = secret}, Empty::written);
+}
+
+std::string make_secret(Random& random, std::string_view prefix) {
+  std::string bytes(kSecretBytes, '\0');
   random.fill(std::as_writable_bytes(std::span(bytes)));
-  return "vcp_" + to_hex(bytes);
+  return std::string(prefix) + to_hex(bytes);
 }
 
 Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
@@ -186,26 +230,31 @@ Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
 
 void add_token_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::tokens);
-  endpoints.add({.method = Method::post,
-                 .path = "/api/v1/tokens",
-                 .roles = kSubmitters,
-                 .summary = "Create a token; only this response has its secret",
-                 .detail = "Administrators can create any token, submitters only `fl_client` "
-                           "tokens for their own jobs.",
-                 .body = Body::json("TokenRequest"),
-                 .success = {.status = 201, .schema = "Token"},
-                 .handler = post_token});
+  endpoints.add(
+      {.method = Method::post,
+       .path = "/api/v1/tokens",
+       .roles = kSubmitters,
+       .summary = "Create a token; only this response has its secret",
+       .detail = "Administrators can create any token. Submitters can create `fl_client` tokens "
+                 "for their own jobs, and `submitter` and `reader` tokens of their own owner, "
+                 "which expire no later than their own token and are revoked with it.",
+       .body = Body::json("TokenRequest"),
+       .success = {.status = 201, .schema = "Token"},
+       .handler = post_token});
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/tokens",
-                 .roles = kAdmin,
+                 .roles = kSubmitters,
                  .summary = "List tokens, without their secrets",
+                 .detail = "A submitter sees only the tokens that descend from its own.",
                  .parameters = {kLimit, kCursor},
                  .success = {.schema = "TokenList", .paged = true},
                  .handler = list_tokens});
   endpoints.add({.method = Method::del,
                  .path = "/api/v1/tokens/{id}",
-                 .roles = kAdmin,
+                 .roles = kSubmitters,
                  .summary = "Revoke a token immediately, even for requests in progress",
+                 .detail = "Also revokes the tokens that descend from it, and their links. A "
+                           "submitter can revoke only the tokens that descend from its own.",
                  .parameters = {kTokenId},
                  .success = {.status = 204},
                  .handler = delete_token});

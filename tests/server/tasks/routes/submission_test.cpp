@@ -216,10 +216,8 @@ TEST_P(SubmissionTime, OutOfItsRangeIsRefused) {
 INSTANTIATE_TEST_SUITE_P(
     , SubmissionTime,
     testing::Values(
-        Case{R"({"max_execution_time_sec": 1})", "/requirements/min_nodes"},
         Case{R"({"min_nodes": 0, "max_execution_time_sec": 1})", "/requirements/min_nodes"},
         Case{R"({"min_nodes": 1001, "max_execution_time_sec": 1})", "/requirements/min_nodes"},
-        Case{R"({"min_nodes": 1})", "/requirements/max_execution_time_sec"},
         Case{R"({"min_nodes": 1, "max_execution_time_sec": 0})",
              "/requirements/max_execution_time_sec"},
         Case{R"({"min_nodes": 1, "max_execution_time_sec": 3601})",
@@ -241,8 +239,8 @@ TEST(Submission, MustBeAnObject) {
   }
 }
 
-TEST(Submission, LacksWhatIsMissingAllAtOnce) {
-  EXPECT_THAT(wrong("{}"), UnorderedElementsAre("/task_type", "/module_id", "/requirements"));
+TEST(Submission, NeedsOnlyAModule) {
+  EXPECT_THAT(wrong("{}"), ElementsAre("/module_id"));
 }
 
 TEST(Submission, TellsEverythingThatIsWrongAtOnce) {
