@@ -99,7 +99,6 @@ void Transfer::set_request(const Request& request) {
     add_header("Authorization", "Bearer " + std::string(request.bearer));
   }
   if (!request.idempotency_key.empty()) add_header("Idempotency-Key", request.idempotency_key);
-  curl_easy_setopt(easy_, CURLOPT_HTTPHEADER, headers_);
 }
 
 void Transfer::set_body(const Request& request) {
@@ -117,13 +116,13 @@ void Transfer::set_body(const Request& request) {
   curl_easy_setopt(easy_, CURLOPT_SEEKDATA, this);
 }
 
-/// Adds a header. An empty value suppresses the header, even one that libcurl sends by default.
 void Transfer::add_header(std::string_view name, std::string_view value) {
   std::string line(name);
   line.append(value.empty() ? ":" : ": ").append(value);
   curl_slist* longer = curl_slist_append(headers_, line.c_str());
   if (longer == nullptr) throw std::bad_alloc();
   headers_ = longer;
+  curl_easy_setopt(easy_, CURLOPT_HTTPHEADER, headers_);
 }
 
 void Transfer::use_proxy(const Proxy& proxy) {
@@ -194,6 +193,12 @@ Async<void> Transfer::connect() {
       std::min(probe_ == nullptr ? kConnectTimeout : kFailoverConnectTimeout, request_.timeout);
   connector_.emplace(timer_.get_executor());
   auto addresses = std::exchange(addresses_, {});
+  if (address_filter_) std::erase_if(addresses, std::not_fn(address_filter_));
+  if (addresses.empty()) {
+    error_ = Error{.code = Code::forbidden,
+                   .message = to_.host + " resolves to an address that is not allowed"};
+    co_return;
+  }
   auto connected = co_await connector_->run(std::move(addresses), Clock::now() + timeout);
   if (connected) {
     socket_ = *connected;

@@ -5,6 +5,7 @@
 
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -29,6 +30,14 @@ class Transfer {
   ~Transfer();
   Transfer(const Transfer&) = delete;
   Transfer& operator=(const Transfer&) = delete;
+
+  /// Adds a header. An empty value suppresses the header, even one that libcurl sends by default.
+  void add_header(std::string_view name, std::string_view value);
+
+  using AddressFilter = std::function<bool(const Connector::Address&)>;
+
+  /// Connects only to addresses that pass `filter`. If none does, run() fails with `forbidden`.
+  void connect_only_to(AddressFilter filter) { address_filter_ = std::move(filter); }
 
   /// Routes the request through `proxy`, unless NO_PROXY lists the server.
   void use_proxy(const Proxy& proxy);
@@ -59,7 +68,6 @@ class Transfer {
   void set_request(const Request& request);
   void set_body(const Request& request);
   Result<std::size_t> read_body(std::span<char> out);
-  void add_header(std::string_view name, std::string_view value);
   void end(CURLcode code);
   void read_head();
   Result<> take(std::string_view part);
@@ -86,6 +94,7 @@ class Transfer {
 
   // We open new connections ourselves, because libcurl tries same-family addresses one at a time.
   std::vector<Connector::Address> addresses_;  // resolved by libcurl for the server or its proxy
+  AddressFilter address_filter_;
   std::optional<Connector> connector_;
   curl_socket_t socket_ = CURL_SOCKET_BAD;  // connected, and not yet handed to libcurl
 
