@@ -51,6 +51,7 @@ void add_receipts(CLI::App& app, Commands& commands, const wasm::CompilerProgram
 void add_fl(CLI::App& app, Commands& commands);
 void add_open(CLI::App& app, Commands& commands);
 void add_tokens(CLI::App& app, Commands& commands);
+void add_webhooks(CLI::App& app, Commands& commands);
 void add_usage(CLI::App& app, Commands& commands);
 void add_top(CLI::App& app, Commands& commands);
 void add_backup(CLI::App& app, Commands& commands);

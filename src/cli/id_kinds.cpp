@@ -9,7 +9,7 @@ namespace vcp::cli {
 
 namespace {
 
-constexpr std::array<IdKind, 10> kKinds{{
+constexpr std::array<IdKind, 11> kKinds{{
     {"TASK", "/tasks", "task_id", "status"},
     {"TASK_OR_RUN", "/tasks", "task_id", "status", "SET"},
     {"SET", "/sets", "set_id", "status"},
@@ -20,6 +20,7 @@ constexpr std::array<IdKind, 10> kKinds{{
     {"JOB", "/fl/jobs", "job_id", "name"},
     {"TOKEN", "/tokens", "token_id", "name"},
     {"INVITATION", "/invitations", "invitation_id", "owner"},
+    {"WEBHOOK", "/webhooks", "webhook_id", "url"},
 }};
 
 }  // namespace

@@ -48,6 +48,7 @@ enum class Tag : std::uint8_t {
   blobs,
   proofs,
   training,
+  webhooks,
   nodes,
   log,
   tokens,

@@ -44,6 +44,7 @@ constexpr std::array kSections{
             "BN254, and programs for a zkVM."},
     Section{"Federated learning",
             "Models that many clients train together, each on its own local data."},
+    Section{"Webhooks", "Calls to your service when work ends, signed as Standard Webhooks."},
     Section{"Nodes",
             "The machines that run tasks, and the routes they call: heartbeats, leases, results."},
     Section{"Log", "The public transparency log of receipts, in the layout of C2SP tlog-tiles."},
