@@ -211,6 +211,25 @@ function asNewOwner(command) {
   return kNewName + token + command.replaceAll('"$AUTH"', '"Authorization: Bearer $TOKEN"');
 }
 
+// --- Webhooks
+
+const kWebhook = json({ url: "$RECEIVER" });
+const kNewWebhook = take("ID", "webhook_id", "webhooks", ...kWebhook);
+const kNewDelivery = kNewWebhook + take("DELIVERY", "delivery_id", "webhooks/$ID/ping", kPost);
+const kWebhookNote =
+  "Set RECEIVER to a URL of yours that the setting webhook_hosts allows. It works as a new owner, so that your own tasks cause no calls.";
+
+const kWebhookCommands = Object.entries({
+  post_webhooks: call("webhooks", ...kWebhook),
+  get_webhooks_id: kNewWebhook + call("webhooks/$ID"),
+  delete_webhooks_id: kNewWebhook + call("webhooks/$ID", kDelete),
+  post_webhooks_id_enable: kNewWebhook + call("webhooks/$ID/enable", kPost),
+  post_webhooks_id_ping: kNewWebhook + call("webhooks/$ID/ping", kPost),
+  get_webhooks_id_deliveries: kNewDelivery + call("webhooks/$ID/deliveries"),
+  post_webhooks_id_deliveries_delivery_retry:
+    kNewDelivery + call("webhooks/$ID/deliveries/$DELIVERY/retry", kPost),
+});
+
 // --- The examples, by operation id
 
 /** @type {Record<string, string>} */
@@ -367,6 +386,8 @@ const kCommands = {
       call("proofs/$PROOF"),
   ),
 
+  ...Object.fromEntries(kWebhookCommands.map(([id, command]) => [id, asNewOwner(command)])),
+
   post_fl_jobs: call("fl/jobs", ...json(kJob)),
   get_fl_jobs_id: kNewJob + call("fl/jobs/$ID"),
   delete_fl_jobs_id: kNewJob + call("fl/jobs/$ID", kDelete),
@@ -419,6 +440,7 @@ const kNotes = {
   "get_circuits_id_proving-key": kKeyNote,
   "put_circuits_id_witness-generator": kGeneratorNote,
   "get_circuits_id_witness-generator": kGeneratorNote,
+  ...Object.fromEntries(kWebhookCommands.map(([id]) => [id, kWebhookNote])),
   post_proofs_verify: kProofNote,
   post_proofs_verify_batch: kProofNote,
   get_proofs_id: `${kOfSnarkjs} \`verification_key.json\`, \`circuit.zkey\`, \`circuit.wasm\`, \`input.json\`. ${kAsNewOwner}`,

@@ -150,6 +150,7 @@ int main(int argc, char** argv) {
   vcp::cli::add_login(app, commands, settings);
   vcp::cli::add_open(app, commands);
   vcp::cli::add_tokens(app, commands);
+  vcp::cli::add_webhooks(app, commands);
   vcp::cli::add_usage(app, commands);
   vcp::cli::add_top(app, commands);
   vcp::cli::add_backup(app, commands);

@@ -17,6 +17,7 @@
 #include "daemon/new_log.hpp"
 #include "daemon/recheck.hpp"
 #include "daemon/settings.hpp"
+#include "daemon/signing_sender.hpp"
 #include "daemon/standby.hpp"
 #include "daemon/supervisor.hpp"
 #include "daemon/witnesses/witnesses.hpp"
@@ -34,6 +35,7 @@
 #include "vcp/store/content.hpp"
 #include "vcp/store/shared.hpp"
 #include "vcp/wasm/process_limits.hpp"
+#include "webhooks/outbox.hpp"
 
 namespace {
 
@@ -81,6 +83,7 @@ struct Configuration {
   vcp::http::ServerOptions server;
   vcp::server::Options coordinator;
   const daemon_::WitnessOptions& witnesses;
+  const vcp::client::GuardedHttp::Options& webhooks;
   const vcp::wasm::CompilerProgram& compiler_program;
   daemon_::Supervisor& supervisor;
   daemon_::AutoTls* auto_tls;  ///< null without that setting
@@ -146,6 +149,11 @@ Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::M
   VCP_TRY_ASSIGN(const auto witnesses,
                  daemon_::Witnesses::start(configuration.witnesses, coordinator->receipts(),
                                            [lead] { return lead == nullptr || lead->holds(); }));
+
+  std::optional<daemon_::SigningSender> webhook_sender;
+  if (!settings.webhook_hosts.empty()) {
+    coordinator->webhooks().attach(webhook_sender.emplace(configuration.webhooks, clock));
+  }
 
   daemon_::Lifecycle lifecycle(io, *coordinator, configuration.supervisor);
   const auto render_metrics = [&] {
@@ -247,10 +255,16 @@ Result<> move(const daemon_::Settings& settings) {
 
 /// Reads the certificates once at startup, so that a takeover cannot find their files in the middle
 /// of a renewal.
-Result<> load_certificates(vcp::http::ServerOptions& server, daemon_::WitnessOptions& witnesses) {
+Result<> load_certificates(const daemon_::Settings& settings, vcp::http::ServerOptions& server,
+                           daemon_::WitnessOptions& witnesses,
+                           vcp::client::GuardedHttp::Options& webhooks) {
   if (server.tls) {
     VCP_TRY_ASSIGN(auto certificate, vcp::http::Certificate::load(*server.tls));
     server.certificate = std::move(certificate);
+  }
+  if (!settings.webhook_hosts.empty()) {
+    const Result<> trusted = webhooks.trust(settings.ca_file);
+    if (!trusted) return vcp::fail(trusted.error().code, "ca_file: " + trusted.error().message);
   }
   return daemon_::open_witness_clients(witnesses);
 }
@@ -277,8 +291,10 @@ int main(int argc, char** argv) {
   if (!options) return report(options.error(), 2);
   auto witnesses = daemon_::witness_options(settings);
   if (!witnesses) return report(witnesses.error(), 2);
+  auto webhooks = daemon_::webhook_options(settings);
+  if (!webhooks) return report(webhooks.error(), 2);
   if (settings.check_config) {
-    const Result<> usable = load_certificates(*server_options, *witnesses);
+    const Result<> usable = load_certificates(settings, *server_options, *witnesses, *webhooks);
     if (!usable) return report(usable.error(), 2);
     const Result<> parsed = daemon_::is_shared(settings)
                                 ? vcp::store::SharedStore::check_url(settings.store)
@@ -309,7 +325,7 @@ int main(int argc, char** argv) {
     const auto moved = move(settings);
     return moved ? 0 : report(moved.error(), 1);
   }
-  const Result<> loaded = load_certificates(*server_options, *witnesses);
+  const Result<> loaded = load_certificates(settings, *server_options, *witnesses, *webhooks);
   if (!loaded) return report(loaded.error(), 1);
   std::unique_ptr<daemon_::AutoTls> auto_tls;
   if (settings.auto_tls) {
@@ -326,6 +342,7 @@ int main(int argc, char** argv) {
                            .server = *server_options,
                            .coordinator = *options,
                            .witnesses = *witnesses,
+                           .webhooks = *webhooks,
                            .compiler_program = compiler_program,
                            .supervisor = supervisor,
                            .auto_tls = auto_tls.get()});

@@ -339,9 +339,22 @@ void declare(CLI::App& app, Settings& s) {
   option("--witness-timeout-ms", s.witness_timeout_ms, "time limit for a request to a witness")
       ->check(CLI::Range(100, 600'000));
   option("--ca-file", s.ca_file,
-         "PEM file with additional certificate authorities to trust when connecting to witnesses");
+         "PEM file with additional certificate authorities to trust when connecting to witnesses "
+         "and webhooks");
   option("--allow-withdrawn-receipts", s.allow_withdrawn_receipts,
          "withdrawn zkVM releases whose receipts are still accepted, such as 'risc0 2.0'");
+
+  option("--webhook-hosts", s.webhook_hosts,
+         "hosts that webhooks may call: names, *.DOMAIN, * for all public hosts, addresses or "
+         "networks, each with an optional :PORT; without any, webhooks are off");
+  option("--webhook-timeout-ms", s.webhook_timeout_ms, "time limit for one call of a webhook")
+      ->check(CLI::Range(100, 600'000));
+  option("--webhook-retry-ms", s.webhook_retry_ms,
+         "delay before a failed call of a webhook is repeated; it doubles with each failure")
+      ->check(CLI::Range(1, 3'600'000));
+  option("--webhook-queue", s.webhook_queue,
+         "maximum number of pending deliveries for each webhook; further events are dropped")
+      ->check(CLI::Range(1, 1'000'000));
 
   option(
       "--node-programs", s.node_programs,
@@ -448,6 +461,8 @@ Result<server::Options> coordinator_options(const Settings& settings) {
   }
   if (settings.retain_ended_tasks > 0) options.keep_ended_tasks = settings.retain_ended_tasks;
   options.keep_events = settings.retain_events;
+  options.max_pending_deliveries = settings.webhook_queue;
+  options.webhook_retry_delay = Duration(settings.webhook_retry_ms);
   options.receipts.interval = Duration(settings.checkpoint_interval_ms);
   auto receipt_verifiers = zk::ReceiptVerifiers::make(settings.allow_withdrawn_receipts);
   if (!receipt_verifiers) {
@@ -481,6 +496,13 @@ Result<WitnessOptions> witness_options(const Settings& settings) {
     options.addresses.push_back(std::move(*address));
   }
   return options;
+}
+
+Result<client::GuardedHttp::Options> webhook_options(const Settings& settings) {
+  auto hosts = client::AllowedHosts::parse(settings.webhook_hosts);
+  if (!hosts) return fail(Code::invalid, "webhook_hosts: " + hosts.error().message);
+  return client::GuardedHttp::Options{.hosts = std::move(*hosts),
+                                      .timeout = Duration(settings.webhook_timeout_ms)};
 }
 
 AutoTlsOptions auto_tls_options(const Settings& settings) {

@@ -11,6 +11,7 @@
 #include "rest/api.hpp"
 #include "training/jobs.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/client/guarded_http.hpp"
 #include "vcp/http/server.hpp"
 
 namespace CLI {
@@ -92,6 +93,11 @@ struct Settings {
   std::string ca_file;
   std::vector<std::string> allow_withdrawn_receipts;  ///< zkVM releases, such as "risc0 2.0"
 
+  std::vector<std::string> webhook_hosts;  ///< if empty, webhooks are off
+  std::uint32_t webhook_timeout_ms = 15'000;
+  std::uint32_t webhook_retry_ms = 5'000;
+  std::uint32_t webhook_queue = 10'000;
+
   std::string node_programs;  ///< if empty, the folder of vcpd
 
   std::uint32_t local_slots = 0;
@@ -114,6 +120,7 @@ void declare(CLI::App& app, Settings& settings);
 [[nodiscard]] Result<http::ServerOptions> server_options(const Settings& settings);
 [[nodiscard]] Result<server::Options> coordinator_options(const Settings& settings);
 [[nodiscard]] Result<WitnessOptions> witness_options(const Settings& settings);
+[[nodiscard]] Result<client::GuardedHttp::Options> webhook_options(const Settings& settings);
 [[nodiscard]] AutoTlsOptions auto_tls_options(const Settings& settings);
 [[nodiscard]] server::FlOptions fl_options(const Settings& settings);
 [[nodiscard]] rest::Limits api_limits(const Settings& settings);

@@ -15,6 +15,7 @@
 #include "tasks/statistics.hpp"
 #include "tasks/verification.hpp"
 #include "tasks/watches.hpp"
+#include "webhooks/on_commit.hpp"
 
 namespace vcp::server {
 
@@ -32,6 +33,7 @@ struct Consumers {
       : responses(services, writer.queue(), writer.gate(), options.keep_responses),
         receipts(services.receipts, services.clock),
         history(services.views.history),
+        webhooks(services, writer.queue(), options),
         events(services.views.events, backend),
         views(services, writer.scheduler(), writer.gate()),
         statistics(services.views, writer.scheduler()),
@@ -47,6 +49,7 @@ struct Consumers {
   RecordWriter records;
   TaskIndexer indexes;
   HistoryRecorder history;
+  WebhookDispatcher webhooks;
   EventRecorder events;
   ViewPublisher views;
   TaskStatistics statistics;
@@ -59,7 +62,7 @@ struct Consumers {
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 15> in_order = {
+  const std::array<Consumer*, 16> in_order = {
       &responses,
       &silent_nodes,
       // Before the records and the views, because it completes the tasks: a task names its receipt,
@@ -69,6 +72,9 @@ struct Consumers {
       &records,
       &indexes,
       &history,
+      // Before the events, which take what was announced. Before the views, from which it learns
+      // whether a set had already ended.
+      &webhooks,
       // Before polls and watches, so that an event is visible before its task's waiters resume.
       &events,
       // Before all consumers that read the views, on the writer or on a pool.

@@ -118,6 +118,7 @@ class Coordinator {
   [[nodiscard]] ReceiptLog& receipts() { return services_.receipts; }
   [[nodiscard]] Contents& contents() { return services_.contents; }
   [[nodiscard]] ProofVerifier& proofs() { return services_.proofs; }
+  [[nodiscard]] WebhookOutbox& webhooks() { return *services_.webhooks; }
   [[nodiscard]] Pools& pools() { return services_.pools; }
   [[nodiscard]] const Clock& clock() const { return services_.clock; }
   [[nodiscard]] Random& random() { return services_.random; }

@@ -34,6 +34,8 @@ struct Options {
   std::optional<std::uint64_t> keep_ended_tasks = {};  ///< unset: no limit
   std::optional<Duration> keep_unused_blobs_for = {};  ///< unset: forever
   std::size_t keep_events = 100'000;
+  std::size_t max_pending_deliveries = 10'000;  ///< for each webhook; at least 1
+  Duration webhook_retry_delay{5'000};          ///< after a delivery's first failure
   std::size_t pool_threads = 2;
   std::size_t max_pool_queue = 1'000;
   Duration keep_responses{24 * 60 * 60 * 1000};  ///< for requests with an Idempotency-Key

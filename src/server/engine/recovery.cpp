@@ -5,6 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "records/read_table.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/try.hpp"
 
@@ -18,35 +19,6 @@ constexpr std::size_t kLongDescription = 4'096;
 
 constexpr std::string_view kEpochKey = "epoch";
 constexpr std::string_view kEndedKey = "ended";
-
-template <class T>
-void add(std::vector<T>& records, T record) {
-  records.push_back(std::move(record));
-}
-template <class T>
-void add(std::vector<std::shared_ptr<T>>& records, T record) {
-  records.push_back(std::make_shared<T>(std::move(record)));
-}
-
-/// Appends the records of a table to `records`: all of them, or those with keys in [first, last).
-/// Fails at the first damaged record.
-template <class T, class Records>
-Result<> read_table(const store::Backend& backend, Table table,
-                    Result<T> (*decode)(std::string_view), Records& records,
-                    std::string_view first = "", std::string_view last = "") {
-  Result<> damage;
-  const auto visit = [&](std::string_view, std::string_view bytes) {
-    Result<T> record = decode(bytes);
-    if (record) {
-      add(records, std::move(*record));
-    } else {
-      damage = std::unexpected(record.error());
-    }
-    return record.has_value();
-  };
-  const Result<> scanned = backend.scan(table, first, last, store::Order::ascending, visit);
-  return scanned ? damage : scanned;
-}
 
 Result<> read_counters(const store::Backend& backend, RecoveredState& stored) {
   VCP_TRY_ASSIGN(stored.last_epoch, stored_epoch(backend));

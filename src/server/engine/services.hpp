@@ -30,6 +30,7 @@
 namespace vcp::server {
 
 class FlJobs;
+class WebhookOutbox;
 
 struct Statistics {
   scheduler::Counts active;
@@ -105,6 +106,7 @@ struct Services {
   ReceiptLog receipts;
   ProofVerifier proofs;
   FlJobs* fl_jobs = nullptr;
+  WebhookOutbox* webhooks = nullptr;  ///< set by its consumer, before any command runs
 
   /// Queues a pool job that removes the content if it is unused.
   void remove_later(const Digest& digest) {

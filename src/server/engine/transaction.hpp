@@ -50,6 +50,13 @@ class Transaction {
     return *services_.fl_jobs;
   }
 
+  [[nodiscard]] WebhookOutbox& webhooks() const { return *services_.webhooks; }
+
+  template <class Id>
+  [[nodiscard]] Id next_id() {
+    return ids_.next<Id>(now);
+  }
+
   /// These look up a token or a module in the views. The last hit is cached to avoid locking, since
   /// a cycle often handles many similar submissions.
   [[nodiscard]] Result<> check_token(const std::optional<TokenId>& id);  ///< passes if unset

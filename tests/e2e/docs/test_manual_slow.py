@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """The pages of the manual whose examples need an interpreter, snarkjs, pip or a C++ compiler."""
 
+import socket
 import sys
 
+import httpx
 import pytest
 
 from harness import models
+from harness.fakes.receiver import packages_of_the_service
 from harness.tools.interpreters import javascript_interpreter, python_interpreter
 from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
 from harness.tools.snarkjs import powers_of_tau, snarkjs_program
+from harness.wait import eventually
 from manual import contents
 from manual.pages import ROOT
 from manual.reader import FILES, TABLE, Reader
@@ -108,6 +112,36 @@ def test_circuits(reader):
     reader.add_to_path(snarkjs_program().parent)
     reader.has("powers.ptau", powers_of_tau())
     reader.follow("docs/guides/circuits.md")
+
+
+def test_webhooks_and_the_example_service(programs, start_daemon, start_node, tmp_path):
+    assert len((ROOT / "examples/service/service.py").read_text().splitlines()) < 50
+    packages = packages_of_the_service()
+    # Binding without listening reserves the port, and lets the service bind it too.
+    with socket.socket() as reserved:
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        port = reserved.getsockname()[1]
+        daemon = start_daemon(env={"VCP_WEBHOOK_HOSTS": f"127.0.0.1:{port}"})
+        reader = Reader(programs, daemon, start_node, tmp_path)
+        reader.env |= {"PYTHONPATH": str(packages), "no_proxy": "*"}
+        reader.replacements["9000"] = str(port)
+
+        def refuses_an_unsigned_call():
+            try:
+                response = httpx.post(f"http://127.0.0.1:{port}/webhook", trust_env=False)
+            except httpx.TransportError:
+                return False
+            return response.status_code == 401
+
+        def wait_as_a_person_would(block):
+            if block.marker == "keeps running":
+                eventually(refuses_an_unsigned_call, "the service", 120, 0.2)
+            elif block.text.startswith("RESULT="):
+                eventually(lambda: daemon.admin.get("webhooks").json()["items"][0]["delivered"],
+                           "the call", 120, 0.1)
+
+        reader.follow("docs/guides/webhooks.md", after_block=wait_as_a_person_would)
 
 
 def test_the_libraries(reader):

@@ -15,6 +15,7 @@ import pytest
 from harness import modules, tasks, zk
 from harness.authority import with_auto_tls
 from harness.expect import ok
+from harness.fakes.receiver import Receiver
 from harness.models import Job, model
 from harness.programs import Daemon, NodeAgent
 from harness.tools.browser import Page, start_browser
@@ -168,7 +169,13 @@ def files(programs, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def mesh(server, real_node, programs, tmp_path_factory):
+def receiver():
+    with Receiver() as listening:
+        yield listening
+
+
+@pytest.fixture(scope="module")
+def mesh(server, real_node, receiver, programs, tmp_path_factory):
     """A coordinator with a node. It is restored from a backup, so it also has an ended log."""
     place = tmp_path_factory.mktemp("restored")
     task = tasks.completed(server.admin, modules.echo())
@@ -178,7 +185,7 @@ def mesh(server, real_node, programs, tmp_path_factory):
             "backup", place / "backup.tar", env=programs.environment())
     (place / "data").mkdir(mode=0o700)
     succeed("tar", "-xf", place / "backup.tar", "-C", place / "data")
-    restored = Daemon(programs, place).start(TIMEOUT)
+    restored = Daemon(programs, place, args=["--webhook-hosts", "127.0.0.1"]).start(TIMEOUT)
     node = NodeAgent(programs, place / "node", restored, node_id="worker").start(TIMEOUT)
     yield restored
     programs.end(node)
@@ -202,8 +209,9 @@ def page(mesh):
 
 
 @pytest.fixture(scope="module")
-def reader(page, mesh, files, tmp_path_factory):
-    return Reader(page[0], mesh.admin_token, files, tmp_path_factory.mktemp("home"))
+def reader(page, mesh, files, receiver, tmp_path_factory):
+    sign_in = f"{page[0]}\nRECEIVER={receiver.url}"
+    return Reader(sign_in, mesh.admin_token, files, tmp_path_factory.mktemp("home"))
 
 
 @pytest.fixture(scope="module")

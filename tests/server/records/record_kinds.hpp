@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "random_records.hpp"
+#include "webhooks/records.hpp"
 
 /// Lists every kind of stored record, with functions to generate and to read each kind.
 namespace vcp::server {
@@ -90,10 +91,20 @@ struct FlEvaluationRecords {
   static auto make(RandomRecords& records) { return records.make<FlEvaluation>(); }
   static auto decode(std::string_view bytes) { return decode_fl_evaluation(bytes); }
 };
+struct WebhookRecords {
+  static constexpr const char* kName = "webhook";
+  static auto make(RandomRecords& records) { return records.make<Webhook>(); }
+  static auto decode(std::string_view bytes) { return decode_webhook(bytes); }
+};
+struct DeliveryRecords {
+  static constexpr const char* kName = "delivery";
+  static auto make(RandomRecords& records) { return records.make<Delivery>(); }
+  static auto decode(std::string_view bytes) { return decode_delivery(bytes); }
+};
 
-using RecordKinds =
-    testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits, Answers,
-                   ContentRecords, Counts, EventLists, FlJobRecords, FlUpdateRecords,
-                   FlRoundRecords, FlSiteRecords, FlEvaluationRecords>;
+using RecordKinds = testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits,
+                                   Answers, ContentRecords, Counts, EventLists, FlJobRecords,
+                                   FlUpdateRecords, FlRoundRecords, FlSiteRecords,
+                                   FlEvaluationRecords, WebhookRecords, DeliveryRecords>;
 
 }  // namespace vcp::server

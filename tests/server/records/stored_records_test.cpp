@@ -71,6 +71,10 @@ template <class Kind>
 constexpr int kFirstVersion = 1;
 template <>
 constexpr int kFirstVersion<SetRecords> = 2;
+template <>
+constexpr int kFirstVersion<WebhookRecords> = 5;
+template <>
+constexpr int kFirstVersion<DeliveryRecords> = 5;
 
 template <class Kind>
 class OldRecords : public testing::Test {};

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <array>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "command.hpp"
+#include "json/responses.hpp"
+#include "output/print.hpp"
+#include "vcp/client/url.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+struct WebhookArguments {
+  std::string id;
+  std::string delivery;
+  std::string url;
+  std::string name;
+  std::vector<std::string> events;
+  std::vector<std::string> tags;
+  bool set_tasks = false;
+  std::string status;
+  ListArguments list;
+  bool json = false;
+
+  [[nodiscard]] std::string path() const { return "/webhooks/" + client::percent_encode(id); }
+};
+
+std::string as_attempt_count(const Json& attempts) { return std::to_string(attempts.size()); }
+
+std::string as_last_error(const Json& attempts) {
+  return attempts.is_array() && !attempts.empty() ? cell(attempts.back(), "/error") : "";
+}
+
+constexpr auto kWebhookColumns = std::to_array<Column>({
+    {"ID", "/webhook_id"},
+    {"OWNER", "/owner"},
+    {"STATUS", "/status"},
+    {"PENDING", "/pending"},
+    {"FAILED", "/failed"},
+    {"DROPPED", "/dropped"},
+    {"URL", "/url"},
+});
+
+constexpr auto kDeliveryColumns = std::to_array<Column>({
+    {"ID", "/delivery_id"},
+    {"TYPE", "/type"},
+    {"STATUS", "/status"},
+    {"AGE", "/created_at", as_age},
+    {"ATTEMPTS", "/attempts", as_attempt_count},
+    {"ERROR", "/attempts", as_last_error},
+});
+
+Result<Exit> create_webhook(Session& session, const WebhookArguments& arguments) {
+  Json body{{"url", arguments.url}, {"name", arguments.name}, {"set_tasks", arguments.set_tasks}};
+  if (!arguments.events.empty()) body["events"] = arguments.events;
+  for (const std::string& tag : arguments.tags) {
+    const std::size_t equals = tag.find('=');
+    if (equals == std::string::npos) return usage_error("--tag: '" + tag + "' is not K=V");
+    const std::string key = tag.substr(0, equals);
+    if (body["tags"].contains(key)) return usage_error("--tag: '" + key + "' is given twice");
+    body["tags"][key] = tag.substr(equals + 1);
+  }
+  const auto webhook = session.post("/webhooks", to_text(body), "application/json");
+  auto printed = print_member(webhook, "secret", arguments.json);
+  if (printed || !webhook) return printed;
+  // Nobody could verify the calls without the secret.
+  const auto id = string_member(webhook, "webhook_id");
+  const bool deleted = id && session.remove("/webhooks/" + *id);
+  if (deleted) printed.error().message += "; the new webhook has been deleted";
+  return printed;
+}
+
+Result<Exit> show_webhook(Session& session, const WebhookArguments& arguments) {
+  return print_object(session.get(arguments.path()), arguments.json);
+}
+
+Result<Exit> delete_webhook(Session& session, const WebhookArguments& arguments) {
+  return to_exit(session.remove(arguments.path()));
+}
+
+Result<Exit> enable_webhook(Session& session, const WebhookArguments& arguments) {
+  return print_member(session.post(arguments.path() + "/enable", "", ""), "status", false);
+}
+
+Result<Exit> ping_webhook(Session& session, const WebhookArguments& arguments) {
+  return print_member(session.post(arguments.path() + "/ping", "", ""), "delivery_id", false);
+}
+
+Result<Exit> list_deliveries(Session& session, const WebhookArguments& arguments) {
+  const std::string query = arguments.status.empty() ? "" : "?status=" + arguments.status;
+  return print_list(session, arguments.path() + "/deliveries" + query, arguments.list,
+                    kDeliveryColumns);
+}
+
+Result<Exit> retry_delivery(Session& session, const WebhookArguments& arguments) {
+  const std::string target =
+      arguments.path() + "/deliveries/" + client::percent_encode(arguments.delivery) + "/retry";
+  return print_member(session.post(target, "", ""), "status", false);
+}
+
+void declare_new_webhook(CLI::App& verb, WebhookArguments& arguments) {
+  verb.add_option("url", arguments.url, "the URL to post events to")->required();
+  verb.add_option("--name", arguments.name, "a name that says what the webhook is for");
+  verb.add_option("--event", arguments.events,
+                  "send only this type of event, such as task.failed; can be repeated")
+      ->allow_extra_args(false);
+  verb.add_option("--tag", arguments.tags,
+                  "send events only for tasks with this tag, as K=V; can be repeated")
+      ->allow_extra_args(false);
+  verb.add_flag("--set-tasks", arguments.set_tasks, "also send an event for each task of a set");
+  verb.add_flag("--json", arguments.json, "print JSON");
+}
+
+}  // namespace
+
+void add_webhooks(CLI::App& app, Commands& commands) {
+  CLI::App* group =
+      app.add_subcommand("webhooks", "Have a URL called when tasks, sets or learning jobs end");
+  auto arguments = std::make_shared<WebhookArguments>();
+  using Run = Result<Exit> (*)(Session&, const WebhookArguments&);
+  const auto add_verb = [&](const char* name, const char* help, Run function) {
+    CLI::App* verb = group->add_subcommand(name, help);
+    commands.push_back({verb, [=](Session& s) { return function(s, *arguments); }});
+    return verb;
+  };
+  const auto add_verb_with_id = [&](const char* name, const char* help, Run function) {
+    CLI::App* verb = add_verb(name, help, function);
+    verb->add_option("id", arguments->id, "the webhook's id")->type_name("WEBHOOK")->required();
+    return verb;
+  };
+
+  CLI::App* create_app = add_verb(
+      "create", "Create a webhook and print its secret; it cannot be shown again", create_webhook);
+  declare_new_webhook(*create_app, *arguments);
+  add_verb_with_id("show", "Show a webhook and its last attempt", show_webhook)
+      ->add_flag("--json", arguments->json, "print JSON");
+  add_verb_with_id("ping", "Send a test event, and print the id of its delivery", ping_webhook);
+  CLI::App* deliveries =
+      add_verb_with_id("deliveries", "List pending and recent deliveries", list_deliveries);
+  deliveries->add_option("--status", arguments->status, "list only deliveries with this status")
+      ->check(CLI::IsMember({"pending", "delivered", "failed"}));
+  declare_list(*deliveries, arguments->list);
+  add_verb_with_id("retry", "Send a delivery again now", retry_delivery)
+      ->add_option("delivery", arguments->delivery, "the delivery's whole id")
+      ->required();
+  add_verb_with_id("enable", "Enable a webhook for as long as your token is valid", enable_webhook);
+  add_verb_with_id("rm", "Delete a webhook with its deliveries", delete_webhook);
+  add_list(
+      *group, "List webhooks, without their secrets", commands,
+      [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
+      [arguments](Session& s) {
+        return print_list(s, "/webhooks", arguments->list, kWebhookColumns);
+      });
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <shared_mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "records.hpp"
+#include "vcp/store/backend.hpp"
+
+namespace vcp::server {
+
+using WebhookPtr = std::shared_ptr<const Webhook>;
+using DeliveryPtr = std::shared_ptr<const Delivery>;
+
+/// All webhooks and their deliveries, in memory and in the store. Any thread may read them.
+class WebhookRegistry {
+ public:
+  [[nodiscard]] WebhookPtr find(const WebhookId& id) const;
+  [[nodiscard]] DeliveryPtr find(const WebhookId& webhook, const DeliveryId& id) const;
+
+  /// Returns up to `limit` webhooks after `after`, oldest first, optionally of one owner.
+  [[nodiscard]] std::vector<WebhookPtr> list(const std::optional<std::string>& owner,
+                                             const WebhookId& after = {},
+                                             std::size_t limit = SIZE_MAX) const;
+
+  /// Returns up to `limit` deliveries before `before`, newest first, optionally of one status.
+  [[nodiscard]] std::vector<DeliveryPtr> deliveries(const WebhookId& webhook,
+                                                    std::optional<DeliveryStatus> status,
+                                                    const std::optional<DeliveryId>& before = {},
+                                                    std::size_t limit = SIZE_MAX) const;
+
+  [[nodiscard]] std::size_t count(const WebhookId& webhook, DeliveryStatus status) const;
+
+  // --- Only the writer may call the following methods.
+
+  [[nodiscard]] bool empty() const { return entries_.empty(); }
+
+  /// Replaces everything with the stored records.
+  [[nodiscard]] Result<> load(const store::Backend& backend);
+
+  WebhookPtr put(store::Batch& batch, Webhook webhook);
+  DeliveryPtr put(store::Batch& batch, Delivery delivery);  ///< its webhook must exist
+
+  /// Deletes all but the newest `keep` deliveries of one status.
+  void trim(store::Batch& batch, const WebhookId& webhook, DeliveryStatus status, std::size_t keep);
+
+  /// Deletes a webhook with its deliveries.
+  void erase(store::Batch& batch, const WebhookId& id);
+
+ private:
+  struct Entry {
+    WebhookPtr webhook;
+    std::array<std::map<DeliveryId, DeliveryPtr>, 3> by_status;
+  };
+
+  WebhookPtr insert(Webhook webhook);
+  DeliveryPtr insert(Delivery delivery);
+
+  mutable std::shared_mutex mutex_;
+  std::map<WebhookId, Entry> entries_;
+  std::set<std::pair<std::string, WebhookId>> by_owner_;
+};
+
+}  // namespace vcp::server

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "schedule.hpp"
+
+namespace vcp::server {
+
+void DeliverySchedule::add(const WebhookId& webhook, const DeliveryId& id, Time due) {
+  Queue& queue = queues_[webhook];
+  if (queue.in_progress.contains(id)) return;
+  queue.waiting.put(id, due);
+  resume(webhook);
+}
+
+std::optional<std::pair<WebhookId, DeliveryId>> DeliverySchedule::take(
+    Time now, const std::function<bool(const WebhookId&)>& is_enabled) {
+  while (!turns_.empty() && turns_.front().first <= now) {
+    const WebhookId webhook = turns_.front().second;
+    turns_.erase(webhook);
+    Queue& queue = queues_.at(webhook);
+    // A webhook that may not call has a call in progress, whose end gives it another turn.
+    if (!may_call(queue) || !is_enabled(webhook)) continue;
+    const DeliveryId id = queue.waiting.front().second;
+    queue.waiting.erase(id);
+    queue.in_progress.insert(id);
+    ++in_progress_;
+    resume(webhook);
+    return std::pair(webhook, id);
+  }
+  return std::nullopt;
+}
+
+void DeliverySchedule::finish(const WebhookId& webhook, const DeliveryId& id) {
+  --in_progress_;
+  const auto queue = queues_.find(webhook);
+  if (queue == queues_.end()) return;
+  queue->second.in_progress.erase(id);
+  resume(webhook);
+}
+
+void DeliverySchedule::resume(const WebhookId& webhook) {
+  const Queue& queue = queues_[webhook];
+  if (!queue.waiting.empty() && may_call(queue)) turns_.put(webhook, queue.waiting.front().first);
+}
+
+void DeliverySchedule::erase(const WebhookId& webhook) {
+  turns_.erase(webhook);
+  queues_.erase(webhook);
+}
+
+bool DeliverySchedule::may_call(const Queue& queue) const {
+  return queue.in_progress.empty() ||
+         (queue.in_progress.size() < kMaxCallsPerWebhook && in_progress_ < kMaxSharedWebhookCalls);
+}
+
+}  // namespace vcp::server
