@@ -17,7 +17,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   http::Request request;
   request.query = text;
-  const rest::QueryRules rules{.known = {"status", "tag", "updated_after", "name_contains"}, .repeatable = "tag"};
+  const rest::QueryRules rules{.known = {"status", "tag", "updated_after", "name_contains"},
+                               .repeatable = "tag"};
   const auto filter = rest::task_filter_of(rest::Query(request, rules));
   if (!filter && filter.error().code != Code::invalid) std::abort();
 
@@ -25,6 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   rest::mark_as_attachment(response, text);
   const std::string_view header = response.headers.front().second;
   const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
-  if (!std::ranges::all_of(header, is_printable) || std::ranges::count(header, '"') > 2) std::abort();
+  if (!std::ranges::all_of(header, is_printable) || std::ranges::count(header, '"') > 2)
+    std::abort();
   return 0;
 }

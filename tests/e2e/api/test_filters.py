@@ -69,6 +69,14 @@ def test_tasks_by_owner_name_and_place_in_a_set(server: Daemon, client: Client) 
     problem(client.get("tasks?owner=default"), 403)
 
 
+def test_deletion_takes_the_same_filters(client: Client) -> None:
+    kept = cancel(client, park(client, name="final"))["task_id"]
+    cancel(client, park(client, name="First draft"))
+    assert ok(client.post("tasks/delete?node_id=garage"))["deleted"] == 0
+    assert ok(client.post("tasks/delete?name_contains=draft"))["deleted"] == 1
+    assert first_page(client, "tasks") == [kept]
+
+
 def test_sets_by_status_and_time_of_change(client: Client) -> None:
     cancelled, *running = (new_set(client, 1) for _ in range(4))
     changed_at = ok(client.post(f"sets/{cancelled}/cancel"))["updated_at"]

@@ -5,7 +5,7 @@ import hashlib
 import hmac
 import subprocess
 from collections.abc import Callable
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
@@ -122,7 +122,7 @@ def test_a_link_expires(server: Daemon, client: Client, task: str) -> None:
 
 
 def test_a_link_dies_with_its_token(server: Daemon, client: Client, task: str) -> None:
-    soon = (datetime.now(timezone.utc) + timedelta(minutes=30)).isoformat()
+    soon = (datetime.now(UTC) + timedelta(minutes=30)).isoformat()
     made = ok(client.post("tokens", json={"role": "reader", "expires_at": soon}), 201)
     link = ok(server.client(made["token"]).post(f"tasks/{task}/links", json={}))
     assert link["expires_at"] == made["expires_at"]

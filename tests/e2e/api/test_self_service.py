@@ -58,6 +58,8 @@ def test_a_submitter_lists_and_revokes_only_its_descendants(server: Daemon, clie
     new_secret(client)
     listed = [each["token_id"] for each in client.items("tokens", 1)]
     assert listed == [id_of(child), id_of(sibling), id_of(grandchild)]
+    [reader] = client.items("tokens?role=reader,admin", 1)
+    assert reader["token_id"] == id_of(grandchild)
     assert sibling.items("tokens") == []
     for other in (client, child, sibling, server.admin):
         problem(child.delete(f"tokens/{id_of(other)}"), 404)

@@ -221,8 +221,7 @@ TEST(Schemas, SubmissionParserKnowsEveryLimit) {
 TEST(Schemas, SubmissionRequiresWhatItsParserMisses) {
   const ParsedJson schema = schema_named("TaskSubmission");
   EXPECT_FALSE(schema.at({"required"}));
-  EXPECT_THAT(missing_members(parse_submission_text("{}")),
-              UnorderedElementsAre("/module_id"));
+  EXPECT_THAT(missing_members(parse_submission_text("{}")), UnorderedElementsAre("/module_id"));
 }
 
 TEST(Schemas, RequirementsRequireWhatTheirParserMisses) {

@@ -296,9 +296,13 @@ TEST_F(SummarisedTasks, OneCallReachesAMatchBehindManyOtherTasks) {
   complete(1, 11'000);
   summarise();
   const std::vector<TaskFilter> filters{{.status = TaskStatus::cancelled},
-      {.owner = "ann", .status = TaskStatus::cancelled}, {.type = spec.type}, {.module = spec.module},
-      {.created_before = Time(Duration(1))}, {.updated_after = Time(Duration(49'999))},
-      {.node = "garage"}, {.name_contains = "T FI"}};
+                                        {.owner = "ann", .status = TaskStatus::cancelled},
+                                        {.type = spec.type},
+                                        {.module = spec.module},
+                                        {.created_before = Time(Duration(1))},
+                                        {.updated_after = Time(Duration(49'999))},
+                                        {.node = "garage"},
+                                        {.name_contains = "T FI"}};
   for (const TaskFilter& filter : filters) {
     const TaskPage page = list(filter);
     EXPECT_THAT(numbers(page.tasks), ElementsAre(0));
@@ -315,7 +319,8 @@ TEST_F(SummarisedTasks, PagesLoseNothingAtTheEdgesOfZones) {
   }
   complete(begin, begin + 10);
   ASSERT_EQ(summarise(), 5U);
-  EXPECT_THAT(walk({.status = TaskStatus::failed}, 1), ElementsAre(5'120, 3'072, 3'071, 2'048, 1'023));
+  EXPECT_THAT(walk({.status = TaskStatus::failed}, 1),
+              ElementsAre(5'120, 3'072, 3'071, 2'048, 1'023));
 }
 
 TEST_F(SummarisedTasks, ATaskThatEndsAfterItsZoneWasSummarisedIsFound) {

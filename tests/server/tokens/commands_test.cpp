@@ -26,7 +26,9 @@ TEST_F(TokenCommands, AFamilyIsLimitedUntilItsTokensExpire) {
   const TokenId parent = await(coordinator_->send(child)).value().id;
   change([&](Transaction& transaction) {
     for (std::size_t i = 1; i < kMaxDescendants; ++i) {
-      transaction.put_token({.id = transaction.next_token_id(), .expires_at = transaction.now + Duration(1'000), .parent = root});
+      transaction.put_token({.id = transaction.next_token_id(),
+                             .expires_at = transaction.now + Duration(1'000),
+                             .parent = root});
     }
   });
   const CreateToken grandchild{{.role = "reader", .parent = parent}};
@@ -38,7 +40,10 @@ TEST_F(TokenCommands, AFamilyIsLimitedUntilItsTokensExpire) {
 
 TEST_F(TokenCommands, AnExpiredSignInLinkGivesNoSession) {
   const TokenId root = await(coordinator_->send(CreateToken{{.role = "admin"}})).value().id;
-  const CreateToken link{{.secret = sha256("link"), .role = std::string(kSignInRole), .expires_at = clock_.now() + Duration(1'000), .parent = root}};
+  const CreateToken link{{.secret = sha256("link"),
+                          .role = std::string(kSignInRole),
+                          .expires_at = clock_.now() + Duration(1'000),
+                          .parent = root}};
   ASSERT_TRUE(await(coordinator_->send(link)).has_value());
   clock_.pass(Duration(1'000));
   const SignIn command{.link = sha256("link"), .secret = sha256("session")};

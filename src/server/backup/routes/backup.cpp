@@ -3,9 +3,9 @@
 
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/logging.hpp"
-#include "rest/responses.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {

@@ -112,8 +112,9 @@ Async<Handled> delete_task(State& api, http::Request& request) {
 
 Async<Handled> delete_tasks(State& api, http::Request& request, Query query) {
   const std::initializer_list<std::string_view> filters{
-      kTaskStatus.name, kTaskType.name,     kTaskModule.name,   kTaskName.name,
-      kTaskTag.name,    kCreatedAfter.name, kCreatedBefore.name};
+      kTaskStatus.name,   kTaskType.name,     kTaskModule.name,    kTaskName.name,
+      kTaskTag.name,      kCreatedAfter.name, kCreatedBefore.name, kTaskNode.name,
+      kNameContains.name, kUpdatedAfter.name, kUpdatedBefore.name};
   VCP_CO_TRY_ASSIGN(auto scope, deletion_scope(request, query, filters));
   VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
   VCP_CO_TRY_ASSIGN(
@@ -145,7 +146,8 @@ void add_task_deletion_endpoints(Endpoints& endpoints) {
        .detail = "Deletes one owner's tasks that match all filters; without a filter it needs "
                  "`all=true`. Tasks that cannot be deleted are kept and counted.",
        .parameters = {kDeleteAll, kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag,
-                      kCreatedAfter, kCreatedBefore, kEndedBefore, kDeletionOwner},
+                      kCreatedAfter, kCreatedBefore, kEndedBefore, kDeletionOwner, kTaskNode,
+                      kNameContains, kUpdatedAfter, kUpdatedBefore},
        .body = Body::ignored(),
        .success = {.schema = "DeletedTasks"},
        .handler = delete_tasks});

@@ -39,7 +39,7 @@ constexpr std::string_view kSets = "/api/v1/sets/";
 
 constexpr Parameter kSetWait{"wait", param::Seconds{.greatest = 3'600},
                              "How many seconds to wait for the set to end."};
-constexpr Parameter kSetStatus{"status", StatusList<model::SetStatus>{},
+constexpr Parameter kSetStatus{"status", param::Choices<model::SetStatus>{},
                                "Only sets in one of these states, separated by commas."};
 constexpr Parameter kWithOutputs{"outputs", param::Flag{.fallback = true},
                                  "Whether to include each task's output, log and list of files."};

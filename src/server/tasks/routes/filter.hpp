@@ -2,10 +2,10 @@
 // The query parameters that select tasks.
 #pragma once
 
-#include <string>
 #include <string_view>
 #include <vector>
 
+#include "rest/choices.hpp"
 #include "rest/parameter.hpp"
 #include "tasks/task_store.hpp"
 
@@ -15,40 +15,6 @@ namespace vcp::rest {
 struct TaskIdList {
   [[nodiscard]] static Parsed<std::vector<TaskId>> parse(std::string_view text);
   [[nodiscard]] static Schema schema() { return Schema::string(); }
-};
-
-/// One or more statuses, separated by commas.
-template <class Status>
-struct StatusList {
-  [[nodiscard]] static Parsed<server::EnumSet<Status>> parse(std::string_view text) {
-    server::EnumSet<Status> statuses;
-    while (true) {
-      const std::size_t comma = text.find(',');
-      const Parsed<Status> status = param::Choice<Status>{}.parse(text.substr(0, comma));
-      if (!status) {
-        return std::unexpected("must be one or more of " + names(", ") + ", separated by commas");
-      }
-      statuses.add(*status);
-      if (comma == std::string_view::npos) return statuses;
-      text.remove_prefix(comma + 1);
-    }
-  }
-
-  [[nodiscard]] static Schema schema() {
-    const std::string any = names("|");
-    return Schema::string()
-        .pattern("^(" + any + ")(,(" + any + "))*$")
-        .example(R"("failed,cancelled")");
-  }
-
-  [[nodiscard]] static std::string names(std::string_view separator) {
-    std::string all;
-    for (const std::string_view name : names_of(Status{})) {
-      if (!all.empty()) all += separator;
-      all += name;
-    }
-    return all;
-  }
 };
 
 /// A tag as KEY=VALUE.
@@ -65,7 +31,7 @@ inline constexpr Parameter kTaskIds{"ids", TaskIdList{},
                                     "Up to 200 task ids, separated by commas. Unknown ones are "
                                     "left out. Only `cursor` and `limit` can be combined with "
                                     "this; without `limit`, a page holds as many as fit."};
-inline constexpr Parameter kTaskStatus{"status", StatusList<model::TaskStatus>{},
+inline constexpr Parameter kTaskStatus{"status", param::Choices<model::TaskStatus>{},
                                        "Only tasks in one of these states, separated by commas."};
 inline constexpr Parameter kTaskType{"task_type", param::Choice<model::TaskType>{"TaskType"},
                                      "Only tasks of this type."};

@@ -5,6 +5,7 @@
 
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/choices.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -30,6 +31,8 @@ namespace {
 using TokenPtr = server::TokenRegistry::Ptr;
 
 constexpr Parameter kTokenId{"id", param::Id<TokenId>{}, "The token's id."};
+constexpr Parameter kListedRoles{"role", param::Choices<Role>{},
+                                 "Only tokens with one of these roles, separated by commas."};
 
 /// A token as it appears in responses.
 struct TokenResponse {
@@ -114,10 +117,12 @@ Token read_token(Fields& fields, State& api, const http::Principal& maker) {
   return token;
 }
 
+Role role_of(const Token& token) { return http::parse_role(token.role).value_or(Role::none); }
+
 Result<> check_may_create(const http::Principal& maker, const Token& token) {
   if (maker.role == Role::admin) return {};
   constexpr Roles kAllowed{Role::submitter, Role::reader, Role::fl_client};
-  if (!kAllowed.contains(http::parse_role(token.role).value_or(Role::none))) {
+  if (!kAllowed.contains(role_of(token))) {
     return fail(Code::forbidden,
                 "submitters can only create submitter, reader and fl_client tokens");
   }
@@ -169,6 +174,7 @@ Async<Handled> post_token(State& api, http::Request& request) {
 Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
 
+  VCP_CO_TRY_ASSIGN(const auto roles, query.get(kListedRoles));
   const std::vector<TokenPtr> tokens = managed_tokens(api, request.principal);
   VCP_CO_TRY(co_await api.coordinator().durable_now());
   std::string items;
@@ -179,6 +185,7 @@ Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
   std::size_t count = 0;
   for (const TokenPtr& token : tokens) {
     if (asked.cursor && token->id.view() <= std::string_view(*asked.cursor)) continue;
+    if (roles && !roles->contains(role_of(*token))) continue;
     if (count == asked.limit) {
       next = last;
       break;
@@ -246,7 +253,7 @@ void add_token_endpoints(Endpoints& endpoints) {
                  .roles = kSubmitters,
                  .summary = "List tokens, without their secrets",
                  .detail = "A submitter sees only the tokens that descend from its own.",
-                 .parameters = {kLimit, kCursor},
+                 .parameters = {kLimit, kCursor, kListedRoles},
                  .success = {.schema = "TokenList", .paged = true},
                  .handler = list_tokens});
   endpoints.add({.method = Method::del,

@@ -213,15 +213,15 @@ TEST_P(SubmissionTime, OutOfItsRangeIsRefused) {
   EXPECT_THAT(wrong(with_requirements(GetParam().members)), ElementsAre(GetParam().pointer));
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    , SubmissionTime,
-    testing::Values(
-        Case{R"({"min_nodes": 0, "max_execution_time_sec": 1})", "/requirements/min_nodes"},
-        Case{R"({"min_nodes": 1001, "max_execution_time_sec": 1})", "/requirements/min_nodes"},
-        Case{R"({"min_nodes": 1, "max_execution_time_sec": 0})",
-             "/requirements/max_execution_time_sec"},
-        Case{R"({"min_nodes": 1, "max_execution_time_sec": 3601})",
-             "/requirements/max_execution_time_sec"}));
+INSTANTIATE_TEST_SUITE_P(, SubmissionTime,
+                         testing::Values(Case{R"({"min_nodes": 0, "max_execution_time_sec": 1})",
+                                              "/requirements/min_nodes"},
+                                         Case{R"({"min_nodes": 1001, "max_execution_time_sec": 1})",
+                                              "/requirements/min_nodes"},
+                                         Case{R"({"min_nodes": 1, "max_execution_time_sec": 0})",
+                                              "/requirements/max_execution_time_sec"},
+                                         Case{R"({"min_nodes": 1, "max_execution_time_sec": 3601})",
+                                              "/requirements/max_execution_time_sec"}));
 
 TEST(Submission, MayUseEveryLimitUpToItsEnd) {
   EXPECT_THAT(wrong(submission(R"("limits": {"gas": 10000000000000, "memory_mb": 4096,
@@ -239,9 +239,7 @@ TEST(Submission, MustBeAnObject) {
   }
 }
 
-TEST(Submission, NeedsOnlyAModule) {
-  EXPECT_THAT(wrong("{}"), ElementsAre("/module_id"));
-}
+TEST(Submission, NeedsOnlyAModule) { EXPECT_THAT(wrong("{}"), ElementsAre("/module_id")); }
 
 TEST(Submission, TellsEverythingThatIsWrongAtOnce) {
   EXPECT_THAT(wrong(R"({"task_type": "magic", "module_id": "x", "priority": 99, "argv": [1, 2],
