@@ -31,7 +31,7 @@ target_include_directories(vcp_server INTERFACE .)
 vcp_module(
   rest
   INCLUDES "${routes}"
-  LINKS server wasm circom http
+  LINKS server wasm circom http client
   PUBLIC nlohmann_json::nlohmann_json
   PRIVATE vcp_embedded_scripts vcp_tab_files vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core
           PkgConfig::SODIUM spdlog::spdlog)

@@ -127,7 +127,7 @@ struct SetInfo {
   std::uint64_t cancelled = 0;
   std::optional<double> seconds_left;
   std::string given_up;
-  std::uint64_t copies_started = 0;
+  std::optional<std::uint64_t> copies_started;  ///< set if the set has asked for copies
   std::uint64_t copies_won = 0;
 };
 

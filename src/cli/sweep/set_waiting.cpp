@@ -132,8 +132,11 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
           state_of_set(set, done, progress.visible()) + (obstacle.empty() ? "" : "; " + obstacle));
     }
   }
-  if (set.copies_started > 0) {
-    std::cerr << "vcp: copies started: " << set.copies_started
+  if (set.copies_started == 0U) {
+    std::cerr << "vcp: no copies were started; a task gets them if it is slow and two other nodes "
+                 "are idle\n";
+  } else if (set.copies_started) {
+    std::cerr << "vcp: copies started: " << *set.copies_started
               << "; tasks that they won: " << set.copies_won << '\n';
   }
   if (set.status == "completed") return Exit::success;

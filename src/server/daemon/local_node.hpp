@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "engine/coordinator.hpp"
+#include "nodes/local_id.hpp"
 #include "nodes/node_protocol.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
@@ -64,7 +65,7 @@ struct LocalNodeOptions {
 /// vcp-node.
 class LocalNode {
  public:
-  static constexpr std::string_view kId = "local";
+  static constexpr std::string_view kId = server::kLocalNodeId;
 
   [[nodiscard]] static Result<std::unique_ptr<LocalNode>> create(
       asio::io_context& io, server::Coordinator& coordinator, wasm::Compiler compiler,

@@ -129,6 +129,12 @@ def test_a_sweep_file_turns_copies_on(vcp: Callable[..., Any], race: Race, tmp_p
     assert b"copies started: 2; tasks that they won: 1" in waited.stderr
 
 
+def test_vcp_says_when_no_copies_were_started(vcp: Callable[..., Any], server: Any) -> None:
+    of = ok(server.admin.post("sets", json={"tasks": 1, "copies": True}), 201)["set_id"]
+    assert vcp("sets", "cancel", of).returncode == 0
+    assert b"no copies were started" in vcp("sets", "wait", of).stderr
+
+
 def test_a_python_sweep_turns_copies_on(mesh: Mesh, race: Race) -> None:
     sweep = mesh.sets.sweep(
         modules.echo().encode(),
