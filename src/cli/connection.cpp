@@ -68,11 +68,9 @@ Result<client::SessionOptions> given_connection(const ConnectionSettings& settin
 
 client::SessionOptions or_local(client::SessionOptions connection) {
   if (!connection.server.empty()) return connection;
-  // A token without a fingerprint is not picked up, because earlier releases did not do that.
-  if (client::Token local = local_admin_token(); local.authority) {
-    if (!connection.authority) connection.authority = local.authority;
-    if (connection.token.empty()) connection.token = std::move(local.secret);
-  }
+  client::Token local = local_admin_token();
+  if (!connection.authority) connection.authority = local.authority;
+  if (connection.token.empty()) connection.token = std::move(local.secret);
   connection.server = connection.authority ? "https://127.0.0.1:8080" : "http://127.0.0.1:8080";
   return connection;
 }

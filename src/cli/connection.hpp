@@ -21,8 +21,8 @@ struct ConnectionSettings {
 /// Returns what was given, with the token's secret and fingerprint apart. Fills in no defaults.
 [[nodiscard]] Result<client::SessionOptions> given_connection(const ConnectionSettings& settings);
 
-/// Returns the connection with the coordinator on this machine, unless it names a server. If that
-/// coordinator has its own authority, its `admin.token` supplies what is missing.
+/// Returns the connection with the coordinator on this machine, unless it names a server. That
+/// coordinator's `admin.token` supplies what is missing.
 [[nodiscard]] client::SessionOptions or_local(client::SessionOptions connection);
 
 /// Returns the connection for a command. The remembered login applies only if no token was given,

@@ -109,6 +109,18 @@ def test_a_given_token_goes_to_the_default_server_as_before(
     assert vcp("tokens", "list", VCP_TOKEN=local.start().admin_token).returncode == 0
 
 
+@pytest.mark.address("198.51.100.77")
+def test_the_token_of_a_coordinator_without_tls_is_found_in_its_folder(
+    programs: Programs, make_daemon: Callable[..., Daemon], tmp_path: Path
+) -> None:
+    local = make_daemon(data_dir=tmp_path / "vcp-data")
+    local.port = 8080
+    local.start()
+    assert programs.run("vcp", "tokens", "list", cwd=tmp_path).returncode == 0
+    # A server that is named may be anybody's.
+    assert programs.run("vcp", "--server", local.url, "tokens", cwd=tmp_path).returncode == 1
+
+
 def test_a_certificate_file_is_remembered(
     vcp: Vcp, server: Daemon, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
