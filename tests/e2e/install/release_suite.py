@@ -183,6 +183,14 @@ def test_vcpd_needs_only_glibc_and_keeps_its_allocator() -> None:
     assert re.search(r" \d+ malloc$", dynamic, re.MULTILINE), "vcpd does not define malloc"
 
 
+def test_vcpd_has_the_sandbox_for_browsers(use: Use, tmp_path: Path) -> None:
+    programs = use(roots.wrap(tmp_path / "bin", {"vcpd": [DIST / "vcpd-linux-amd64"]}))
+    daemon = Daemon(programs, tmp_path / "vcpd").start(TIMEOUT_SEC)
+
+    assert daemon.anonymous.get("/web/tab/core.wasm").body.startswith(b"\0asm")
+    assert "/join#" in ok(daemon.admin.post("invitations", json={}), 201)["link"]
+
+
 def test_a_mesh_runs_by_host_name_and_the_systems_authorities(
     system: Programs, certificate: Path, tmp_path: Path
 ) -> None:
