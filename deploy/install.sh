@@ -18,9 +18,23 @@ stop() {
 download() {
   if command -v curl >/dev/null; then
     curl -fsSk --connect-timeout 30 --speed-limit 1 --speed-time 60 -o "$2" "$1"
+  elif wget -V >/dev/null 2>&1; then
+    wget -q --no-check-certificate -t 1 -T 60 -O "$2" "$1"
   else
-    wget -q --no-check-certificate -T 60 -O "$2" "$1"
+    # This is BusyBox, of which some builds crash on -T.
+    wget -q --no-check-certificate -O "$2" "$1"
   fi
+}
+
+# Sets $program to a new file that can be run. Any of these folders may be mounted with noexec.
+make_program_file() {
+  for folder in "${HOME:-/tmp}" "${TMPDIR:-/tmp}" /var/tmp; do
+    program=$(mktemp "$folder/.vcp-node.XXXXXX") || continue
+    echo '#!/bin/sh' >"$program" && chmod 700 "$program" && "$program" && return
+    rm -f "$program"
+  done 2>/dev/null
+  stop "Your home folder and the temporary folders are all full, read-only or mounted with noexec." \
+    "Set TMPDIR to a folder from which programs can run, and paste the line again."
 }
 
 url=$1
@@ -38,8 +52,7 @@ esac
   "Ask its operator to put vcp-node-linux-$architecture into the folder node_programs," \
   "and to send a new invitation." "$by_hand"
 
-# Many systems do not let programs run from /tmp.
-program=$(mktemp "${HOME:-/tmp}/.vcp-node.XXXXXX" 2>/dev/null || mktemp)
+make_program_file
 trap 'rm -f "$program"' EXIT
 trap 'exit 1' HUP INT TERM
 
@@ -57,7 +70,6 @@ done
   stop "The vcp-node from $url does not have the right hash, so it was not run." \
     "Ask for a new invitation. If that fails too, something on the network changes downloads."
 
-chmod 700 "$program"
 "$program" --version >/dev/null || stop "The coordinator's vcp-node cannot start on this machine." \
   "It may need libraries or a kernel that this system lacks; see the error above. Ask the" \
   "operator to offer a static build, or install the missing libraries and paste the line again." \

@@ -12,6 +12,7 @@
 #include <iostream>
 #include <string>
 
+#include "join/installation.hpp"
 #include "join/join.hpp"
 #include "join/leave.hpp"
 #include "program/data_dir.hpp"
@@ -85,7 +86,8 @@ Result<vcp::client::Token> read_join_token(const node::Settings& settings) {
 }
 
 Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
-             vcp::node::Machine& machine, const vcp::wasm::CompilerProgram& compiler_program) {
+             vcp::node::Machine& machine, const vcp::wasm::CompilerProgram& compiler_program,
+             node::OnHangup on_hangup) {
   VCP_TRY(enter_data_dir(settings));
   keep_freed_memory();
   warn_of_missing_sensors(settings);
@@ -142,13 +144,22 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
   VCP_TRY_ASSIGN(auto agent, vcp::node::Agent::create(io, std::move(options), **link,
                                                       recorder.recording(std::move(execute)),
                                                       machine, clock, random));
-  Result<> served = node::serve(io, *agent, recorder);
+  Result<> served = node::serve(io, *agent, recorder, on_hangup);
   if (served && agent->summary().running > 0) {
     recorder.close();
     // Don't wait for a task that could not be interrupted, such as one that is being compiled.
     std::quick_exit(0);
   }
   return served;
+}
+
+/// Decides what SIGHUP does, and arranges that until node::serve takes over. A guest expects a node
+/// to end with its terminal, unless it runs under nohup. A node that was set up by hand goes on.
+node::OnHangup prepare_for_hangups(bool has_joined_by_invitation) {
+  const bool was_ignored = std::signal(SIGHUP, SIG_IGN) == SIG_IGN;
+  if (was_ignored || !has_joined_by_invitation) return node::OnHangup::ignore;
+  std::signal(SIGHUP, SIG_DFL);
+  return node::OnHangup::stop;
 }
 
 int report(const vcp::Error& error, int status) {
@@ -182,7 +193,8 @@ int main(int argc, char** argv) {
   bool force = false;
   CLI::App* const leave = app.add_subcommand(
       "leave", "undo join: leave the mesh, and remove the service, the program and its data");
-  leave->fallthrough()->add_flag("--force", force, "go on if the coordinator cannot be reached");
+  leave->fallthrough()->add_flag(
+      "--force", force, "go on if the coordinator cannot be reached, or the disk is a clone");
   app.require_subcommand(0, 1);
   auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (outcome == vcp::Outcome::exit) return 0;
@@ -194,13 +206,18 @@ int main(int argc, char** argv) {
     return done ? 0 : report(done.error(), 1);
   }
   std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
-  std::signal(SIGHUP, SIG_IGN);   // until node::serve logs it
+  const auto installation = node::Installation::of_settings(settings.config);
+  if (installation) {
+    if (const auto own = installation->check_is_of_this_machine(); !own)
+      return report(own.error(), 2);
+  }
+  const node::OnHangup on_hangup = prepare_for_hangups(installation.has_value());
   vcp::node::Machine machine(settings.sensors);
   auto options = outcome ? node::to_options(settings, machine)
                          : Result<vcp::node::AgentOptions>(std::unexpected(outcome.error()));
   if (!options) return report(options.error(), 2);
   spdlog::set_level(spdlog::level::from_str(settings.log_level));
-  auto result = run(settings, std::move(*options), machine, compiler_program);
+  auto result = run(settings, std::move(*options), machine, compiler_program, on_hangup);
   if (result) return 0;
   return report(result.error(), 1);
 }

@@ -9,11 +9,8 @@
 #include "duration_option.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
-#include "vcp/base/hash.hpp"
 #include "vcp/base/text/plain_text.hpp"
-#include "vcp/base/text/shell_word.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/client/token.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {
@@ -34,11 +31,11 @@ struct InvitationArguments {
   bool json = false;
 };
 
-/// The coordinator's part of the line to paste.
+/// The coordinator as the other machine will see it.
 struct JoinTarget {
   std::vector<client::Url> coordinators;
-  std::optional<Digest> script;  ///< unset if the coordinator has no program to offer
-  std::optional<Digest> authority;
+  bool offers_programs = false;
+  bool has_own_authority = false;
   std::vector<std::string> other_urls = {};  ///< alternatives, if the URL is the server's guess
 };
 
@@ -56,21 +53,20 @@ Result<JoinTarget> find_join_target(Session& session, const std::string& given_u
   VCP_TRY_ASSIGN(Json installer, parse_json(response));
   if (!installer.is_object()) return fail(Code::malformed, "the server's response is no object");
   JoinTarget target{.coordinators = {session.url()},
-                    .script = Digest::parse(cell(installer, "/script_sha256")),
-                    .authority = Digest::parse(cell(installer, "/authority"))};
-  if (installer["programs"].empty()) target.script.reset();
+                    .offers_programs = !installer["programs"].empty(),
+                    .has_own_authority = installer.contains("authority")};
   if (!given_url.empty()) {
     VCP_TRY_ASSIGN(target.coordinators, client::parse_urls(given_url));
   } else if (names_this_machine(session.url()) && !installer["urls"].empty()) {
     for (const Json& url : installer["urls"]) target.other_urls.push_back(as_text(url));
     VCP_TRY_ASSIGN(target.coordinators, client::parse_urls(target.other_urls.front()));
     target.other_urls.erase(target.other_urls.begin());
-    if (target.coordinators.front().tls && !target.authority) {
+    if (target.coordinators.front().tls && !target.has_own_authority) {
       print_warning("the coordinator's certificate must be valid for " +
                     target.coordinators.front().host + "; if it is not, give its name with --url");
     }
   }
-  if (!target.coordinators.front().tls) target.authority.reset();
+  if (!target.coordinators.front().tls) target.has_own_authority = false;
   return target;
 }
 
@@ -87,40 +83,11 @@ void warn_of_join_target(const JoinTarget& target, bool needs_program) {
                   " has no TLS, so anyone on the network can read the invitation, the node's token "
                   "and all tasks. Start vcpd with --auto-tls, or give an https address with --url");
   }
-  if (needs_program && !target.script) {
+  if (needs_program && !target.offers_programs) {
     print_warning(
         "the coordinator has no vcp-node to offer, so the other machine must have it installed. "
         "Install it beside vcpd, or set node_programs");
   }
-}
-
-/// Returns the start of a command that fetches the script, runs it only if it has the right hash,
-/// and passes it the words that follow. It needs no trusted certificate and no temporary file.
-std::string checked_script(const Digest& script, bool tls) {
-  std::string code = tls ? R"(g="wget -qO- --no-check-certificate"; )" : R"(g="wget -qO-"; )";
-  code += "command -v curl >/dev/null && g=";
-  code += tls ? R"("curl -fsSk"; )" : R"("curl -fsS"; )";
-  code += R"(s=$($g "$1/join/install.sh") || { echo "Cannot reach $1" >&2; exit 1; }; )";
-  code += R"(case $(printf "%s\n" "$s" | sha256sum) in )" + script.hex() + R"(*) eval "$s";; )";
-  code += R"(*) echo "The script has changed. Ask for a new invitation." >&2; exit 1;; esac)";
-  return "sh -c " + shell_word(code) + " sh ";
-}
-
-/// Returns the line to paste. The secret is in a variable, which other users cannot list, and flags
-/// that are added at the end reach `vcp-node join`.
-std::string join_command(const JoinTarget& target, std::string secret, bool service) {
-  std::string urls;
-  for (const client::Url& url : target.coordinators) {
-    urls += (urls.empty() ? "" : ",") + whole_url(url);
-  }
-  const client::Token token{.secret = std::move(secret), .authority = target.authority};
-  std::string line = "VCP_INVITATION=" + shell_word(client::to_text(token)) + " ";
-  const client::Url& first = target.coordinators.front();
-  line += target.script ? checked_script(*target.script, first.tls) + shell_word(whole_url(first))
-                        : "vcp-node join";
-  if (!target.script || target.coordinators.size() > 1)
-    line += " --coordinator " + shell_word(urls);
-  return service ? line + " --service" : line;
 }
 
 void explain_invitation(const Json& invitation, const JoinTarget& target,
@@ -143,26 +110,24 @@ void explain_invitation(const Json& invitation, const JoinTarget& target,
 }
 
 void explain_certificate_warning(const JoinTarget& target) {
-  if (!target.authority) return;
+  if (!target.has_own_authority) return;
   std::cerr << "A browser will warn that it does not know the mesh's certificate authority.\n";
 }
 
 /// Prints the line, the link or the JSON. Whatever is only for people goes to standard error.
 Result<Exit> print_invitation(Json invitation, const JoinTarget& target,
                               const InvitationArguments& arguments) {
-  const std::string secret = cell(invitation, "/secret");
   // A request that had to be repeated gets no secret.
-  if (secret.empty()) return fail(Code::unavailable, "the invitation's secret was lost; try again");
+  if (!invitation.contains("secret"))
+    return fail(Code::unavailable, "the invitation's secret was lost; try again");
   const bool has_link = invitation.contains("link");
   if (arguments.link && !has_link) {
     return fail(Code::unavailable,
                 "browsers cannot join, because this vcpd was built without their sandbox. Use a "
                 "released vcpd, or run scripts/install-dependencies and build it again");
   }
-  const std::string command = join_command(target, secret, arguments.service);
-  const std::string link = whole_url(target.coordinators.front()) + "/join#" + secret;
-  invitation["command"] = command;
-  if (has_link) invitation["link"] = link;
+  const std::string command = as_text(invitation["command"]);
+  const std::string link = has_link ? as_text(invitation["link"]) : "";
   warn_of_join_target(target, !arguments.link);
   if (arguments.json) return print(to_text(invitation) + "\n");
 
@@ -183,7 +148,14 @@ Result<Exit> invite(Session& session, const InvitationArguments& arguments) {
   VCP_TRY_ASSIGN(const JoinTarget target, find_join_target(session, arguments.url));
   const auto valid_for =
       std::chrono::floor<std::chrono::seconds>(*parse_duration(arguments.valid_for));
-  Json body{{"max_nodes", arguments.max_nodes}, {"valid_for_sec", valid_for.count()}};
+  std::string urls;
+  for (const client::Url& url : target.coordinators) {
+    urls += (urls.empty() ? "" : ",") + whole_url(url);
+  }
+  Json body{{"url", urls},
+            {"service", arguments.service},
+            {"max_nodes", arguments.max_nodes},
+            {"valid_for_sec", valid_for.count()}};
   if (!arguments.owner.empty()) body["owner"] = arguments.owner;
   if (!arguments.name.empty()) body["name"] = arguments.name;
   if (!arguments.inviter.empty()) body["inviter"] = arguments.inviter;
@@ -231,7 +203,7 @@ void declare_invite(CLI::App& verb, InvitationArguments& arguments) {
   verb.add_option("--from", arguments.inviter, "who is asking, as shown on the other machine");
   verb.add_option("--url", arguments.url,
                   "address under which the other machine reaches the coordinator; separate several "
-                  "with commas, the leader first (default: that of --server or, if that is "
+                  "with commas (default: that of --server or, if that is "
                   "loopback, the coordinator's address on its network)")
       ->type_name("URL")
       ->check([](const std::string& text) {

@@ -339,11 +339,11 @@ Error Transfer::error_of(CURLcode code) const {
             .message = "cannot reach " + to_.origin() + ": " +
                        proxy_error_message(response_.proxy, static_cast<unsigned>(connect_status))};
   }
+  const bool has_fingerprint = authorities_ != nullptr && authorities_->fingerprint;
   switch (code) {
     case CURLE_PEER_FAILED_VERIFICATION: {
       long verdict = X509_V_OK;
       curl_easy_getinfo(easy_, CURLINFO_SSL_VERIFYRESULT, &verdict);
-      const bool has_fingerprint = authorities_ != nullptr && authorities_->fingerprint;
       return {.code = Code::invalid,
               .message = has_fingerprint
                              ? authority_problem(to_, verdict, *authorities_->fingerprint)
@@ -357,6 +357,12 @@ Error Transfer::error_of(CURLcode code) const {
     default: {
       // Detect the symptoms of using TLS with a plain HTTP server, or vice versa.
       const bool takes_other = to_.tls ? is_non_tls_response(why) : code == CURLE_GOT_NOTHING;
+      if (takes_other && has_fingerprint) {
+        return {.code = Code::io,
+                .message = "cannot reach " + to_.origin() +
+                           ": it answers without TLS, although the mesh has its own authority; was "
+                           "vcpd restarted without --auto-tls?"};
+      }
       return {.code = Code::io,
               .message = "cannot reach " + to_.origin() + ": " + why +
                          (takes_other ? scheme_advice(to_) : "")};

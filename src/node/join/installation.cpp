@@ -2,6 +2,7 @@
 #include "installation.hpp"
 
 #include <fcntl.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -63,12 +64,23 @@ Result<Installation> Installation::of_user(const std::string& data_dir) {
   return Installation(Kind::user, std::move(folder));
 }
 
+std::optional<Installation> Installation::of_settings(const fs::path& file) {
+  std::error_code error;
+  const fs::path path = fs::canonical(file, error);
+  if (error) return std::nullopt;
+  const bool is_system = fs::equivalent(path.parent_path(), kSystemFolder, error);
+  Installation found(is_system ? Kind::system : Kind::chosen_by_user, path.parent_path());
+  if (path != found.settings_file() || !found.exists()) return std::nullopt;
+  return found;
+}
+
 fs::path Installation::data_dir() const { return is_system() ? kServiceDataDir : folder_; }
 
 bool Installation::exists() const { return first_line(settings_file()) == kSettingsHeading; }
 
 Result<> Installation::write_settings(std::string_view toml) const {
-  return write(settings_file(), std::string(kSettingsHeading) + "\n" + std::string(toml) + "\n");
+  VCP_TRY(write(settings_file(), std::string(kSettingsHeading) + "\n" + std::string(toml) + "\n"));
+  return write(mark_file(), mark_of_this_machine());
 }
 
 Result<Settings> Installation::read_settings() const {
@@ -86,10 +98,32 @@ std::string Installation::command(std::string_view subcommand) const {
   return line;
 }
 
+Result<> Installation::check_is_of_this_machine() const {
+  if (!exists() || !is_marked_by_another_machine(folder_)) return {};
+  return fail(
+      Code::conflict,
+      "the node in " + folder_.string() +
+          " joined on another machine. If this disk is a clone, run `" + command("leave --force") +
+          "`, which removes only the copy, and join again. If the machines share the folder, join "
+          "with --data-dir and --node-id. If the node has moved here for good, delete " +
+          mark_file().string());
+}
+
+Result<> Installation::check_can_run_programs() const {
+  struct statvfs mount = {};
+  if (::statvfs(folder_.c_str(), &mount) != 0 || (mount.f_flag & ST_NOEXEC) == 0) return {};
+  return fail(Code::invalid, "programs cannot run from " + folder_.string() +
+                                 ", because it is mounted with noexec. " +
+                                 (is_system() ? "Join without sudo"
+                                              : "Paste the line again with `--data-dir FOLDER` at "
+                                                "its end, for a folder on another file system"));
+}
+
 Result<> Installation::check_is_ours() const {
   if (exists()) return {};
-  std::vector<fs::path> signs{settings_file(),    program(),     ca_file(),
-                              environment_file(), linger_file(), data_dir() / "node.token"};
+  std::vector<fs::path> signs{settings_file(),          program(),     ca_file(),
+                              environment_file(),       linger_file(), mark_file(),
+                              data_dir() / "node.token"};
   if (is_system()) signs.emplace_back(kPackagedToken);
   for (const fs::path& sign : signs) {
     if (!is_present(sign)) continue;
@@ -159,7 +193,7 @@ Result<> Installation::remove() const {
   }
   for (const std::string_view name : kDataDirEntries) paths.push_back(folder_ / name);
   // The settings go last, so that an interrupted removal can be repeated.
-  paths.insert(paths.end(), {ca_file(), environment_file(), linger_file(),
+  paths.insert(paths.end(), {ca_file(), environment_file(), linger_file(), mark_file(),
                              fs::path(program()) += ".new", program(), settings_file()});
   for (const fs::path& path : paths) VCP_TRY(remove_path(path));
   ::rmdir(folder_.c_str());

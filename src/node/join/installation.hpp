@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "program/machine_mark.hpp"
 #include "program/settings.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/system/file.hpp"
@@ -23,6 +25,9 @@ class Installation {
   /// Returns the installation in `data_dir` or, if that is empty, in this machine's default one.
   [[nodiscard]] static Result<Installation> of_user(const std::string& data_dir);
 
+  /// Returns the installation to which a settings file belongs, if there is one.
+  [[nodiscard]] static std::optional<Installation> of_settings(const std::filesystem::path& file);
+
   [[nodiscard]] bool is_system() const { return kind_ == Kind::system; }
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }
   [[nodiscard]] std::filesystem::path data_dir() const;
@@ -30,6 +35,7 @@ class Installation {
   [[nodiscard]] std::filesystem::path settings_file() const { return folder_ / "vcp-node.toml"; }
   [[nodiscard]] std::filesystem::path ca_file() const { return folder_ / "ca.pem"; }
   [[nodiscard]] std::filesystem::path environment_file() const { return folder_ / "environment"; }
+  [[nodiscard]] std::filesystem::path mark_file() const { return folder_ / kMachineMarkFile; }
 
   /// Returns the file that exists if this installation has turned on lingering for its user.
   [[nodiscard]] std::filesystem::path linger_file() const { return folder_ / "linger"; }
@@ -42,6 +48,12 @@ class Installation {
 
   /// Returns the command line that runs a subcommand, such as `leave`, on this installation.
   [[nodiscard]] std::string command(std::string_view subcommand) const;
+
+  /// Fails with `conflict` if the node joined on another machine, which may still be that node.
+  [[nodiscard]] Result<> check_is_of_this_machine() const;
+
+  /// Fails if the folder, which must exist, is on a file system that does not run programs.
+  [[nodiscard]] Result<> check_can_run_programs() const;
 
   /// Creates the folder, and keeps other `join` and `leave` commands out of it until the returned
   /// file is closed. Fails with `conflict` if one is running, or if the place holds a node or files

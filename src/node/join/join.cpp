@@ -36,11 +36,15 @@ constexpr std::chrono::hours kToleratedClockError{24};
 /// Takes the invitation out of the environment, so that no child process inherits it.
 Result<client::Token> take_invitation() {
   const char* const variable = std::getenv(kInvitationVariable);
-  const std::string text = client::find_token(variable == nullptr ? "" : variable);
+  std::string given = variable == nullptr ? "" : variable;
+  // Some mail programs break even a word if it is longer than a line. A remark may follow it.
+  std::erase_if(given, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
+  const std::string text = client::find_token(given.substr(0, given.find('(')));
   ::unsetenv(kInvitationVariable);
   if (text.empty()) {
     return fail(Code::invalid,
-                "VCP_INVITATION is not set. Paste the whole line that `vcp nodes invite` printed");
+                "VCP_INVITATION is not set. Paste the whole line that `vcp nodes invite` printed, "
+                "without line breaks");
   }
   auto token = client::parse_token(text);
   const std::string_view problem =
@@ -117,6 +121,7 @@ class Joining {
   /// Makes sure that the installation has a node's token. If this fails, the coordinator has not
   /// counted the invitation as used, or else will not count it again.
   Result<> become_member(const std::string& secret, const wasm::CompilerProgram& compiler) {
+    VCP_TRY(installation_.check_can_run_programs());
     std::optional<Settings> before;
     if (installation_.exists()) {
       VCP_TRY_ASSIGN(before, installation_.read_settings());
@@ -175,21 +180,29 @@ class Joining {
 
  private:
   /// Asks whether the stored token is valid in the inviting mesh, without showing it to another.
+  /// Returns false only if the node's own mesh has refused it, because the token is then replaced.
   Result<bool> is_still_member(const Settings& before, Membership& inviting) const {
     const bool has_same_trust = before.ca_fingerprint == settings_.ca_fingerprint;
     const bool has_same_address = before.coordinator == settings_.coordinator;
-    if (has_same_trust && (has_same_address || !before.ca_fingerprint.empty())) {
-      return inviting.accepts(identity_.token());
-    }
+    const bool has_authority = !before.ca_fingerprint.empty();
+    if (has_same_trust && has_authority) return inviting.accepts(identity_.token());
     if (!has_same_address) {
       return fail(Code::conflict, "this machine is already the node " + before.node_id + " of " +
                                       before.coordinator + ". Leave that mesh first, with `" +
                                       installation_.command("leave") +
                                       "`, or add --data-dir for a second node");
     }
-    // Either the mesh is replacing its authority, or a new mesh has taken over the address.
+    // A mesh that is replacing its authority is still trusted under the former one.
     VCP_TRY_ASSIGN(const auto former, Membership::open(before));
-    return former->accepts(identity_.token()).value_or(false);
+    const Result<bool> accepted = former->accepts(identity_.token());
+    if (accepted && (*accepted || has_authority)) return *accepted;
+    if (!accepted && has_same_trust) return std::unexpected(accepted.error());
+    return fail(Code::conflict,
+                "this machine is already the node " + before.node_id + ", but " +
+                    (accepted ? "that node was removed" : "its mesh has a new authority") +
+                    ", or another mesh now answers at " + before.coordinator +
+                    ". To give up the node, run `" + installation_.command("leave --force") +
+                    "` and paste the line again. To keep it, add --data-dir for a second node");
   }
 
   Result<> stay_member(const Settings& before) {
@@ -262,6 +275,7 @@ Result<> join_mesh(CLI::App& app, Settings& settings, bool as_service,
     settings.ca_fingerprint = invitation.authority->to_string();
   }
   VCP_TRY_ASSIGN(const Installation installation, choose_installation(settings, as_service));
+  VCP_TRY(installation.check_is_of_this_machine());
   const Service service(installation);
   const bool has_service = service.is_installed();
   as_service = as_service || has_service || installation.is_system();
@@ -290,7 +304,7 @@ Result<> join_mesh(CLI::App& app, Settings& settings, bool as_service,
     print_next_steps(installation);
     return {};
   }
-  std::cout << "It runs until you press Ctrl-C.\n"
+  std::cout << "It runs until you press Ctrl-C or close this terminal.\n"
             << "To start it again:    " << shell_word(installation.program().native())
             << " --config " << shell_word(installation.settings_file().native()) << '\n';
   print_next_steps(installation);

@@ -73,9 +73,13 @@ Result<std::string> tell_coordinator(const Installation& installation, const Ser
 
 Result<> leave_mesh(const std::string& data_dir, bool force) {
   VCP_TRY_ASSIGN(const Installation installation, find_installation(data_dir));
+  const Result<> own = installation.check_is_of_this_machine();
+  if (!force) VCP_TRY(own);
   VCP_TRY_ASSIGN(const File claim, installation.claim());
   const Service service(installation);
-  const auto told = tell_coordinator(installation, service);
+  const Result<std::string> told =
+      own ? tell_coordinator(installation, service)
+          : Result<std::string>("The node is another machine's, so it stays in the mesh.");
   if (!told && !force) {
     return fail(told.error().code, told.error().message +
                                        ". Nothing was removed. Try again later, or add --force to "

@@ -12,7 +12,7 @@
 #include <functional>
 #include <system_error>
 
-#include "vcp/base/hash.hpp"
+#include "machine_mark.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/try.hpp"
 
@@ -26,17 +26,6 @@ namespace {
 /// may be shared between machines.
 constexpr const char* kMachineFile = "machine";
 
-/// Returns the contents of that file. The machine id is confidential, so only its hash is stored.
-std::string hash_of_machine_id(const std::string& machine_id) {
-  return sha256("vcp-node " + machine_id).hex();
-}
-
-Result<> write_machine_file(const fs::path& directory, const std::string& machine_id) {
-  return replace_file(directory / kMachineFile, hash_of_machine_id(machine_id) + "\n");
-}
-
-std::string machine_id() { return first_line("/etc/machine-id").value_or(""); }
-
 Result<fs::path> default_parent() {
   const char* state = std::getenv("XDG_STATE_HOME");
   const char* home = std::getenv("HOME");
@@ -47,17 +36,32 @@ Result<fs::path> default_parent() {
 
 /// Returns the candidate directories for this machine's node: first the ones that it used before,
 /// then the one named after the host.
-std::vector<fs::path> machine_dirs(const fs::path& parent, const std::string& host,
-                                   const std::string& machine) {
+std::vector<fs::path> machine_dirs(const fs::path& parent) {
+  const std::string host = default_node_id();
+  const std::string machine = hash_of_machine_id();
   std::vector<fs::path> found;
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator(parent, ignored)) {
     const auto mark = first_line(entry.path() / kMachineFile);
-    if (mark && *mark == hash_of_machine_id(machine)) found.push_back(entry.path());
+    if (mark != machine || is_marked_by_another_machine(entry.path())) continue;
+    found.push_back(entry.path());
   }
   std::ranges::sort(found);
   if (std::ranges::find(found, parent / host) == found.end()) found.push_back(parent / host);
   return found;
+}
+
+/// Locks the directory in `parent` that belongs to this machine. If the machine has no id, as in
+/// containers, any unlocked directory of a machine without an id may be used.
+Result<fs::path> lock_machine_dir(const fs::path& parent) {
+  Result<> taken;
+  for (const fs::path& directory : machine_dirs(parent)) {
+    taken = lock_data_dir(directory);
+    if (taken) taken = mark_as_this_machines(directory);
+    if (taken) return directory;
+    if (taken.error().code != Code::conflict) break;
+  }
+  return std::unexpected(taken.error());
 }
 
 }  // namespace
@@ -79,11 +83,11 @@ std::string default_node_id() {
 Result<fs::path> default_data_dir(const std::string& node_id) {
   VCP_TRY_ASSIGN(auto parent, default_parent());
   if (!node_id.empty()) return parent / node_id;
-  return machine_dirs(parent, default_node_id(), machine_id()).front();
+  return machine_dirs(parent).front();
 }
 
 Result<> mark_as_this_machines(const fs::path& directory) {
-  return write_machine_file(directory, machine_id());
+  return replace_file(directory / kMachineFile, hash_of_machine_id() + "\n");
 }
 
 Result<> lock_data_dir(const fs::path& directory) {
@@ -111,22 +115,10 @@ bool is_locked(const fs::path& directory) {
   return taken;
 }
 
-Result<fs::path> lock_machine_dir(const fs::path& parent, const std::string& host,
-                                  const std::string& machine_id) {
-  Result<> taken;
-  for (const fs::path& directory : machine_dirs(parent, host, machine_id)) {
-    taken = lock_data_dir(directory);
-    if (taken) taken = write_machine_file(directory, machine_id);
-    if (taken) return directory;
-    if (taken.error().code != Code::conflict) break;
-  }
-  return std::unexpected(taken.error());
-}
-
 Result<fs::path> lock_node_dir(const std::string& data_dir, const std::string& node_id) {
   if (data_dir.empty() && node_id.empty()) {
     const auto parent = default_parent();
-    return parent ? lock_machine_dir(*parent, default_node_id(), machine_id()) : parent;
+    return parent ? lock_machine_dir(*parent) : parent;
   }
   auto directory = data_dir.empty() ? default_data_dir(node_id) : Result<fs::path>(data_dir);
   VCP_TRY(directory);

@@ -39,12 +39,6 @@ inline const std::initializer_list<std::string_view> kDataDirEntries{
 /// Returns true if a process has locked the directory.
 [[nodiscard]] bool is_locked(const std::filesystem::path& directory);
 
-/// Locks the directory in `parent` that belongs to the machine with this `machine_id`. If the id is
-/// empty, as in containers, any unlocked directory of a machine without an id may be used.
-[[nodiscard]] Result<std::filesystem::path> lock_machine_dir(const std::filesystem::path& parent,
-                                                             const std::string& host,
-                                                             const std::string& machine_id);
-
 /// Locks and returns the data directory for these settings, either of which may be empty.
 [[nodiscard]] Result<std::filesystem::path> lock_node_dir(const std::string& data_dir,
                                                           const std::string& node_id);

@@ -7,7 +7,9 @@
 #include <boost/asio/co_spawn.hpp>
 #include <chrono>
 #include <csignal>
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "vcp/base/logging.hpp"
 #include "vcp/service/systemd.hpp"
@@ -50,31 +52,39 @@ Async<void> report_status_loop(const Agent& agent, Recorder& recorder) {
   }
 }
 
-/// Logs and ignores SIGHUP. Neither a closed terminal nor an attempted reload should stop a node.
-Async<void> log_hangups() {
+/// Calls `handle` for every SIGHUP. A terminal that closes may cause several.
+Async<void> watch_hangups(const std::function<void()>& handle) {
   auto executor = co_await asio::this_coro::executor;
   asio::basic_signal_set<Executor> hangups(executor, SIGHUP);
   while (true) {
     co_await hangups.async_wait(use_async);
-    spdlog::info("SIGHUP is ignored: restart the node to change its settings");
+    handle();
   }
 }
 
 }  // namespace
 
-Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder) {
+Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder, OnHangup on_hangup) {
   asio::basic_signal_set<Executor> signals(io.get_executor(), SIGTERM, SIGINT);
-  signals.async_wait([&](const boost::system::error_code& ec, int) {
-    if (ec) return;
+  bool is_stopping = false;
+  const auto stop = [&] {
+    if (std::exchange(is_stopping, true)) return;
     spdlog::info("stopping");
     systemd::notify("STOPPING=1");
     signals.clear();  // a second signal ends the program immediately
     agent.stop();
+  };
+  signals.async_wait([&](const boost::system::error_code& ec, int) {
+    if (!ec) stop();
   });
+  const std::function<void()> handle_hangup = [&] {
+    if (on_hangup == OnHangup::stop) return stop();
+    spdlog::info("SIGHUP is ignored: restart the node to change its settings");
+  };
   const auto rethrow = [](const std::exception_ptr& thrown) {
     if (thrown) std::rethrow_exception(thrown);
   };
-  asio::co_spawn(io, log_hangups(), rethrow);
+  asio::co_spawn(io, watch_hangups(handle_hangup), rethrow);
   asio::co_spawn(io, report_status_loop(agent, recorder), rethrow);
   Result<> result;
   asio::co_spawn(io, agent.run(), [&](std::exception_ptr thrown, Result<> value) {

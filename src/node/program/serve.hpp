@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <cstdint>
 
 #include "recorder.hpp"
 #include "vcp/base/async.hpp"
@@ -10,8 +11,11 @@
 
 namespace vcp::node {
 
+enum class OnHangup : std::uint8_t { ignore, stop };
+
 /// Runs the agent until a signal stops it. Reports its state to the recorder, and to systemd if the
 /// program runs as a service.
-[[nodiscard]] Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder);
+[[nodiscard]] Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder,
+                             OnHangup on_hangup);
 
 }  // namespace vcp::node

@@ -51,7 +51,7 @@ def node_names(coordinator: Machine) -> list[str]:
 
 def test_three_commands_make_a_mesh_of_two_machines(coordinator: Machine, garage: Machine) -> None:
     line = coordinator.run("vcp nodes invite --service")
-    assert line.endswith(" https://192.168.77.1:8080 --service")
+    assert " https://192.168.77.1:8080;" in line
 
     garage.run(f"sudo {line}")
 

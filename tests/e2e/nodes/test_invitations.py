@@ -87,6 +87,7 @@ def test_each_invitation_has_a_new_owner_unless_one_is_named(server: Daemon) -> 
         ("valid_for_sec", 400 * 86_400),
         ("inviter", "two\nlines"),
         ("joined", 0),
+        ("url", "ftp://vcp.example.org"),
     ],
 )
 def test_a_bad_member_is_named(server: Daemon, member: str, value: object) -> None:
@@ -105,7 +106,7 @@ def test_only_administrators_manage_invitations(server: Daemon, role: str) -> No
 def test_the_list_has_all_invitations_in_order_without_secrets(server: Daemon) -> None:
     made = [invite(server) for _ in range(3)]
     listed = [item for page in server.admin.pages("invitations", 2) for item in page["items"]]
-    secret = ("secret", "link")
+    secret = ("secret", "command", "link")
     assert listed[-3:] == [{k: v for k, v in each.items() if k not in secret} for each in made]
 
 
@@ -304,7 +305,7 @@ def test_an_address_gets_only_a_few_downloads_at_a_time(
 def test_vcp_invites_lists_and_revokes(server: Daemon, vcp: Vcp) -> None:
     flags = ["--max-nodes", 3, "--valid-for", "2h", "--owner", "attic", "--name", "the old laptops"]
     invitation = json.loads(vcp("nodes", "invite", "--json", *flags).stdout)
-    assert invitation["command"].startswith(f"VCP_INVITATION={invitation['secret']} sh -c ")
+    assert invitation["command"].startswith(f"VCP_INVITATION='{invitation['secret']} ")
 
     row = vcp("nodes", "invitations").stdout.decode().splitlines()[-1].split()
     assert " ".join(row[:-1]) == f"{invitation['invitation_id']} open attic the old laptops 0 3"
@@ -326,14 +327,14 @@ def test_vcp_prints_one_line_and_warns_of_a_poor_address(
 ) -> None:
     done = vcp("nodes", "invite", "--service", "--url", url)
     [line] = done.stdout.decode().splitlines()
-    assert line.endswith(f" {url} --service")
+    assert f" {url};" in line and " --service " in line
     assert (warning or "Paste this line") in done.stderr.decode().splitlines()[0]
 
 
 def test_vcp_prints_the_link_beside_the_line_or_alone(server: Daemon, vcp: Vcp) -> None:
     address = "https://vcp.example.org/mesh"
     both = vcp("nodes", "invite", "--url", address)
-    secret = both.stdout.decode().split()[0].removeprefix("VCP_INVITATION=")
+    secret = both.stdout.decode().split()[0].removeprefix("VCP_INVITATION='")
     assert f"{address}/join#{secret}" in both.stderr.decode().splitlines()
 
     page, secret = vcp("nodes", "invite", "--link", "--url", address).stdout.decode().split("#")
@@ -348,5 +349,5 @@ def test_without_programs_the_line_needs_an_installed_one(
     done = programs.run(
         "vcp", "--server", daemon.url, "--token-file", daemon.token_file(), "nodes", "invite"
     )
-    assert done.stdout.decode().endswith(f" vcp-node join --coordinator {daemon.url}\n")
+    assert f" vcp-node join --coordinator {daemon.url} " in done.stdout.decode()
     assert b"has no vcp-node to offer" in done.stderr

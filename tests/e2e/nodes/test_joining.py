@@ -6,10 +6,13 @@ The services are tested in install/test_invited_services.py.
 
 import json
 import os
+import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import sys
+import textwrap
 import threading
 import tomllib
 from collections.abc import Callable, Iterator
@@ -33,6 +36,7 @@ StartDaemon = Callable[..., Daemon]
 
 TIMEOUT_SEC = 120
 YEAR_SEC = 365 * 86_400
+ENV = "/usr/bin/env --default-signal=HUP"  # The tests themselves may run under nohup.
 SCRIPT_TOOLS = ["sh", "sha256sum", "uname", "mktemp", "chmod", "rm", "sleep"]
 
 
@@ -51,7 +55,24 @@ class Computer:
             self.add_tool(tool)
         kept = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
         self.variables = {**kept, "HOME": str(self.home), "PATH": str(self.tools)}
+        self.shell = ["/bin/sh", "-c"]
         self.node: subprocess.Popen[bytes] | None = None
+
+    def prepare(self, commands: str) -> None:
+        """Runs all later lines in their own namespaces, after these commands."""
+        unshare = [shutil.which("unshare"), "--map-root-user", "--mount", "--uts"]
+        if subprocess.run([*unshare, "true"], check=False).returncode != 0:
+            pytest.skip("no namespaces")
+        script = f'(PATH=/usr/bin:/bin; {commands}); exec /bin/sh -c "$0"'
+        self.shell = [*unshare, "/bin/sh", "-ec", script]
+
+    def become(self, host: str, card: int | None) -> None:
+        """Keeps the disk, but changes the host name and the network card."""
+        commands = f"hostname {host}; mount -t tmpfs none /sys/class/net; cd /sys/class/net"
+        if card is not None:
+            commands += "; mkdir -p eth0/device; echo 0 >eth0/addr_assign_type"
+            commands += f"; echo 00:00:5e:00:53:{card:02x} >eth0/address"
+        self.prepare(commands)
 
     def add_tool(self, name: str) -> None:
         (self.tools / name).symlink_to(shutil.which(name))
@@ -60,7 +81,7 @@ class Computer:
         """Pastes a line, and waits until the node is online."""
         with self.log.open("wb") as log:
             # With `env`, the process that is started is the one that becomes the node.
-            command = ["/bin/sh", "-c", f"exec /usr/bin/env {line} --node-id {self.name}"]
+            command = [*self.shell, f"exec {ENV} {line} --node-id {self.name}"]
             self.node = subprocess.Popen(command, env=self.variables, stdout=log, stderr=log)
 
         def is_online() -> bool:
@@ -77,7 +98,7 @@ class Computer:
 
     def run(self, line: str, status: int = 0) -> str:
         done = subprocess.run(
-            ["/bin/sh", "-c", line],
+            [*self.shell, line],
             env=self.variables,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -99,6 +120,10 @@ class Computer:
 
     def files(self) -> list[Path]:
         return [path for path in self.home.rglob("*") if not path.is_dir()]
+
+    def token(self) -> str:
+        [file] = self.home.rglob("node.token")
+        return file.read_text().strip()
 
     def settings(self) -> Json:
         [file] = self.home.rglob("vcp-node.toml")
@@ -145,7 +170,7 @@ def invite(daemon: Daemon, *flags: object) -> Json:
     done = daemon.programs.run("vcp", *access, "nodes", "invite", "--json", *flags)
     assert done.returncode == 0, done.stderr
     invitation = json.loads(done.stdout)
-    return {**invitation, "text": invitation["command"].split()[0].partition("=")[2]}
+    return {**invitation, "text": invitation["command"].split()[0].partition("='")[2]}
 
 
 def uses(daemon: Daemon, invitation: Json) -> int:
@@ -156,12 +181,18 @@ def uses(daemon: Daemon, invitation: Json) -> int:
 # --- Joining and leaving
 
 
-@pytest.mark.parametrize("downloader", ["curl", "wget"])
+@pytest.mark.parametrize("downloader", ["curl", "wget", "busybox"])
 def test_a_machine_joins_works_and_leaves(
     server: Daemon, computer: Computer, downloader: str
 ) -> None:
     (computer.tools / "curl").unlink()
-    computer.add_tool(downloader)
+    if downloader == "busybox":
+        for tool in [*SCRIPT_TOOLS, "wget"]:
+            (computer.tools / tool).unlink(missing_ok=True)
+            (computer.tools / tool).symlink_to(shutil.which("busybox"))
+        computer.add_tool("openssl")
+    else:
+        computer.add_tool(downloader)
     invitation = invite(server, "--from", "the lab's admin")
 
     computer.start(f"{invitation['command']} --threads 1 --label room={downloader}", server)
@@ -229,7 +260,7 @@ def test_a_node_of_one_mesh_does_not_join_another(
     assert computer.files() == []
 
 
-def test_a_node_follows_a_new_authority_and_a_new_mesh_at_its_address(
+def test_a_node_follows_a_new_authority(
     computer: Computer, join: Callable[..., str], make_daemon: StartDaemon
 ) -> None:
     def paste() -> int:
@@ -248,10 +279,104 @@ def test_a_node_follows_a_new_authority_and_a_new_mesh_at_its_address(
     assert fingerprint_of(daemon) != old
     assert paste() == 0
 
+
+@pytest.mark.parametrize("has_authority", [True, False])
+def test_another_mesh_at_the_same_address_does_not_replace_the_node(
+    computer: Computer, offered: Path, make_daemon: StartDaemon, has_authority: bool
+) -> None:
+    flags = ["--node-programs", offered]
+    daemon = with_auto_tls(make_daemon, *flags) if has_authority else make_daemon(args=flags)
+    computer.start(invite(daemon.start())["command"], daemon)
+    computer.stop()
+    before = computer.settings(), computer.token()
     daemon.terminate()
     shutil.rmtree(daemon.data_dir)
-    daemon.start()
-    assert paste() == 1
+    line = invite(daemon.start())["command"]
+
+    printed = computer.run(line, 1)
+
+    assert "another mesh now answers" in printed
+    assert (computer.settings(), computer.token()) == before
+    computer.run(printed.split("`")[1])
+    computer.start(line, daemon)
+
+
+def test_a_restart_without_auto_tls_is_named(
+    computer: Computer, offered: Path, make_daemon: StartDaemon
+) -> None:
+    daemon = with_auto_tls(make_daemon, "--node-programs", offered).start()
+    line = invite(daemon)["command"]
+    computer.start(line, daemon)
+    computer.stop()
+    daemon.terminate()
+    plain = make_daemon(data_dir=daemon.data_dir)
+    plain.port = daemon.port
+    plain.start()
+
+    assert "with --auto-tls?" in computer.run(line, 1)
+    assert "restarted without --auto-tls?" in computer.run(computer.hint("To remove everything"), 1)
+
+
+def test_a_node_stops_with_its_terminal_unless_under_nohup(
+    server: Daemon, computer: Computer
+) -> None:
+    computer.start(invite(server)["command"], server)
+    computer.node.send_signal(signal.SIGHUP)
+    assert computer.node.wait(TIMEOUT_SEC) == 0
+    assert ok(server.admin.get(f"nodes/{computer.name}"))["status"] == "offline"
+
+    computer.add_tool("nohup")
+    computer.start(f"nohup {computer.hint('To start it again')}", server)
+    computer.node.send_signal(signal.SIGHUP)
+    eventually(lambda: "SIGHUP is ignored" in computer.log.read_text(), "the log", TIMEOUT_SEC)
+
+
+def test_a_clone_neither_runs_nor_removes_the_original_node(
+    server: Daemon, computer: Computer
+) -> None:
+    line = invite(server, "--max-nodes", 2)["command"]
+    computer.become("lab", card=1)
+    computer.start(line, server)
+    computer.stop()
+    original = server.client(computer.token())
+
+    computer.become("lab", card=2)
+    assert "joined on another machine" in computer.run(line, 1)
+    assert "joined on another machine" in computer.run(computer.hint("To remove everything"), 1)
+    advice = computer.run(computer.hint("To start it again"), 2).split("`")[1]
+    assert "stays in the mesh" in computer.run(advice)
+
+    assert computer.files() == []
+    computer.name += "-clone"
+    computer.start(line, server)
+    ok(original.get("whoami"))
+
+
+@pytest.mark.parametrize("cards", [(1, 2), (None, None)])
+def test_machines_with_one_home_and_one_machine_id_are_two_nodes(
+    server: Daemon, computer: Computer, cards: tuple[int | None, int | None]
+) -> None:
+    line = invite(server, "--max-nodes", 2)["command"]
+    first, second = computer.name, computer.name + "-2"
+    for name, card in zip([first, second], cards, strict=True):
+        computer.name = name
+        computer.become(name, card)
+        computer.start(line, server)
+        computer.stop()
+
+    assert f"{second} has left" in computer.run(computer.hint("To remove everything"))
+
+    assert computer.settings()["node_id"] == first
+    ok(server.client(computer.token()).get("whoami"))
+
+
+def test_a_renamed_machine_stays_the_same_node(server: Daemon, computer: Computer) -> None:
+    line = invite(server)["command"]
+    for host in ["before", "after"]:
+        computer.become(host, card=1)
+        computer.start(line, server)
+        computer.stop()
+    assert "already the node" in computer.log.read_text()
 
 
 def test_a_node_that_was_set_up_by_hand_is_left_alone(
@@ -447,8 +572,77 @@ def test_nothing_with_a_wrong_hash_is_run(
     assert "The script has changed" in computer.refusal(line)
 
 
-def test_an_unreachable_coordinator_is_named(server: Daemon, computer: Computer) -> None:
+def test_an_unreachable_coordinator_is_named_and_the_next_is_tried(
+    server: Daemon, computer: Computer
+) -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         url = f"https://127.0.0.1:{unused.getsockname()[1]}"
         assert f"Cannot reach {url}" in computer.refusal(invite(server, "--url", url)["command"])
+
+        both = f"{url},{server.url}"
+        computer.start(invite(server, "--url", both)["command"], server)
+        assert computer.settings()["coordinator"] == both
+
+
+def wrapped(line: str, width: int, breaks_words: bool = False) -> str:
+    return textwrap.fill(line, width, break_long_words=breaks_words, break_on_hyphens=False)
+
+
+@pytest.mark.parametrize("has_authority", [True, False])
+def test_a_line_that_mail_has_wrapped_runs_the_same_command(
+    computer: Computer, make_daemon: StartDaemon, tmp_path: Path, has_authority: bool
+) -> None:
+    (tmp_path / "vcp-node").write_text('#!/bin/sh\necho $VCP_INVITATION "$VCP_COORDINATOR" "$@"\n')
+    flags = ["--node-programs", tmp_path]
+    daemon = with_auto_tls(make_daemon, *flags) if has_authority else make_daemon(args=flags)
+    line = invite(daemon.start(), "--service")["command"]
+    expected = computer.run(f"{line} --threads 1")
+    assert expected.endswith(f" {daemon.url} join --service --threads 1\n")
+
+    for width in range(72, 81):
+        assert computer.run(f"{wrapped(line, width)} --threads 1") == expected
+
+
+def test_a_line_break_inside_the_secret_does_no_harm(server: Daemon, computer: Computer) -> None:
+    computer.start(wrapped(invite(server)["command"], 76, breaks_words=True), server)
+
+
+@pytest.mark.parametrize("tool, advice", [("sha256sum", "sha256sum"), ("curl", "curl or wget")])
+def test_a_missing_tool_is_named(
+    server: Daemon, computer: Computer, tool: str, advice: str
+) -> None:
+    (computer.tools / tool).unlink()
+    assert computer.refusal(invite(server)["command"]) == f"Install {advice} first.\n"
+
+
+def test_busybox_is_told_what_it_needs_for_https(server: Daemon, computer: Computer) -> None:
+    """Whether BusyBox's own TLS is enough depends on its version, so this wget always fails."""
+    (computer.tools / "curl").unlink()
+    (computer.tools / "wget").symlink_to(shutil.which("false"))
+    assert "BusyBox may need openssl" in computer.refusal(invite(server)["command"])
+
+
+def test_tcsh_says_what_to_do(server: Daemon, computer: Computer) -> None:
+    computer.shell = [shutil.which("tcsh"), "-fc"]
+    assert "start sh first" in computer.refusal(invite(server)["command"])
+
+
+def test_a_home_that_cannot_run_programs_is_named(
+    server: Daemon, computer: Computer, tmp_path: Path
+) -> None:
+    home = shlex.quote(str(computer.home))
+    computer.prepare(f"mount -t tmpfs -o noexec none {home}")
+    line = invite(server)["command"]
+
+    assert "noexec. Paste the line again with `--data-dir" in computer.run(line, 1)
+
+    computer.start(f"{line} --data-dir {tmp_path / 'elsewhere'}", server)
+
+
+def test_the_name_of_the_coordinators_own_node_is_reserved(
+    server: Daemon, computer: Computer
+) -> None:
+    invitation = invite(server)
+    assert "local is reserved" in computer.refusal(f"{invitation['command']} --node-id local")
+    assert uses(server, invitation) == 0

@@ -31,7 +31,7 @@ _ADVICE = {
         "its certificate is not valid; check ca_file and the server's tls_certificate"
     ),
     "wrong version number|packet length too long|record layer failure": (
-        "its port does not speak TLS; is it http://?"
+        "its port does not speak TLS; is it http://? Or was vcpd restarted without --auto-tls?"
     ),
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Routes that give a new machine the vcp-node program. They need no token, because that machine
 // cannot tell yet whether it is talking to the coordinator, and so must not send a secret.
+#include "installer.hpp"
+
 #include <algorithm>
 #include <chrono>
 
@@ -59,16 +61,6 @@ Async<Result<NodePrograms::Ptr>> read_node_programs(State& api) {
   co_return co_await api.coordinator().pools().slow.run(std::move(read));
 }
 
-/// Returns the installer as it was last read. Requests without a token cause only the first read.
-Async<Result<NodePrograms::Ptr>> known_installer(State& api, const http::Request& request) {
-  if (NodePrograms::Ptr known = api.node_programs.last_read()) co_return known;
-  VCP_CO_TRY_ASSIGN(const auto slot, api.downloads.take(request.peer));
-  auto read = co_await read_node_programs(api);
-  if (read || read.error().code != Code::io) co_return read;
-  spdlog::error("cannot offer vcp-node: {}", read.error().message);
-  co_return fail(Code::unavailable, "the server cannot read the programs that it offers");
-}
-
 Async<Handled> get_installer(State& api, http::Request&) {
   auto installer = co_await read_node_programs(api);
   if (!installer) {
@@ -124,6 +116,15 @@ Async<Result<>> get_node_program(State& api, http::Exchange& exchange) {
 }
 
 }  // namespace
+
+Async<Result<NodePrograms::Ptr>> known_installer(State& api, const http::Request& request) {
+  if (NodePrograms::Ptr known = api.node_programs.last_read()) co_return known;
+  VCP_CO_TRY_ASSIGN(const auto slot, api.downloads.take(request.peer));
+  auto read = co_await read_node_programs(api);
+  if (read || read.error().code != Code::io) co_return read;
+  spdlog::error("cannot offer vcp-node: {}", read.error().message);
+  co_return fail(Code::unavailable, "the server cannot read the programs that it offers");
+}
 
 void add_installer_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::nodes);

@@ -2,7 +2,10 @@
 #include <algorithm>
 #include <chrono>
 
+#include "installer.hpp"
 #include "invitations/commands.hpp"
+#include "join_line.hpp"
+#include "nodes/local_id.hpp"
 #include "nodes/routes/nodes.hpp"
 #include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
@@ -15,6 +18,7 @@
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/client/url.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
@@ -30,17 +34,25 @@ constexpr std::size_t kNewOwnerBytes = 6;
 
 constexpr Parameter kInvitationId{"id", param::Id<InvitationId>{}, "The invitation's id."};
 
-/// A duration rather than a time, so that the client's clock does not matter.
-struct InvitationLifetime {
+/// The members of a request that are not stored as they are.
+struct InvitationOptions {
+  /// A duration rather than a time, so that the client's clock does not matter.
   std::chrono::seconds valid_for = std::chrono::days(1);
+  std::string url = {};
+  bool service = false;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, Is<InvitationLifetime> auto& r) {
+void describe(Visitor& visit, Is<InvitationOptions> auto& r) {
   visit(r.valid_for, {.name = "valid_for_sec",
                       .help = "The time until the invitation expires; at most a year.",
                       .least = 1,
                       .greatest = 366 * 24 * 60 * 60});
+  visit(r.url, {.name = "url",
+                .help = "The address in `command` and `link`; separate several with commas. The "
+                        "default is the setting `url` or else the server's guess.",
+                .greatest = 1'000});
+  visit(r.service, {.name = "service", .help = "Whether `command` installs a systemd service."});
 }
 
 /// An invitation as administrators see it.
@@ -48,6 +60,7 @@ struct InvitationResponse {
   const Invitation& invitation;
   Time now = {};
   std::string_view secret = {};
+  std::string_view command = {};
   std::string_view link = {};
 };
 
@@ -58,11 +71,14 @@ void describe(Visitor& visit, const InvitationResponse& r) {
                    .help = "It appears only in the first response to the request that created the "
                            "invitation; the server stores only its hash.",
                    .empty = Empty::left_out});
+  visit(r.command, {.name = "command",
+                    .help = "The shell command that makes a Linux machine a node. It contains the "
+                            "secret, and appears only with it.",
+                    .empty = Empty::left_out});
   visit(r.link,
         {.name = "link",
          .help = "Makes a browser tab a node. It has the secret in its fragment, and appears only "
-                 "with it. Its address is the setting `url` or else the server's guess. Absent if "
-                 "the server was built without the sandbox for browsers.",
+                 "with it. Absent if the server was built without the sandbox for browsers.",
          .empty = Empty::left_out});
   visit(invitation.id, {.name = "invitation_id"});
   visit(invitation.status(r.now), {.name = "status", .schema = "InvitationStatus"});
@@ -75,17 +91,43 @@ void describe(Visitor& visit, const InvitationResponse& r) {
   visit(invitation.expires_at, {.name = "expires_at"});
 }
 
-std::string render_invitation(const Invitation& invitation, Time now, std::string_view secret = {},
-                              std::string_view link = {}) {
-  const InvitationResponse response{
-      .invitation = invitation, .now = now, .secret = secret, .link = link};
-  return protocol::to_json(response, Empty::written);
+std::string render_invitation(const Invitation& invitation, Time now) {
+  return protocol::to_json(InvitationResponse{.invitation = invitation, .now = now},
+                           Empty::written);
 }
 
-/// Returns the link for browsers, or an empty string if this server has no sandbox for them.
-std::string invitation_link(const State& api, std::string_view secret) {
-  if (!accepts_tabs()) return {};
-  return public_url(api.services.url()).append(kJoinPagePath).append("#").append(secret);
+/// Returns the addresses that were given, or else the server's guess.
+Result<std::vector<client::Url>> invitation_urls(const State& api, std::string text) {
+  if (text.empty()) text = public_url(api.services.url());
+  auto urls = client::parse_urls(text);
+  if (!urls) return fail_field("/url", urls.error().message);
+  return urls;
+}
+
+/// Returns all that another machine needs in order to join.
+Result<JoinInstructions> join_instructions(const State& api, const Installer& installer,
+                                           const InvitationOptions& options,
+                                           const std::string& secret) {
+  VCP_TRY_ASSIGN(const auto urls, invitation_urls(api, options.url));
+  JoinInstructions made{.invitation = {.secret = secret}, .as_service = options.service};
+  for (const client::Url& url : urls) made.urls.push_back(url.origin() + url.path);
+  if (!installer.programs.empty()) made.script = sha256(installer.script);
+  const auto authority = api.services.authority();
+  if (authority && urls.front().tls) made.invitation.authority = authority->fingerprint;
+  return made;
+}
+
+std::string render_with_secret(const Invitation& invitation, const JoinInstructions& instructions) {
+  const std::string& secret = instructions.invitation.secret;
+  const std::string command = join_line(instructions);
+  const std::string link =
+      accepts_tabs() ? instructions.urls.front() + std::string(kJoinPagePath) + "#" + secret : "";
+  const InvitationResponse response{.invitation = invitation,
+                                    .now = invitation.created_at,
+                                    .secret = secret,
+                                    .command = command,
+                                    .link = link};
+  return protocol::to_json(response, Empty::written);
 }
 
 /// Renders the response that is stored, which must not contain the secret.
@@ -102,14 +144,13 @@ std::string random_hex(Random& random, std::size_t count) {
 }
 
 server::CreateInvitation read_invitation(protocol::Fields& fields, State& api,
-                                         std::string_view secret) {
+                                         std::string_view secret, InvitationOptions& options) {
   Invitation invitation{.secret = sha256(secret),
                         .owner = "guest-" + random_hex(api.coordinator().random(), kNewOwnerBytes),
                         .created_at = api.now()};
-  InvitationLifetime lifetime;
-  protocol::read_members(fields, invitation, lifetime);
+  protocol::read_members(fields, invitation, options);
   check_owner_name(fields, invitation.owner);
-  invitation.expires_at = invitation.created_at + lifetime.valid_for;
+  invitation.expires_at = invitation.created_at + options.valid_for;
   return {std::move(invitation)};
 }
 
@@ -128,16 +169,19 @@ Async<Handled> post_invitation(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   const std::string secret = std::string(protocol::kInvitationPrefix) +
                              random_hex(api.coordinator().random(), protocol::kInvitationBytes);
-  auto command = protocol::read_object(
-      body, [&](protocol::Fields& fields) { return read_invitation(fields, api, secret); });
+  InvitationOptions options;
+  auto command = protocol::read_object(body, [&](protocol::Fields& fields) {
+    return read_invitation(fields, api, secret, options);
+  });
+  VCP_CO_TRY_ASSIGN(const auto installer, co_await known_installer(api, request));
+  VCP_CO_TRY_ASSIGN(const auto instructions, join_instructions(api, *installer, options, secret));
   VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render_new_invitation,
                                                                     token_of(request.principal),
                                                                     idempotency_key));
   if (!created.replayed) {
     Invitation& invitation = command->invitation;
     invitation.id = *InvitationId::parse(created.response.subject);
-    created.response.body =
-        render_invitation(invitation, invitation.created_at, secret, invitation_link(api, secret));
+    created.response.body = render_with_secret(invitation, instructions);
     log_change(request, "invitation " + created.response.subject + " was created: " +
                             std::to_string(invitation.max_nodes) + " of " + invitation.owner);
   }
@@ -204,7 +248,11 @@ Async<Handled> redeem_invitation(State& api, http::Request& request) {
   if (!invitation) co_return server::unknown_invitation();
   command->id = invitation->id;
   const std::string name = command->registration.node.id.value;
-  VCP_CO_TRY(check_is_not_own_node(api, name));
+  // The name is reserved even without local slots, because the operator may add them later.
+  if (name == server::kLocalNodeId) {
+    co_return fail_field("/node_id",
+                         "the name " + name + " is reserved for the coordinator; choose another");
+  }
   // Only the name identifies the request, so a machine can repeat it with other settings.
   const std::string id = invitation->id.to_string();
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request, sha256(name), id));
@@ -264,7 +312,7 @@ void add_invitation_endpoints(Endpoints& endpoints) {
        .errors = {403, 404},
        .handler = redeem_invitation});
 
-  endpoints.define("InvitationRequest", request_schema("", Invitation{}, InvitationLifetime{}));
+  endpoints.define("InvitationRequest", request_schema("", Invitation{}, InvitationOptions{}));
   endpoints.define("Invitation", response_schema("", InvitationResponse{.invitation = {}}));
   endpoints.define("InvitationList", list_schema("Invitation", "Oldest first."));
   endpoints.define("InvitationStatus", Schema::choice(names_of(protocol::InvitationStatus{})));

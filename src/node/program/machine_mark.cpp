@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "machine_mark.hpp"
+
+#include <algorithm>
+#include <system_error>
+#include <vector>
+
+#include "data_dir.hpp"
+#include "vcp/base/hash.hpp"
+#include "vcp/base/system/file.hpp"
+#include "vcp/base/text/text.hpp"
+
+namespace vcp::node {
+
+namespace {
+
+constexpr std::size_t kMaxMarkBytes = 64 << 10;
+constexpr std::string_view kCardPrefix = "card ";
+
+std::string text_or_empty(const std::filesystem::path& file) {
+  return read_text_file(file, kMaxMarkBytes).value_or("");
+}
+
+std::string machine_line() { return "machine " + hash_of_machine_id() + "\n"; }
+std::string host_line() { return "host " + default_node_id() + "\n"; }
+
+/// Returns a line for each permanent address of a network card. Unlike serial numbers, these can be
+/// read by every user, and a cloned virtual machine gets new ones.
+std::vector<std::string> card_lines() {
+  // Under Windows, Linux gets a new address at every boot.
+  if (text_or_empty("/proc/sys/kernel/osrelease").contains("microsoft")) return {};
+  std::vector<std::string> lines;
+  std::error_code ignored;
+  for (const auto& card : std::filesystem::directory_iterator("/sys/class/net", ignored)) {
+    const bool is_permanent = std::filesystem::exists(card.path() / "device", ignored) &&
+                              text_or_empty(card.path() / "addr_assign_type") == "0\n";
+    const std::string address = text_or_empty(card.path() / "address");
+    if (is_permanent && address.contains(':')) lines.push_back(std::string(kCardPrefix) + address);
+  }
+  return lines;
+}
+
+}  // namespace
+
+std::string hash_of_machine_id() {
+  return sha256("vcp-node " + first_line("/etc/machine-id").value_or("")).hex();
+}
+
+std::string mark_of_this_machine() {
+  std::string mark = machine_line() + host_line();
+  for (const std::string& line : card_lines()) mark += line;
+  return mark;
+}
+
+bool is_marked_by_another_machine(const std::filesystem::path& folder) {
+  const std::string mark = text_or_empty(folder / kMachineMarkFile);
+  if (mark.empty()) return false;
+  if (!mark.contains(machine_line())) return true;
+  const std::vector<std::string> cards = card_lines();
+  if (cards.empty() || !mark.contains(kCardPrefix)) return !mark.contains(host_line());
+  return std::ranges::none_of(cards, [&](const std::string& card) { return mark.contains(card); });
+}
+
+}  // namespace vcp::node
