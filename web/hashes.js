@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Byte helpers, hashing, and the canonical JSON encoding of receipts.
+import { sha256 } from "./sha256.js";
+
+export { sha256 };
 
 /** @typedef {Uint8Array<ArrayBuffer>} Bytes */
 
@@ -23,9 +26,6 @@ export function join(...parts) {
   }
   return whole;
 }
-
-/** @param {Bytes} bytes */
-export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
 
 /**
  * Returns the hash and size of a byte array in receipt format.

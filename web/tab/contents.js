@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Provides modules and inputs by their hash: from memory, the cache or the coordinator. Whatever
 // comes from the last two is used only if it has that hash.
-import { hex } from "../hashes.js";
+import { hex, sha256 } from "../hashes.js";
 import { addToCache, findCached } from "./cache.js";
 import { Problem, retry } from "./requests.js";
-import { sha256 } from "./sha256.js";
 
 /** The tasks of a set share most of their files, which need not be hashed for each one. */
 const REMEMBERED_BYTES = 64 << 20;

@@ -13,7 +13,7 @@ const ASK_AGAIN = "Ask the sender for a new link.";
  */
 export function secretOf(fragment) {
   // Mail and chat programs add the punctuation that follows a link to it.
-  const text = fragment.replace(/^#/, "").replace(/[.,;:!?)]+$/, "");
+  const text = fragment.replace(/^#/, "").replace(/([.,;:!?)\]]|%3E|%22|%20)+$/i, "");
   if (new RegExp(`^${PREFIX}[0-9a-f]{${DIGITS}}$`).test(text)) return text;
   const isCutOff = PREFIX.startsWith(text) || new RegExp(`^${PREFIX}[0-9a-f]*$`).test(text);
   const flaw = isCutOff && text.length < PREFIX.length + DIGITS ? "cut off" : "damaged";
@@ -21,6 +21,15 @@ export function secretOf(fragment) {
     `This link is ${flaw}. Copy all of it again: it ends with #${PREFIX} and ${DIGITS} letters ` +
       "and digits.",
   );
+}
+
+/**
+ * Returns the nearest valid name to what the visitor has typed, or "" if nothing of it is usable.
+ * @param {string} typed
+ */
+export function nodeNameOf(typed) {
+  const plain = typed.normalize("NFD").replace(/[\p{Mark}'’]/gu, "");
+  return (plain.match(/[\w-]+/g) ?? []).join("-");
 }
 
 /**

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads leases, and turns one into a call of the sandbox as src/node/run/wasm_execute.cpp does.
-import { decode, encode, hex } from "../hashes.js";
-import { sha256 } from "./sha256.js";
+import { decode, encode, hex, sha256 } from "../hashes.js";
 
 /** The member `args`, whose elements are numbers and strings. No string can contain its start. */
 const ARGS = /"args":(\[(?:[^\]["]|"(?:[^"\\]|\\.)*")*\])/g;

@@ -2,7 +2,7 @@
 // The page at /join. It shows an invitation, and connects the visitor's and the browser's events to
 // the session. See docs/internals/browser.md.
 import { byId } from "../dom.js";
-import { clockWarningOf, inspect, obstacleOf, secretOf } from "./invitation.js";
+import { clockWarningOf, inspect, nodeNameOf, obstacleOf, secretOf } from "./invitation.js";
 import { Membership, unlessRefused } from "./membership.js";
 import { messageOf, retry } from "./requests.js";
 import { Session, SUPPORTED_BROWSERS, WORKER_URL } from "./session.js";
@@ -61,6 +61,7 @@ function allowOnlyOurWorkers() {
 
 /** @param {Session} session */
 function start(session) {
+  fields.name.value = nodeNameOf(fields.name.value);
   session.start(fields.name.value, Number(fields.cores.value));
 }
 
@@ -82,6 +83,10 @@ function followVisitor(session) {
     event.preventDefault();
     if (session.isActive) session.stop();
     else start(session);
+  });
+  fields.name.addEventListener("input", () => {
+    const isUsable = nodeNameOf(fields.name.value) !== "";
+    fields.name.setCustomValidity(isUsable ? "" : "Use the letters A to Z, or digits.");
   });
   fields.cores.addEventListener("change", () => session.isActive && start(session));
   fields.screen.addEventListener("change", () => redraw(session));

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends requests to the coordinator, tells its refusals from outages, and retries.
+import { Problem as ApiProblem } from "../api.js";
 import { sleep } from "./timers.js";
+
+export { messageOf, statusOf } from "../api.js";
 
 /** It is relative to this file, so a proxy may serve the coordinator below any path. */
 const API_URL = new URL("../../api/v1/", import.meta.url);
@@ -12,15 +15,14 @@ const LONGEST_PAUSE_MS = 5_000;
 const LONGEST_ASKED_PAUSE_MS = 60_000;
 
 /** A failed request. The status is 0 unless the coordinator has answered or a size was refused. */
-export class Problem extends Error {
+export class Problem extends ApiProblem {
   /**
    * @param {number} status
    * @param {string} detail
    * @param {number} pauseMs how long the coordinator has asked us to wait
    */
   constructor(status, detail, pauseMs = 0) {
-    super(detail);
-    this.status = status;
+    super(status, detail);
     this.pauseMs = pauseMs;
   }
 
@@ -28,12 +30,6 @@ export class Problem extends Error {
     return [0, 408, 429].includes(this.status) || this.status >= 500;
   }
 }
-
-/** @param {unknown} error */
-export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
-
-/** @param {unknown} error */
-export const statusOf = (error) => (error instanceof Problem ? error.status : 0);
 
 /**
  * Sends a request to a path below /api/v1, and returns the body of the response. Throws a Problem

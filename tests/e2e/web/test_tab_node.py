@@ -459,6 +459,21 @@ def test_a_name_that_is_taken_can_be_changed(mesh: Mesh, tab: JoinPage, visit: V
     page.start("other")
 
 
+def test_an_everyday_name_and_a_link_from_between_brackets_work(mesh: Mesh, visit: Visit) -> None:
+    page = visit(mesh.link() + ">.")
+    page.sees("Start")
+    page.set("name", "local")
+    page.click("Start")
+    page.sees("local is reserved")
+    page.start("Zoë's laptop ")
+    assert mesh.node("Zoes-laptop")["status"] == "online"
+
+
+def test_a_program_that_fails_is_not_listed_as_done(mesh: Mesh, tab: JoinPage) -> None:
+    mesh.run(modules.exiting(3))
+    tab.sees("program failed")
+
+
 def test_a_clock_that_is_off_by_a_year_is_named_and_does_no_harm(
     start_daemon: Any, visit: Visit, tmp_path: Path
 ) -> None:

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // SHA-256 (FIPS 180-4). Browsers offer theirs only to pages with HTTPS or on the same machine, so
 // this file has one for all other pages.
-import { join } from "../hashes.js";
-import { sleep } from "./timers.js";
+
+/** @typedef {import("./hashes.js").Bytes} Bytes */
 
 const BLOCK_BYTES = 64;
 
@@ -18,13 +18,24 @@ export async function sha256(bytes) {
   const state = Int32Array.from(INITIAL_STATE);
   const whole = bytes.length - (bytes.length % BLOCK_BYTES);
   for (let at = 0; at < whole; at += PART_BYTES) {
-    if (at > 0) await sleep(0);
+    if (at > 0) await handleEvents();
     compress(state, bytes.subarray(at, Math.min(at + PART_BYTES, whole)));
   }
   const zeros = new Uint8Array((BLOCK_BYTES + 55 - (bytes.length - whole)) % BLOCK_BYTES);
   const bits = bytes.length * 8;
-  compress(state, join(bytes.subarray(whole), [0x80], zeros, bigEndian([bits / 2 ** 32, bits])));
+  const length = bigEndian([bits / 2 ** 32, bits]);
+  compress(state, Uint8Array.of(...bytes.subarray(whole), 0x80, ...zeros, ...length));
   return bigEndian([...state]);
+}
+
+/** Lets the page handle its events. Unlike a timer, a message is not delayed in a hidden tab. */
+async function handleEvents() {
+  const { port1, port2 } = new MessageChannel();
+  await new Promise((resolve) => {
+    port1.onmessage = resolve;
+    port2.postMessage(null);
+  });
+  port1.close();
 }
 
 /** @param {number[]} words */
