@@ -175,11 +175,13 @@ const kNewJob = take("ID", "job_id", "fl/jobs", ...json(kJob));
 const kModel = `printf '\\070\\0\\0\\0\\0\\0\\0\\0{"w":{"dtype":"F32","shape":[1],"data_offsets":[0,4]}}  \\0\\0\\0\\0' |\n  `;
 const kRunningJob = kNewJob + kModel + prepare("fl/jobs/$ID/model", "-T -", kSafetensors);
 const kUpdate = "fl/jobs/$ID/rounds/1/updates?client_id=me&num_samples=10";
+const kUntilRoundTwo = `for _ in {1..100}; do
+  [[ $(curl -fsS -H "$AUTH" "${kApi}/fl/jobs/$ID") == *'"round":1,'* ]] || break
+  sleep 0.2
+done
+`;
 const kTrainedJob =
-  kRunningJob +
-  kModel +
-  prepare(kUpdate, "--data-binary @-", kSafetensors) +
-  prepare("fl/jobs/$ID/model?round=2", "--retry 4 --retry-all-errors --no-show-error");
+  kRunningJob + kModel + prepare(kUpdate, "--data-binary @-", kSafetensors) + kUntilRoundTwo;
 
 // --- Proofs
 
