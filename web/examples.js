@@ -183,6 +183,44 @@ done
 const kTrainedJob =
   kRunningJob + kModel + prepare(kUpdate, "--data-binary @-", kSafetensors) + kUntilRoundTwo;
 
+const kSecureJob =
+  `KEYS=$(mktemp -d example-XXXXXX)
+key() {
+  openssl genpkey -algorithm ed25519 -out "$KEYS/$1"
+  openssl pkey -in "$KEYS/$1" -pubout -outform DER | tail -c 32 | base64
+}
+A=$(key a) B=$(key b)
+` +
+  take(
+    "ID",
+    "job_id",
+    "fl/jobs",
+    ...json({ ...kJob, max_samples_per_client: 10, secure: { clients: { a: "$A", b: "$B" } } }),
+  ) +
+  kModel +
+  prepare("fl/jobs/$ID/model", "-T -", kSafetensors);
+const kSecureSigner = `${kSecureJob}${take("MODEL", "model", "fl/jobs/$ID/secure/prompt?client_id=a")}\
+CHARTER=$(curl -fsS -H "$AUTH" "${kApi}/fl/jobs/$ID/secure/charter" |
+  cut -d '"' -f 4- | sed 's/"}$//' | tr -d '\\\\\\n' | openssl sha256 -r | cut -c 1-64)
+sign() {
+  BODY=$(openssl base64 -A)
+  { printf '%s\\n' vcp-secure-1 "$2" "$1"
+    printf '%s\\n' vcp-secure-1 "sha256:$CHARTER" 1 1 "$MODEL" | openssl sha256 -binary
+    echo "$BODY" | base64 -d; } > "$KEYS/signed"
+  printf '{"client_id":"%s","step":"%s","body":"%s","signature":"%s"}' "$1" "$2" "$BODY" \\
+    "$(openssl pkeyutl -sign -rawin -inkey "$KEYS/$1" -in "$KEYS/signed" | openssl base64 -A)"
+}
+`;
+const kAttempt = "fl/jobs/$ID/secure/attempts/1";
+const kSecureUpload = `${kSecureSigner}say() {
+  openssl rand "$3" | sign "$1" "$2" |
+  ${prepare(`${kAttempt}/message`, "-T -", kJson)}}
+say a keys 96; say b keys 96; say a shares 184; say b shares 184
+openssl rand 196 > "$KEYS/masked"
+MESSAGE=$({ openssl sha256 -binary "$KEYS/masked"
+  printf '%s\\n' a b | openssl sha256 -binary; } | sign a upload)
+`;
+
 // --- Proofs
 
 const kProgram = { format: "sp1", program_vkey: `0x00${"2a".repeat(31)}` };
@@ -399,6 +437,17 @@ const kCommands = {
   post_fl_jobs_id_pause: kRunningJob + call("fl/jobs/$ID/pause", kPost),
   post_fl_jobs_id_resume:
     kRunningJob + prepare("fl/jobs/$ID/pause", kPost) + call("fl/jobs/$ID/resume", kPost),
+  get_fl_jobs_id_secure_charter: kSecureJob + call("fl/jobs/$ID/secure/charter"),
+  get_fl_jobs_id_secure_prompt: kSecureJob + call("fl/jobs/$ID/secure/prompt?client_id=a"),
+  put_fl_jobs_id_secure_attempts_attempt_message: `${kSecureSigner}openssl rand 96 | sign a keys |
+  ${call(`${kAttempt}/message`, "-T -", kJson)}`,
+  put_fl_jobs_id_secure_attempts_attempt_update:
+    kSecureUpload +
+    call(
+      `${kAttempt}/update`,
+      '--url-query "message=$MESSAGE" -T "$KEYS/masked"',
+      "-H 'Content-Type: application/octet-stream'",
+    ),
   post_fl_jobs_id_stop: kRunningJob + call("fl/jobs/$ID/stop", kPost),
   post_fl_jobs_id_extend: kRunningJob + call("fl/jobs/$ID/extend", ...json({ rounds: 5 })),
   post_fl_jobs_id_announce: kRunningJob + call("fl/jobs/$ID/announce?client_id=me", kPost),
@@ -423,6 +472,7 @@ const kProofNote = `${kOfSnarkjs} \`verification_key.json\`, \`proof.json\`, \`p
 const kOfScore = "Needs these files of the example in docs/guides/circuits.md:";
 const kTakesLease =
   "On a mesh where tasks of priority 9 and at most 64 MiB are waiting, this node may be given one of them instead of its own.";
+const kOnlyFormat = "Shows the format with random bytes. Real sites use the Python package.";
 const kRestored = "Needs a server that was restored from a backup; any other responds with 404.";
 
 /**
@@ -435,6 +485,8 @@ const kNotes = {
   post_nodes_id_results: kTakesLease,
   post_tasks_id_result: kTakesLease,
   post_tasks_id_result_files: kTakesLease,
+  put_fl_jobs_id_secure_attempts_attempt_message: kOnlyFormat,
+  put_fl_jobs_id_secure_attempts_attempt_update: kOnlyFormat,
   get_log_ended_log_checkpoint: kRestored,
   get_log_ended_log_key: kRestored,
   get_log_ended_log_tile_path___: kRestored,

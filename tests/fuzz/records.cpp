@@ -11,6 +11,7 @@
 
 #include "invitations/invitation.hpp"
 #include "training/records.hpp"
+#include "training/secure/transcript.hpp"
 #include "webhooks/records.hpp"
 
 namespace {
@@ -35,7 +36,7 @@ constexpr std::array kReaders{
     &read<decode_content>,    &read<decode_counts>,   &read<decode_fl_job>,
     &read<decode_fl_update>,  &read<decode_fl_round>, &read<decode_circuit>,
     &read<decode_invitation>, &read<decode_fl_site>,  &read<decode_fl_evaluation>,
-    &read<decode_webhook>,    &read<decode_delivery>};
+    &read<decode_webhook>,    &read<decode_delivery>, &read<decode_secure_message>};
 
 }  // namespace
 

@@ -17,6 +17,10 @@ namespace vcp::fl {
 /// adaptively: together they are equivalent to a single release with multiplier z/√releases.
 [[nodiscard]] double gaussian_epsilon(double z, std::uint64_t releases, double delta);
 
+/// Returns an upper bound on the ε at δ of `releases` discrete Gaussian releases, from their Rényi
+/// divergence (Canonne, Kamath, Steinke 2020, arXiv 2004.00010).
+[[nodiscard]] double discrete_gaussian_epsilon(double z, std::uint64_t releases, double delta);
+
 /// Returns the ε of `releases` Laplace releases. Under pure differential privacy, each adds 1/z.
 [[nodiscard]] double laplace_epsilon(double z, std::uint64_t releases);
 
@@ -24,6 +28,8 @@ namespace vcp::fl {
 /// at most `epsilon`. Fails with `invalid` if there is none.
 [[nodiscard]] Result<double> gaussian_multiplier(double epsilon, std::uint64_t releases,
                                                  double delta);
+[[nodiscard]] Result<double> discrete_gaussian_multiplier(double epsilon, std::uint64_t releases,
+                                                          double delta);
 [[nodiscard]] Result<double> laplace_multiplier(double epsilon, std::uint64_t releases);
 
 }  // namespace vcp::fl

@@ -74,6 +74,9 @@ struct PrivateRound {
   std::optional<AdaptiveClipping> adaptive;
 };
 
+/// Who adds the noise. In a secure job the clients do, and theirs is a discrete Gaussian.
+enum class NoiseSource : std::uint8_t { coordinator, clients };
+
 /// Validated privacy settings and the noise multiplier that they require.
 class PrivacyPlan {
  public:
@@ -81,7 +84,8 @@ class PrivacyPlan {
   /// all bad fields as JSON pointers relative to `privacy`. The pointer is "" if the strategy does
   /// not support privacy.
   [[nodiscard]] static Result<PrivacyPlan> make(const Privacy& privacy, const Strategy& strategy,
-                                                std::uint64_t rounds);
+                                                std::uint64_t rounds,
+                                                NoiseSource source = NoiseSource::coordinator);
 
   [[nodiscard]] double noise_multiplier() const { return noise_multiplier_; }
   [[nodiscard]] double first_clip() const { return privacy_.clip; }
@@ -99,11 +103,12 @@ class PrivacyPlan {
   [[nodiscard]] PrivateRound round(double clip, std::uint64_t cohort) const;
 
  private:
-  PrivacyPlan(Privacy privacy, double noise_multiplier)
-      : privacy_(std::move(privacy)), noise_multiplier_(noise_multiplier) {}
+  PrivacyPlan(Privacy privacy, double noise_multiplier, NoiseSource source)
+      : privacy_(std::move(privacy)), noise_multiplier_(noise_multiplier), source_(source) {}
 
   Privacy privacy_;
   double noise_multiplier_;
+  NoiseSource source_;
   std::uint64_t affordable_rounds_ = 0;
 };
 

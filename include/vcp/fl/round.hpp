@@ -14,6 +14,7 @@
 #include "vcp/fl/parallel.hpp"
 #include "vcp/fl/privacy.hpp"
 #include "vcp/fl/roles.hpp"
+#include "vcp/fl/secure.hpp"
 #include "vcp/fl/strategy.hpp"
 
 namespace vcp::fl {
@@ -50,12 +51,14 @@ struct Round {
   std::filesystem::path next_state;  ///< output path, used only if the strategy keeps state
   TensorRoles tensors = {};
   double variance_floor = 0;  ///< without `privacy`: the scale of noise that the clients added
+  std::optional<Unmasking> unmasking = {};  ///< set if the updates are masked
 };
 
 struct RoundOutcome {
   bool has_state = false;              ///< whether `next_state` was written
   std::optional<double> next_clip;     ///< for adaptive clipping
   std::vector<std::string> discarded;  ///< client ids in a private round; never publish them
+  SecureTotals totals = {};            ///< of masked updates
 };
 
 /// Computes the next global model. Writes the server optimizer's state and then the model; each

@@ -66,6 +66,9 @@ struct StrategyInfo {
   std::vector<Parameter> parameters;
   bool accepts_stale_updates = false;  ///< updates trained from earlier model versions
   bool allows_privacy = true;
+
+  /// Returns whether a sum of the updates is not enough, which also rules out privacy.
+  [[nodiscard]] bool needs_single_updates() const { return !allows_privacy; }
 };
 
 /// Looks up a rule by name. Fails with `invalid` and lists the known names if there is none.

@@ -41,6 +41,17 @@ double bisect(double start, const std::function<bool(double)>& excess) {
   return high;
 }
 
+Result<double> smallest_multiplier(double (*epsilon_of)(double, std::uint64_t, double),
+                                   double epsilon, std::uint64_t releases, double delta) {
+  if (!positive(epsilon) || releases == 0 || !(delta > 0 && delta < 1)) {
+    return fail(Code::invalid, "epsilon, delta and the number of rounds must be positive");
+  }
+  const double z = bisect(
+      1, [&](double multiplier) { return epsilon_of(multiplier, releases, delta) > epsilon; });
+  if (!positive(z)) return fail(Code::invalid, "no amount of noise can achieve this epsilon");
+  return z;
+}
+
 }  // namespace
 
 double gaussian_delta(double z, double epsilon) {
@@ -60,20 +71,27 @@ double gaussian_epsilon(double z, std::uint64_t releases, double delta) {
   return excess(0) ? bisect(1, excess) : 0;
 }
 
+double discrete_gaussian_epsilon(double z, std::uint64_t releases, double delta) {
+  if (releases == 0) return 0;
+  const double rho = static_cast<double>(releases) / (2 * z * z);
+  if (!positive(z) || !positive(rho) || !(delta > 0 && delta < 1)) return kInfinity;
+  // The bound holds at every Rényi order 1 + x, and is smallest at this one.
+  const double x =
+      bisect(1, [&](double y) { return rho * y * y + std::log1p(y) < -std::log(delta); });
+  return std::max(0.0, (1 + x) * rho - std::log1p(1 / x) - (std::log(delta) + std::log1p(x)) / x);
+}
+
 double laplace_epsilon(double z, std::uint64_t releases) {
   if (releases == 0) return 0;
   return positive(z) ? static_cast<double>(releases) / z : kInfinity;
 }
 
 Result<double> gaussian_multiplier(double epsilon, std::uint64_t releases, double delta) {
-  if (!positive(epsilon) || releases == 0 || !(delta > 0 && delta < 1)) {
-    return fail(Code::invalid, "epsilon, delta and the number of rounds must be positive");
-  }
-  const double z = bisect(1, [&](double multiplier) {
-    return gaussian_epsilon(multiplier, releases, delta) > epsilon;
-  });
-  if (!positive(z)) return fail(Code::invalid, "no amount of noise can achieve this epsilon");
-  return z;
+  return smallest_multiplier(gaussian_epsilon, epsilon, releases, delta);
+}
+
+Result<double> discrete_gaussian_multiplier(double epsilon, std::uint64_t releases, double delta) {
+  return smallest_multiplier(discrete_gaussian_epsilon, epsilon, releases, delta);
 }
 
 Result<double> laplace_multiplier(double epsilon, std::uint64_t releases) {

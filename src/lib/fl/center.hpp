@@ -38,6 +38,7 @@ struct PrivateCenter {
   std::unique_ptr<Center> center;
   std::optional<double> next_clip;
   std::vector<std::string> discarded;
+  SecureTotals totals = {};  ///< set instead if the updates are masked
 };
 [[nodiscard]] Result<PrivateCenter> make_private_center(const CohortFiles& files,
                                                         const PrivateRound& round, Random& random,

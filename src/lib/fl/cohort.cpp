@@ -57,21 +57,25 @@ Result<CohortFiles> CohortFiles::open(const std::filesystem::path& path,
                                       std::vector<Update> updates, const TensorRoles& roles) {
   std::ranges::sort(updates, {}, order_of);
   VCP_TRY(check_updates(updates));
+  VCP_TRY_ASSIGN(CohortFiles files, open_model(path, roles));
+  for (Update& update : updates) {
+    VCP_TRY_ASSIGN(Client client, open_client(std::move(update), files.layout_));
+    files.clients_.push_back(std::move(client));
+  }
+  return files;
+}
+
+Result<CohortFiles> CohortFiles::open_model(const std::filesystem::path& path,
+                                            const TensorRoles& roles) {
   VCP_TRY_ASSIGN(const ModelFile original, ModelFile::open(path));
   Layout layout = make_layout(original.layout().tensors, original.layout().metadata);
   VCP_TRY(assign_roles(layout, roles));
   VCP_TRY_ASSIGN(ModelFile model, ModelFile::open(path, layout));
-
-  std::vector<Client> clients;
-  for (Update& update : updates) {
-    VCP_TRY_ASSIGN(Client client, open_client(std::move(update), layout));
-    clients.push_back(std::move(client));
-  }
-  return CohortFiles(std::move(model), std::move(layout), std::move(clients));
+  return CohortFiles(std::move(model), std::move(layout));
 }
 
-CohortFiles::CohortFiles(ModelFile model, Layout layout, std::vector<Client> clients)
-    : model_(std::move(model)), layout_(std::move(layout)), clients_(std::move(clients)) {}
+CohortFiles::CohortFiles(ModelFile model, Layout layout)
+    : model_(std::move(model)), layout_(std::move(layout)) {}
 
 Result<const char*> CohortFiles::raw(const ModelFile& file, const Tile& tile,
                                      Workspace& workspace) const {

@@ -33,6 +33,10 @@ class CohortFiles {
                                                 std::vector<Update> updates,
                                                 const TensorRoles& roles);
 
+  /// Opens only the model, for a round whose updates are masked.
+  [[nodiscard]] static Result<CohortFiles> open_model(const std::filesystem::path& model,
+                                                      const TensorRoles& roles);
+
   /// Returns the layout of the next model. Tiles refer to tensors by their index in it.
   [[nodiscard]] const Layout& layout() const { return layout_; }
   [[nodiscard]] const ModelFile& model() const { return model_; }
@@ -60,7 +64,7 @@ class CohortFiles {
                                        Workspace& workspace) const;
 
  private:
-  CohortFiles(ModelFile model, Layout layout, std::vector<Client> clients);
+  CohortFiles(ModelFile model, Layout layout);
 
   [[nodiscard]] Result<> read(const ModelFile& file, const Tile& tile, std::span<double> out,
                               Workspace& workspace) const;

@@ -45,8 +45,15 @@ class FieldChecks {
   std::vector<FieldError> errors_;
 };
 
-Result<> check(const Privacy& privacy, const Strategy& strategy) {
+Result<> check(const Privacy& privacy, const Strategy& strategy, NoiseSource source) {
   FieldChecks checks;
+  if (source == NoiseSource::clients && privacy.mechanism != Mechanism::gaussian) {
+    checks.add("/mechanism", "must be gaussian in a secure job, whose clients each add a part");
+  }
+  if (source == NoiseSource::clients && privacy.adaptive) {
+    checks.add("/adaptive",
+               "cannot be used in a secure job, whose charter fixes the clipping norm");
+  }
   const auto info = find_strategy(strategy.name);
   if (info && !info->allows_privacy) {
     checks.add("", strategy.name + " cannot be combined with privacy");
@@ -67,10 +74,12 @@ Result<> check(const Privacy& privacy, const Strategy& strategy) {
   return checks.result();
 }
 
-Result<double> choose_multiplier(const Privacy& privacy, std::uint64_t rounds) {
+Result<double> choose_multiplier(const Privacy& privacy, std::uint64_t rounds, NoiseSource source) {
   if (privacy.noise_multiplier) return *privacy.noise_multiplier;
+  const auto for_gaussian =
+      source == NoiseSource::clients ? discrete_gaussian_multiplier : gaussian_multiplier;
   const Result<double> z = privacy.mechanism == Mechanism::gaussian
-                               ? gaussian_multiplier(*privacy.epsilon, rounds, *privacy.delta)
+                               ? for_gaussian(*privacy.epsilon, rounds, *privacy.delta)
                                : laplace_multiplier(*privacy.epsilon, rounds);
   if (z && kMultiplier.contains(*z)) return z;
   return fail_field("/epsilon", "no noise_multiplier in " + kMultiplier.to_string() +
@@ -96,9 +105,9 @@ std::span<const std::string_view> names_of(Mechanism) {
 }
 
 Result<PrivacyPlan> PrivacyPlan::make(const Privacy& privacy, const Strategy& strategy,
-                                      std::uint64_t rounds) {
-  VCP_TRY(check(privacy, strategy));
-  VCP_TRY_ASSIGN(const double z, choose_multiplier(privacy, rounds));
+                                      std::uint64_t rounds, NoiseSource source) {
+  VCP_TRY(check(privacy, strategy, source));
+  VCP_TRY_ASSIGN(const double z, choose_multiplier(privacy, rounds, source));
   if (privacy.adaptive) {
     const double for_sum = sum_multiplier(privacy.mechanism, z, privacy.adaptive->count_stddev);
     if (!kMultiplier.contains(for_sum)) {
@@ -108,7 +117,7 @@ Result<PrivacyPlan> PrivacyPlan::make(const Privacy& privacy, const Strategy& st
               text_of(z));
     }
   }
-  PrivacyPlan plan(privacy, z);
+  PrivacyPlan plan(privacy, z, source);
   const auto numbers = std::views::iota(std::uint64_t{1}, rounds + 1);
   const auto first_refused = std::ranges::partition_point(
       numbers, [&](std::uint64_t round) { return plan.admit(round - 1).has_value(); });
@@ -117,6 +126,9 @@ Result<PrivacyPlan> PrivacyPlan::make(const Privacy& privacy, const Strategy& st
 }
 
 double PrivacyPlan::epsilon_after(std::uint64_t rounds) const {
+  if (source_ == NoiseSource::clients) {
+    return discrete_gaussian_epsilon(noise_multiplier_, rounds, *privacy_.delta);
+  }
   return privacy_.mechanism == Mechanism::gaussian
              ? gaussian_epsilon(noise_multiplier_, rounds, *privacy_.delta)
              : laplace_epsilon(noise_multiplier_, rounds);

@@ -9,6 +9,7 @@
 #include "cohort.hpp"
 #include "kernels.hpp"
 #include "rule.hpp"
+#include "secure/masked_mean.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
@@ -204,6 +205,12 @@ Result<> copy_unaveraged(const CohortFiles& files, NewModelFile& next) {
 
 Result<PrivateCenter> choose_center(const Round& round, const CohortFiles& files, const Rule& rule,
                                     Random& random, const ParallelFor& parallel) {
+  if (round.unmasking) {
+    VCP_TRY_ASSIGN(auto mean, MaskedMean::open(files.layout(), round.updates, *round.unmasking));
+    const SecureTotals totals = mean->totals();
+    return PrivateCenter{
+        .center = std::move(mean), .next_clip = {}, .discarded = {}, .totals = totals};
+  }
   if (round.privacy) return make_private_center(files, *round.privacy, random, parallel);
   VCP_TRY_ASSIGN(std::unique_ptr<Center> center, make_center(files, rule, parallel));
   return PrivateCenter{.center = std::move(center), .next_clip = {}, .discarded = {}};
@@ -218,6 +225,9 @@ Result<> check_strategy(const Round& round) {
   if (stale && !info->accepts_stale_updates) {
     return fail(Code::invalid,
                 round.strategy.name + " does not accept updates based on earlier model versions");
+  }
+  if (round.unmasking && (round.privacy || info->needs_single_updates())) {
+    return fail(Code::invalid, "masked updates can only be added up");
   }
   if (round.privacy && !info->allows_privacy) {
     return fail(Code::invalid, round.strategy.name + " cannot be combined with privacy");
@@ -235,7 +245,8 @@ std::span<const std::string_view> names_of(Kind) {
 Result<RoundOutcome> close_round(const Round& round, Random& random, const ParallelFor& parallel) {
   VCP_TRY(check_strategy(round));
   VCP_TRY_ASSIGN(const CohortFiles files,
-                 CohortFiles::open(round.model, round.updates, round.tensors));
+                 round.unmasking ? CohortFiles::open_model(round.model, round.tensors)
+                                 : CohortFiles::open(round.model, round.updates, round.tensors));
   const std::unique_ptr<Rule> rule = make_rule(round.strategy);
   VCP_TRY_ASSIGN(PrivateCenter center, choose_center(round, files, *rule, random, parallel));
   VCP_TRY_ASSIGN(ServerState state,
@@ -249,7 +260,8 @@ Result<RoundOutcome> close_round(const Round& round, Random& random, const Paral
   VCP_TRY(next.commit());
   return RoundOutcome{.has_state = !state.empty(),
                       .next_clip = center.next_clip,
-                      .discarded = std::move(center.discarded)};
+                      .discarded = std::move(center.discarded),
+                      .totals = std::move(center.totals)};
 }
 
 Result<Norms> update_norms(const std::filesystem::path& model, const Update& update,

@@ -161,6 +161,7 @@ template <class Visitor>
 void describe(Visitor& visit, Is<FlJob> auto& r) {
   visit(r.id, r.owner, r.terms, r.created_at, r.updated_at, r.state, r.reason, r.round, r.opened_at,
         r.closes_at, r.extended, r.clip, r.models, r.optimizer, r.trainings);
+  visit(r.secure, {.since = 5});
 }
 
 template <class Visitor>
@@ -177,6 +178,7 @@ void describe(Visitor& visit, Is<FlRound::Member> auto& r) {
 template <class Visitor>
 void describe(Visitor& visit, Is<FlRound> auto& r) {
   visit(r.round, r.opened_at, r.closed_at, r.count, r.clients, r.metrics);
+  visit(r.secure, {.since = 5});
 }
 
 }  // namespace vcp::server

@@ -43,6 +43,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_fl_round_endpoints(endpoints);
   add_fl_client_endpoints(endpoints);
   add_fl_evaluation_endpoints(endpoints);
+  add_fl_secure_endpoints(endpoints);
   add_webhook_endpoints(endpoints);
   add_delivery_endpoints(endpoints);
   add_log_endpoints(endpoints);

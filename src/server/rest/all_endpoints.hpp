@@ -44,6 +44,7 @@ void add_fl_model_endpoints(Endpoints& endpoints);
 void add_fl_round_endpoints(Endpoints& endpoints);
 void add_fl_client_endpoints(Endpoints& endpoints);
 void add_fl_evaluation_endpoints(Endpoints& endpoints);
+void add_fl_secure_endpoints(Endpoints& endpoints);
 void add_webhook_endpoints(Endpoints& endpoints);
 void add_delivery_endpoints(Endpoints& endpoints);
 void add_log_endpoints(Endpoints& endpoints);

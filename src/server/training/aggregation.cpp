@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregation.hpp"
 
+#include <cmath>
 #include <filesystem>
 
 #include "vcp/base/try.hpp"
@@ -25,7 +26,15 @@ FlAggregation plan_aggregation(const FlJobEntry& entry, Contents& contents) {
                                       .tensors = job.terms.tensors},
                             .updates = {},
                             .files = {}};
-  if (entry.plan) aggregation.round.privacy = entry.plan->round(job.clip, job.terms.target_clients);
+  if (job.secure) aggregation.round.unmasking = entry.transcript.unmasking(job, entry.plan.get());
+  if (entry.plan && job.secure) {
+    // This is the scale of the clients' noise in their mean.
+    aggregation.round.variance_floor =
+        entry.plan->noise_multiplier() * job.clip /
+        std::sqrt(static_cast<double>(job.terms.secure->honest() * entry.accepted));
+  } else if (entry.plan) {
+    aggregation.round.privacy = entry.plan->round(job.clip, job.terms.target_clients);
+  }
   for (const auto& [key, update] : entry.updates) {
     if (update.counted_in != 0) continue;
     aggregation.updates.push_back(key);
@@ -54,8 +63,10 @@ Result<FlAggregated> aggregate(const FlAggregation& aggregation, Contents& conte
     return FlAggregated::File{.pin = std::move(pin), .size = size};
   };
   VCP_TRY_ASSIGN(auto model, take(round.next_model));
-  FlAggregated aggregated{
-      .model = std::move(model), .optimizer = {}, .next_clip = outcome.next_clip};
+  FlAggregated aggregated{.model = std::move(model),
+                          .optimizer = {},
+                          .next_clip = outcome.next_clip,
+                          .totals = outcome.totals};
   if (!outcome.has_state) return aggregated;
   VCP_TRY_ASSIGN(auto optimizer, take(round.next_state));
   aggregated.optimizer.emplace(std::move(optimizer));

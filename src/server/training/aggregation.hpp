@@ -32,6 +32,7 @@ struct FlAggregated {
   File model;
   std::optional<File> optimizer;
   std::optional<double> next_clip;
+  fl::SecureTotals totals = {};
 };
 
 /// Returns the inputs for aggregating the job's pending updates.

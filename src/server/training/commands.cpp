@@ -16,7 +16,8 @@ Result<fl::PrivacyPlan> extend_plan(const FlJobEntry& entry, std::uint64_t round
   const FlJob& job = *entry.job;
   fl::Privacy privacy = *job.terms.privacy;
   privacy.noise_multiplier = entry.plan->noise_multiplier();
-  VCP_TRY_ASSIGN(auto plan, fl::PrivacyPlan::make(privacy, job.terms.strategy, rounds));
+  VCP_TRY_ASSIGN(auto plan, fl::PrivacyPlan::make(privacy, job.terms.strategy, rounds,
+                                                  job.terms.noise_source()));
   const bool only_continues = rounds == job.terms.rounds && job.round <= plan.affordable_rounds();
   if (only_continues || plan.affordable_rounds() == rounds) return plan;
   return fail(Code::conflict, "the job's privacy budget covers only " +
@@ -54,7 +55,16 @@ Result<FlJobView> SetFlModel::run(Transaction& transaction) const {
   if (editor.entry().job->state != FlState::waiting) {
     return fail(Code::conflict, "the job already has its first model");
   }
-  editor.start(model);
+  if (const FlTerms& terms = editor.entry().job->terms; terms.secure) {
+    const std::uint64_t bytes = fl::masked_bytes(parameters, terms.secure->metrics->size());
+    if (bytes > terms.max_update_bytes) {
+      return fail(Code::too_large, "a masked update of this model has " + std::to_string(bytes) +
+                                       " bytes, which exceeds the job's max_update_bytes");
+    }
+    editor.start_secure(model, bytes);
+  } else {
+    editor.start(model);
+  }
   return editor.entry().view();
 }
 
@@ -95,7 +105,7 @@ Result<> PutFlEvaluation::run(Transaction& transaction) const {
   VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
   const FlJobEntry& entry = editor.entry();
   if (!entry.job->terms.takes_metrics()) {
-    return fail(Code::conflict, "a private job takes no metrics of single clients");
+    return fail(Code::conflict, "a private or secure job takes no metrics of single clients");
   }
   if (round > entry.job->rounds_done()) {
     return fail(Code::conflict, "round " + std::to_string(round) + " has not produced a model yet");
@@ -137,6 +147,10 @@ Result<FlJobView> ExtendFlJob::run(Transaction& transaction) const {
   if (rounds < job.terms.rounds) {
     return fail_field(
         "/rounds", "is the new total, so it must be at least " + std::to_string(job.terms.rounds));
+  }
+  if (job.secure && rounds != job.terms.rounds) {
+    return fail(Code::conflict,
+                "the charter of a secure job fixes its rounds; create another job from its model");
   }
   if (job.terms.trainer && !transaction.has_module(job.owner, job.terms.trainer->module)) {
     return fail(Code::conflict, "the job's training module was deleted; upload it again");

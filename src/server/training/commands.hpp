@@ -28,6 +28,7 @@ static_assert(ChecksExistence<CreateFlJob>);
 struct SetFlModel {
   FlJobId id;
   StoredFile model;  ///< must be pinned
+  std::uint64_t parameters = 0;
 
   [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
 };

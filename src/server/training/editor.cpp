@@ -126,6 +126,7 @@ void FlJobEditor::erase() {
     transaction_.batch.erase(Table::fl_rounds, fl_round_key(job_.id, round));
   }
   erase_sites();
+  if (job_.secure) erase_secure_records();
   transaction_.batch.erase(Table::fl_jobs, job_.id.view());
   announce(job_.round, "deleted");
   jobs_.entries_.erase(job_.id);
@@ -158,7 +159,7 @@ void FlJobEditor::restart_timeout() {
 void FlJobEditor::follow_clock(Duration by) {
   entry_.roster.follow_clock(by);
   if (entry_.retry_at) *entry_.retry_at += by;
-  if (job_.state != FlState::running) return;
+  if (!job_.is_collecting()) return;
   job_.closes_at += by;
   save();
 }
@@ -180,8 +181,9 @@ void FlJobEditor::advance() {
 }
 
 void FlJobEditor::advance_round() {
-  if (job_.state != FlState::running || entry_.closing) return;
+  if (!job_.is_collecting() || entry_.closing) return;
   if (entry_.retry_at && *entry_.retry_at > transaction_.now) return;
+  if (job_.secure) return advance_step();
   if (entry_.accepted >= job_.terms.target()) {
     start_closing();
   } else if (job_.closes_at <= transaction_.now) {
@@ -260,6 +262,7 @@ void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& 
     counted.push_back(&entry_.updates.at(key));
   FlRound round = summarize(job_, counted);
   round.closed_at = transaction_.now;
+  if (job_.secure) close_attempt(aggregated.totals, round);
   transaction_.batch.put(Table::fl_rounds, fl_round_key(job_.id, round.round), encode(round));
   announce(round.round, "closed", render_metrics(round, entry_.view().epsilon_after(round.round)));
   for (const FlRound::Member& member : round.clients) entry_.roster.note_counted(member.client);

@@ -31,6 +31,12 @@ class FlJobEditor {
   /// Opens round 1, which trains from `model`.
   void start(const StoredFile& model);
 
+  /// Writes a secure job's charter, and opens round 1.
+  void start_secure(const StoredFile& model, std::uint64_t upload_bytes);
+
+  /// Adds a checked message to a secure job's current step, with its masked update if it has one.
+  void add_message(const SecureMessage& message, const std::optional<StoredFile>& file);
+
   /// Adds an update to the open round, which closes if that was the last one it wanted.
   void add_update(FlUpdate update);
 
@@ -75,6 +81,18 @@ class FlJobEditor {
   void publish(const FlAggregation& aggregation, const FlAggregated& aggregated);
   void spend_updates(const FlAggregation& aggregation);
   void drop_old_models();
+
+  // These are in secure/steps.cpp.
+  void advance_step();
+  void finish_step();
+  void time_out_step();
+  void discard_uploads();
+  void begin_attempt();
+  void close_attempt(const fl::SecureTotals& totals, FlRound& round);
+  void finish_evaluating(const Result<fl::SecureTotals>& totals);
+  void save_evaluation(const fl::SecureTotals& totals);
+  void erase_transcript();
+  void erase_secure_records();
 
   void save();
   void save(FlUpdate update);

@@ -27,14 +27,15 @@ std::vector<const FlUpdate*> FlJobEntry::pending() const {
 }
 
 Time FlJobEntry::deadline() const {
-  if (job->state != FlState::running || closing) return roster.next_expiry();
+  if (!job->is_collecting() || closing) return roster.next_expiry();
   return std::min(retry_at.value_or(job->closes_at), roster.next_expiry());
 }
 
 bool FlJobEntry::is_due(Time now) const {
   if (roster.next_expiry() <= now) return true;
-  if (job->state != FlState::running || closing) return false;
+  if (!job->is_collecting() || closing) return false;
   if (retry_at && *retry_at > now) return false;
+  if (job->secure) return transcript.awaited(*job).empty() || job->closes_at <= now;
   return accepted >= job->terms.target() || job->closes_at <= now;
 }
 
@@ -47,6 +48,9 @@ Result<> FlJobEntry::check_under_way() const {
 
 Result<> FlJobEntry::check_accepts(std::uint64_t round) const {
   VCP_TRY(check_under_way());
+  if (job->secure) {
+    return fail(Code::conflict, "this job uses secure aggregation, and takes only masked updates");
+  }
   const std::string name = "round " + std::to_string(round);
   if (round > job->round) return fail(Code::conflict, name + " is not open yet");
   const bool stale = round < job->round;
@@ -86,6 +90,11 @@ FlInstructions FlJobEntry::instruct(const std::string& client) const {
 }
 
 FlRoster::Names FlJobEntry::awaited(const FlRoster::Names& token_holders) const {
+  if (job->secure && check_under_way()) {
+    // Who takes part is no secret here, even with privacy: all sites see each other's signatures.
+    const std::vector<std::string> clients = transcript.awaited(*job);
+    return {clients.begin(), clients.end()};
+  }
   FlRoster::Names names;
   const std::uint64_t target = job->terms.target();
   if (job->terms.privacy || !check_under_way() || closing || accepted >= target) return names;

@@ -12,6 +12,7 @@
 
 #include "records.hpp"
 #include "roster.hpp"
+#include "secure/transcript.hpp"
 #include "vcp/fl/privacy.hpp"
 
 namespace vcp::server {
@@ -36,6 +37,14 @@ struct FlInstructions {
   std::optional<std::uint64_t> evaluate = {};  ///< the round whose result it should evaluate
 };
 
+/// A secure job's request for a client's next message.
+struct SecurePrompt {
+  std::shared_ptr<const FlJob> job = {};
+  bool awaited = false;
+  std::vector<SecureMessage> messages = {};  ///< those that the client needs in order to answer
+  std::uint64_t commit = 0;                  ///< must be durable before this is shown
+};
+
 /// The maximum number of awaited clients that a job names.
 inline constexpr std::size_t kMaxFlAwaited = 100;
 
@@ -51,6 +60,7 @@ struct FlJobEntry {
   std::optional<Time> retry_at;                 ///< when to retry a round that failed to close
   std::uint64_t commit = 0;                     ///< the commit of the last change
   FlRoster roster;
+  SecureTranscript transcript;
 
   [[nodiscard]] FlJobView view() const;
 

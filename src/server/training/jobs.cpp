@@ -72,6 +72,10 @@ Result<> FlJobs::load() {
     VCP_TRY_ASSIGN(const auto stored,
                    read_by_client(backend_, fl_site_key(id, ""), decode_fl_site));
     for (const FlSite& site : stored) entry.roster.restore(site, coordinator_.clock().now());
+    if (!entry.job->secure) continue;
+    VCP_TRY_ASSIGN(const auto messages,
+                   read_by_client(backend_, secure_message_prefix(id), decode_secure_message));
+    for (const SecureMessage& message : messages) entry.transcript.add(message);
   }
   return {};
 }
@@ -79,7 +83,8 @@ Result<> FlJobs::load() {
 Result<> FlJobs::restore(FlJob job) {
   FlJobEntry entry;
   if (job.terms.privacy) {
-    auto plan = fl::PrivacyPlan::make(*job.terms.privacy, job.terms.strategy, job.terms.rounds);
+    auto plan = fl::PrivacyPlan::make(*job.terms.privacy, job.terms.strategy, job.terms.rounds,
+                                      job.terms.noise_source());
     if (!plan) return fail(Code::corrupt, "a stored FL job is damaged: " + plan.error().message);
     entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
   }
@@ -170,6 +175,17 @@ void FlJobs::add_awaited(FlJobView& view, const FlRoster::Names& token_holders) 
   if (found == entries_.end() || found->second.job->round != view.job->round) return;
   view.awaited = found->second.awaited(token_holders);
   view.commit = found->second.commit;
+}
+
+Result<SecurePrompt> FlJobs::prompt(const FlJobId& id, const std::string& client) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return not_found("FL job");
+  const FlJobEntry& entry = found->second;
+  SecurePrompt wanted{.job = entry.job, .commit = entry.commit};
+  wanted.awaited = entry.job->is_collecting() && entry.transcript.awaits(*entry.job, client);
+  if (wanted.awaited) wanted.messages = entry.transcript.needed_by(*entry.job, client);
+  return wanted;
 }
 
 Result<> FlJobs::may_send(const FlJobId& id, std::uint64_t round, const std::string& client) const {

@@ -71,6 +71,9 @@ class FlJobs {
   /// Adds the awaited clients to a snapshot, unless its round has closed, and updates its commit.
   void add_awaited(FlJobView& view, const FlRoster::Names& token_holders) const;
 
+  /// Returns what a secure job that has started wants from a client.
+  [[nodiscard]] Result<SecurePrompt> prompt(const FlJobId& id, const std::string& client) const;
+
   /// Succeeds if this client's update for this round would be accepted now, or already has been.
   /// Otherwise fails with `conflict` and the reason.
   [[nodiscard]] Result<> may_send(const FlJobId& id, std::uint64_t round,

@@ -78,7 +78,9 @@ void append_metrics_csv(std::string& csv, const FlRound& round,
   for (const FlRound::Member& member : round.clients)
     add("training", member.client, member.metrics);
   add("evaluation", "", mean_metrics(evaluations));
-  for (const FlEvaluation& each : evaluations) add("evaluation", each.client, each.metrics);
+  for (const FlEvaluation& each : evaluations) {
+    if (!each.client.empty()) add("evaluation", each.client, each.metrics);
+  }
 }
 
 }  // namespace vcp::server

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "records/records.hpp"
+#include "secure/records.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/result.hpp"
@@ -117,12 +118,17 @@ struct FlTerms {
   fl::TensorRoles tensors = {};
   std::string config = "{}";                         ///< a JSON object for the clients
   std::vector<FlConfigChange> config_schedule = {};  ///< sorted by round
+  std::optional<SecureTerms> secure = {};
 
   /// Returns the clients' settings for a round, as a JSON object.
   [[nodiscard]] std::string config_of(std::uint64_t round) const;
 
   /// Returns whether the job records the metrics that single clients report.
-  [[nodiscard]] bool takes_metrics() const { return !privacy; }
+  [[nodiscard]] bool takes_metrics() const { return !privacy && !secure; }
+
+  [[nodiscard]] fl::NoiseSource noise_source() const {
+    return secure ? fl::NoiseSource::clients : fl::NoiseSource::coordinator;
+  }
 
   /// Returns the number of updates that closes a round immediately.
   [[nodiscard]] std::uint64_t target() const;
@@ -178,6 +184,7 @@ void describe(Visitor& visit, Is<FlTerms> auto& r) {
                             .help = "Changes to `config`, in the order of their rounds.",
                             .count = 1'000,
                             .since = 5});
+  visit(r.secure, {.name = "secure", .since = 5, .schema = "FlSecure"});
 }
 
 struct FlJob {
@@ -197,6 +204,12 @@ struct FlJob {
   std::vector<FlModel> models;               ///< retained models, oldest first
   std::optional<StoredFile> optimizer = {};  ///< strategy state carried between rounds
   std::vector<TaskId> trainings = {};        ///< training tasks submitted for nodes
+  std::optional<SecureProgress> secure = {};
+
+  /// Returns whether the job is waiting for clients until `closes_at`.
+  [[nodiscard]] bool is_collecting() const {
+    return state == FlState::running || (secure && secure->evaluating);
+  }
 
   /// Returns the model that the given round trains from, or null if it is not retained.
   [[nodiscard]] const FlModel* model(std::uint64_t trained_by) const;
@@ -243,6 +256,7 @@ struct FlRound {
   std::uint64_t count = 0;      ///< number of aggregated updates
   std::vector<Member> clients;  ///< empty if the job is private
   FlMetrics metrics;            ///< sample-weighted means; empty if the job is private
+  std::optional<SecureSums> secure = {};
 
   friend bool operator==(const FlRound&, const FlRound&) = default;
 };
@@ -271,11 +285,12 @@ struct FlEvaluation {
   std::string client;
   std::uint64_t num_samples = 1;
   FlMetrics metrics = {};
+  std::uint64_t count = 1;  ///< the clients behind it; a secure job has one nameless evaluation
 };
 
 template <class Visitor>
 void describe(Visitor& visit, Is<FlEvaluation> auto& r) {
-  visit(r.client, r.num_samples, r.metrics);
+  visit(r.client, r.num_samples, r.metrics, r.count);
 }
 
 [[nodiscard]] std::string encode(const FlJob& job);

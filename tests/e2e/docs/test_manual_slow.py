@@ -101,6 +101,11 @@ def test_flower(reader):
     reader.follow("docs/guides/flower.md")
 
 
+def test_secure_aggregation(reader):
+    give_wheels(reader)
+    reader.follow("docs/guides/secure-aggregation.md")
+
+
 def test_proving(reader):
     reader.add_to_path(snarkjs_program().parent)
     reader.has_circuit()

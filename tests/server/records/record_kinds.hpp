@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "random_records.hpp"
+#include "training/secure/transcript.hpp"
 #include "webhooks/records.hpp"
 
 /// Lists every kind of stored record, with functions to generate and to read each kind.
@@ -91,6 +92,11 @@ struct FlEvaluationRecords {
   static auto make(RandomRecords& records) { return records.make<FlEvaluation>(); }
   static auto decode(std::string_view bytes) { return decode_fl_evaluation(bytes); }
 };
+struct SecureMessageRecords {
+  static constexpr const char* kName = "secure_message";
+  static auto make(RandomRecords& records) { return records.make<SecureMessage>(); }
+  static auto decode(std::string_view bytes) { return decode_secure_message(bytes); }
+};
 struct WebhookRecords {
   static constexpr const char* kName = "webhook";
   static auto make(RandomRecords& records) { return records.make<Webhook>(); }
@@ -102,9 +108,10 @@ struct DeliveryRecords {
   static auto decode(std::string_view bytes) { return decode_delivery(bytes); }
 };
 
-using RecordKinds = testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits,
-                                   Answers, ContentRecords, Counts, EventLists, FlJobRecords,
-                                   FlUpdateRecords, FlRoundRecords, FlSiteRecords,
-                                   FlEvaluationRecords, WebhookRecords, DeliveryRecords>;
+using RecordKinds =
+    testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits, Answers,
+                   ContentRecords, Counts, EventLists, FlJobRecords, FlUpdateRecords,
+                   FlRoundRecords, FlSiteRecords, FlEvaluationRecords, WebhookRecords,
+                   DeliveryRecords, SecureMessageRecords>;
 
 }  // namespace vcp::server

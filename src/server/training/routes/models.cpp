@@ -53,7 +53,8 @@ Async<Handled> put_fl_model(State& api, Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive_model(api, exchange, job.job->owner, std::move(incoming),
                                            api.services.limits.fl_model_bytes));
-  const server::SetFlModel command{.id = job.job->id, .model = received.file()};
+  const server::SetFlModel command{
+      .id = job.job->id, .model = received.file(), .parameters = received.layout.parameters()};
   VCP_CO_TRY_ASSIGN(auto started, co_await api.coordinator().send(
                                       command, token_of(exchange.request().principal)));
   VCP_CO_TRY_ASSIGN(auto response, co_await show_fl_job(api, exchange.request(), started));

@@ -68,10 +68,12 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(terms.tensors, {.name = "tensors", .schema = "FlTensors"});
   visit(terms.config, {.name = "config", .text = Text::json});
   visit(terms.config_schedule, {.name = "config_schedule"});
-  visit(r.view.awaited, {.name = "waiting_for",
-                         .help = "Up to 100 clients whose update the open round lacks: those that "
-                                 "were asked to train and, if they are too few, all others that "
-                                 "the job knows. Empty in a private job, and for a client."});
+  visit(terms.secure, {.name = "secure", .empty = Empty::left_out, .schema = "FlSecure"});
+  visit(r.view.awaited,
+        {.name = "waiting_for",
+         .help = "Up to 100 clients whose update the open round lacks: those that "
+                 "were asked to train and, if they are too few, all others that "
+                 "the job knows. Empty for a client, and in a private job that is not secure."});
   visit(Cohort{.accepted = r.view.accepted, .least = terms.least(), .target = terms.target()},
         {.name = "cohort",
          .help = "The number of updates in the open round, the minimum required by its timeout, "
@@ -148,7 +150,9 @@ void describe(Visitor& visit, const FlEvaluations& r) {
   visit(r.count, {.name = "client_count"});
   visit(server::mean_metrics(r.shown),
         {.name = "metrics", .help = "The means over `clients`, weighted by evaluation samples."});
-  visit(std::vector<FlEvaluator>(r.shown.begin(), r.shown.end()), {.name = "clients"});
+  std::vector<FlEvaluator> named(r.shown.begin(), r.shown.end());
+  std::erase_if(named, [](const FlEvaluator& each) { return each.evaluation.client.empty(); });
+  visit(named, {.name = "clients", .help = "Empty in a secure job."});
 }
 
 struct FlRoundResponse {
@@ -179,8 +183,13 @@ void describe(Visitor& visit, const FlRoundResponse& r) {
   visit(is_closed ? std::optional(round.closed_at) : std::nullopt, {.name = "closed_at"});
   visit(round.count, {.name = "client_count"});
   std::optional<std::vector<FlMember>> clients;
-  if (!is_private) clients.emplace(round.clients.begin(), round.clients.end());
+  if (!is_private && !r.view.job->secure)
+    clients.emplace(round.clients.begin(), round.clients.end());
   visit(clients, {.name = "clients", .empty = Empty::left_out});
+  visit(round.secure,
+        {.name = "secure",
+         .help = "A secure job without privacy shows these sums instead of `clients`.",
+         .empty = Empty::left_out});
   visit(is_private ? nullptr : &round.metrics,
         {.name = "metrics",
          .help = "The metrics sent with updates, averaged over training samples.",
@@ -268,8 +277,9 @@ std::string render_fl_job(const FlJobView& view) {
 std::string render_fl_round(const FlJobView& view, FlRound round,
                             std::vector<server::FlEvaluation> evaluations,
                             const std::optional<std::string>& only_client) {
-  const std::uint64_t count = evaluations.size();
-  if (only_client) {
+  std::uint64_t count = 0;
+  for (const server::FlEvaluation& each : evaluations) count += each.count;
+  if (only_client && !view.job->secure) {
     server::hide_others(round, *only_client);
     std::erase_if(evaluations, [&](const auto& each) { return each.client != *only_client; });
   }

@@ -5,6 +5,7 @@
 
 #include <cmath>
 
+#include "training/secure/charter.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::rest {
@@ -58,11 +59,24 @@ void check_config(Fields& fields, const FlTerms& terms) {
   }
 }
 
+void check_secure(Fields& fields, FlTerms& terms) {
+  if (!fields.errors().empty()) return;  // The checks below would only add their consequences.
+  for (const auto& [client, key] : terms.secure->clients) {
+    if (is_client_id(client)) continue;
+    fields.errors().add(json::pointer("/secure/clients", client),
+                        "the name must be 1 to 64 letters, digits, '_', '-' and '.'");
+  }
+  for (const FieldError& error : server::settle_secure_terms(terms)) {
+    fields.errors().add(error.pointer, error.detail);
+  }
+}
+
 FlRequest read_job(Fields& fields, const Limits& limits) {
   FlRequest asked;
   FlTerms& terms = asked.terms;
   protocol::read_members(fields, asked);
   terms.round_timeout_ms = static_cast<std::uint64_t>(std::llround(asked.round_timeout_sec * 1e3));
+  if (terms.secure) check_secure(fields, terms);
   if (terms.target_clients == 0) terms.target_clients = terms.min_clients;
   if (terms.target_clients < terms.min_clients) {
     fields.fail("target_clients", "must not be below min_clients");
@@ -77,7 +91,8 @@ FlRequest read_job(Fields& fields, const Limits& limits) {
   // An asynchronous job counts late updates too, so nobody trains in vain.
   if (terms.accepts_stale_updates()) terms.sampling = server::FlSampling::first;
   if (!terms.privacy || !fields.errors().empty()) return asked;
-  auto plan = fl::PrivacyPlan::make(*terms.privacy, terms.strategy, terms.rounds);
+  auto plan =
+      fl::PrivacyPlan::make(*terms.privacy, terms.strategy, terms.rounds, terms.noise_source());
   if (plan) {
     asked.plan = std::move(*plan);
   } else {

@@ -16,6 +16,7 @@ from .tensors import Array
 
 if TYPE_CHECKING:
     from ..blocking import Mesh
+    from ..secure import Charter, Site
 
 Model = Mapping[str, Array] | str | os.PathLike[str]
 
@@ -56,17 +57,37 @@ class Job:
         return str(made["token"])
 
     def join(
-        self, train: Train, client: str | None = None, *, evaluate: Evaluate | None = None
+        self,
+        train: Train,
+        client: str | None = None,
+        *,
+        evaluate: Evaluate | None = None,
+        site: Site | None = None,
+        charter: str | None = None,
     ) -> None:
         """Trains whenever this client is drawn, until the job ends. Waits while the job is paused
         or the coordinator is away.
 
         `client` is the id of this client, unless the token determines it. `evaluate` is called with
         each new model, including the last.
+
+        With `site`, and as `charter` the fingerprint that the sites have confirmed with each other,
+        the client sends only masked updates, whatever the coordinator says about the job.
         """
         if evaluate is None and isinstance(train, Learner):
             evaluate = train.evaluate
-        Client(self._mesh.request, self._path, client, Learner(train, evaluate)).run()
+        learner = Learner(train, evaluate)
+        if site is None and charter is None:
+            return Client(self._mesh.request, self._path, client, learner).run()
+        from ..secure.client import join  # That package builds on this one.
+
+        join(self._mesh.request, self.id, client, site, charter, learner)
+
+    def charter(self) -> Charter:
+        """Returns a secure job's terms, which each site reads and confirms with the others."""
+        from ..secure import Charter
+
+        return Charter.fetch(self._mesh.request, self.id)
 
     def model(self, round: int | None = None) -> Weights:
         """Returns the newest model, or the one that a round starts from."""

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "vcp/base/description.hpp"
+#include "vcp/fl/secure.hpp"
+
+/// The records of secure aggregation. See docs/internals/secure-aggregation.md.
+namespace vcp::server {
+
+inline constexpr std::string_view kSecureProtocol = "vcp-secure-1";
+
+/// The member `secure` of a job. settle_secure_terms() fills in the optional members.
+struct SecureTerms {
+  std::map<std::string, std::string> clients = {};
+  std::optional<std::uint64_t> threshold = {};
+  std::optional<std::uint64_t> colluding = {};
+  double range = 64;
+  std::optional<std::vector<std::string>> metrics = {};
+  std::uint64_t grace_sec = 30;
+
+  /// Returns the least number of honest clients in any sum.
+  [[nodiscard]] std::uint64_t honest() const { return *threshold - *colluding; }
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<SecureTerms> auto& r) {
+  visit(r.clients, {.name = "clients",
+                    .help = "The Ed25519 public key of each client, in base64, by its id.",
+                    .greatest = 64,
+                    .count = fl::kMaxSecureClients,
+                    .required = true});
+  visit(r.threshold, {.name = "threshold",
+                      .help = "How many clients it takes to open a sum. By default, more than two "
+                              "thirds of them.",
+                      .least = 2,
+                      .greatest = fl::kMaxSecureClients});
+  visit(r.colluding, {.name = "colluding",
+                      .help = "How many clients may help the coordinator. By default, as many as "
+                              "the threshold allows.",
+                      .greatest = fl::kMaxSecureClients});
+  visit(r.range, {.name = "range",
+                  .help = "Without privacy: how far a value can change in one round before it is "
+                          "clipped. For a value beyond ±1, this is a multiple of the value.",
+                  .least = 1e-6,
+                  .greatest = 1e9});
+  visit(r.metrics, {.name = "metrics",
+                    .help = "The metrics that are summed. Without privacy, the default is `loss` "
+                            "and `accuracy`.",
+                    .least = 1,
+                    .greatest = 128,
+                    .count = fl::kMaxSecureMetrics,
+                    .text = Text::one_line});
+  visit(r.grace_sec, {.name = "grace_sec",
+                      .help = "How long the steps before training wait for the remaining clients "
+                              "once `min_clients` have taken them.",
+                      .least = 1,
+                      .greatest = 24 * 60 * 60});
+}
+
+enum class SecureStep : std::uint8_t { keys, shares, upload, confirm, reveal };
+
+inline constexpr std::array<std::string_view, 5> kSecureSteps{"keys", "shares", "upload", "confirm",
+                                                              "reveal"};
+
+[[nodiscard]] inline std::span<const std::string_view> names_of(SecureStep) { return kSecureSteps; }
+
+/// The state of a secure job, once it has its first model.
+struct SecureProgress {
+  std::string charter = {};  ///< kept as text, because its hash must outlast upgrades
+  std::uint64_t upload_bytes = 0;
+  std::uint64_t attempt = 1;  ///< counts through all rounds
+  SecureStep step = SecureStep::keys;
+  bool evaluating = false;  ///< whether this attempt only sums the last model's evaluation
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<SecureProgress> auto& r) {
+  visit(r.charter, r.upload_bytes, r.attempt, r.step, r.evaluating);
+}
+
+/// The signed message of one client in one step.
+struct SecureMessage {
+  std::string client = {};
+  SecureStep step = SecureStep::keys;
+  std::string body = {};
+  std::string signature = {};
+
+  friend bool operator==(const SecureMessage&, const SecureMessage&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<SecureMessage> auto& r) {
+  visit(r.client, {.name = "client_id", .least = 1, .greatest = 64, .required = true});
+  visit(r.step, {.name = "step", .required = true});
+  visit(r.body, {.name = "body", .text = Text::base64, .required = true});
+  visit(r.signature, {.name = "signature", .text = Text::base64, .required = true});
+}
+
+/// The sums of a closed round, in a secure job without privacy.
+struct SecureSums {
+  std::uint64_t num_samples = 0;
+  std::uint64_t clipped_values = 0;
+
+  friend bool operator==(const SecureSums&, const SecureSums&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<SecureSums> auto& r) {
+  visit(r.num_samples, {.name = "num_samples"});
+  visit(r.clipped_values, {.name = "clipped_values",
+                           .help = "How many values the clients clipped to the job's `range`."});
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// The part of FlJobEditor that takes a secure round through its steps.
+#include <utility>
+
+#include "charter.hpp"
+#include "engine/transaction.hpp"
+#include "training/editor.hpp"
+#include "vcp/base/logging.hpp"
+
+namespace vcp::server {
+
+void FlJobEditor::start_secure(const StoredFile& model, std::uint64_t upload_bytes) {
+  job_.secure = SecureProgress{.charter = write_charter(job_, model.digest, entry_.plan.get()),
+                               .upload_bytes = upload_bytes};
+  start(model);
+}
+
+void FlJobEditor::add_message(const SecureMessage& message, const std::optional<StoredFile>& file) {
+  transaction_.batch.put(store::Table::meta, secure_message_key(job_.id, message), encode(message));
+  entry_.transcript.add(message);
+  entry_.commit = transaction_.commit;
+  if (file) {
+    add_update(
+        {.client = message.client, .round = job_.round, .file = *file, .kind = fl::Kind::delta});
+  } else {
+    advance();
+  }
+  jobs_.arm_timer(transaction_.now);
+}
+
+void FlJobEditor::advance_step() {
+  const SecureStep step = job_.secure->step;
+  const bool has_enough = entry_.transcript.of(step).size() >= job_.terms.least();
+  const bool is_late = job_.closes_at <= transaction_.now;
+  if (entry_.transcript.awaited(job_).empty() || (is_late && has_enough)) return finish_step();
+  if (is_late) return time_out_step();
+
+  // These steps take no work, so a client that misses them for long is probably gone.
+  const Time soon = transaction_.now + std::chrono::seconds(job_.terms.secure->grace_sec);
+  if (step < SecureStep::upload && (has_enough || job_.secure->evaluating) &&
+      soon < job_.closes_at) {
+    job_.closes_at = soon;
+    save();
+  }
+}
+
+void FlJobEditor::finish_step() {
+  SecureStep& step = job_.secure->step;
+  if (step != SecureStep::reveal) {
+    step = static_cast<SecureStep>(std::to_underlying(step) + 1);
+    restart_timeout();
+    save();
+  } else if (job_.secure->evaluating) {
+    const SecureTranscript& transcript = entry_.transcript;
+    finish_evaluating(
+        fl::unmask_totals(transcript.masked_totals(), transcript.unmasking(job_, nullptr)));
+  } else {
+    start_closing();
+  }
+}
+
+/// Gives a round that lacks clients a second chance, and then pauses the job.
+void FlJobEditor::time_out_step() {
+  const SecureStep step = job_.secure->step;
+  std::string reason = "only " + std::to_string(entry_.transcript.of(step).size()) +
+                       " clients took the step " +
+                       json::quote(kSecureSteps[std::to_underlying(step)]) + " in time";
+  if (job_.secure->evaluating) return finish_evaluating(fail(Code::conflict, reason));
+  // Once shares have been requested, some may be on their way, and their senders would refuse to
+  // repeat the round. The first step needs no repetition, because anybody can still join it.
+  if (step == SecureStep::reveal) {
+    reason += "; the round cannot be repeated, so it needs the others to return";
+  } else if (step != SecureStep::keys) {
+    discard_uploads();
+    begin_attempt();
+  }
+  reason = "in round " + std::to_string(job_.round) + ", " + reason;
+  spdlog::info("FL job {}: {}", job_.id.to_string(), reason);
+  if (std::exchange(job_.extended, true)) return pause(std::move(reason));
+  restart_timeout();
+  announce(job_.round, "extended");
+  save();
+}
+
+void FlJobEditor::discard_uploads() {
+  for (const auto& [key, update] : std::exchange(entry_.updates, {})) {
+    transaction_.release(job_.owner, update.file.digest);
+    transaction_.batch.erase(store::Table::fl_updates, fl_update_key(job_.id, update));
+  }
+  entry_.accepted = 0;
+}
+
+void FlJobEditor::begin_attempt() {
+  erase_transcript();
+  ++job_.secure->attempt;
+  job_.secure->step = SecureStep::keys;
+}
+
+/// Adds the sums to the record of the round that is closing, and prepares the next attempt.
+void FlJobEditor::close_attempt(const fl::SecureTotals& totals, FlRound& round) {
+  begin_attempt();
+  if (job_.terms.privacy) return;
+  round.metrics = totals.metrics;
+  round.secure = SecureSums{.num_samples = totals.samples, .clipped_values = totals.clipped_values};
+  if (totals.clipped_values > 0) {
+    spdlog::warn("FL job {}: in round {}, clients clipped {} values to the secure range",
+                 job_.id.to_string(), job_.round, totals.clipped_values);
+  }
+  save_evaluation(totals);
+  job_.secure->evaluating = job_.round == job_.terms.rounds && totals.evaluators > 0;
+}
+
+void FlJobEditor::finish_evaluating(const Result<fl::SecureTotals>& totals) {
+  if (totals) {
+    save_evaluation(*totals);
+  } else {
+    job_.reason = "the last model was not evaluated: " + totals.error().message;
+  }
+  erase_transcript();
+  job_.secure->evaluating = false;
+  save();
+}
+
+/// Stores the joint evaluation of the previous round's result, under an empty name.
+void FlJobEditor::save_evaluation(const fl::SecureTotals& totals) {
+  if (totals.evaluation.empty() || job_.rounds_done() == 0) return;
+  const FlEvaluation joint{.client = {}, .metrics = totals.evaluation, .count = totals.evaluators};
+  transaction_.batch.put(store::Table::meta, fl_evaluation_key(job_.id, job_.rounds_done(), ""),
+                         encode(joint));
+}
+
+void FlJobEditor::erase_transcript() {
+  for (const SecureTranscript::Messages& messages : entry_.transcript.steps()) {
+    for (const auto& [client, message] : messages) {
+      transaction_.batch.erase(store::Table::meta, secure_message_key(job_.id, message));
+    }
+  }
+  entry_.transcript = {};
+}
+
+void FlJobEditor::erase_secure_records() {
+  erase_transcript();
+  for (std::uint64_t round = 1; round <= job_.rounds_done(); ++round) {
+    transaction_.batch.erase(store::Table::meta, fl_evaluation_key(job_.id, round, ""));
+  }
+}
+
+}  // namespace vcp::server
