@@ -4,6 +4,7 @@
 import pytest
 
 from ambient_vcp import MeshError
+from harness.wait import eventually
 
 
 @pytest.fixture
@@ -87,6 +88,30 @@ def test_an_app_gets_the_arrays_in_order(flower, app, reply, run, keys):
 
     first = {key: float(position) for position, key in enumerate(keys)}
     assert run(flower.train(app), first).model() == first
+
+
+def test_an_app_takes_part_in_a_secure_job(fl, flower, load, app, reply, mesh, background,
+                                           tmp_path):
+    @app.train()
+    def train(message, context):
+        [array] = message.content["arrays"].to_numpy_ndarrays()
+        return reply(message, [array + context.node_config["n"] * context.run_config["step"]])
+
+    @app.evaluate()
+    def evaluate(message, context):
+        return reply(message, loss=message.content["arrays"]["0"].numpy().item())
+
+    sites = {n: load("ambient_vcp.secure").Site(tmp_path / str(n)) for n in (1, 2, 6)}
+    job = fl.Job.create(mesh, {"0": [0.0]}, rounds=2, clients=3, config={"step": 2},
+                        max_samples_per_client=4,
+                        secure={"clients": {n: site.public_key for n, site in sites.items()}})
+    clients = [background(job.join, flower.train(app, node_config={"n": n}), site=site,
+                          charter=job.charter().fingerprint) for n, site in sites.items()]
+    for client in clients:
+        client.result(120)
+    assert job.model()["0"].item() == pytest.approx(12)
+    evaluation = eventually(lambda: job.round_info(2).get("evaluation"), "the last evaluation")
+    assert evaluation["metrics"] == pytest.approx({"loss": 12})
 
 
 def test_a_list_for_a_model_with_names_needs_their_order(flower, stepper, run):

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Federated learning with PyTorch. This is part of the step `learning` of `scripts/test --long`."""
 
+import re
+import sys
+
 import pytest
 import safetensors.torch
 import torch
 
 from ambient_vcp import fl
+from harness.tools.packages import succeed
+from manual.pages import ROOT
 
 
 @pytest.mark.parametrize("dtype", [torch.bfloat16, torch.float16, torch.float32], ids=str)
@@ -32,3 +37,16 @@ def test_bfloat16_is_rounded_as_in_pytorch():
     values = (upper[:, None] | lower).view(torch.float32)
     saved = safetensors.torch.load(fl.tensors.save({"w": values.numpy()}, {"w": "BF16"}, {}))
     torch.testing.assert_close(saved["w"], values.bfloat16(), rtol=0, atol=0, equal_nan=True)
+
+
+@pytest.mark.clock
+def test_a_secure_job_is_as_accurate_as_a_plain_one(server, programs):
+    settings = {"VCP_SERVER": server.url, "VCP_TOKEN": server.admin_token,
+                "PYTHONPATH": str(ROOT / "clients/python/src")}
+    output = succeed(sys.executable, "-B", ROOT / "examples/fl/hospitals.py",
+                     env=programs.environment(settings))
+    print(output)
+    plain, secure = map(float, re.findall(r"([\d.]+)% correct", output))
+    assert plain > 90
+    assert abs(secure - plain) <= 0.5
+    assert output.count("[10, 10, 10, 10, 10, 10, 9, 8]") == 2
