@@ -24,13 +24,14 @@ TEST_F(TokenCommands, AFamilyIsLimitedUntilItsTokensExpire) {
   const TokenId root = await(coordinator_->send(CreateToken{{.role = "submitter"}})).value().id;
   const CreateToken child{{.role = "submitter", .parent = root}};
   const TokenId parent = await(coordinator_->send(child)).value().id;
-  change([&](Transaction& transaction) {
+  const auto fill = [&](Transaction& transaction) {
     for (std::size_t i = 1; i < kMaxDescendants; ++i) {
       transaction.put_token({.id = transaction.next_token_id(),
                              .expires_at = transaction.now + Duration(1'000),
                              .parent = root});
     }
-  });
+  };
+  ASSERT_TRUE(await(run(fill)).has_value());
   const CreateToken grandchild{{.role = "reader", .parent = parent}};
   EXPECT_EQ(await(coordinator_->send(grandchild)).error().code, Code::conflict);
   clock_.pass(Duration(1'000));
