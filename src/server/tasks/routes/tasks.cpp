@@ -38,14 +38,15 @@ constexpr Parameter kPartialSearch{"partial", param::Flag{},
                                    "searching on, if none of the next 10,000 tasks matches."};
 
 /// Spends a moment on summarising stored tasks, which shortens this search and all later ones.
-Result<> summarise_stored_tasks(State& api) {
+/// Returns whether there is more to summarise.
+Result<bool> summarise_stored_tasks(State& api) {
   const Clock& clock = api.coordinator().clock();
   const Time until = clock.steady() + std::chrono::milliseconds(100);
   bool more = true;
   while (more && clock.steady() < until) {
     VCP_TRY_ASSIGN(more, api.views().tasks.summarise_zone());
   }
-  return {};
+  return more;
 }
 
 /// Returns the owner whose tasks to list, or nothing for all owners.
@@ -73,7 +74,8 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   if (page.tasks.empty() && !partial) {
     const auto read_from = [&api, filter, limit = asked.limit](TaskId from) -> Result<TaskPage> {
       if (filter.admits_ended()) {
-        VCP_TRY(summarise_stored_tasks(api));
+        VCP_TRY_ASSIGN(const bool more, summarise_stored_tasks(api));
+        if (more) return TaskPage{.tasks = {}, .next = from};
       }
       return api.views().tasks.list(filter, from, limit);
     };
