@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach(folder support lib/base lib/config lib/http lib/store lib/tlog lib/fl lib/zk lib/wasm lib/circom
-               lib/wasm2r1cs model scheduler client node server cli sim fuzz e2e)
+               lib/wasm2r1cs model rounds scheduler client node server cli sim fuzz e2e)
   add_subdirectory(${folder})
 endforeach()
 

@@ -165,6 +165,7 @@ const kResultWithFile = `printf '{"node_id":"%s","epoch":%s,"status":"ok","outpu
 // --- Federated learning
 
 const kJob = {
+  keep_updates: true,
   name: "example",
   rounds: 3,
   strategy: { name: "fedavg" },
@@ -451,6 +452,12 @@ const kCommands = {
   post_fl_jobs_id_stop: kRunningJob + call("fl/jobs/$ID/stop", kPost),
   post_fl_jobs_id_extend: kRunningJob + call("fl/jobs/$ID/extend", ...json({ rounds: 5 })),
   post_fl_jobs_id_announce: kRunningJob + call("fl/jobs/$ID/announce?client_id=me", kPost),
+  get_fl_jobs_id_rounds_n_receipt: kTrainedJob + call("fl/jobs/$ID/rounds/1/receipt"),
+  get_fl_jobs_id_rounds_n_opening: kTrainedJob + call("fl/jobs/$ID/rounds/1/opening"),
+  get_fl_jobs_id_rounds_n_files_sha256:
+    kTrainedJob +
+    take("HASH", "sha256", "fl/jobs/$ID/rounds/1/opening") +
+    save("fl/jobs/$ID/rounds/1/files/$HASH", "update.safetensors"),
   get_fl_jobs_id_clients: kTrainedJob + call("fl/jobs/$ID/clients"),
   get_fl_jobs_id_metrics: kTrainedJob + call("fl/jobs/$ID/metrics"),
   put_fl_jobs_id_rounds_n_evaluation:

@@ -5,5 +5,5 @@ list(TRANSFORM bundler PREPEND "${PROJECT_SOURCE_DIR}/clients/python/src/ambient
 vcp_embed(bundler_files HEADER_IN submit NAMESPACE vcp::cli TYPE BundlerFile PREFIX packages/ FILES ${bundler})
 
 vcp_program(vcp FOLDERS . LINKS vcp::circom vcp::client vcp::config vcp::log vcp::node vcp::terminal vcp::wasm
-                                vcp::wasm2r1cs vcp::zk CLI11::CLI11 nlohmann_json::nlohmann_json
+                                vcp::rounds vcp::wasm2r1cs vcp::zk CLI11::CLI11 nlohmann_json::nlohmann_json
                                 vcp_bundler_files)

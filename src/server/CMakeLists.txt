@@ -23,7 +23,7 @@ set(program "/(main\\.cpp$|daemon/)")
 vcp_module(
   server
   EXCLUDES "${routes}|${program}"
-  LINKS base model zk wasm2r1cs fl log scheduler store
+  LINKS base model zk wasm2r1cs fl log rounds scheduler store
   PUBLIC Boost::headers Threads::Threads
   PRIVATE spdlog::spdlog)
 target_include_directories(vcp_server INTERFACE .)

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "invitations/invitation.hpp"
+#include "training/receipts/kept_round.hpp"
 #include "training/records.hpp"
 #include "training/secure/transcript.hpp"
 #include "webhooks/records.hpp"
@@ -31,12 +32,13 @@ void read(std::string_view bytes) {
 }
 
 constexpr std::array kReaders{
-    &read<decode_node>,       &read<decode_task>,     &read<decode_token>,
-    &read<decode_module>,     &read<decode_blob>,     &read<decode_idempotency_record>,
-    &read<decode_content>,    &read<decode_counts>,   &read<decode_fl_job>,
-    &read<decode_fl_update>,  &read<decode_fl_round>, &read<decode_circuit>,
-    &read<decode_invitation>, &read<decode_fl_site>,  &read<decode_fl_evaluation>,
-    &read<decode_webhook>,    &read<decode_delivery>, &read<decode_secure_message>};
+    &read<decode_node>,         &read<decode_task>,     &read<decode_token>,
+    &read<decode_module>,       &read<decode_blob>,     &read<decode_idempotency_record>,
+    &read<decode_content>,      &read<decode_counts>,   &read<decode_fl_job>,
+    &read<decode_fl_update>,    &read<decode_fl_round>, &read<decode_circuit>,
+    &read<decode_invitation>,   &read<decode_fl_site>,  &read<decode_fl_evaluation>,
+    &read<decode_webhook>,      &read<decode_delivery>, &read<decode_secure_message>,
+    &read<decode_fl_kept_round>};
 
 }  // namespace
 

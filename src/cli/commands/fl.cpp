@@ -337,6 +337,7 @@ void add_fl(CLI::App& app, Commands& commands) {
 
   add_fl_reports(*fl, commands);
   add_fl_controls(*fl, commands);
+  add_fl_audit(*fl, commands);
 
   auto declare_filter = [arguments](CLI::App& verb) {
     verb.add_option("--state", arguments->state, "only jobs in this state")

@@ -15,4 +15,6 @@ namespace vcp::cli {
 /// Adds a subcommand to `fl` whose first argument is a job, which it stores in `id`.
 CLI::App* add_fl_verb(CLI::App& fl, const char* name, const char* help, std::string& id);
 
+void add_fl_audit(CLI::App& group, Commands& commands);
+
 }  // namespace vcp::cli

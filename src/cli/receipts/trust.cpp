@@ -179,11 +179,12 @@ Result<> await_witnesses(const TrustArguments& arguments,
   }
 }
 
-Result<std::string> fetch_receipt(Session& session, const std::string& task,
-                                  const TrustArguments& arguments, const log::TrustPolicy& policy) {
+Result<std::string> fetch_evidence(Session& session, const std::string& target,
+                                   const TrustArguments& arguments,
+                                   const log::TrustPolicy& policy) {
   std::string evidence;
   const Result<> cosigned = await_witnesses(arguments, [&]() -> Result<std::string> {
-    VCP_TRY_ASSIGN(auto response, session.get(receipt_target(task) + "?witnessed=true"));
+    VCP_TRY_ASSIGN(auto response, session.get(target + "?witnessed=true"));
     evidence = std::move(response);
     if (policy.witnesses.empty()) return std::string();
     VCP_TRY_ASSIGN(const auto checkpoint, checkpoint_in(evidence));
@@ -191,6 +192,11 @@ Result<std::string> fetch_receipt(Session& session, const std::string& task,
   });
   VCP_TRY(cosigned);
   return evidence;
+}
+
+Result<std::string> fetch_receipt(Session& session, const std::string& task,
+                                  const TrustArguments& arguments, const log::TrustPolicy& policy) {
+  return fetch_evidence(session, receipt_target(task), arguments, policy);
 }
 
 log::FetchReceipt links_from_server(Session& session) {

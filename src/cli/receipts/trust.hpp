@@ -47,7 +47,12 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
 [[nodiscard]] Result<> await_witnesses(const TrustArguments& arguments,
                                        const std::function<Result<std::string>()>& find_shortfall);
 
-/// Returns a task's receipt with its evidence, once the required witnesses have cosigned it.
+/// Returns the receipt at `target` with its evidence, once the required witnesses have cosigned it.
+[[nodiscard]] Result<std::string> fetch_evidence(Session& session, const std::string& target,
+                                                 const TrustArguments& arguments,
+                                                 const log::TrustPolicy& policy);
+
+/// Calls `fetch_evidence` for a task.
 [[nodiscard]] Result<std::string> fetch_receipt(Session& session, const std::string& task,
                                                 const TrustArguments& arguments,
                                                 const log::TrustPolicy& policy);

@@ -7,6 +7,7 @@
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/system/file_hash.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -16,19 +17,6 @@ namespace fs = std::filesystem;
 
 constexpr DigestDirectory::Layout kContentLayout{
     .is_sharded = true, .is_durable = true, .temporary_prefix = "unfinished/"};
-
-constexpr std::size_t kPart = 1 << 20;
-
-Result<Digest> hash_file(const fs::path& path) {
-  VCP_TRY_ASSIGN(const File file, File::open(path, O_RDONLY));
-  Sha256 hash;
-  for (std::uint64_t offset = 0;;) {
-    VCP_TRY_ASSIGN(const std::string part, file.read_at(offset, kPart));
-    if (part.empty()) return hash.finish();
-    hash.update(part);
-    offset += part.size();
-  }
-}
 
 /// Uploads a synced file to `origin`, if there is one, and then renames it to its digest.
 Result<Digest> publish_content(const DigestDirectory& files, ContentOrigin* origin,

@@ -95,6 +95,11 @@ class Transaction {
     announced.push_back({.at = now, .subject = std::move(round)});
   }
 
+  /// Adds a receipt to the transparency log, stores it under `key`, and returns its digest.
+  Digest issue_receipt(std::string_view key, std::string_view receipt) {
+    return services_.receipts.issue(batch, key, receipt);
+  }
+
   /// Adds a reference to content, and charges the content to `owner`.
   void refer(const std::string& owner, const Digest& digest, std::uint64_t size);
 

@@ -76,8 +76,8 @@ Result<std::string> ReceiptLog::read(const TilePath& path) const {
   return tile.served(path.width);
 }
 
-Result<std::optional<IssuedReceipt>> ReceiptLog::find(const TaskId& task) const {
-  VCP_TRY_ASSIGN(const auto stored, backend_.get(Table::receipts, task.view()));
+Result<std::optional<IssuedReceipt>> ReceiptLog::find(std::string_view key) const {
+  VCP_TRY_ASSIGN(const auto stored, backend_.get(Table::receipts, key));
   if (!stored) return std::nullopt;
   return decode_receipt(*stored);
 }
@@ -140,15 +140,19 @@ Digest ReceiptLog::issue(store::Batch& batch, const model::Task& task, const std
   const std::string receipt =
       render_receipt(task, engine.empty() ? options_.engine : engine,
                      {reinterpret_cast<const char*>(salt.data()), salt.size()});
-  batch.put(Table::receipts, task.id.view(), [&](std::string& record) {
+  return issue(batch, task.id.view(), receipt);
+}
+
+Digest ReceiptLog::issue(store::Batch& batch, std::string_view key, std::string_view receipt) {
+  batch.put(Table::receipts, key, [&](std::string& record) {
     append_u64(record, tree_.size() + issued_.size());
     record += receipt;
   });
   return issued_.emplace_back(sha256(receipt));
 }
 
-void ReceiptLog::forget(store::Batch& batch, const TaskId& task) {
-  batch.erase(Table::receipts, task.view());
+void ReceiptLog::forget(store::Batch& batch, std::string_view key) {
+  batch.erase(Table::receipts, key);
 }
 
 void ReceiptLog::append(store::Batch& batch) {

@@ -77,8 +77,11 @@ class ReceiptLog {
   /// with `not_found` if it is not part of the tree.
   [[nodiscard]] Result<std::string> read(const log::TilePath& path) const;
 
-  /// Returns a task's receipt, or nothing if none was issued or it has been deleted.
-  [[nodiscard]] Result<std::optional<IssuedReceipt>> find(const TaskId& task) const;
+  /// Returns a receipt, or nothing if none was issued or it has been deleted.
+  [[nodiscard]] Result<std::optional<IssuedReceipt>> find(std::string_view key) const;
+  [[nodiscard]] Result<std::optional<IssuedReceipt>> find(const TaskId& task) const {
+    return find(task.view());
+  }
 
   /// Returns the receipt as JSON with its inclusion proof. The tree `in` must contain the receipt.
   [[nodiscard]] Result<std::string> with_evidence(const IssuedReceipt& issued,
@@ -103,8 +106,12 @@ class ReceiptLog {
   /// is the node's sandbox; if it is empty, the receipt names this process's sandbox.
   Digest issue(store::Batch& batch, const model::Task& task, const std::string& engine = {});
 
+  /// Issues any receipt in canonical JSON, stores it under `key`, and returns its digest.
+  Digest issue(store::Batch& batch, std::string_view key, std::string_view receipt);
+
   /// Deletes the receipt. Its leaf remains.
-  static void forget(store::Batch& batch, const TaskId& task);
+  static void forget(store::Batch& batch, std::string_view key);
+  static void forget(store::Batch& batch, const TaskId& task) { forget(batch, task.view()); }
 
   /// Adds the leaves issued since the last call, and completed tiles, to the batch.
   void append(store::Batch& batch);

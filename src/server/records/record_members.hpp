@@ -161,6 +161,7 @@ template <class Visitor>
 void describe(Visitor& visit, Is<FlJob> auto& r) {
   visit(r.id, r.owner, r.terms, r.created_at, r.updated_at, r.state, r.reason, r.round, r.opened_at,
         r.closes_at, r.extended, r.clip, r.models, r.optimizer, r.trainings);
+  visit(r.receipts, {.since = 5});
   visit(r.secure, {.since = 5});
 }
 

@@ -41,6 +41,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_fl_job_endpoints(endpoints);
   add_fl_model_endpoints(endpoints);
   add_fl_round_endpoints(endpoints);
+  add_fl_receipt_endpoints(endpoints);
   add_fl_client_endpoints(endpoints);
   add_fl_evaluation_endpoints(endpoints);
   add_fl_secure_endpoints(endpoints);

@@ -42,6 +42,7 @@ void add_proof_endpoints(Endpoints& endpoints);
 void add_fl_job_endpoints(Endpoints& endpoints);
 void add_fl_model_endpoints(Endpoints& endpoints);
 void add_fl_round_endpoints(Endpoints& endpoints);
+void add_fl_receipt_endpoints(Endpoints& endpoints);
 void add_fl_client_endpoints(Endpoints& endpoints);
 void add_fl_evaluation_endpoints(Endpoints& endpoints);
 void add_fl_secure_endpoints(Endpoints& endpoints);

@@ -9,6 +9,7 @@
 #include "engine/transaction.hpp"
 #include "metrics.hpp"
 #include "nodes.hpp"
+#include "training/receipts/round_receipts.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 
@@ -111,6 +112,7 @@ void FlJobEditor::extend(std::uint64_t rounds, std::optional<fl::PrivacyPlan> pl
   }
   if (job_.state != FlState::completed || job_.round > rounds) return save();
   job_.opened_at = transaction_.now;
+  start_receipts();
   resume();
 }
 
@@ -126,6 +128,7 @@ void FlJobEditor::erase() {
     transaction_.batch.erase(Table::fl_rounds, fl_round_key(job_.id, round));
   }
   erase_sites();
+  erase_round_receipts(transaction_, entry_);
   if (job_.secure) erase_secure_records();
   transaction_.batch.erase(Table::fl_jobs, job_.id.view());
   announce(job_.round, "deleted");
@@ -137,6 +140,7 @@ void FlJobEditor::erase() {
 /// Opens the round that trains from the newest model, or completes the job.
 void FlJobEditor::open_next_round() {
   job_.round = job_.models.back().round;
+  start_receipts();
   entry_.roster.open_round(job_.round);
   job_.opened_at = transaction_.now;
   restart_timeout();
@@ -150,6 +154,12 @@ void FlJobEditor::open_next_round() {
     return announce(job_.round, "open");
   }
   complete(job_.round > job_.terms.rounds ? "" : admitted.error().message);
+}
+
+void FlJobEditor::start_receipts() {
+  if (job_.receipts) return;
+  job_.receipts = FlReceiptChain{.first_round = job_.round};
+  jobs_.coordinator_.random().fill(std::as_writable_bytes(std::span(job_.receipts->secret.bytes)));
 }
 
 void FlJobEditor::restart_timeout() {
@@ -266,6 +276,9 @@ void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& 
   transaction_.batch.put(Table::fl_rounds, fl_round_key(job_.id, round.round), encode(round));
   announce(round.round, "closed", render_metrics(round, entry_.view().epsilon_after(round.round)));
   for (const FlRound::Member& member : round.clients) entry_.roster.note_counted(member.client);
+  if (job_.receipts) {
+    job_.receipts->newest = issue_round_receipt(transaction_, entry_, aggregation, aggregated);
+  }
   spend_updates(aggregation);
 
   const StoredFile model = aggregated.model.record();

@@ -73,6 +73,7 @@ class FlJobEditor {
   FlJobEditor(Transaction& transaction, FlJobEntry& entry);
 
   void open_next_round();
+  void start_receipts();
   void restart_timeout();
   void advance_round();
   void draw_cohort();

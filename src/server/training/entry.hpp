@@ -17,6 +17,8 @@
 
 namespace vcp::server {
 
+struct FlKeptRound;
+
 /// A snapshot of a job.
 struct FlJobView {
   std::shared_ptr<const FlJob> job;
@@ -60,6 +62,7 @@ struct FlJobEntry {
   std::optional<Time> retry_at;                 ///< when to retry a round that failed to close
   std::uint64_t commit = 0;                     ///< the commit of the last change
   FlRoster roster;
+  std::map<std::uint64_t, std::shared_ptr<const FlKeptRound>> kept;  ///< by round
   SecureTranscript transcript;
 
   [[nodiscard]] FlJobView view() const;

@@ -8,6 +8,7 @@
 
 #include "commands.hpp"
 #include "editor.hpp"
+#include "training/receipts/kept_round.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
@@ -17,10 +18,11 @@ using store::Table;
 
 namespace {
 
-/// Reads the records of Table::meta whose keys are `prefix` followed by a client's name.
+/// Reads the records of Table::meta whose keys are `prefix` followed by a client's name or a round.
 template <class Record>
-Result<std::vector<Record>> read_by_client(const store::Backend& backend, const std::string& prefix,
-                                           Result<Record> (*decode)(std::string_view)) {
+Result<std::vector<Record>> read_with_prefix(const store::Backend& backend,
+                                             const std::string& prefix,
+                                             Result<Record> (*decode)(std::string_view)) {
   Result<std::vector<Record>> records;
   const auto visit = [&](std::string_view, std::string_view bytes) {
     if (Result<Record> record = decode(bytes)) {
@@ -70,11 +72,16 @@ Result<> FlJobs::load() {
   VCP_TRY(restored);
   for (auto& [id, entry] : entries_) {
     VCP_TRY_ASSIGN(const auto stored,
-                   read_by_client(backend_, fl_site_key(id, ""), decode_fl_site));
+                   read_with_prefix(backend_, fl_site_key(id, ""), decode_fl_site));
     for (const FlSite& site : stored) entry.roster.restore(site, coordinator_.clock().now());
+    VCP_TRY_ASSIGN(auto kept, read_with_prefix(backend_, fl_kept_prefix(id), decode_fl_kept_round));
+    for (FlKeptRound& inputs : kept) {
+      auto& place = entry.kept[inputs.round];
+      place = std::make_shared<const FlKeptRound>(std::move(inputs));
+    }
     if (!entry.job->secure) continue;
     VCP_TRY_ASSIGN(const auto messages,
-                   read_by_client(backend_, secure_message_prefix(id), decode_secure_message));
+                   read_with_prefix(backend_, secure_message_prefix(id), decode_secure_message));
     for (const SecureMessage& message : messages) entry.transcript.add(message);
   }
   return {};
@@ -156,7 +163,7 @@ Result<std::optional<FlRound>> FlJobs::closed_round(const FlJobId& id, std::uint
 
 Result<std::vector<FlEvaluation>> FlJobs::evaluations(const FlJobId& id,
                                                       std::uint64_t round) const {
-  return read_by_client(backend_, fl_evaluation_key(id, round, ""), decode_fl_evaluation);
+  return read_with_prefix(backend_, fl_evaluation_key(id, round, ""), decode_fl_evaluation);
 }
 
 std::map<std::string, FlSite> FlJobs::sites(const FlJobId& id, const std::string& first,
@@ -175,6 +182,14 @@ void FlJobs::add_awaited(FlJobView& view, const FlRoster::Names& token_holders) 
   if (found == entries_.end() || found->second.job->round != view.job->round) return;
   view.awaited = found->second.awaited(token_holders);
   view.commit = found->second.commit;
+}
+
+std::shared_ptr<const FlKeptRound> FlJobs::kept_round(const FlJobId& id,
+                                                      std::uint64_t round) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end() || !found->second.kept.contains(round)) return nullptr;
+  return found->second.kept.at(round);
 }
 
 Result<SecurePrompt> FlJobs::prompt(const FlJobId& id, const std::string& client) const {

@@ -71,6 +71,10 @@ class FlJobs {
   /// Adds the awaited clients to a snapshot, unless its round has closed, and updates its commit.
   void add_awaited(FlJobView& view, const FlRoster::Names& token_holders) const;
 
+  /// Returns the inputs of a closed round, or null if the job does not keep them.
+  [[nodiscard]] std::shared_ptr<const FlKeptRound> kept_round(const FlJobId& id,
+                                                              std::uint64_t round) const;
+
   /// Returns what a secure job that has started wants from a client.
   [[nodiscard]] Result<SecurePrompt> prompt(const FlJobId& id, const std::string& client) const;
 

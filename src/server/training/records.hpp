@@ -118,6 +118,7 @@ struct FlTerms {
   fl::TensorRoles tensors = {};
   std::string config = "{}";                         ///< a JSON object for the clients
   std::vector<FlConfigChange> config_schedule = {};  ///< sorted by round
+  bool keep_updates = false;
   std::optional<SecureTerms> secure = {};
 
   /// Returns the clients' settings for a round, as a JSON object.
@@ -185,6 +186,23 @@ void describe(Visitor& visit, Is<FlTerms> auto& r) {
                             .count = 1'000,
                             .since = 5});
   visit(r.secure, {.name = "secure", .since = 5, .schema = "FlSecure"});
+  visit(r.keep_updates,
+        {.name = "keep_updates",
+         .help = "Keep the inputs of every round until the job is deleted, so that `vcp fl audit` "
+                 "can recompute it. They count against the owner's quota.",
+         .since = 5});
+}
+
+/// The state from which a job's next receipt is made.
+struct FlReceiptChain {
+  std::uint64_t first_round = 1;      ///< earlier rounds were opened by a release without receipts
+  Digest secret = {};                 ///< random; all salts are derived from it
+  std::optional<Digest> newest = {};  ///< the receipt of the last closed round
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<FlReceiptChain> auto& r) {
+  visit(r.first_round, r.secret, r.newest);
 }
 
 struct FlJob {
@@ -204,6 +222,7 @@ struct FlJob {
   std::vector<FlModel> models;               ///< retained models, oldest first
   std::optional<StoredFile> optimizer = {};  ///< strategy state carried between rounds
   std::vector<TaskId> trainings = {};        ///< training tasks submitted for nodes
+  std::optional<FlReceiptChain> receipts = {};  ///< set when a round opens
   std::optional<SecureProgress> secure = {};
 
   /// Returns whether the job is waiting for clients until `closes_at`.

@@ -12,10 +12,11 @@ QUICK = ["README.md", "SECURITY.md", "examples/README.md",
          *_in("docs/guides", "command-line many-tasks receipts rest verification web-page"),
          *_in("docs/operating", "browsers installing security witnesses"),
          *_in("docs/reference",
-              "errors limits proof-formats python-interpreter receipts rest sandbox")]
+              "errors limits proof-formats python-interpreter receipts rest sandbox"),
+         "docs/reference/round-receipts.md"]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
-SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
+SLOW = ["clients/python/README.md", "docs/reference/libraries.md", "docs/guides/checking-rounds.md",
         *_in("docs/guides", "circuits federated-learning flower programs proving python webhooks")]
 
 # test_real_models.py and test_real_packages.py: these need the inference program and the models, or

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "random_records.hpp"
+#include "training/receipts/kept_round.hpp"
 #include "training/secure/transcript.hpp"
 #include "webhooks/records.hpp"
 
@@ -97,6 +98,11 @@ struct SecureMessageRecords {
   static auto make(RandomRecords& records) { return records.make<SecureMessage>(); }
   static auto decode(std::string_view bytes) { return decode_secure_message(bytes); }
 };
+struct FlKeptRoundRecords {
+  static constexpr const char* kName = "fl_kept_round";
+  static auto make(RandomRecords& records) { return records.make<FlKeptRound>(); }
+  static auto decode(std::string_view bytes) { return decode_fl_kept_round(bytes); }
+};
 struct WebhookRecords {
   static constexpr const char* kName = "webhook";
   static auto make(RandomRecords& records) { return records.make<Webhook>(); }
@@ -112,6 +118,6 @@ using RecordKinds =
     testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits, Answers,
                    ContentRecords, Counts, EventLists, FlJobRecords, FlUpdateRecords,
                    FlRoundRecords, FlSiteRecords, FlEvaluationRecords, WebhookRecords,
-                   DeliveryRecords, SecureMessageRecords>;
+                   DeliveryRecords, SecureMessageRecords, FlKeptRoundRecords>;
 
 }  // namespace vcp::server

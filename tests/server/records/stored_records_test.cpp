@@ -61,7 +61,7 @@ TEST(StoredRecords, AreWrittenAsTheirVersionSays) {
       << " already, raise kRecordVersion in src/server/records/codec.hpp first; what it says of "
          "new "
          "fields applies.\nThen write the samples of the version anew:\n"
-         "  VCP_RECORD_SAMPLES=1 build/release/bin/test_coordinator "
+         "  VCP_RECORD_SAMPLES=1 build/release/bin/test_server "
          "--gtest_filter='StoredRecords.*'\nand look at the difference: lines of older versions "
          "never change.";
 }
@@ -75,6 +75,14 @@ template <>
 constexpr int kFirstVersion<WebhookRecords> = 5;
 template <>
 constexpr int kFirstVersion<DeliveryRecords> = 5;
+template <>
+constexpr int kFirstVersion<FlSiteRecords> = 5;
+template <>
+constexpr int kFirstVersion<FlEvaluationRecords> = 5;
+template <>
+constexpr int kFirstVersion<FlKeptRoundRecords> = 5;
+template <>
+constexpr int kFirstVersion<SecureMessageRecords> = 5;
 
 template <class Kind>
 class OldRecords : public testing::Test {};

@@ -292,6 +292,9 @@ class Mesh:
         self.models = Models(self._loop, self._mesh.models)
         atexit.register(self._cancel_maps)
 
+    def _logged(self, path: str, query: dict[str, str]) -> dict[str, Any]:
+        return self._loop.call(lambda: self._mesh._receipts.logged(path, query))
+
     def _cancel_maps(self) -> None:
         """Runs at exit. The mesh stays open, because other exit handlers may still use it."""
         waiting = self._mesh._work.waiting

@@ -12,9 +12,9 @@ from typing import Any
 from urllib.parse import quote
 
 from .answers import Answer
-from .checks.basics import MALFORMED, Json, summary
+from .checks.basics import MALFORMED, Json, require, step, summary
 from .checks.chains import MAX_LINKS, links
-from .checks.evidence import Witnesses, distinct
+from .checks.evidence import LOG, Witnesses, check_evidence, distinct, read_keys
 from .claims import Request, lent
 from .errors import ApiError, ReceiptError
 from .receipts import Context, Keys, Receipt, key_text
@@ -52,9 +52,9 @@ class ReceiptSource:
 
     async def receipt(self, answer: Answer) -> Receipt:
         task = answer.task
-        evidence = await self._evidence(task.id)
+        evidence = await self._evidence(f"/tasks/{task.id}/receipt", {})
         if self._log_key is None:
-            self._log_key = (await self._api.request("GET", "/log/key", base="")).text
+            self._log_key = await self._server_log_key()
         linked = await self._linked(evidence)
         first_id = task._first_id or task.id
         asked: Json = {"task_id": first_id}
@@ -67,12 +67,30 @@ class ReceiptSource:
         )
         return Receipt(evidence, task.id, answer.bytes, self._log_key, context)
 
-    async def _evidence(self, task_id: str) -> Any:
+    async def logged(self, path: str, query: dict[str, str]) -> Json:
+        """Returns the evidence at `path`, once it is proven that its receipt is in the log."""
+        evidence: Json = await self._evidence(path, query)
+        # Training outlasts changes of the log's key, so only the user's own key is held on to.
+        own_key = None if self._key_from_server else self._log_key
+        text = await self._server_log_key() if own_key is None else own_key
+        with step("evidence"):
+            keys = read_keys(text, LOG)
+            check_evidence(evidence, keys)
+        with step("witnesses"):
+            count = len(self._witnesses.signers(evidence["checkpoint"], keys))
+            needed = self._witnesses.required
+            require(count >= needed, f"only {count} of {needed} witnesses have cosigned the log")
+        return evidence
+
+    async def _server_log_key(self) -> str:
+        return (await self._api.request("GET", "/log/key", base="")).text
+
+    async def _evidence(self, path: str, query: dict[str, str]) -> Any:
         """Polls for a receipt until enough witnesses have cosigned or the timeout expires."""
-        query = {"witnessed": "true"} if self._witnesses.required else {}
+        query = {**query, "witnessed": "true"} if self._witnesses.required else query
         deadline, pause = time.monotonic() + WITNESS_SECONDS, 0.1
         while True:
-            evidence = await self._api.request("GET", f"/tasks/{task_id}/receipt", params=query)
+            evidence = await self._api.request("GET", path, params=query)
             if not self._lacks_witnesses(evidence.json()) or time.monotonic() >= deadline:
                 return evidence.json()
             await asyncio.sleep(pause)

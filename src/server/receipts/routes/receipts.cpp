@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+#include "evidence.hpp"
 #include "rest/all_endpoints.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -15,11 +16,6 @@ namespace {
 
 constexpr Duration kMaxPublishWait{1'000};
 
-constexpr Parameter kWitnessedReceipt{
-    "witnessed", param::Flag{},
-    "Whether to use the checkpoint with the most cosignatures that covers the receipt, instead of "
-    "the latest. Does not wait for witnesses, so there may be none yet."};
-
 Async<Handled> get_receipt(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const bool witnessed, query.get(kWitnessedReceipt));
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
@@ -28,18 +24,23 @@ Async<Handled> get_receipt(State& api, Request& request, Query query) {
                                        std::string(to_string(task->status)));
   }
   VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  std::string key(task->id.view());
+  VCP_CO_TRY_ASSIGN(auto evidence, co_await find_evidence(api, std::move(key), witnessed));
+  co_return json_response(std::move(evidence));
+}
 
+}  // namespace
+
+Async<Result<std::string>> find_evidence(State& api, std::string key, bool witnessed) {
   ReceiptLog& log = api.coordinator().receipts();
-  VCP_CO_TRY_ASSIGN(const auto issued, log.find(task->id));
+  VCP_CO_TRY_ASSIGN(const auto issued, log.find(key));
   if (!issued) co_return not_found("receipt");
   const auto published = co_await log.covering(issued->leaf_index, kMaxPublishWait);
   if (issued->leaf_index >= published->tree.size()) {
     co_return fail(Code::unavailable, "no checkpoint covers the receipt yet: try again soon");
   }
   const std::uint64_t leaves = witnessed ? issued->leaf_index + 1 : published->tree.size();
-  VCP_CO_TRY_ASSIGN(auto evidence, log.with_evidence(*issued, *api.services.witnessing.cosigned_or(
-                                                                  leaves, published)));
-  co_return json_response(std::move(evidence));
+  co_return log.with_evidence(*issued, *api.services.witnessing.cosigned_or(leaves, published));
 }
 
 Schema receipt_schema() {
@@ -53,8 +54,6 @@ Schema receipt_schema() {
                                        .help("Hashes from the leaf upwards, as in RFC 9162."))
       .required("checkpoint", Schema::string().help("A signed note with the head of the tree."));
 }
-
-}  // namespace
 
 void add_receipt_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::tasks);

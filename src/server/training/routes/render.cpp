@@ -96,6 +96,12 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(job.models.empty() ? 0 : job.models.front().round,
         {.name = "first_model_kept",
          .help = "The oldest round whose model can still be downloaded."});
+  visit(terms.keep_updates, {.name = "keep_updates"});
+  visit(job.receipts ? job.receipts->newest : std::nullopt,
+        {.name = "receipt_id", .help = "The SHA-256 of the newest round's receipt."});
+  visit(job.receipts ? job.receipts->first_round : job.round + 1,
+        {.name = "first_receipt_round",
+         .help = "Earlier rounds were opened by a release without receipts."});
   visit(job.created_at, {.name = "created_at"});
   visit(job.updated_at, {.name = "updated_at"});
 }

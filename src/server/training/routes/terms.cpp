@@ -88,6 +88,11 @@ FlRequest read_job(Fields& fields, const Limits& limits) {
   if (terms.trainer) check_trainer(fields, *terms.trainer, limits);
   check_strategy(fields, terms);
   check_config(fields, terms);
+  if (terms.keep_updates && terms.privacy && !terms.secure) {
+    fields.fail("keep_updates",
+                "would keep updates without noise, and no audit can repeat the coordinator's "
+                "noise; in a secure job the clients add it");
+  }
   // An asynchronous job counts late updates too, so nobody trains in vain.
   if (terms.accepts_stale_updates()) terms.sampling = server::FlSampling::first;
   if (!terms.privacy || !fields.errors().empty()) return asked;

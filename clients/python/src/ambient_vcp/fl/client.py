@@ -6,9 +6,10 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from functools import partial
-from hashlib import sha256
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from ..checks.basics import digest
+from ..checks.rounds import RoundChecker, SentUpdate
 from ..errors import ApiError, MeshError, warn
 from . import presence, tensors
 from .learner import Learner
@@ -28,24 +29,23 @@ class Instructions(NamedTuple):
 
 class Upload(NamedTuple):
     round: int
+    model: str  # the hash of the model that it was trained from
     samples: int
     file: bytes
-
-
-class Delivery(NamedTuple):
-    answer: dict[str, Any]  # the coordinator's record of the update
-    digest: str  # of the uploaded file
 
 
 class Client:
     """One client of the job at `path`. `name` is None if the token determines it."""
 
-    def __init__(self, request: Request, path: str, name: str | None, learner: Learner) -> None:
+    def __init__(
+        self, request: Request, path: str, name: str | None, learner: Learner, checker: RoundChecker
+    ) -> None:
         self._request_once = request
         self._request = presence.outlasting(request)
         self._path = path
         self._who = {} if name is None else {"client_id": name}
         self._learner = learner
+        self._checker = checker
         self._terms = self._request("GET", path).json()
         self._model = (0, b"")  # the last download, which serves both evaluation and training
         self._undelivered: Upload | None = None
@@ -78,6 +78,7 @@ class Client:
             if self._learner.evaluate and told.evaluate and told.evaluate != self._last_evaluated:
                 self._evaluate(told.evaluate)
             if told.state == "completed":
+                self._checker.closed(told.round - 1)
                 return
             if told.train and self._take_part(told.round):
                 pause = QUICK
@@ -104,7 +105,7 @@ class Client:
             if (model := self._download(round)) is None:
                 return False
             self._undelivered = self._train(model, round)
-        if self._deliver(self._undelivered) is None:
+        if not self._deliver(self._undelivered):
             return False
         self._undelivered, self._last_sent = None, round
         return True
@@ -119,6 +120,7 @@ class Client:
                     raise
                 logger.warning("round %d is skipped: %s", round, refused)
                 return None
+            self._checker.received(round, digest(answer.content))
             self._model = (round, answer.content)
         return self._model[1]
 
@@ -129,10 +131,11 @@ class Client:
         for name in metrics.keys() & RESERVED:
             warn(f"the metric {name!r} is left out, because that name is reserved")
         metadata = {name: repr(value) for name, value in metrics.items() if name not in RESERVED}
-        return Upload(round, update.samples, tensors.save(update.arrays, update.types, metadata))
+        file = tensors.save(update.arrays, update.types, metadata)
+        return Upload(round, digest(model), update.samples, file)
 
-    def _deliver(self, upload: Upload) -> Delivery | None:
-        """Sends an update. Returns None if the job is paused or the round has no place for it."""
+    def _deliver(self, upload: Upload) -> bool:
+        """Sends an update. Returns False if the job is paused or the round has no place for it."""
         try:
             answer = self._request(
                 "POST",
@@ -148,11 +151,13 @@ class Client:
             logger.warning("the update for round %d was not accepted: %s", upload.round, refused)
             if "paused" not in str(refused):
                 self._last_sent = upload.round
-            return None
+            return False
         logger.info("the update for round %d was accepted", upload.round)
         if ignored := answer.get("ignored_metrics"):
             warn(f"these metrics are left out, for their names or their number: {ignored}")
-        return Delivery(answer, f"sha256:{sha256(upload.file).hexdigest()}")
+        name, file = answer["client_id"], digest(upload.file)
+        self._checker.sent(SentUpdate(name, upload.round, upload.model, file, upload.samples))
+        return True
 
     def _evaluate(self, round: int) -> None:
         self._last_evaluated = round

@@ -8,8 +8,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ..checks.rounds import RoundChecker
 from ..errors import ApiError
-from . import tensors
+from . import presence, tensors
 from .client import Client
 from .learner import Evaluate, Learner, Train, Weights, read_weights
 from .tensors import Array
@@ -28,6 +29,7 @@ class Job:
         self.id = id
         self._mesh = mesh
         self._path = f"/fl/jobs/{id}"
+        self._checker: RoundChecker | None = None
 
     @classmethod
     def create(cls, mesh: Mesh, model: Model, *, rounds: int, clients: int, **options: Any) -> Job:
@@ -69,7 +71,8 @@ class Job:
         or the coordinator is away.
 
         `client` is the id of this client, unless the token determines it. `evaluate` is called with
-        each new model, including the last.
+        each new model, including the last. Raises ReceiptError if the receipts of the rounds
+        contradict what this client received or sent.
 
         With `site`, and as `charter` the fingerprint that the sites have confirmed with each other,
         the client sends only masked updates, whatever the coordinator says about the job.
@@ -78,10 +81,16 @@ class Job:
             evaluate = train.evaluate
         learner = Learner(train, evaluate)
         if site is None and charter is None:
-            return Client(self._mesh.request, self._path, client, learner).run()
+            checker = self._start_checking(self.info(), client)
+            return Client(self._mesh.request, self._path, client, learner, checker).run()
         from ..secure.client import join  # That package builds on this one.
 
         join(self._mesh.request, self.id, client, site, charter, learner)
+
+    @property
+    def checked_receipt(self) -> str | None:
+        """The id of the last receipt that `join` checked. Compare it with the other sites'."""
+        return self._checker.receipt_id if self._checker else None
 
     def charter(self) -> Charter:
         """Returns a secure job's terms, which each site reads and confirms with the others."""
@@ -132,6 +141,14 @@ class Job:
     def extend(self, *, rounds: int) -> None:
         """Raises the total number of rounds. If the job had completed, clients must join again."""
         self._mesh.request("POST", f"{self._path}/extend", json={"rounds": rounds})
+
+    def _start_checking(self, terms: dict[str, Any], client: str | None) -> RoundChecker:
+        def fetch(round: int) -> dict[str, Any]:
+            who = {} if client is None else {"client_id": client}
+            return self._mesh._logged(f"{self._path}/rounds/{round}/receipt", who)
+
+        self._checker = RoundChecker(terms, presence.outlasting(fetch, has_succeeded=True))
+        return self._checker
 
     def _get(self, path: str, **query: str) -> dict[str, Any]:
         return dict(self._mesh.request("GET", self._path + path, params=query).json())

@@ -8,12 +8,13 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, TypeVar
 
 import httpx
 
 from ..errors import ApiError, MeshError, Unreachable
 
+T = TypeVar("T")
 Request = Callable[..., httpx.Response]  # like `Mesh.request`
 
 VALID_SECONDS = 30  # A client that has been silent for this long is replaced in its cohort.
@@ -23,18 +24,17 @@ RETRY_SECONDS = 10.0
 logger = logging.getLogger("ambient_vcp")
 
 
-def outlasting(request: Request) -> Request:
+def outlasting(request: Callable[..., T], has_succeeded: bool = False) -> Callable[..., T]:
     """Returns a `request` that waits out any outage, and logs a warning while it does.
 
     Until one request has succeeded it fails as usual, so that a wrong address is noticed.
     """
-    has_succeeded = False
 
-    def send(method: str, path: str, **options: Any) -> httpx.Response:
+    def send(*arguments: Any, **options: Any) -> T:
         nonlocal has_succeeded
         while True:
             try:
-                answer = request(method, path, **options)
+                answer = request(*arguments, **options)
             except MeshError as error:
                 if not (has_succeeded and _is_outage(error)):
                     raise
