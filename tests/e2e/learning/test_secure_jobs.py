@@ -2,83 +2,18 @@
 """Secure jobs on a real coordinator: results, drop-outs, restarts, privacy and refusals."""
 
 import base64
-import threading
-from concurrent.futures import ThreadPoolExecutor
-from types import SimpleNamespace
+import json
 
 import pytest
 
-from ambient_vcp import ApiError, Mesh, MeshError, MeshWarning, transport
+from ambient_vcp import ApiError, Mesh, MeshError, MeshWarning, ReceiptError, transport
 from harness import models
+from harness.consortium import SAMPLES, SECONDS, STEPS, Consortium, Gone, Restart, crashing, shift
 from harness.expect import invalid, ok, problem
 from harness.wait import eventually
 
-SECONDS = 180
-STEPS = ["keys", "shares", "upload", "confirm", "reveal"]
-SAMPLES = {"a": 10, "b": 20, "c": 30, "d": 40}
 KEYS = {name: base64.b64encode(name.encode() * 32).decode() for name in SAMPLES}
 PRIVACY = {"mechanism": "gaussian", "clip": 1, "delta": 1e-5}
-
-
-class Gone(Exception):
-    """Ends a site for good."""
-
-
-class Restart(Exception):
-    """Ends a site's client, after which another one starts."""
-
-
-def shift(name, weights):
-    """Adds 1, 2, 3 or 4 to every value. The weighted mean of that is 3."""
-    return {key: each + SAMPLES[name] / 10 for key, each in weights.items()}, SAMPLES[name]
-
-
-class Consortium:
-    """Four sites with a threshold of three, and their job."""
-
-    def __init__(self, load, mesh, folder, model=None, secure=None, **terms):
-        self.fl, self.mesh = load("ambient_vcp.fl"), mesh
-        self.sites = {name: load("ambient_vcp.secure").Site(folder / name) for name in SAMPLES}
-        keys = {name: site.public_key for name, site in self.sites.items()}
-        self.job = self.fl.Job.create(
-            mesh, model or {"w": [0.0]},
-            secure={"clients": keys, "grace_sec": 600, **(secure or {})},
-            **{"rounds": 1, "clients": 3, "max_samples_per_client": 40} | terms)
-        self.charter = self.job.charter().fingerprint
-
-    def join(self, name, train=shift, evaluate=None, send=lambda name, step, deliver: deliver()):
-        """Runs a site. Each of its messages passes through `send`."""
-        def request(method, path, **options):
-            if method != "PUT":
-                return self.mesh.request(method, path, **options)
-            step = options.get("json", {"step": "upload"})["step"]
-            return send(name, step, lambda: self.mesh.request(method, path, **options))
-
-        try:
-            self.fl.Job(SimpleNamespace(request=request), self.job.id).join(
-                lambda weights: train(name, weights), site=self.sites[name], charter=self.charter,
-                evaluate=evaluate and (lambda weights: evaluate(name, weights)))
-        except Restart:
-            self.join(name, train, evaluate, send)
-        except Gone:
-            pass
-
-    def run(self, names="abcd", **options):
-        """Runs the sites until they end, and returns the newest model."""
-        def have_ended():
-            ended = [client.result() for client in clients if client.done()]
-            if self.job.info()["state"] == "paused":  # Slow machines miss short timeouts.
-                self.job.resume()
-            return len(ended) == len(clients)
-
-        with ThreadPoolExecutor(len(names)) as pool:
-            clients = [pool.submit(self.join, name, **options) for name in names]
-            try:
-                eventually(have_ended, "the sites have ended", SECONDS)
-            except BaseException:
-                self.mesh.close()
-                raise
-        return self.job.model()
 
 
 @pytest.fixture
@@ -202,16 +137,9 @@ def test_sites_restart_before_and_after_each_message(create):
 def test_the_coordinator_is_killed_within_and_after_each_step(
         load, start_daemon, tmp_path, monkeypatch):
     monkeypatch.setattr(transport, "SOON", (0.2,) * 5 * SECONDS)
-    daemon, lock, accepted = start_daemon(), threading.Lock(), []
-
-    def send(name, step, deliver):
-        with lock:
-            deliver()
-            accepted.append(step)
-            if accepted.count(step) in (1, 3 if step in ("confirm", "reveal") else 4):
-                daemon.crash()
-                deliver()  # The response might have been lost.
-
+    daemon, accepted = start_daemon(), []
+    send = crashing(daemon, accepted,
+                    lambda step, count: count in (1, 3 if step in ("confirm", "reveal") else 4))
     with Mesh(daemon.url, daemon.admin_token) as mesh:
         sites = Consortium(load, mesh, tmp_path, rounds=2)
         assert sites.run(send=send)["w"] == pytest.approx(6)
@@ -258,6 +186,35 @@ def test_sites_and_coordinator_agree_on_the_budget(create, load):
     z = sites.job.charter().privacy["noise_multiplier"]
     assert sites.job.info()["epsilon_spent"] == pytest.approx(3)
     assert load("ambient_vcp.secure.noise").epsilon_after(2, z, 1e-5) == pytest.approx(3, rel=1e-12)
+
+
+@pytest.mark.parametrize("terms", [{}, {"privacy": PRIVACY | {"epsilon": 3}}])
+def test_an_audit_unmasks_the_round_again(create, vcp, terms):
+    sites = create({"w": [0.0], "bn.running_var": [0.0] * 50}, strategy={"name": "fedadam"},
+                   keep_updates=True, round_timeout_sec=2, **terms)
+    sites.run(send=leaving("b", "upload"))
+    audit = vcp("fl", "audit", sites.job.id)
+    assert audit.returncode == 0, audit
+    assert sites.charter in audit.stdout.decode()
+    assert "recomputed to the bit" in audit.stdout.decode()
+
+
+@pytest.mark.parametrize("member, value, complaint", [
+    ("updates", ["another"] * 4, "accepted, but not counted"), ("charter", "another", "charter"),
+    ("unit", 1, "charter"), ("tensors", {"frozen": ["w"]}, "charter")])
+def test_a_site_notices_a_wrong_receipt(create, mesh, monkeypatch, member, value, complaint):
+    logged = mesh._logged
+
+    def altered(*request):
+        evidence = logged(*request)
+        receipt, rule = evidence["receipt"], json.loads(evidence["receipt"]["rule"])
+        (rule if member in rule else receipt)[member] = value
+        receipt["rule"] = json.dumps(rule)
+        return evidence
+
+    monkeypatch.setattr(mesh, "_logged", altered)
+    with pytest.raises(ReceiptError, match=complaint):
+        create().run()
 
 
 def test_a_flower_client_takes_part_with_the_charters_settings(create, load):

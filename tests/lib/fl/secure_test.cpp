@@ -73,6 +73,25 @@ TEST_F(MaskedRound, RefusesAnUploadOfTheWrongSize) {
   EXPECT_TRUE(fails_with("size"));
 }
 
+TEST_F(MaskedRound, RefusesTwoUploadsOfOneClient) {
+  test_.round().updates.push_back(test_.round().updates.front());
+  EXPECT_TRUE(fails_with("two updates"));
+}
+
+TEST_F(MaskedRound, RefusesMalformedSecretsThatAnAuditMayBeGiven) {
+  const std::vector<OpenedSecret> good = secrets();
+  for (const auto member : {&OpenedSecret::client, &OpenedSecret::pairing_key,
+                            &OpenedSecret::commitment, &OpenedSecret::secret}) {
+    for (const std::size_t size : {0U, 31U, 32U, 1'000U}) {
+      secrets() = good;
+      (secrets().front().*member).assign(size, '\0');
+      EXPECT_TRUE(fails_with("client"));
+    }
+  }
+  secrets().clear();
+  EXPECT_TRUE(fails_with("is missing"));
+}
+
 TEST(SecretShares, TheThresholdIsNeededAndEnough) {
   const auto scalar = [](char value) { return value + std::string(kSecretBytes - 1, '\0'); };
   const std::vector<std::string> y{scalar(12), scalar(34), scalar(72)};  // 7 + 3x + 2x²

@@ -50,6 +50,9 @@ Result<std::unique_ptr<MaskedMean>> MaskedMean::open(const Layout& layout,
       return fail(Code::invalid, "the upload of client " + json::quote(upload.client_id) +
                                      " does not have the size of the model");
     }
+    if (survivors.contains(upload.client_id)) {
+      return fail(Code::invalid, "two updates from client " + json::quote(upload.client_id));
+    }
     std::string& totals = survivors[upload.client_id];
     totals.resize(size - end);
     VCP_TRY(file.read_at(end, totals));

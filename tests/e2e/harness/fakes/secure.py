@@ -38,7 +38,7 @@ class MockCoordinator:
         self.charter = json.dumps({
             "protocol": PROTOCOL, "name": "mock", "first_model": self.model_digest, "rounds": 5,
             "strategy": {"name": "fedavg"}, "min_clients": 7, "max_samples_per_client": 1000,
-            "secure": settings, **terms})
+            "job_id": "job", "secure": settings, **terms})
         self.fingerprint = digest(self.charter.encode())
         self.heard = {step: {} for step in STEPS}
         self.uploads = {}

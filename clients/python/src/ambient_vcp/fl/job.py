@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -81,11 +81,9 @@ class Job:
             evaluate = train.evaluate
         learner = Learner(train, evaluate)
         if site is None and charter is None:
-            checker = self._start_checking(self.info(), client)
+            checker = self._checker = RoundChecker(self.info(), self._receipts_for(client))
             return Client(self._mesh.request, self._path, client, learner, checker).run()
-        from ..secure.client import join  # That package builds on this one.
-
-        join(self._mesh.request, self.id, client, site, charter, learner)
+        self._join_securely(learner, client, site, charter)
 
     @property
     def checked_receipt(self) -> str | None:
@@ -142,13 +140,31 @@ class Job:
         """Raises the total number of rounds. If the job had completed, clients must join again."""
         self._mesh.request("POST", f"{self._path}/extend", json={"rounds": rounds})
 
-    def _start_checking(self, terms: dict[str, Any], client: str | None) -> RoundChecker:
+    def _join_securely(
+        self, learner: Learner, client: str | None, site: object, fingerprint: object
+    ) -> None:
+        from ..secure import Site  # That package builds on this one.
+        from ..secure import client as secure
+        from ..secure.receipts import SecureChecker
+
+        if not isinstance(site, Site) or not isinstance(fingerprint, str):
+            raise TypeError(
+                "a secure job needs site=secure.Site(FOLDER), and as charter= the fingerprint "
+                '"sha256:…" that you have confirmed with the other sites'
+            )
+        charter = secure.confirm(self._mesh.request, self.id, fingerprint)
+        name = charter.name_of(site.public_key)
+        if client not in (None, name):
+            raise ValueError(f"the charter calls this site {name!r}, not {client!r}")
+        checker = self._checker = SecureChecker(charter, self._receipts_for(name))
+        secure.Client(self._mesh.request, site, charter, learner, checker).run()
+
+    def _receipts_for(self, client: str | None) -> Callable[[int], dict[str, Any]]:
         def fetch(round: int) -> dict[str, Any]:
             who = {} if client is None else {"client_id": client}
             return self._mesh._logged(f"{self._path}/rounds/{round}/receipt", who)
 
-        self._checker = RoundChecker(terms, presence.outlasting(fetch, has_succeeded=True))
-        return self._checker
+        return presence.outlasting(fetch, has_succeeded=True)
 
     def _get(self, path: str, **query: str) -> dict[str, Any]:
         return dict(self._mesh.request("GET", self._path + path, params=query).json())

@@ -39,6 +39,7 @@ class Charter:
             self.privacy: dict[str, Any] | None = self.terms.get("privacy")
             self.threshold: int = secure["threshold"]
             self.colluding: int = secure["colluding"]
+            self.honest = self.threshold - self.colluding  # at least, in any sum
             self.metrics: list[str] = secure.get("metrics", [])
             self.clients: dict[str, str] = dict(sorted(secure["clients"].items()))
             self.keys = {

@@ -10,6 +10,7 @@ import time
 from contextlib import closing
 from typing import Any
 
+from ..checks.rounds import SentUpdate
 from ..errors import ApiError, warn
 from ..fl import presence, tensors
 from ..fl.client import QUICK, UPLOAD_TIMEOUT_SECONDS
@@ -21,52 +22,53 @@ from .charter import Charter
 from .encoding import Encoder
 from .messages import Message, Prompt, require
 from .primitives import KEY_BYTES, Masks, digest_text, sha256
+from .receipts import SecureChecker
 from .site import Journal, Site
 
 LONGEST_PAUSE_SECONDS = 1.0
 
 
-def join(
-    request: Request, job: str, name: str | None, site: object, charter: object, learner: Learner
-) -> None:
-    """Checks the arguments of `Job.join`, and takes part in the job."""
-    if not isinstance(site, Site) or not isinstance(charter, str):
-        raise TypeError(
-            "a secure job needs site=secure.Site(FOLDER), and as charter= the fingerprint "
-            '"sha256:…" that you have confirmed with the other sites'
-        )
-    client = Client(request, job, site, charter, learner)
-    if name not in (None, client.name):
-        raise ValueError(f"the charter calls this site {client.name!r}, not {name!r}")
-    client.run()
+def confirm(request: Request, job: str, fingerprint: str) -> Charter:
+    """Returns the job's charter, if it is the one that the sites have confirmed."""
+    charter = Charter.fetch(request, job)
+    require(
+        charter.fingerprint == fingerprint,
+        f"the coordinator's charter does not have the confirmed fingerprint, {fingerprint}",
+    )
+    return charter
 
 
 class Client:
-    """One site in a job whose charter must have this `fingerprint`."""
+    """One site in the job of a confirmed charter."""
 
     def __init__(
-        self, request: Request, job: str, site: Site, fingerprint: str, learner: Learner
+        self,
+        request: Request,
+        site: Site,
+        charter: Charter,
+        learner: Learner,
+        checker: SecureChecker,
     ) -> None:
-        self._request = presence.outlasting(request)
-        self._path = f"/fl/jobs/{job}"
+        self._request = presence.outlasting(request, has_succeeded=True)
+        self._path = f"/fl/jobs/{charter.terms['job_id']}"
         self._site = site
+        self._charter = charter
         self._learner = learner
-        self.charter = Charter.fetch(self._request, job)
-        require(
-            self.charter.fingerprint == fingerprint,
-            f"the coordinator's charter does not have the confirmed fingerprint, {fingerprint}",
-        )
-        self.name = self.charter.name_of(site.public_key)
-        self._upload = site.folder / f"{fingerprint.removeprefix('sha256:')}.upload"
+        self._checker = checker
+        self._name = charter.name_of(site.public_key)
+        self._upload = site.folder / f"{charter.fingerprint.removeprefix('sha256:')}.upload"
         self._trained: Encoder | None = None  # kept in case its round is repeated
 
     def run(self) -> None:
         """Takes part until the job has completed and its last model is evaluated."""
-        longest_pause = min(LONGEST_PAUSE_SECONDS, self.charter.terms["secure"]["grace_sec"] / 5)
+        longest_pause = min(LONGEST_PAUSE_SECONDS, self._charter.terms["secure"]["grace_sec"] / 5)
         pause, logged = QUICK, None
         with closing(Journal(self._upload.with_suffix(".db"))) as journal:
-            while not (told := self._get("secure/prompt", client_id=self.name).json())["finished"]:
+            while True:
+                told = self._get("secure/prompt", client_id=self._name).json()
                 prompt = Prompt.read(told)
+                if told["finished"]:
+                    break
                 if (status := (told["state"], prompt.round, prompt.step)) != logged:
                     logger.info("the job is %s, in round %d at the step %r", *status)
                     pause, logged = QUICK, status
@@ -74,15 +76,16 @@ class Client:
                     time.sleep(pause)
                     pause = min(pause * 1.3, longest_pause)
             self._upload.unlink(missing_ok=True)
+        self._checker.closed(prompt.round - 1)
 
     def _take_step(self, journal: Journal, prompt: Prompt) -> bool:
         """Returns whether the coordinator has accepted this site's message."""
-        attempt = Attempt(self._site, self.charter, journal, prompt)
+        attempt = Attempt(self._site, self._charter, journal, prompt)
         message = attempt.answer(lambda masks: self._write_upload(prompt, masks))
         path = f"{self._path}/secure/attempts/{prompt.attempt}"
         try:
-            if prompt.step == "upload" and prompt.round <= self.charter.rounds:
-                return self._send_upload(f"{path}/update", message)
+            if prompt.step == "upload" and prompt.round <= self._charter.rounds:
+                return self._send_upload(f"{path}/update", prompt, message)
             self._request("PUT", f"{path}/message", json=message.json())
         except ApiError as refused:
             if refused.status != 409:
@@ -98,7 +101,7 @@ class Client:
         if self._trained is None or self._trained.round != prompt.round:
             self._trained = None  # Training needs the memory.
             self._trained = self._train(prompt)
-        if prompt.round > self.charter.rounds:
+        if prompt.round > self._charter.rounds:
             return b"".join(self._trained.masked(masks))
         hashed = hashlib.sha256()
         with self._upload.open("wb") as file:
@@ -110,22 +113,23 @@ class Client:
         return hashed.digest()
 
     def _train(self, prompt: Prompt) -> Encoder:
-        round, terms = prompt.round, self.charter.terms
+        round, terms = prompt.round, self._charter.terms
         model = self._get("model", round=round).content
         require(
             digest_text(sha256(model)) == prompt.model,
             f"the model of round {round} is not the one that the sites have signed",
         )
+        self._checker.received(round, prompt.model)
         evaluation = None
-        if self._learner.evaluate and self.charter.metrics:
+        if self._learner.evaluate and self._charter.metrics:
             result = self._learner.make_evaluation(model, round - 1, terms) if round > 1 else None
             evaluation = result or Evaluation(0, {})
-        if round > self.charter.rounds:
-            return Encoder(self.charter, round, {}, None, evaluation)
+        if round > self._charter.rounds:
+            return Encoder(self._charter, round, {}, None, evaluation)
         update = self._learner.make_update(model, round, terms)
-        return Encoder(self.charter, round, tensors.load(model)[0], update, evaluation)
+        return Encoder(self._charter, round, tensors.load(model)[0], update, evaluation)
 
-    def _send_upload(self, path: str, message: Message) -> bool:
+    def _send_upload(self, path: str, prompt: Prompt, message: Message) -> bool:
         content = Content.of(self._upload if self._upload.exists() else b"")
         if content.id != digest_text(message.body[:KEY_BYTES]):
             # A second update under the same masks would reveal its difference from the first.
@@ -142,6 +146,8 @@ class Client:
             },
             timeout=UPLOAD_TIMEOUT_SECONDS,
         )
+        update = SentUpdate(self._name, prompt.round, prompt.model, content.id, 1, "delta")
+        self._checker.uploaded(prompt.attempt, update)
         return True
 
     def _get(self, path: str, **query: str | int) -> Any:

@@ -22,6 +22,15 @@ METRIC_SCALE = 2.0**56
 LARGEST_METRIC = 2.0**64  # of a value times its samples, so that 100 of them fit in 128 bits
 
 
+def unit_of(charter: Charter) -> float:
+    """Returns the value of the integer 1, with which the sum of all uploads fits in 32 bits."""
+    n, terms, privacy = len(charter.clients), charter.terms, charter.privacy
+    if privacy:
+        noise = NOISE_MARGIN * privacy["noise_multiplier"] * math.sqrt(n / charter.honest)
+        return float(privacy["clip"] * (n + noise) / (LARGEST_SUM - 2**12))
+    return float(terms["secure"]["range"] * terms["max_samples_per_client"] / (LARGEST_SUM // n))
+
+
 class Encoder:
     """Encodes an update's difference from the `model` that `round` started with, and that model's
     evaluation. After the last round, there is only the evaluation."""
@@ -90,7 +99,7 @@ class Encoder:
             )
         self._clipped = {}
         limit = LARGEST_SUM // len(self._charter.clients)
-        unit = terms["secure"]["range"] * most / limit
+        unit = unit_of(self._charter)
         for name, before, change in self._changes():
             change *= samples / unit
             # Large values, such as the variances of raw features, get a range in proportion.
@@ -108,8 +117,7 @@ class Encoder:
 
     def _noisy_words(self, privacy: Mapping[str, float]) -> Iterator[Array]:
         clip, z = privacy["clip"], privacy["noise_multiplier"]
-        n, honest = len(self._charter.clients), self._charter.threshold - self._charter.colluding
-        unit = clip * (n + NOISE_MARGIN * z * math.sqrt(n / honest)) / (LARGEST_SUM - 2**12)
+        unit, honest = unit_of(self._charter), self._charter.honest
         sigma = max(math.floor(z * clip / math.sqrt(honest) / unit) + 1, LEAST_SIGMA)
         norm = math.sqrt(math.fsum((change**2).sum() for _, _, change in self._changes()))
         if norm > clip:
