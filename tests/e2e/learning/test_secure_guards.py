@@ -202,6 +202,16 @@ def test_a_site_checks_what_the_coordinator_cannot_see(mock, update, samples, co
         mock.ask("a", "upload")
 
 
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_a_site_warns_only_if_rounding_spoils_its_update(mock):
+    mock.run("keys", "shares")
+    changes = {"a": [0.0] * 4096, "b": [0.01] + [0.0] * 4095, "c": [1e-5] * 4096}
+    mock.train = lambda name, weights: ({"w": changes[name]}, 1)
+    mock.run("upload", names="ab")
+    with pytest.warns(MeshWarning, match="by 100%.*max_samples_per_client"):
+        mock.ask("c", "upload")
+
+
 @pytest.mark.parametrize("sigma", [1, 3, 16])
 def test_noise_has_the_probabilities_of_the_discrete_gaussian(secure, np, sigma):
     drawn = secure.noise.discrete_gaussian(sigma, 200_000)

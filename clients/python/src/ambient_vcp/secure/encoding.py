@@ -18,6 +18,7 @@ from .primitives import CHUNK_WORDS, Array, Masks
 LARGEST_SUM = 2**31 - 1
 NOISE_MARGIN = 10  # standard deviations of the total noise that fit beside the updates
 LEAST_SIGMA = 16  # From here on, a sum of discrete Gaussians is as private as a single one.
+LARGEST_ROUNDING = 0.1  # the share of an update's norm that rounding may change without a warning
 METRIC_SCALE = 2.0**56
 LARGEST_METRIC = 2.0**64  # of a value times its samples, so that 100 of them fit in 128 bits
 
@@ -29,6 +30,23 @@ def unit_of(charter: Charter) -> float:
         noise = NOISE_MARGIN * privacy["noise_multiplier"] * math.sqrt(n / charter.honest)
         return float(privacy["clip"] * (n + noise) / (LARGEST_SUM - 2**12))
     return float(terms["secure"]["range"] * terms["max_samples_per_client"] / (LARGEST_SUM // n))
+
+
+class _Rounding:
+    """Rounds `count` values to integers, and measures the error for as long as it could matter."""
+
+    def __init__(self, count: int) -> None:
+        self._squares = self._squared_errors = 0.0
+        self._ample = count / LARGEST_ROUNDING**2
+
+    def apply(self, values: Array) -> None:
+        if self._squares < self._ample:
+            self._squares += (values**2).sum()
+            self._squared_errors += ((values - numpy.rint(values)) ** 2).sum()
+        numpy.rint(values, out=values)
+
+    def share(self) -> float:
+        return math.sqrt(self._squared_errors / self._squares) if self._squares else 0.0
 
 
 class Encoder:
@@ -100,17 +118,23 @@ class Encoder:
         self._clipped = {}
         limit = LARGEST_SUM // len(self._charter.clients)
         unit = unit_of(self._charter)
+        rounding = _Rounding(sum(self._model[name].size for name in self._names))
         for name, before, change in self._changes():
             change *= samples / unit
             # Large values, such as the variances of raw features, get a range in proportion.
             if numpy.abs(before, out=before).max() > 1:
                 change /= numpy.maximum(before, 1, out=before)
-            numpy.rint(change, out=change)
+            rounding.apply(change)
             if change.max() > limit or change.min() < -limit:
                 count = int(numpy.count_nonzero(numpy.abs(change) > limit))
                 self._clipped[name] = self._clipped.get(name, 0) + count
                 change.clip(-limit, limit, out=change)
             yield change.astype("<i4")
+        if rounding.share() > LARGEST_ROUNDING:
+            warn(
+                f"round {self.round}: rounding changed the update by {rounding.share():.0%}; "
+                "the job needs a lower max_samples_per_client or secure.range"
+            )
         if self._clipped:
             counts = ", ".join(f"{count} of {name!r}" for name, count in self._clipped.items())
             warn(f"round {self.round}: values were clipped to the job's secure.range: {counts}")
