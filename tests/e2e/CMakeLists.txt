@@ -7,11 +7,13 @@
 set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover
-         fl_client flower webhook_delivery webhook_guard webhook_takeover webhooks)
+         fl_client flower secure_guards secure_jobs secure_takeover
+         webhook_delivery webhook_guard webhook_takeover webhooks)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared client_failover database_faults database_settings lost_commits
-                     outages ownership service startup_matrix takeover webhook_takeover witnesses_takeover)
+                     outages ownership secure_takeover service startup_matrix takeover
+                     webhook_takeover witnesses_takeover)
 set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
