@@ -88,7 +88,10 @@ class Document:
             number = schema.get("type") in ("integer", "number")
             value = json.loads(value) if number else urllib.parse.unquote(value)
             value = [value] if schema.get("type") == "array" else value  # one item per repetition
-            self.validate(schema, value, f"{name} of {what}")
+            # The server accepts several task states where the document describes one.
+            several = known[place, name] == {"$ref": "#/components/schemas/TaskStatus"}
+            for each in value.split(",") if several else [value]:
+                self.validate(schema, each, f"{name} of {what}")
         media_type, body = request
         if "requestBody" in operation and isinstance(body, bytes):
             content = operation["requestBody"]["content"]
