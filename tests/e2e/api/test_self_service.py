@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from harness.expect import invalid, ok, problem, status
+from harness.models import Job
 from harness.programs import Daemon, Programs
 from harness.rest import Client, Response
 
@@ -61,8 +62,9 @@ def test_a_submitter_lists_and_revokes_only_its_descendants(server: Daemon, clie
     [reader] = client.items("tokens?role=reader,admin", 1)
     assert reader["token_id"] == id_of(grandchild)
     assert sibling.items("tokens") == []
-    for other in (client, child, sibling, server.admin):
+    for other in (client, sibling, server.admin):
         problem(child.delete(f"tokens/{id_of(other)}"), 404)
+    problem(child.delete(f"tokens/{id_of(child)}"), 403)
     status(client.delete(f"tokens/{id_of(grandchild)}"), 204)
     problem(grandchild.get("whoami"), 401)
 
@@ -78,6 +80,22 @@ def test_revoking_reaches_all_descendants_also_after_a_restart(start_daemon: Sta
     status(server.admin.delete(f"tokens/{root_id}"), 204)
     assert [server.client(each).get("whoami").status for each in tokens] == [401] * 3
     problem(redeem(server, unused), 404)
+
+
+@pytest.mark.parametrize("signed_in", [False, True])
+@pytest.mark.parametrize("is_child", [False, True])
+def test_an_fl_client_is_revoked_only_with_a_child_token(
+    server: Daemon, client: Client, is_child: bool, signed_in: bool
+) -> None:
+    token = create(client if is_child else server.admin)
+    maker = server.client(ok(redeem(server, new_secret(token)))["token"]) if signed_in else token
+    job = Job(token)
+    site = create(maker, "fl_client", fl={"job_id": job.id, "client_id": "clinic"})
+    status(maker.post("sign-out"), 204)
+    status(site.get(job.path), 200)
+    assert len(token.items("tokens?role=fl_client")) == int(is_child)
+    status(server.admin.delete(f"tokens/{id_of(token)}"), 204)
+    status(site.get(job.path), 401 if is_child else 200)
 
 
 def test_the_tokens_of_an_administrator_outlive_it(server: Daemon) -> None:

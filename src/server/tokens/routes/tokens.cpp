@@ -93,10 +93,22 @@ void check_fl_client(Fields& fields, State& api, const http::Principal& maker, T
   token.owner = job->job->owner;
 }
 
-/// Makes a submitter's new token a child of the submitter's own.
+/// Returns the parent of an `fl_client` token. A job must outlast a session of the web page and a
+/// change of its owner's main token, so neither becomes one. Any other child token does, or its
+/// holder could keep access after it is revoked.
+std::optional<TokenId> fl_client_parent(State& api, const http::Principal& maker) {
+  TokenPtr token = token_record(api, maker);
+  while (token && token->parent) {
+    if (!token->is_session) return token->id;
+    token = api.views().tokens.find(*token->parent);
+  }
+  return std::nullopt;
+}
+
+/// Sets the parent of a submitter's new token, and checks that the token does not outlive it.
 void set_parent(Fields& fields, State& api, const http::Principal& maker, Token& token) {
-  token.parent = maker.token_id;
-  const TokenPtr parent = token_record(api, maker);
+  token.parent = token.fl ? fl_client_parent(api, maker) : maker.token_id;
+  const TokenPtr parent = token.parent ? api.views().tokens.find(*token.parent) : nullptr;
   if (parent && parent->expires_at && token.expires_at > parent->expires_at) {
     fields.fail("expires_at", "must not be later than your own token expires, at " +
                                   to_rfc3339(*parent->expires_at));
@@ -108,8 +120,7 @@ Token read_token(Fields& fields, State& api, const http::Principal& maker) {
   Token token{.owner = is_admin ? "default" : maker.owner, .created_at = api.now()};
   protocol::read_members(fields, token);
   check_owner_name(fields, token.owner);
-  // The tokens of FL clients belong to their job, which must outlast a change of its owner's token.
-  if (!is_admin && !token.fl) set_parent(fields, api, maker, token);
+  if (!is_admin) set_parent(fields, api, maker, token);
   if (token.expires_at && *token.expires_at <= token.created_at) {
     fields.fail("expires_at", "is in the past");
   }
@@ -202,6 +213,11 @@ Async<Handled> delete_token(State& api, http::Request& request) {
   const auto id = kTokenId.in_path(request);
   if (!id) co_return not_found("token");
   const http::Principal& who = request.principal;
+  if (who.role != Role::admin && who.token_id == *id) {
+    co_return fail(Code::forbidden,
+                   "a submitter's token cannot revoke itself. Use the token that created it, or "
+                   "ask an administrator");
+  }
   if (who.role != Role::admin &&
       std::ranges::count(managed_tokens(api, who), *id, &Token::id) == 0) {
     co_return not_found("token among those that your token created");
