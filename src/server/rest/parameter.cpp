@@ -52,7 +52,9 @@ Schema Seconds::schema() const {
 
 Parsed<Time> Timestamp::parse(std::string_view text) {
   if (const std::optional<Time> time = parse_rfc3339(text)) return *time;
-  return std::unexpected("must be a time such as 2026-01-31T09:30:00Z");
+  std::string complaint = "must be a time such as 2026-01-31T09:30:00Z";
+  if (text.contains(' ')) complaint += ", without spaces; in a URL, write + as %2B";
+  return std::unexpected(std::move(complaint));
 }
 
 Schema Timestamp::schema() { return Schema::string().format("date-time"); }

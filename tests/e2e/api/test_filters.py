@@ -93,6 +93,7 @@ def test_sets_by_status_and_time_of_change(client: Client) -> None:
         "tasks?updated_after=yesterday",
         "sets?status=pending",
         "events?task_id=7",
+        "events?task_id=00000000-0000-7000-8000-000000000000",
         "events?tag=team",
         "events?set_id=00000000-0000-7000-8000-000000000000",
         "events?types=node&tag=a=b",
@@ -109,6 +110,37 @@ def test_ids_are_all_returned_unless_there_is_a_limit(client: Client) -> None:
     assert first_page(client, path) == ids
     assert first_page(client, f"{path}&limit=50") == ids[:50]
     assert [each["task_id"] for each in client.items(path, 50)] == ids
+
+
+def test_a_cursor_is_refused_if_changed_ids_would_make_it_skip_tasks(client: Client) -> None:
+    ids = [park(client) for _ in range(5)]
+    cursor = ok(client.get(f"tasks?ids={','.join(ids)}&limit=2"))["next_cursor"]
+    for rest in (ids[2:], ids[4:]):
+        invalid_parameter(client.get(f"tasks?ids={','.join(rest)}&cursor={cursor}"), "cursor")
+
+
+def test_an_unescaped_plus_in_a_time_is_explained(client: Client) -> None:
+    path = "tasks?updated_after=2026-01-31T09:30:00+00:00"
+    assert "%2B" in problem(client.get(path), 422)["detail"]
+    ok(client.get(path.replace("+", "%2B")))
+
+
+def test_a_deleted_task_does_not_prevent_a_stream(client: Client) -> None:
+    deleted, kept = park(client), park(client)
+    cancel(client, deleted)
+    status(client.delete(f"tasks/{deleted}"), 204)
+    with Stream(client, f"events?task_id={deleted}", after=0) as stream:
+        assert [event.data["status"] for event in stream.take(2)] == ["pending", "cancelled"]
+    with Stream(client, f"events?task_id={deleted},{kept}") as stream:
+        cancel(client, kept)
+        assert stream.take(1)[0].data["task_id"] == kept
+
+
+@pytest.mark.parametrize("path", ["/api/v1/tasks", "/api/v1/sets/{id}/tasks"])
+def test_generated_clients_get_an_enum_for_the_status(server: Daemon, path: str) -> None:
+    parameters = ok(server.anonymous.get("/openapi.json"))["paths"][path]["get"]["parameters"]
+    [schema] = [each["schema"] for each in parameters if each["name"] == "status"]
+    assert schema == {"$ref": "#/components/schemas/TaskStatus"}
 
 
 def test_no_empty_page_comes_before_the_first_match(start_daemon: StartDaemon) -> None:

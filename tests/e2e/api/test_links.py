@@ -117,8 +117,11 @@ def test_a_signature_gives_only_the_rights_of_its_token(
 
 
 def test_a_link_expires(server: Daemon, client: Client, task: str) -> None:
-    link = link_to(client, task, valid_for_sec=1)
+    made = ok(client.post("tokens", json={"role": "reader"}), 201)
+    link = link_to(server.client(made["token"]), task, valid_for_sec=1)
     eventually(lambda: server.anonymous.get(link).status == 403, "the link's expiry")
+    status(client.delete(f"tokens/{made['token_id']}"), 204)
+    problem(server.anonymous.get(link), 403)
 
 
 def test_a_link_dies_with_its_token(server: Daemon, client: Client, task: str) -> None:

@@ -27,6 +27,7 @@ assert task.status == "completed" and task.result.output_text == "bytes", task
 assert task.answers[0].status == "ok", task
 assert tasks.get_tasks_id(task.task_id).task_id == task.task_id
 assert tasks.get_tasks(limit=1).items[0].task_id == task.task_id
+assert tasks.get_tasks(status=vcp.TaskStatus.FAILED).items == []
 assert tasks.get_tasks_id_receipt(task.task_id).tree_size > 0
 assert vcp.NodesApi(client).get_nodes().items[0].status == "online"
 

@@ -33,6 +33,7 @@ assert task.status == "completed" and task.result.output_text == "bytes", task
 assert task.answers[0].status == "ok", task
 assert get_tasks_id.sync(task.task_id, client=client).task_id == task.task_id
 assert get_tasks.sync(client=client, limit=1).items[0].task_id == task.task_id
+assert get_tasks.sync(client=client, status=models.TaskStatus.FAILED).items == []
 assert get_tasks_id_receipt.sync(task.task_id, client=client).tree_size > 0
 assert get_nodes.sync(client=client).items[0].status == "online"
 

@@ -93,6 +93,18 @@ Result<RecordFilter> record_filter_of(State& api, const http::Principal& who, co
   return filter;
 }
 
+/// Fails if a new stream could never send an event for `ids`. A resumed one can, because the events
+/// of deleted tasks remain.
+Result<> check_any_task_exists(State& api, const Request& request, const std::vector<TaskId>& ids) {
+  VCP_TRY_ASSIGN(const auto resumed_after, last_event_id(request));
+  if (resumed_after) return {};
+  for (const TaskId& id : ids) {
+    VCP_TRY_ASSIGN(const auto task, api.views().tasks.find(id));
+    if (task && can_see(request.principal, task->spec->owner)) return {};
+  }
+  return fail_field("?task_id", "there is no such task");
+}
+
 Result<std::uint64_t> start_of(const Request& request, const EventLog& log) {
   const std::uint64_t newest = log.newest();
   VCP_TRY_ASSIGN(const auto id, last_event_id(request));
@@ -281,6 +293,7 @@ Async<Result<>> get_events(State& api, Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(asked.records, record_filter_of(api, exchange.request().principal, query));
   VCP_CO_TRY_ASSIGN(auto task_ids, query.get(kEventTasks));
   if (task_ids) {
+    VCP_CO_TRY(check_any_task_exists(api, exchange.request(), *task_ids));
     std::ranges::sort(*task_ids);
     asked.filter.task_ids = *task_ids;
   }

@@ -174,12 +174,13 @@ Result<Download> open_link(State& api, http::Request& request, const Query& quer
                           .filename = std::string(request.param(kLinkFilename.name)),
                           .expires_at = Time(Duration(static_cast<Duration::rep>(expiry)))};
   const auto signer = find_link_signer(api, request.principal, token);
-  if (!signer || !equal_constant_time(signature, link_signature(link, *signer))) {
+  const bool is_signed = signer && equal_constant_time(signature, link_signature(link, *signer));
+  // The expiry comes first, because an expired token may have been deleted.
+  const Time end = is_signed ? std::min(link.expires_at, signer->expires_at) : link.expires_at;
+  if (end <= api.now()) return fail(Code::forbidden, "this link expired at " + to_rfc3339(end));
+  if (!is_signed) {
     return fail(Code::not_found,
                 "this link was changed or cut off, or the token that created it is gone");
-  }
-  if (const Time end = std::min(link.expires_at, signer->expires_at); end <= api.now()) {
-    return fail(Code::forbidden, "this link expired at " + to_rfc3339(end));
   }
   VCP_TRY_ASSIGN(const auto task, api.views().tasks.find(link.task));
   if (!task || !can_see(signer->who, task->spec->owner)) {

@@ -358,12 +358,12 @@ void add_set_endpoints(Endpoints& endpoints) {
        .roles = kSubmitters,
        .summary = "Submit the failed and cancelled tasks of a set again",
        .detail = "The new tasks replace the old ones. 409 while the set is being cancelled. 422 if "
-                 "something that a task needs has been deleted, or a predecessor did not complete. "
-                 "With an `Idempotency-Key`, a repeated request returns the original response.",
+                 "something that a task needs has been deleted, or a predecessor did not complete.",
        .parameters = {kSetId},
        .body = Body::ignored(),
        .success = {.schema = "Set"},
        .errors = {409, 422},
+       .idempotency_key = true,
        .handler = retry_set});
 
   endpoints.define("SetRequest", request_schema("", model::SetSpec{}));

@@ -27,12 +27,23 @@ struct TagFilter {
   }
 };
 
+/// One or more states. The schema describes only one, so that generated clients keep the enum type
+/// that they had in release 0.2.0. With `anyOf`, openapi-generator would lose that type too.
+struct TaskStatusList {
+  [[nodiscard]] static Parsed<server::EnumSet<model::TaskStatus>> parse(std::string_view text) {
+    return param::Choices<model::TaskStatus>::parse(text);
+  }
+
+  [[nodiscard]] static Schema schema() { return Schema::named("TaskStatus"); }
+};
+
 inline constexpr Parameter kTaskIds{"ids", TaskIdList{},
                                     "Up to 200 task ids, separated by commas. Unknown ones are "
                                     "left out. Only `cursor` and `limit` can be combined with "
                                     "this; without `limit`, a page holds as many as fit."};
-inline constexpr Parameter kTaskStatus{"status", param::Choices<model::TaskStatus>{},
-                                       "Only tasks in one of these states, separated by commas."};
+inline constexpr Parameter kTaskStatus{
+    "status", TaskStatusList{},
+    "Only tasks in this state. The server also accepts several, separated by commas."};
 inline constexpr Parameter kTaskType{"task_type", param::Choice<model::TaskType>{"TaskType"},
                                      "Only tasks of this type."};
 inline constexpr Parameter kTaskModule{"module_id", param::Id<Digest>{"Digest"},

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 
 #include "content/routes/content.hpp"
 #include "download.hpp"
@@ -16,6 +17,7 @@
 #include "rest/state.hpp"
 #include "search.hpp"
 #include "tasks/short_ids.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
@@ -101,17 +103,27 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   co_return list_response(request, std::move(items), next);
 }
 
-/// Lists the tasks in `?ids=` in that order, with their outputs, and skips unknown ids. The cursor
-/// is the number of ids already processed.
+/// Returns the cursor that follows the first `count` ids: their number, and a checksum of them. A
+/// client that drops ids between pages would otherwise skip tasks without noticing.
+std::string cursor_after_ids(std::span<const TaskId> ids, std::size_t count) {
+  std::string passed;
+  for (const TaskId& id : ids.first(count)) passed += id.view();
+  return std::string(1, static_cast<char>(count)).append(sha256(passed).hex(), 0, 8);
+}
+
+/// Lists the tasks in `?ids=` in that order, with their outputs, and skips unknown ids.
 Async<Handled> list_by_ids(State& api, Request& request) {
   const QueryRules only_these{.known = {kTaskIds.name, kCursor.name, kLimit.name}};
   const Query query(request, only_these);
   VCP_CO_TRY_ASSIGN(const auto ids, query.require(kTaskIds));
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  if (asked.cursor && asked.cursor->size() != 1) {
-    co_return fail_field("?cursor", "is not a cursor from this list");
-  }
   std::size_t next = asked.cursor ? static_cast<unsigned char>(asked.cursor->front()) : 0;
+  // A cursor from release 0.2.0 has no checksum.
+  if (asked.cursor &&
+      (next > ids.size() || !cursor_after_ids(ids, next).starts_with(*asked.cursor))) {
+    co_return fail_field("?cursor",
+                         "is not a cursor from this list; send the same ids for every page");
+  }
 
   std::string items;
   json::Writer writer(items);
@@ -131,7 +143,7 @@ Async<Handled> list_by_ids(State& api, Request& request) {
   writer.end_array();
   VCP_CO_TRY(co_await api.coordinator().durable(commit));
   std::optional<std::string> rest;
-  if (next < ids.size()) rest.emplace(1, static_cast<char>(next));
+  if (next < ids.size()) rest = cursor_after_ids(ids, next);
   co_return list_response(request, std::move(items), rest);
 }
 
