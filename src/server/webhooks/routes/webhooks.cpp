@@ -176,7 +176,7 @@ void add_webhook_endpoints(Endpoints& endpoints) {
   endpoints.add({.method = Method::post,
                  .path = "/api/v1/webhooks",
                  .roles = kSubmitters,
-                 .summary = "Create a webhook; only this response has the secret",
+                 .summary = "Create a webhook; only this response and its replays have the secret",
                  .detail = "The URL is called when a task, a set or a learning job of the token's "
                            "owner ends. The status is 403 while the setting `webhook_hosts` is "
                            "empty, and 409 if the owner has too many webhooks.",
