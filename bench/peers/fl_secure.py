@@ -11,6 +11,7 @@ and reports the peak memory of the server and what masking allocates in a client
 """
 
 import argparse
+import hashlib
 import json
 import logging
 import os
@@ -20,6 +21,7 @@ import tempfile
 import time
 import tracemalloc
 from collections.abc import Iterable
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 from types import SimpleNamespace
@@ -32,8 +34,11 @@ sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "clients/python/src")]
 os.environ.update(FLWR_TELEMETRY_ENABLED="0")
 
 from ambient_vcp.fl import tensors  # noqa: E402
-from ambient_vcp.fl.learner import Update  # noqa: E402
+from ambient_vcp.fl.learner import Learner, Update  # noqa: E402
 from ambient_vcp.secure import Charter, encoding, primitives  # noqa: E402
+from ambient_vcp.secure.attempt import Attempt  # noqa: E402
+from ambient_vcp.secure.messages import STEPS, Prompt  # noqa: E402
+from ambient_vcp.secure.site import Journal  # noqa: E402
 from harness.fakes.secure import MockCoordinator  # noqa: E402
 
 NAMES = "abcdefghij"
@@ -68,7 +73,8 @@ def run_ours(program: str, folder: Path, model: Any, updates: Updates) -> Figure
     server, peak = subprocess.check_output([program, folder, mock.model_digest]).split()
     sent = sum(len(json.dumps(each)) for each in messages if each["client_id"] == "a")
     return {
-        "client (s)": client,
+        "client (s)": client_in_memory(mock, updates),
+        "client with files (s)": client,
         "server (s)": float(server),
         "upload (MB)": (sent + (folder / "a.upload").stat().st_size) / 1e6,
         "error of the mean": error_of(
@@ -77,6 +83,38 @@ def run_ours(program: str, folder: Path, model: Any, updates: Updates) -> Figure
         "server's peak (MiB)": int(peak) / 1024,
         "masking's peak (MiB)": masking_peak(Charter(mock.charter), model, updates["a"]) / 2**20,
     }
+
+
+class MemoryJournal(Journal):
+    def __init__(self) -> None:
+        self.entries = {}
+
+    def replace(self, **entries: bytes) -> None:
+        self.entries = entries
+
+
+def client_in_memory(mock: MockCoordinator, updates: Updates) -> float:
+    """Times a client's steps with its state in memory, where Flower's client keeps it."""
+    charter = Charter(mock.charter)
+    journals, seconds = {name: MemoryJournal() for name in NAMES}, dict.fromkeys(NAMES, 0.0)
+
+    def hide(name: str, masks: primitives.Masks) -> bytes:
+        primitives.sha256(mock.model)  # A client checks the model that it has downloaded.
+        update = Learner(partial(mock.train, name), None).make_update(mock.model, 1, charter.terms)
+        encoder = encoding.Encoder(charter, 1, tensors.load(mock.model)[0], update, None)
+        hashed = hashlib.sha256()
+        for part in encoder.masked(masks):
+            hashed.update(part)
+        return hashed.digest()
+
+    for step in STEPS:
+        for name in list(mock.heard[step]):
+            prompt = Prompt(1, 1, mock.model_digest, step, mock.honest_messages(name, step))
+            began = time.process_time()
+            attempt = Attempt(mock.sites[name], charter, journals[name], prompt)
+            mock.heard[step][name] = attempt.answer(partial(hide, name))
+            seconds[name] += time.process_time() - began
+    return sum(seconds[name] for name in updates) / len(updates)
 
 
 def masking_peak(charter: Charter, model: Any, weights: Any) -> int:
@@ -142,8 +180,10 @@ def run_flower(model: Any, updates: Updates) -> Figures:
     server.workflow.SecAggPlusWorkflow(len(NAMES), THRESHOLD)(clients, context)
     seconds = time.process_time() - began
     [mean] = context.state[keys.MAIN_PARAMS_RECORD].to_numpy_ndarrays()
+    client = sum(clients.seconds[name] for name in updates) / len(updates)
     return {
-        "client (s)": sum(clients.seconds[name] for name in updates) / len(updates),
+        "client (s)": client,
+        "client with files (s)": client,
         "server (s)": seconds - sum(clients.seconds.values()),
         "upload (MB)": clients.sent["a"] / 1e6,
         "error of the mean": error_of(mean, updates),
