@@ -3,7 +3,7 @@
 
 import pytest
 
-from ambient_vcp import MeshError
+from ambient_vcp import MeshError, MeshWarning
 from harness.wait import eventually
 
 
@@ -158,7 +158,20 @@ def test_a_client_needs_only_fit(flower, app, stepper, run, kind, evaluates):
 @pytest.mark.parametrize("is_wrapped", [False, True])
 def test_a_rounds_metrics_have_the_evaluation_of_its_first_model(flower, stepper, run, is_wrapped):
     train = flower.train(stepper)
-    job = run((lambda weights: train(weights)) if is_wrapped else train)
+    with pytest.warns(MeshWarning, match="fit_loss"):
+        job = run((lambda weights: train(weights)) if is_wrapped else train)
     assert [job.round_info(number)["metrics"] for number in (1, 2)] == [
-        {"loss": loss, "accuracy": 0.25, "dice": 0.5} for loss in (0, 1)]
+        {"loss": loss, "accuracy": 0.25, "dice": 0.5, "fit_loss": -1} for loss in (0, 1)]
     assert stepper.evaluated == ([0, 1] if is_wrapped else [0, 1, 11])
+
+
+@pytest.mark.parametrize("method", ["fit", "evaluate"])
+def test_a_result_without_metrics_is_explained(flower, stepper, run, method):
+    setattr(stepper, method, lambda parameters, config: (parameters, 1))
+    with pytest.raises(TypeError, match=f"{method} must return"):
+        run(flower.train(stepper))
+
+
+def test_a_client_that_was_not_adapted_is_explained(stepper, run):
+    with pytest.raises(TypeError, match=r"pass flower\.train"):
+        run(stepper)

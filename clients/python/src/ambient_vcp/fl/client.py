@@ -14,10 +14,15 @@ from ..errors import ApiError, MeshError, warn
 from . import presence, tensors
 from .learner import Learner
 from .presence import Request, logger
+from .progress import Progress
 
 QUICK, SLOW = 0.05, 5.0  # polling interval in seconds, which grows while the client is idle
 UPLOAD_TIMEOUT_SECONDS = 300
 RESERVED = ("num_samples", "kind")  # These entries of an update's metadata are not metrics.
+HINTS = {  # by a part of the reason for which an update was refused
+    "paused": "; it will be sent again when the job resumes",
+    "different update": "; check that no other site uses this token or name",
+}
 
 
 class Instructions(NamedTuple):
@@ -59,6 +64,8 @@ class Client:
                 "this job uses secure aggregation: pass site=secure.Site(FOLDER) to join, and as "
                 "charter= the fingerprint that you have confirmed with the other sites"
             )
+        if self._learner.evaluate and self._terms.get("privacy"):
+            warn("a private job records no evaluations; evaluate job.model() yourself")
         if "sampling" in self._terms:
             with presence.staying_announced(partial(self._announce, self._request_once)):
                 self._follow(partial(self._announce, self._request, presence.VALID_SECONDS))
@@ -69,20 +76,20 @@ class Client:
 
     def _follow(self, ask: Callable[[], Instructions]) -> None:
         longest_pause = min(SLOW, self._terms["round_timeout_sec"] / 4)
-        pause, state = QUICK, "running"
+        pause = QUICK
+        progress = Progress(lambda: self._request("GET", self._path).json())
         while True:
             told = ask()
-            if told.state != state:
-                state = told.state
-                logger.info("the job is %s", state)
             if self._learner.evaluate and told.evaluate and told.evaluate != self._last_evaluated:
                 self._evaluate(told.evaluate)
             if told.state == "completed":
+                progress.waiting(told.state, told.round)
                 self._checker.closed(told.round - 1)
                 return
             if told.train and self._take_part(told.round):
                 pause = QUICK
             else:
+                progress.waiting(told.state, told.round)
                 time.sleep(pause)
                 pause = min(pause * 1.3, longest_pause)
 
@@ -148,7 +155,10 @@ class Client:
         except ApiError as refused:
             if refused.status != 409:
                 raise
-            logger.warning("the update for round %d was not accepted: %s", upload.round, refused)
+            hint = next((hint for cause, hint in HINTS.items() if cause in str(refused)), "")
+            logger.warning(
+                "the update for round %d was not accepted: %s%s", upload.round, refused, hint
+            )
             if "paused" not in str(refused):
                 self._last_sent = upload.round
             return False

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ..errors import warn
-from . import tensors
+from . import advice, tensors
 from .tensors import Array
 
 Terms = Mapping[str, Any]  # a job in the API's format
@@ -67,6 +67,13 @@ class Learner:
     train: Train
     evaluate: Evaluate | None
 
+    def __post_init__(self) -> None:
+        if not callable(self.train):
+            raise TypeError(
+                f"train must be a function, not {type(self.train).__name__}; "
+                "for a Flower client, pass flower.train(client)"
+            )
+
     def __call__(self, weights: Weights) -> Any:
         return self.train(weights)
 
@@ -83,6 +90,8 @@ class Learner:
             # Jobs that release 0.2.0 created have the shape (1,) for every scalar.
             if name in arrays and _is_scalar(arrays[name]):
                 arrays[name] = arrays[name].reshape(shape)
+        advice.check_integers(arrays, weights.types, terms)
+        advice.check_clipping(arrays, model, terms)
         reported = _numbers(metrics[0]) if metrics else {}
         return Update(arrays, types | weights.types, _count(samples), reported)
 

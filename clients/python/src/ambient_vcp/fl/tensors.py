@@ -8,7 +8,9 @@ those back from numpy, so `save` writes the file itself.
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
+from fnmatch import fnmatchcase
 from typing import Any
 
 try:
@@ -90,6 +92,18 @@ def describe_order(arrays: Mapping[str, Array]) -> dict[str, str]:
     if list(arrays) == sorted(arrays):
         return {}
     return {POSITIONS: " ".join(str(positions[name]) for name in sorted(arrays))}
+
+
+def is_frozen(name: str, terms: Mapping[str, Any]) -> bool:
+    """Returns whether the job with these terms keeps a tensor as it is in the first model."""
+    patterns = terms.get("tensors", {}).get("frozen", [])
+    # Only `*` is special in a job's patterns.
+    return any(fnmatchcase(name, re.sub(r"[\[?]", r"[\g<0>]", each)) for each in patterns)
+
+
+def distance(first: Array, second: Array) -> float:
+    """Returns the Euclidean distance in float32, because squares soon overflow in float16."""
+    return float(numpy.linalg.norm(numpy.subtract(first, second, dtype="f4")))
 
 
 def _in_order(file: bytes, names: list[str]) -> list[str]:

@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Protocol
 
+from ..errors import warn
 from ..fl import Array, Weights
 from ..fl.learner import Learner
 from .lists import name_arrays, order_of
@@ -29,7 +30,8 @@ def adapt_numpy_client(client: Any, names: Sequence[str] | None) -> Learner:
 
     def evaluate(weights: Weights) -> tuple[int, dict[str, Any]]:
         parameters = [weights[name].copy() for name in order_of(weights, names)]
-        loss, samples, metrics = client.evaluate(parameters, config_of(weights, weights.round))
+        result = client.evaluate(parameters, config_of(weights, weights.round))
+        loss, samples, metrics = _unpack(result, "evaluate must return (loss, samples, metrics)")
         metrics = {**metrics, "loss": loss}
         newest.clear()
         newest[weights.round] = metrics
@@ -40,9 +42,13 @@ def adapt_numpy_client(client: Any, names: Sequence[str] | None) -> Learner:
         newest.clear()
         order = order_of(weights, names)
         parameters = [weights[name] for name in order]
-        fitted, samples, metrics = client.fit(parameters, config_of(weights, weights.round))
+        result = client.fit(parameters, config_of(weights, weights.round))
+        fitted, samples, metrics = _unpack(result, "fit must return (arrays, samples, metrics)")
         added = {name: evaluated[name] for name in SENT_WITH_UPDATE if name in evaluated}
-        return name_arrays(order, fitted), samples, {**metrics, **added}
+        displaced = {f"fit_{name}": metrics[name] for name in added if name in metrics}
+        for name in added.keys() & metrics.keys():
+            warn(f"a round's metric {name!r} comes from evaluate; that of fit is 'fit_{name}'")
+        return name_arrays(order, fitted), samples, {**displaced, **metrics, **added}
 
     return Learner(train, evaluate if evaluates else None)
 
@@ -56,3 +62,11 @@ def implements(client: object, method: str) -> bool:
     """Returns whether the client has the method, other than Flower's empty default."""
     found = getattr(client, method, None)
     return callable(found) and not str(getattr(found, "__module__", "")).startswith("flwr.")
+
+
+def _unpack(result: Any, expectation: str) -> tuple[Any, Any, Any]:
+    try:
+        first, samples, metrics = result
+    except (TypeError, ValueError):
+        raise TypeError(f"a NumPyClient's {expectation}") from None
+    return first, samples, metrics
