@@ -52,12 +52,20 @@ def test_only_an_early_end_is_reported(create, caplog):
     assert "completed after 2 rounds: another round would bring epsilon" in caplog.text
 
 
-def test_a_site_says_why_it_waits(fl, server, create, background, caplog, monkeypatch):
+@pytest.mark.parametrize("is_secure", [False, True])
+def test_a_site_says_why_it_waits(
+        load, fl, server, create, background, caplog, monkeypatch, tmp_path, is_secure):
     monkeypatch.setattr(fl.progress, "FIRST_WARNING_SECONDS", 0.01)
-    job = create({"w": 0.0}, clients=2, target_clients=3)
-    with Mesh(server.url, job.token("a")) as site:
-        joined = background(fl.Job(site, job.id).join, step)
-        eventually(lambda: "1 of 3 updates, and needs at least 2" in caplog.text, "a warning")
+    if is_secure:
+        sites = {name: load("ambient_vcp.secure").Site(tmp_path / name) for name in "abc"}
+        keys = {name: site.public_key for name, site in sites.items()}
+        job = create({"w": 0.0}, clients=3, max_samples_per_client=1, secure={"clients": keys})
+        options = {"site": sites["a"], "charter": job.charter().fingerprint}
+    else:
+        job, options = create({"w": 0.0}, clients=3), {}
+    with Mesh(server.url, job.token("a")) as own:
+        joined = background(fl.Job(own, job.id).join, step, **options)
+        eventually(lambda: "of 3 updates, and needs at least 3" in caplog.text, "a warning")
         job.pause()
         eventually(lambda: "paused on request" in caplog.text, "the reason for the pause")
         job.stop()

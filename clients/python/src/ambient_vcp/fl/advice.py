@@ -29,7 +29,8 @@ def check_integers(
 
 def check_clipping(update: Mapping[str, Array], model: bytes, terms: Mapping[str, Any]) -> None:
     """Warns if a private job will scale the update down to almost nothing."""
-    if not (privacy := terms.get("privacy")):
+    privacy = terms.get("privacy")
+    if not privacy or privacy.get("adaptive"):  # An adaptive norm grows to fit the updates.
         return
     norms = {
         name: tensors.distance(before, update[name])

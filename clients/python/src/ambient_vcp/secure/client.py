@@ -16,6 +16,7 @@ from ..fl import presence, tensors
 from ..fl.client import QUICK, UPLOAD_TIMEOUT_SECONDS
 from ..fl.learner import Evaluation, Learner
 from ..fl.presence import Request, logger
+from ..fl.progress import Progress
 from ..uploads.content import Content
 from .attempt import Attempt
 from .charter import Charter
@@ -63,6 +64,7 @@ class Client:
         """Takes part until the job has completed and its last model is evaluated."""
         longest_pause = min(LONGEST_PAUSE_SECONDS, self._charter.terms["secure"]["grace_sec"] / 5)
         pause, logged = QUICK, None
+        progress = Progress(lambda: self._request("GET", self._path).json())
         with closing(Journal(self._upload.with_suffix(".db"))) as journal:
             while True:
                 told = self._get("secure/prompt", client_id=self._name).json()
@@ -73,10 +75,12 @@ class Client:
                     logger.info("the job is %s, in round %d at the step %r", *status)
                     pause, logged = QUICK, status
                 if not (told["awaited"] and self._take_step(journal, prompt)):
+                    progress.waiting(told["state"], prompt.round)
                     time.sleep(pause)
                     pause = min(pause * 1.3, longest_pause)
             self._upload.unlink(missing_ok=True)
         self._checker.closed(prompt.round - 1)
+        progress.waiting(told["state"], prompt.round)
 
     def _take_step(self, journal: Journal, prompt: Prompt) -> bool:
         """Returns whether the coordinator has accepted this site's message."""
