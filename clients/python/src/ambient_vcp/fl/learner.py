@@ -68,7 +68,7 @@ class Learner:
     evaluate: Evaluate | None
 
     def __post_init__(self) -> None:
-        if not callable(self.train):
+        if hasattr(self.train, "fit") and not callable(self.train):
             raise TypeError(
                 f"train must be a function, not {type(self.train).__name__}; "
                 "for a Flower client, pass flower.train(client)"
