@@ -6,12 +6,11 @@ from __future__ import annotations
 import base64
 import json
 import math
-import re
-from fnmatch import fnmatchcase
 from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
+from ..fl import tensors
 from ..fl.presence import Request
 from .messages import MAX_CLIENTS, PROTOCOL, ProtocolError, require
 from .noise import epsilon_after
@@ -59,9 +58,7 @@ class Charter:
         return f"{json.dumps(self.terms, indent=2)}\nfingerprint: {self.fingerprint}"
 
     def is_frozen(self, tensor: str) -> bool:
-        patterns = self.terms.get("tensors", {}).get("frozen", [])
-        # Only `*` is special in a job's patterns.
-        return any(fnmatchcase(tensor, re.sub(r"[\[?]", r"[\g<0>]", each)) for each in patterns)
+        return tensors.is_frozen(tensor, self.terms)
 
     def name_of(self, public_key: str) -> str:
         names = [name for name, key in self.clients.items() if key == public_key]
