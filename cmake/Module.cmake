@@ -70,16 +70,16 @@ function(vcp_program name)
   vcp_compile_quickly(${name})
 endfunction()
 
-# vcp_embed(NAME HEADER_IN folder NAMESPACE namespace TYPE type PREFIX text FILES file...)
+# vcp_embed(NAME HEADER_IN folder NAMESPACE namespace TYPE type PREFIX text [BASE folder] FILES file...)
 # Makes the library vcp_NAME, which contains the files; see Embed.cmake. It is a separate library,
 # because a target with a generated source is not compiled until everything that it links is built.
 function(vcp_embed name)
-  cmake_parse_arguments(arg "" "HEADER_IN;NAMESPACE;TYPE;PREFIX" "FILES" ${ARGN})
+  cmake_parse_arguments(arg "" "HEADER_IN;NAMESPACE;TYPE;PREFIX;BASE" "FILES" ${ARGN})
   set(script "${PROJECT_SOURCE_DIR}/cmake/Embed.cmake")
   add_custom_command(
     OUTPUT ${name}.cpp
     COMMAND "${CMAKE_COMMAND}" -D "FILES=${arg_FILES}" -D NAME=${name} -D NAMESPACE=${arg_NAMESPACE}
-            -D TYPE=${arg_TYPE} -D PREFIX=${arg_PREFIX} -P "${script}"
+            -D TYPE=${arg_TYPE} -D PREFIX=${arg_PREFIX} -D "BASE=${arg_BASE}" -P "${script}"
     DEPENDS ${arg_FILES} "${script}"
     VERBATIM)
   add_library(vcp_${name} STATIC "${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp")

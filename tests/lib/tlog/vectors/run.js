@@ -15,8 +15,8 @@ function patched(base, patch) {
 }
 
 async function outcome({ evidence, linked, asked, reported, received, ...trust }) {
-  const { CheckFailure, checkReceipt } = await import("/web/check.js");
-  const { countWitnesses, parseKeys } = await import("/web/notes.js");
+  const { CheckFailure, checkReceipt } = await import("/web/receipts/check.js");
+  const { countWitnesses, parseKeys } = await import("/web/receipts/notes.js");
   const witnesses = await parseKeys(trust.witnesses, "witness");
   const policy = {
     keys: await parseKeys(trust.keys, "log"),
