@@ -28,7 +28,12 @@ export class Problem extends Error {
  * Returns the message of a thrown value.
  * @param {unknown} error
  */
-export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+export function messageOf(error) {
+  if (error instanceof Problem && error.errors.length > 0) {
+    return error.errors.map((each) => `${each.pointer} ${each.detail}`.trim()).join("; ");
+  }
+  return error instanceof Error ? error.message : String(error);
+}
 
 /**
  * Returns the status with which the server refused a request, or 0 for any other error.
@@ -42,7 +47,8 @@ export const statusOf = (error) => (error instanceof Problem ? error.status : 0)
 export const path = (...parts) => parts.map(encodeURIComponent).join("/");
 
 /**
- * Sends a request to a path below /api/v1. Throws a Problem unless it succeeds.
+ * Sends a request to a path below /api/v1. Throws a Problem unless it succeeds. After a change,
+ * the window gets the event `changed`.
  * @param {string} method
  * @param {string} target
  * @param {RequestInit & {query?: Query}} [options]
@@ -61,6 +67,7 @@ export async function request(method, target, { query, headers, ...options } = {
     if (error instanceof DOMException && error.name === "AbortError") throw error;
     throw new Problem(0, "The server is not responding.");
   }
+  if (answer.ok && method !== "GET") dispatchEvent(new Event("changed"));
   if (answer.ok) return answer;
   /** @type {Partial<Api.Problem>} */
   const problem = await answer.json().catch(() => ({}));
@@ -86,7 +93,7 @@ export async function get(target, query, options) {
  * @template T
  * @param {string} target
  * @param {unknown} [body]
- * @param {RequestInit} [options]
+ * @param {RequestInit & {query?: Query}} [options]
  * @returns {Promise<T>}
  */
 export async function post(target, body, options) {
@@ -95,4 +102,40 @@ export async function post(target, body, options) {
       ? {}
       : { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
   return (await request("POST", target, { ...sent, ...options })).json();
+}
+
+/** @type {(target: string, query?: Query) => Promise<Response>} */
+export const remove = (target, query) => request("DELETE", target, { query });
+
+/** @type {(target: string, query?: Query, signal?: AbortSignal) => Promise<Blob>} */
+export const download = async (target, query, signal) =>
+  (await request("GET", target, { query, signal })).blob();
+
+/**
+ * Like `get`, but returns null if the resource does not exist or is not available yet.
+ * @template T
+ * @param {string} target
+ * @param {Query} [query]
+ * @returns {Promise<T | null>}
+ */
+export async function find(target, query) {
+  try {
+    return await get(target, query);
+  } catch (error) {
+    if ([404, 409].includes(statusOf(error))) return null;
+    throw error;
+  }
+}
+
+/**
+ * Like `post`, with further members that are JSON already. Their numbers are sent unrounded.
+ * @template T
+ * @param {string} target
+ * @param {object} members At least one.
+ * @param {Record<string, string>} texts
+ * @returns {Promise<T>}
+ */
+export function postText(target, members, texts) {
+  const rest = Object.entries(texts).map(([name, text]) => `,"${name}":${text}`);
+  return post(target, {}, { body: `${JSON.stringify(members).slice(0, -1)}${rest.join("")}}` });
 }

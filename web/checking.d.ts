@@ -12,8 +12,8 @@ declare namespace Check {
 
   /** The log keys and witnesses that the user trusts. */
   interface Policy {
-    keys: import("./notes.js").Key[];
-    witnesses: import("./notes.js").Key[];
+    keys: import("./receipts/notes.js").Key[];
+    witnesses: import("./receipts/notes.js").Key[];
     /** How many of the witnesses must have cosigned. */
     required: number;
     /** The maximum number of linked receipts to fetch. */

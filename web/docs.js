@@ -2,13 +2,10 @@
 // The API reference: renders /openapi.json with a search box and an example for each route.
 
 import { messageOf } from "./api.js";
-import { byId, make } from "./dom.js";
+import { byId, code, make, textBlock } from "./dom.js";
 import { exampleOf, signIn } from "./examples.js";
 
 const methods = ["get", "post", "put", "delete"];
-
-/** @param {string} text */
-const code = (text) => make("code", {}, text);
 
 /**
  * Renders text, formatting the parts between backticks as code.
@@ -20,7 +17,11 @@ function prose(text) {
 
 /** @param {HTMLElement[]} rows */
 function table(rows, kind = "plain") {
-  return make("div", { class: "scroll" }, make("table", { class: kind }, make("tbody", {}, rows)));
+  return make(
+    "div",
+    { class: "scroll", tabindex: "0" },
+    make("table", { class: kind }, make("tbody", {}, rows)),
+  );
 }
 
 /**
@@ -281,7 +282,7 @@ function command(text, what) {
   return make(
     "div",
     { class: "example" },
-    make("pre", { tabindex: "0", "aria-label": "Command" }, text),
+    textBlock("Command", text),
     navigator.clipboard && button,
   );
 }

@@ -46,7 +46,7 @@ export function byId(id) {
  * @param {Content} label
  * @param {() => unknown} act
  */
-export function makeButton(label, act) {
+export function makeButton(label, act, kind = "") {
   const click = async () => {
     button.disabled = true;
     try {
@@ -55,7 +55,7 @@ export function makeButton(label, act) {
       button.disabled = false;
     }
   };
-  const button = make("button", { type: "button", click }, label);
+  const button = make("button", { type: "button", class: kind || null, click }, label);
   return button;
 }
 
@@ -95,14 +95,14 @@ export function makeTable(label, columns, key) {
   /** @type {Map<string | number, HTMLElement>} */
   const rows = new Map();
   /** @param {Column<Item>} column */
-  const kind = (column) => (column.aside ? "aside" : null);
+  const kind = (column) => (column.aside ? "aside" : column.kind);
   const heads = columns.map((column) =>
     make("th", { scope: "col", class: kind(column) }, column.name),
   );
-  const empty = make("p", { class: "soft", hidden: true });
+  const empty = make("p", { class: "soft loading" }, "Loading…");
   const table = make(
     "table",
-    { "aria-label": label },
+    { "aria-label": label, hidden: true },
     make("thead", {}, make("tr", {}, heads)),
     body,
   );
@@ -113,6 +113,7 @@ export function makeTable(label, columns, key) {
      * @param {string} none The text for an empty table.
      */
     show(items, none) {
+      empty.className = "soft";
       empty.textContent = none;
       empty.hidden = items.length > 0;
       table.hidden = items.length === 0;
@@ -174,10 +175,53 @@ export function saveBlob(blob, name) {
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
 
-/** @param {string} name */
-export function state(name) {
-  return make("span", { class: `state ${name}` }, name.replaceAll("_", " "));
+/** @param {string} name A value of one of the API's enumerations. */
+export const words = (name) => name.replaceAll("_", " ");
+
+/** @param {string} name Selects the colour. */
+export const state = (name, text = words(name)) => make("span", { class: `state ${name}` }, text);
+
+/** @param {Content[]} content */
+export const note = (...content) => make("p", { class: "soft" }, content);
+
+/** @param {string} text */
+export const code = (text) => make("code", {}, text);
+
+/**
+ * Returns text that only screen readers announce.
+ * @param {string} text
+ */
+export const unseen = (text) => make("span", { class: "unseen" }, text);
+
+/**
+ * Returns preformatted text that can be scrolled with the keyboard.
+ * @type {(label: string, content?: Content) => HTMLElement}
+ */
+export const textBlock = (label, content) =>
+  make("pre", { tabindex: "0", role: "group", "aria-label": label }, content);
+
+/**
+ * Returns a bar that is filled to `value`, followed by text that says the same.
+ * @type {(value: number, max: number, text: Content, kind?: string) => HTMLElement}
+ */
+export const level = (value, max, text, kind = "calm") =>
+  stackedLevel({ [kind]: value }, max, text);
+
+/**
+ * Like `level`, with a part for each colour.
+ * @type {(parts: Record<string, number>, max: number, text: Content) => HTMLElement}
+ */
+export function stackedLevel(parts, max, text) {
+  const bar = make("span", { class: "bar" });
+  for (const [kind, value] of Object.entries(parts)) {
+    if (value <= 0) continue;
+    bar.appendChild(make("span", { class: kind })).style.width = `${(100 * value) / (max || 1)}%`;
+  }
+  return make("span", { class: "level" }, bar, make("span", {}, text));
 }
+
+/** @param {Record<string, unknown>} [record] */
+export const pairsOf = (record = {}) => Object.entries(record).map((pair) => pair.join("="));
 
 // --- Numbers and times
 
@@ -188,6 +232,9 @@ const short = new Intl.NumberFormat("en", { notation: "compact", maximumFraction
 export const count = (number) => whole.format(number);
 /** @param {number} number */
 export const roughly = (number) => (number < 10_000 ? whole.format(number) : short.format(number));
+
+/** @type {(number: number, noun: string) => string} */
+export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 
 /** @param {number} size */
 export function bytes(size) {
@@ -204,12 +251,13 @@ export function bytes(size) {
 /** @param {number} ms */
 export function duration(ms) {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
-  if (ms < 60_000) return `${(ms / 1_000).toFixed(1)} s`;
-  if (ms < 3_600_000)
-    return `${Math.floor(ms / 60_000)} min ${Math.floor((ms % 60_000) / 1_000)} s`;
-  if (ms < 86_400_000)
-    return `${Math.floor(ms / 3_600_000)} h ${Math.floor((ms % 3_600_000) / 60_000)} min`;
-  return `${Math.floor(ms / 86_400_000)} days`;
+  if (ms < 60_000) return `${Number((ms / 1_000).toFixed(1))} s`;
+  /** @type {(total: number, large: string, small: string) => string} */
+  const split = (total, large, small) =>
+    `${Math.floor(total / 60)} ${large}${total % 60 ? ` ${total % 60} ${small}` : ""}`;
+  if (ms < 3_600_000) return split(Math.floor(ms / 1_000), "min", "s");
+  if (ms < 86_400_000) return split(Math.floor(ms / 60_000), "h", "min");
+  return plural(Math.floor(ms / 86_400_000), "day");
 }
 
 /** @type {[seconds: number, unit: string][]} */

@@ -71,7 +71,7 @@ export async function follow(tell, signal, target = "events") {
     } catch (error) {
       if (signal.aborted) return;
       if (hidden.signal.aborted) continue;
-      if ([401, 403].includes(statusOf(error))) return;
+      if ([401, 403, 404].includes(statusOf(error))) return;
       tell({ name: "lost" });
     } finally {
       hidden.abort();
@@ -88,6 +88,7 @@ export class Refresher {
   #refresh;
   #wanted = false;
   #busy = false;
+  #endRest = () => {};
 
   /** @param {() => Promise<void>} refresh */
   constructor(refresh) {
@@ -97,6 +98,12 @@ export class Refresher {
   want() {
     this.#wanted = true;
     if (!this.#busy) this.#run();
+  }
+
+  /** Refreshes without the usual delay, so that users see the effect of their own action. */
+  hurry() {
+    this.want();
+    this.#endRest();
   }
 
   stop() {
@@ -110,7 +117,10 @@ export class Refresher {
       const start = performance.now();
       await this.#refresh();
       const rest = Math.max(1_000, 4 * (performance.now() - start));
-      await new Promise((resolve) => setTimeout(resolve, rest));
+      await new Promise((resolve) => {
+        this.#endRest = () => resolve(null);
+        setTimeout(resolve, rest);
+      });
     }
     this.#busy = false;
   }

@@ -1,26 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page's entry point: sign-in, routing between views, and live updates.
+// The page's entry point: opens the view that the address names, and keeps it up to date.
 
-import { get, messageOf, statusOf, token } from "./api.js";
-import { byId, flatten, make, tellTime } from "./dom.js";
-import { openJob, openJobs } from "./learning.js";
+import { askForToken, hasSignInLink, signIn, signOut, startSession } from "./access/session.js";
+import { messageOf, statusOf } from "./api.js";
+import { byId, flatten, make, makeButton, tellTime } from "./dom.js";
 import { follow, Refresher } from "./live.js";
-import { openNode, openNodes } from "./nodes.js";
-import { openOverview } from "./overview.js";
-import { openSet, openSets } from "./sets.js";
-import { openSubmit } from "./submit.js";
-import { openTask } from "./task.js";
-import { openTasks } from "./tasks.js";
+import { kRoutes, mayOpen, parseAddress } from "./routes.js";
+import { closeDialogs } from "./ui/dialogs.js";
+import { forgetProgramNames } from "./ui/links.js";
 
-/** @type {Record<string, (place: Place) => View>} */
-const kViews = {
-  "": openOverview,
-  tasks: (place) => (place.id ? openTask(place) : openTasks(place)),
-  sets: (place) => (place.id ? openSet(place) : openSets(place)),
-  nodes: (place) => (place.id ? openNode(place) : openNodes(place)),
-  learning: (place) => (place.id ? openJob(place) : openJobs(place)),
-  submit: openSubmit,
-};
 const kRefreshMs = 10_000;
 
 /** @type {Session | null} */
@@ -29,10 +17,12 @@ let session = null;
 let view = null;
 /** @type {Refresher | null} */
 let refresher = null;
-/** @type {AbortController | null} */
-let listening = null;
+let listening = new AbortController();
+// Counts the views that were closed, so that late responses to them can be ignored.
+let closed = 0;
 
-// The current errors. `click` lasts until the next view, and `server` until the server responds.
+// The current errors. `click` lasts until the next view or change, and `server` until the server
+// responds.
 const trouble = { click: "", server: "" };
 
 /**
@@ -45,124 +35,122 @@ function complain(of, text) {
   byId("trouble").hidden = !byId("trouble").textContent;
 }
 
-// --- Signing in
-
-async function signIn() {
-  /** @type {Api.WhoAmI} */
-  const { role, owner } = await get("whoami");
-  if (!["admin", "submitter", "reader"].includes(role)) {
-    token.forget();
-    throw new Error(`A token of role ${role} cannot use this page.`);
-  }
-  session = { role, owner, isAdmin: role === "admin", maySubmit: role !== "reader" };
-  byId("who").textContent = `${role} of ${owner}`;
-  byId("menu").hidden = byId("session").hidden = false;
-  listen();
-}
-
-function listen() {
-  listening?.abort();
+/** @param {Session | null} next */
+function changeSession(next) {
+  session = next;
+  closeView();
+  forgetProgramNames();
+  listening.abort();
   listening = new AbortController();
-  if (session) follow(hear, listening.signal);
+  byId("menu").hidden = byId("session").hidden = !session;
+  if (!session) return;
+  byId("who").textContent = `${session.role} of ${session.owner}`;
+  drawMenu(session);
+  follow(hear, listening.signal);
+  openView(session);
 }
 
-/** @param {string} [why] */
-function signOut(why) {
-  token.forget();
-  session = null;
-  view?.close?.();
-  listen();
+/** @param {Session} session */
+function drawMenu(session) {
+  const entries = Object.entries(kRoutes).map(([name, route]) => [
+    route.group && make("span", {}, route.group),
+    mayOpen(session, route) && make("a", { href: `#/${name}` }, route.label),
+  ]);
+  byId("menu").replaceChildren(...flatten(entries), make("a", { href: "/docs" }, "API"));
+}
+
+/** @param {boolean} isOpen Whether narrow screens show the menu. */
+function unfoldMenu(isOpen) {
+  byId("unfold").setAttribute("aria-expanded", String(isOpen));
+  byId("menu").classList.toggle("unfolded", isOpen);
+}
+
+function closeView() {
+  closed += 1;
   refresher?.stop();
-  byId("menu").hidden = byId("session").hidden = true;
-  askForToken(why);
-}
-
-function askForToken(why = "") {
-  document.title = "Sign in – Ambient VCP";
+  view?.close?.();
+  view = null;
+  closeDialogs();
   complain("click", "");
   complain("server", "");
-  const field = make("input", {
-    id: "token",
-    type: "password",
-    autocomplete: "off",
-    required: true,
-    spellcheck: "false",
-  });
-  const refusal = make("p", { role: "alert", class: "bad" }, why);
-  /** @param {Event} event */
-  const submit = async (event) => {
-    event.preventDefault();
-    token.set(field.value.trim());
-    try {
-      await signIn();
-      open();
-    } catch (error) {
-      token.forget();
-      refusal.textContent =
-        statusOf(error) === 401 ? "This token is invalid or expired." : messageOf(error);
-      field.select();
-    }
-  };
-  byId("main").replaceChildren(
-    make(
-      "form",
-      { class: "panel signin", submit },
-      make("h1", {}, "Sign in"),
-      make("label", { for: "token" }, "Token"),
-      field,
-      make("button", { type: "submit", class: "main" }, "Sign in"),
-      refusal,
-      make(
-        "p",
-        { class: "soft" },
-        "The administrator’s token is in the file ",
-        make("code", {}, "admin.token"),
-        " of the server’s data directory; others are created with ",
-        make("code", {}, "vcp tokens create"),
-        ". It is kept only in this tab, until you close it.",
-      ),
-    ),
-  );
-  field.focus();
+  byId("main").removeAttribute("aria-busy");
 }
 
-// --- Views
-
-/**
- * @param {Session} session
- * @returns {Place}
- */
-function parsePlace(session) {
-  const [way, query] = location.hash.replace(/^#\/?/, "").split("?");
-  const [name, id = ""] = way.split("/").map(decodeURIComponent);
-  return { name, id, query: new URLSearchParams(query), session };
+/** @param {string} title */
+function setTitle(title) {
+  document.title = `${title} – Ambient VCP`;
+  if (byId("title").textContent !== title) byId("title").textContent = title;
 }
 
-function open() {
-  if (!session) return;
-  const place = parsePlace(session);
-  refresher?.stop();
-  complain("click", "");
-  view?.close?.();
-  view = (kViews[place.name] ?? openOverview)(place);
-  document.title = `${view.title} – Ambient VCP`;
-  byId("main").replaceChildren(make("h1", {}, view.title), ...flatten(view.content));
+/** @type {(title: string, text: string, actions?: Content) => View} */
+const notice = (title, text, actions) => ({
+  title,
+  actions,
+  content: make("p", { class: "panel sentence" }, text),
+});
+
+/** @type {(session: Session, rename: Place["rename"]) => Promise<() => View>} */
+async function loadView(session, rename) {
+  const address = parseAddress();
   for (const link of byId("menu").querySelectorAll("a")) {
-    const here = link.hash.split("/")[1] === place.name && link.pathname === "/";
-    here ? link.setAttribute("aria-current", "page") : link.removeAttribute("aria-current");
+    link.ariaCurrent = link.hash === `#/${address?.name}` ? "page" : null;
   }
-  const shown = view;
-  refresher = new Refresher(async () => {
-    try {
-      await shown.refresh?.();
-      if (shown === view) complain("server", "");
-    } catch (error) {
-      if (shown !== view) return;
-      if (statusOf(error) === 401) signOut("The token is no longer valid.");
-      else complain("server", messageOf(error));
-    }
+  const load = address && kRoutes[address.name][address.id ? "item" : "list"];
+  if (!load) return () => notice("Not found", "Nothing has this address.");
+  const route = kRoutes[address.name];
+  if (!mayOpen(session, route)) {
+    return () => notice(route.label, `A token of role ${session.role} cannot use this view.`);
+  }
+  try {
+    const open = await load();
+    return () => open({ ...address, session, rename });
+  } catch (error) {
+    // Browsers remember a failed import until the page is reloaded.
+    const reload = makeButton("Reload", () => location.reload());
+    return () => notice(route.label, `This view could not be loaded: ${messageOf(error)}`, reload);
+  }
+}
+
+/** @param {View} shown */
+function draw({ title, actions, content }) {
+  const heading = [make("h1", { id: "title" }), make("div", { class: "actions" }, actions)];
+  byId("main").replaceChildren(make("div", { class: "heading" }, heading), ...flatten(content));
+  setTitle(title);
+}
+
+/** @param {Session} session */
+async function openView(session) {
+  const filter = document.activeElement?.closest(".filters [name]")?.getAttribute("name");
+  closeView();
+  const turn = closed;
+  byId("main").setAttribute("aria-busy", "true");
+  byId("main").replaceChildren();
+  const open = await loadView(session, (title) => turn === closed && setTitle(title));
+  if (turn !== closed) return;
+  view = open();
+  draw(view);
+  scrollTo(0, 0);
+  // A change of a filter opens the list anew, which must not take the keyboard away from it.
+  ((filter && document.getElementsByName(filter)[0]) || byId("main")).focus({
+    preventScroll: true,
   });
+  refresher = new Refresher(refreshView);
   refresher.want();
+}
+
+async function refreshView() {
+  const turn = closed;
+  const error = await view?.refresh?.().catch((error) => error);
+  if (turn !== closed) return;
+  byId("main").removeAttribute("aria-busy");
+  if (statusOf(error) === 401) {
+    askForToken("The token is no longer valid.");
+  } else if (statusOf(error) === 404) {
+    closeView();
+    draw(notice("Not found", messageOf(error)));
+  } else {
+    complain("server", error ? messageOf(error) : "");
+  }
 }
 
 /** @param {LiveEvent} event */
@@ -173,18 +161,23 @@ function hear({ name }) {
   if (name === "begun" || view?.follows?.includes(name)) refresher?.want();
 }
 
-// --- Start
-
 window.addEventListener("hashchange", () => {
-  if (!session || (location.hash && !location.hash.startsWith("#/"))) return;
-  open();
-  byId("main").focus();
-  scrollTo(0, 0);
+  if (hasSignInLink()) signIn();
+  else if (session) openView(session);
 });
-byId("leave").addEventListener("click", () => signOut());
+window.addEventListener("changed", () => {
+  complain("click", "");
+  refresher?.hurry();
+});
 window.addEventListener("unhandledrejection", ({ reason }) => complain("click", messageOf(reason)));
+document.querySelector(".skip")?.addEventListener("click", (event) => {
+  event.preventDefault(); // The fragment names the view.
+  byId("main").focus();
+});
+byId("leave").addEventListener("click", signOut);
+byId("unfold").addEventListener("click", () => unfoldMenu(!byId("menu").matches(".unfolded")));
+byId("menu").addEventListener("click", () => unfoldMenu(false));
 setInterval(tellTime, 1_000);
+setInterval(() => view?.follows?.includes("tick") && refresher?.want(), 2_000);
 setInterval(() => refresher?.want(), kRefreshMs);
-
-// A server without authentication accepts the sign-in without a token.
-signIn().then(open, (error) => askForToken(token.get() ? messageOf(error) : ""));
+startSession(changeSession);

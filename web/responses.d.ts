@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The members of the server's responses that the page uses. Each type in `Api` has the name of its
-// schema in /openapi.json. Only scripts/check-web reads this file.
+// The members of the server's responses that the page uses. /openapi.json has their
+// full schemas. Only scripts/check-web reads this file.
 
 declare namespace Api {
   interface List<Item> {
@@ -14,11 +14,14 @@ declare namespace Api {
   }
 
   interface WhoAmI {
+    token_id: string | null;
+    expires_at: string | null;
     role: string;
     owner: string;
   }
 
   interface Statistics {
+    total_tasks: number;
     total_nodes: number;
     healthy_nodes: number;
     pending_tasks: number;
@@ -44,12 +47,158 @@ declare namespace Api {
     name?: string;
     created_at: string;
     abi: "wasi-command" | "reactor" | "scalar";
-    exports: string[];
+    size: number;
+    owner?: string;
+    published?: boolean;
+    imports: string[];
     functions: Record<string, string>;
   }
 
-  interface Blob {
-    blob_id: string;
+  interface Leader {
+    url: string;
+    since: string;
+  }
+
+  interface Health {
+    version: string;
+    authority?: string;
+    witnesses?: Witness[];
+  }
+
+  interface Witness {
+    name: string;
+    up: boolean;
+    alarm: boolean;
+    cosigned_leaves: number;
+  }
+
+  interface Usage {
+    owner: string;
+    stored_bytes: number;
+    objects: number;
+    active_tasks: number;
+    weight: number;
+    max_stored_bytes: number | null;
+    max_objects: number | null;
+    max_pending: number | null;
+    max_running: number | null;
+    max_fl_jobs: number | null;
+  }
+
+  interface Token {
+    token_id: string;
+    role: string;
+    owner: string;
+    name: string;
+    created_at: string;
+    expires_at: string | null;
+    parent_id?: string;
+    node_id?: string;
+    fl?: { client_id: string };
+  }
+
+  interface Invitation {
+    invitation_id: string;
+    status: string;
+    owner: string;
+    name: string;
+    max_nodes: number;
+    joined: number;
+    expires_at: string;
+    /** This and the following members appear only when the invitation is created. */
+    secret: string;
+    link?: string;
+    command: string;
+  }
+
+  interface Webhook {
+    webhook_id: string;
+    owner: string;
+    name: string;
+    url: string;
+    events: string[];
+    tags: Record<string, string>;
+    set_tasks: boolean;
+    status: string;
+    reason: string | null;
+    created_at: string;
+    pending: number;
+    delivered: number;
+    failed: number;
+    dropped: number;
+    last_attempt: DeliveryAttempt | null;
+  }
+
+  interface Delivery {
+    delivery_id: string;
+    type: string;
+    status: string;
+    created_at: string;
+    next_attempt_at: string | null;
+    attempts: DeliveryAttempt[];
+    payload: object;
+  }
+
+  interface DeliveryAttempt {
+    at: string;
+    duration_ms: number;
+    response_status: number | null;
+    error: string | null;
+  }
+
+  interface Circuit {
+    circuit_id: string;
+    format: string;
+    n_public: number;
+    created_at: string;
+    proving_key: { size: number } | null;
+    witness_generator: { size: number } | null;
+    function: { module_id: string; name: string } | null;
+  }
+
+  interface Link {
+    path: string;
+    expires_at: string;
+  }
+
+  interface DeletedTasks {
+    deleted: number;
+    unfinished: number;
+    in_sets: number;
+    needed: number;
+  }
+
+  interface RetriedStage {
+    id: string;
+    is_set: boolean;
+    retry_id: string | null;
+    refusal: string | null;
+  }
+
+  interface TaskSettings {
+    limits: {
+      gas: number;
+      memory_mb: number;
+      output_bytes: number;
+      files_bytes?: number;
+      scratch_bytes?: number;
+    };
+    requirements: {
+      min_nodes: number;
+      max_execution_time_sec: number;
+      require_gpu?: boolean;
+      regions?: string[];
+      node_type?: string;
+      labels?: Record<string, string | true>;
+      min_health_score?: number;
+      min_memory_gb?: number;
+      min_bandwidth_mbps?: number;
+      max_latency_ms?: number;
+    };
+    max_retries: number;
+    reuse?: boolean;
+    input_size?: number;
+    awaited_files?: { path: string }[];
   }
 
   interface TaskInfo {
@@ -69,7 +218,7 @@ declare namespace Api {
     args?: unknown[];
     argv?: string[];
     env?: Record<string, string>;
-    verification: { mode: string; referee?: boolean };
+    verification: { mode: string; referee?: boolean; circuit_id?: string };
     answers: TaskAnswer[];
     receipt_id: string | null;
     failure: TaskFailure | null;
@@ -84,6 +233,9 @@ declare namespace Api {
     set_id?: string;
     set_index?: number;
     segment_index?: number;
+    after?: string[];
+    reused_from?: string;
+    proof_id: string | null;
   }
 
   /** Lists leave out the output, the log and the files. */
@@ -121,13 +273,11 @@ declare namespace Api {
   }
 
   interface Explanation {
-    waiting_for: string;
     explanation: string;
     nodes_total: number;
     nodes_eligible: number;
     constraints: { constraint: string; nodes_removed: number }[];
     preparing?: string[];
-    after?: string[];
     position: number | null;
     not_before?: string;
   }
@@ -148,6 +298,7 @@ declare namespace Api {
     created_at: string;
     updated_at: string;
     tasks: number;
+    submitted: number;
     pending: number;
     running: number;
     completed: number;
@@ -168,8 +319,8 @@ declare namespace Api {
       memory_gb: number;
       gpu_available: boolean;
     };
-    slots: number;
-    slots_free: number;
+    leases: number;
+    running: number;
     threads: number;
     labels: Record<string, string>;
     safety_policy: { max_temperature_c?: number };
@@ -211,87 +362,28 @@ declare namespace Api {
     epsilon_spent: number | null;
     epsilon_budget: number | null;
     affordable_rounds: number | null;
+    waiting_for: string[];
+    secure?: object | null;
+    receipt_id?: string | null;
     closes_at: string | null;
     created_at: string;
     updated_at: string;
   }
 
+  interface FlParticipant {
+    client_id: string;
+    node?: boolean;
+    announced: boolean;
+    rounds_drawn: number;
+    rounds_counted: number;
+    last_counted: number | null;
+  }
+
   interface FlRound {
     round: number;
     client_count: number;
+    evaluation?: { metrics: Record<string, number> };
     metrics?: Record<string, number>;
     epsilon_spent: number | null;
-  }
-}
-
-/** The parts of OpenAPI 3.1 and JSON Schema that /openapi.json uses. */
-declare namespace OpenApi {
-  interface Document {
-    info: { version: string; description: string };
-    tags: { name: string; description: string }[];
-    paths: Record<string, Record<string, Operation>>;
-    components: { schemas: Record<string, Schema>; responses: Record<string, Response> };
-  }
-
-  interface Operation {
-    operationId: string;
-    tags: string[];
-    summary: string;
-    description?: string;
-    security: Record<string, string[]>[];
-    parameters: Parameter[];
-    requestBody?: { description?: string; content: MediaTypes };
-    responses: Record<string, Response | { $ref: string }>;
-  }
-
-  /** An operation together with its place in the document. */
-  interface Route {
-    method: string;
-    path: string;
-    operation: Operation;
-  }
-
-  interface Parameter {
-    name: string;
-    in: string;
-    description?: string;
-    schema: Schema;
-  }
-
-  interface Response {
-    description: string;
-    headers?: Record<string, unknown>;
-    content?: MediaTypes;
-  }
-
-  type MediaTypes = Record<string, { schema?: Schema }>;
-
-  interface Schema {
-    $ref?: string;
-    description?: string;
-    type?: string | string[];
-    format?: string;
-    contentEncoding?: string;
-    pattern?: string;
-    enum?: unknown[];
-    const?: unknown;
-    default?: unknown;
-    examples?: unknown[];
-    oneOf?: Schema[];
-    anyOf?: Schema[];
-    allOf?: Schema[];
-    items?: Schema;
-    required?: string[];
-    /** `true` allows any value. */
-    properties?: Record<string, Schema | true>;
-    additionalProperties?: Schema | false;
-    minimum?: number;
-    maximum?: number;
-    minLength?: number;
-    maxLength?: number;
-    minItems?: number;
-    maxItems?: number;
-    minProperties?: number;
-    maxProperties?: number;
   }
 }

@@ -8,10 +8,12 @@ type Content = Node | string | number | false | null | undefined | Content[];
 type Attribute = string | number | boolean | null | undefined | ((event: Event) => unknown);
 
 interface Column<Item> {
-  name: string;
+  name: Content;
   cell: (item: Item) => Content;
   /** Whether narrow screens leave the column out. */
   aside?: boolean;
+  /** `wraps` for text of any length, `narrow` for controls. */
+  kind?: "wraps" | "narrow";
 }
 
 /** A name and its value. A fact without a value is not shown. */
@@ -28,13 +30,21 @@ interface Place {
   id: string;
   query: URLSearchParams;
   session: Session;
+  /** Replaces the title, once the view knows the name of what it shows. */
+  rename: (title: string) => void;
 }
 
 interface View {
   title: string;
   content: Content;
-  /** Reads the view's data again: after each event in `follows`, and every ten seconds. */
+  /** Buttons beside the heading. */
+  actions?: Content;
+  /**
+   * Reads the view's data again: after each event in `follows`, after each change that the user
+   * makes, and every ten seconds.
+   */
   refresh?: () => Promise<void>;
+  /** Names of the server's events, or `tick` for every two seconds. */
   follows?: string[];
   close?: () => void;
 }
@@ -43,4 +53,20 @@ interface View {
 interface LiveEvent {
   name: string;
   data?: unknown;
+}
+
+/** A row of the task list, or a stage of a pipeline. */
+type Work = Api.TaskInfo | Api.Set;
+
+/** The members of a submission, without its input and files. */
+interface Submission {
+  module_id: string;
+  function?: string;
+  /** JSON as it was typed, because JavaScript numbers cannot represent all 64-bit integers. */
+  args?: string;
+  argv?: string[];
+  env?: Record<string, string>;
+  limits?: object;
+  verification: object;
+  [member: string]: unknown;
 }

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Embed the web page in the executable.
-file(GLOB web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
+file(GLOB_RECURSE web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
      "${PROJECT_SOURCE_DIR}/web/*.css" "${PROJECT_SOURCE_DIR}/web/*.svg")
-vcp_embed(web_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/ FILES ${web_files})
+list(FILTER web_files EXCLUDE REGEX "/web/tab/[^/]+$")
+vcp_embed(web_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/
+          BASE "${PROJECT_SOURCE_DIR}/web" FILES ${web_files})
 file(GLOB tab_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/tab/*.html" "${PROJECT_SOURCE_DIR}/web/tab/*.js"
      "${PROJECT_SOURCE_DIR}/web/tab/*.css")
 if(TARGET tab_core)

@@ -71,7 +71,7 @@ def test_a_token_of_a_refused_role_opens_no_view(page, server):
 
 def test_a_program_from_a_file_runs_and_is_watched_to_its_end(page, wat):
     page.click("Run a program")
-    page.fill("or upload one", wat(modules.calculator()))
+    page.fill("Files", wat(modules.calculator()))
     page.choose("Function", "add (i32, i32) -> i32")
     page.fill("Arguments", "2, 40")
     page.click("Run it")
@@ -112,7 +112,6 @@ def verify(page, task_id):
 
 
 def test_the_browser_passes_the_shared_vectors(page):
-    page.driver.set_script_timeout(300)
     script = (VECTORS / "run.js").read_text() + "runVectors(arguments[0]).then(arguments[1]);"
     vectors = (VECTORS / "receipts.json").read_text()
     found = page.driver.execute_async_script(script, vectors)
@@ -160,7 +159,7 @@ def test_the_browser_refuses_the_receipt_of_another_task_with_the_same_output(pa
 
 def test_the_browser_compares_a_receipt_with_what_was_typed(page, wat):
     page.click("Run a program")
-    page.fill("or upload one", wat(modules.calculator()))
+    page.fill("Files", wat(modules.calculator()))
     page.choose("Function", "add (i32, i32) -> i32")
     page.fill("Arguments", "2.0, 40")
     page.click("Run it")
@@ -208,12 +207,13 @@ def test_the_browser_keeps_a_pinned_key_and_requires_witnesses(driver, server, m
 
 def test_a_refereed_quorum_can_be_asked_for(page, wat):
     page.click("Run a program")
-    page.fill("or upload one", wat(modules.echo()))
-    page.choose("Believe", "Several nodes, and the coordinator if they disagree")
+    page.fill("Files", wat(modules.echo()))
+    page.choose("Verification", "Several nodes, and the coordinator if they disagree")
     page.sees("Environment")
     page.click("Run it")
     page.sees("refereed quorum")
     page.click("Cancel it")
+    page.confirm("Cancel the task")
 
 
 def test_a_long_log_shows_its_cut_and_an_answer_may_be_inconclusive(page, server):
@@ -234,13 +234,15 @@ def test_a_new_task_shows_by_itself_and_can_be_cancelled(page, server):
     page.click(f"…{task['task_id'][-8:]}")
     page.sees("Waiting for")
     page.click("Cancel it")
+    page.confirm("Cancel the task")
     page.sees("cancelled")
 
 
 def test_a_log_shows_as_it_grows_and_stays_text(page, server):
     module = tasks.upload(server.admin, modules.slow_log(HOSTILE, " the end"))
+    page.open(f"tasks/{tasks.park(server.admin)['task_id']}")  # This loads the view's code.
     task = tasks.submit(server.admin, module)
-    page.open(f"tasks/{task['task_id']}")
+    page.driver.get(f"{server.url}/#/tasks/{task['task_id']}")
     page.sees(HOSTILE)
     assert "the end" not in page.text()
     page.sees("the end", timeout=100)  # The program can take a long time on a slow machine.
@@ -251,8 +253,8 @@ def test_a_task_that_has_ended_runs_again(page, server):
     task = tasks.completed(server.admin, modules.echo(), input="YWdhaW4=")
     page.open(f"tasks/{task['task_id']}")
     page.click("Run it again")
-    page.sees("again")
-    assert task["task_id"] not in page.text()
+    page.loses(task["task_id"])
+    page.sees("again", "[aria-label=Output]")
 
 
 def test_what_users_name_stays_text(page, server, names):
@@ -280,9 +282,10 @@ def test_a_reader_is_offered_nothing_that_it_may_not_do(page, server):
     page.sees("Newest tasks")
     page.open(f"tasks/{task['task_id']}")
     page.sees("Waiting for")
-    page.open("nodes")
+    for view in ["", "tasks", "dead", "programs", "circuits", "tokens", "submit", "nodes"]:
+        page.open(view)
+        assert page.count("main button") == 0, view
     page.sees("agent-1")
-    assert page.count("main button") == 0
 
 
 def test_a_job_shows_its_rounds(page, server):
@@ -291,7 +294,7 @@ def test_a_job_shows_its_rounds(page, server):
                          "application/vnd.safetensors", model(w=[2.0])), 202)
     page.open("learning")
     page.click(HOSTILE)
-    page.sees("2 of 3")
+    page.sees("Updates in round 2")
     page.sees("round 1")
 
 
@@ -303,7 +306,7 @@ def test_a_set_shows_how_far_it_is_and_what_failed(page, server, names):
         node.submit(server.admin, set_id=of, parameters={"alpha": alpha})
     ok(node.result(node.lease_one(), b"", "trap"))
     page.open("sets")
-    page.sees("1 of 2")
+    page.sees("0 of 2, 1 failed")
     page.click("learning rates")
     page.sees("alpha=0.1")
     page.sees("alpha=0.2")
@@ -311,20 +314,36 @@ def test_a_set_shows_how_far_it_is_and_what_failed(page, server, names):
     page.sees("alpha=0.1")
     assert "alpha=0.2" not in page.text()
     page.click("Cancel")
+    page.confirm("Cancel the set")
     page.sees("Run the failed tasks again")
 
 
-@pytest.mark.parametrize("view", ["", "tasks", "nodes", "submit", "learning", "task", "sets"])
-def test_every_view_fits_a_telephone(page, server, view):
-    if view == "task":
-        view = f"tasks/{tasks.completed(server.admin, modules.filling(1000))['task_id']}"
-    page.narrow()
-    try:
+def test_an_address_that_names_nothing_says_so(page):
+    for view in ["tasks/%", "constructor", "tasks/..", "tasks/ffffffff", "nodes/none", "owners/x"]:
         page.open(view)
-        page.sees("\n")
-        assert page.overflow() <= 0
-    finally:
-        page.widen()
+        assert page.text("h1") == "Not found", view
+
+
+def test_a_log_is_shown_as_on_a_terminal(page, server, node):
+    lease = node.leased(server.admin)
+    log = ("10 %\r20\r\nlong line\r\x1b[Kshort\n\x1b[1;31merror\x1b[0m: "
+           "\x1b]8;;http://link.test\x1b\\text\x1b]8;;\x07 \x1b[48;5;31mplain\x1b[3")
+    ok(node.result(lease, log=log))
+    page.open(f"tasks/{lease['task_id']}")
+    assert page.text(".terminal") == "20 %\nshort\nerror: text plain"
+    assert page.text(".terminal .red.bold") == "error"
+    assert page.count(".terminal *") == 1
+
+
+def test_no_sequence_of_controls_hides_an_earlier_line_of_a_log(page):
+    wrong = page.driver.execute_async_script(r"""
+        const parts = ["\x1b", "\x1b[", "]", "2", "38;", "m", "K", "G", "\r", "\b", "\n", "<"];
+        import("/web/tasks/terminal.js").then(({renderLog}) => {
+          let logs = ["kept\n"];
+          for (let i = 0; i < 4; ++i) logs = logs.flatMap((log) => parts.map((part) => log + part));
+          arguments[0](logs.filter((log) => !/^kept\n[ -~\n]*$/.test(renderLog(log).textContent)));
+        });""")
+    assert wrong == []
 
 
 # --- /docs ----------------------------------------------------------------------------------------

@@ -1,0 +1,242 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a submitter does on the web page: running programs, and following sets and learning jobs."""
+
+import csv
+import json
+import tarfile
+
+import pytest
+
+from harness import modules, tasks, zk
+from harness.expect import b64, ok, status
+from harness.models import Job, model, values
+from harness.tools.browser import Page, start_browser
+from harness.tools.interpreters import python_interpreter
+
+
+@pytest.fixture(scope="module")
+def driver():
+    with start_browser() as browser:
+        yield browser
+
+
+@pytest.fixture
+def page(driver, server, client, real_node):
+    """The page, signed in as `client`. The browser's console must show no errors."""
+    del real_node
+    opened = Page(driver, server)
+    opened.visit(server.url + ok(client.post("sign-ins", json={}))["path"])
+    opened.sees("Newest tasks")
+    yield opened
+    assert opened.complaints() == []
+
+
+def new_set(client, name, size):
+    return ok(client.post("sets", json={"name": name, "tasks": size}), 201)["set_id"]
+
+
+def name_module(client, name, source):
+    return ok(client.send("POST", f"modules?name={name}", "text/wat", source.encode()), 201)
+
+
+def test_a_dropped_program_reads_dropped_files_and_its_own_come_back(page, server, tmp_path):
+    (tmp_path / "copy.wat").write_text(modules.reading("data/a.txt", to="out/b.txt"))
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data/a.txt").write_text("hello")
+    (tmp_path / "data/empty").touch()
+    (tmp_path / "large").write_bytes(bytes(300_000))
+    page.open("submit")
+    page.drop(tmp_path / "copy.wat", tmp_path / "data", tmp_path / "large")
+    page.sees("data/a.txt, 5 bytes")
+    page.click("Run it")
+    assert page.save("Save b.txt", tmp_path / "b.txt").read_text() == "hello"
+    page.sees("copy", "h1")
+
+    page.click("Verify it in this browser")
+    page.sees("✓ Matching fields")
+    assert "input files" in page.text(".checks li:nth-child(2)")
+    assert page.save("Save large", tmp_path / "data/large").read_bytes() == bytes(300_000)
+
+    page.click("Share b.txt")
+    page.click("Make a link")
+    link = page.copyable("Link").removeprefix(server.url)
+    assert status(server.anonymous.get(link), 200).body == b"hello"
+
+
+def test_a_script_is_given_to_its_interpreter(page, client, tmp_path):
+    (tmp_path / "fit.py").write_text("pass")
+    page.open("submit")
+    page.drop(tmp_path / "fit.py")
+    page.sees("A script needs its interpreter")
+    name_module(client, "python", modules.arguments())
+    page.drop(tmp_path / "fit.py")
+    page.fill("Arguments", "--title\ntwo words")
+    page.click("Run it")
+    page.sees("fit.py --title 'two words'")
+    assert "4 bytes" in page.row("fit.py")
+
+
+def test_a_script_runs_in_cpython(page, client, tmp_path):
+    interpreter = python_interpreter().read_bytes()
+    ok(client.send("POST", "modules?name=python", "application/wasm", interpreter), 201)
+    (tmp_path / "in.txt").write_text("hello")
+    (tmp_path / "shout.py").write_text(
+        "with open('/out/loud.txt', 'w') as out: out.write(open('in.txt').read().upper())")
+    page.open("submit")
+    page.drop(tmp_path / "shout.py", tmp_path / "in.txt")
+    page.sees("Script to run")
+    page.click("Run it")
+    page.sees("completed", timeout=600)  # The node compiles the interpreter first.
+    assert page.save("Save loud.txt", tmp_path / "loud.txt").read_text() == "HELLO"
+
+
+def test_a_task_shows_what_was_entered_and_a_mistake_loses_nothing(page, wat):
+    page.open("submit")
+    page.fill("Files", wat(modules.echo()))
+    page.find("//summary", "the limits").click()
+    for label, text in [("Environment", "MODE"), ("Input", "größe"), ("Memory", 77),
+                        ("Regions", "north, south"), ("Tags", "run=7"),
+                        ("Node labels", "disk=ssd")]:
+        page.fill(label, text)
+    page.field("Only nodes with a GPU").click()
+    page.click("Run it")
+    page.sees("Environment: “MODE” must have the form name=value.")
+    page.fill("Environment", "MODE=a=b")
+    page.click("Run it")
+    for text in ["77 MiB", "MODE=a=b", "größe", "north, south", "run=7", "disk=ssd",
+                 "GPU\nrequired"]:
+        page.sees(text)
+
+
+def test_a_large_integer_is_neither_sent_nor_shown_rounded(page, wat):
+    page.open("submit")
+    page.fill("Files", wat('(module (func (export "same") (param i64) (result i64) local.get 0))'))
+    page.fill("Arguments", 2**53 + 1)
+    page.click("Run it")
+    page.sees(f"same({2**53 + 1})")
+    page.sees(f"[{2**53 + 1}]")
+
+
+def test_tasks_are_found_by_parts_of_names_and_ids(page, client):
+    module = name_module(client, "fit", modules.unlabelled())["module_id"]
+    task = tasks.park(client, module, name="Northern sites")["task_id"]
+    tasks.park(client, name="other")
+    for query in ["module_id=fit", f"module_id={module[7:17]}", "name_contains=north"]:
+        page.open(f"tasks?{query}")
+        page.sees("Northern sites pending fit")
+        assert page.count("tbody tr") == 1
+    page.fill("Open by id", f"{task[:-1]}\n")
+    page.sees(task)
+    page.sees("Northern sites", "h1")
+
+
+def test_a_set_is_one_row_and_its_results_are_saved(page, client, tmp_path):
+    tasks.park(client, name="older")
+    sweep = new_set(client, "sweep", 60)
+    name = "n" * 120
+    tasks.completed(client, modules.writing(name), set_id=sweep, limits={"files_bytes": 100},
+                    parameters={"title": 'a,"b"'})
+    tasks.run(client, modules.trapping(), set_id=sweep)
+    echo = tasks.upload(client, modules.echo())
+    tasks.batch(client, tasks.lines(*[tasks.body(echo, set_id=sweep, input=b64(b"\xff"))] * 58))
+    page.open("tasks")
+    page.sees("59 of 60, 1 failed")
+    assert page.count("tbody tr") == 2
+    assert page.count(".bar .bad") == 1
+
+    page.click("sweep")
+    page.click("Save the results")
+    with tarfile.open(page.save("Save the archive", tmp_path / f"{sweep}.tar")) as archive:
+        saved = {each.name: archive.extractfile(each).read() for each in archive}
+    index = list(csv.DictReader(saved.pop("index.csv").decode().splitlines()))
+    assert (len(index), index[0]["title"], index[1]["reason"]) == (60, 'a,"b"', "trap")
+    assert saved == {"0.stdout": b"done", f"0/{name}": b"aaaaa",
+                     **{f"{i}.stdout": b"\xff" for i in range(2, 60)}}
+
+    page.click("Delete")
+    page.confirm("Delete the set")
+    page.sees("There are no sets yet")
+
+
+def test_a_pipeline_is_one_graph_from_every_stage_and_can_be_run_again(page, client, node):
+    split = node.submit(client, name="split")["task_id"]
+    fits = new_set(client, "fits", 1)
+    tasks.submit(client, set_id=fits, after=[split])
+    tasks.park(client, name="unrelated")
+    report = tasks.submit(client, name="report", after=[fits])["task_id"]
+    for view in [f"tasks/{report}", f"sets/{fits}", f"tasks/{split}"]:
+        page.open(view)
+        stages = page.driver.find_elements("css selector", ".graph a")
+        assert [each.text for each in stages] == ["split", "fits", "report"]
+        assert page.count(".graph path") == 2
+    ok(node.heartbeat())  # On a slow machine, the node is offline by now.
+    ok(node.result(node.lease_one(), status="trap"))
+    page.sees("report\ncancelled", ".graph")
+    page.click("Run the pipeline again from here")
+    page.loses(split)
+    ok(node.heartbeat())
+    ok(node.result(node.lease_one()))
+    page.sees("report\ncompleted", ".graph")
+
+
+def test_a_stalled_job_names_the_missing_site_and_goes_on_to_its_model(page, client, tmp_path):
+    job = Job(client, model(w=[0.0]), name="digits")
+    for site in ["north", "south"]:
+        ok(job.update(1, site, model(w=[2.0])), 202)
+    job.reach(2)
+    evaluation = {"num_samples": 5, "metrics": {"auc": 0.75}}
+    status(client.put(f"{job.path}/rounds/1/evaluation?client_id=north", json=evaluation), 204)
+    ok(job.update(2, "north", model(w=[3.0])), 202)
+    page.open(f"learning/{job.id}")
+    page.sees("Evaluation: auc\n0.75 in round 1")
+    page.click("Pause")
+    page.sees("Round 2 has no update from south.", ".warning")
+    page.click("Resume")
+    page.sees("running")
+    page.click("Stop")
+    page.confirm("Stop the job")
+    page.sees("completed")
+    assert "Updates in round" not in page.text()
+    saved = page.save("Save the model", tmp_path / "digits.safetensors")
+    assert values(saved.read_bytes()) == {"w": [2.0]}
+    assert "auc,0.75" in page.save("Save the metrics", tmp_path / "digits.csv").read_text()
+    page.click("Extend")
+    page.confirm("Extend the job")
+    page.sees("1 of 4")
+
+
+def test_a_circuit_is_registered_and_proofs_are_verified_and_made(page, tmp_path):
+    files = zk.DATA / "snarkjs/product"
+    wrong = tmp_path / "wrong.json"
+    wrong.write_text(json.dumps(["1" for _ in zk.snarkjs("product", "public")]))
+    page.open("circuits")
+    page.click("Register a circuit")
+    page.fill("Verification key", files / "verification_key.json")
+    page.confirm("Register")
+    for signals, verdict in [(files / "public.json", "✓"), (wrong, "✗")]:
+        page.click("Verify a proof")
+        page.fill("Proof", files / "proof.json")
+        page.fill("Public signals", signals)
+        page.click("Verify")
+        page.sees(verdict, "dialog")
+        page.click("Done")
+    for kind, name in [("Proving key (.zkey)", "product.zkey"),
+                       ("Witness generator (.wasm)", "product.wasm")]:
+        (tmp_path / name).write_bytes(zk.file("product", name))
+        page.click("Upload a file")
+        page.choose("Kind", kind)
+        page.fill("File", tmp_path / name)
+        page.confirm("Upload")
+    page.click("Make a proof")
+    page.fill("Input signals", '{"a": 3, "b": 11}')
+    page.confirm("Prove")
+    assert '"33"' in page.save("Save the proof", tmp_path / "proof.json").read_text()
+
+
+def test_a_submitter_makes_a_token_of_its_own_owner(page, server, client):
+    page.open("tokens")
+    page.click("Create a token")
+    page.choose("Role", "reader: only looks")
+    page.click("Create")
+    made = ok(server.client(page.copyable("Token")).get("whoami"))
+    assert (made["role"], made["owner"]) == ("reader", ok(client.get("whoami"))["owner"])

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Lists, creates and revokes tokens.
+
+import { path, post, remove } from "../api.js";
+import { ago, make, makeButton, note, shortId, state, unseen, words } from "../dom.js";
+import { ask, copyable, dangerButton } from "../ui/dialogs.js";
+import { input, kLifetimes, select } from "../ui/forms.js";
+import { actionColumn, filterForm, ownerColumn, pagedList } from "../ui/lists.js";
+
+const kRoles = { submitter: "submitter: runs tasks", reader: "reader: only looks" };
+const kRolesOfAdmins = {
+  ...kRoles,
+  join: "join: registers nodes",
+  admin: "admin: may do everything",
+};
+/** A large mesh has so many node tokens that they would hide all others. */
+const kListedRoles = [...Object.keys(kRolesOfAdmins), "fl_client"];
+
+/** @param {Session} session */
+function createToken({ isAdmin, owner, expires_at: ownEnd }) {
+  const secondsLeft = isAdmin || !ownEnd ? Infinity : (Date.parse(ownEnd) - Date.now()) / 1_000;
+  const lifetimes = Object.entries(kLifetimes).filter(([seconds]) => Number(seconds) < secondsLeft);
+  const longest = isAdmin ? "until it is revoked" : "as long as the token that you use now";
+  ask({
+    title: "Create a token",
+    fields: [
+      input("Name", "name", { maxlength: 256 }, "Who or what will use it."),
+      select("Role", "role", isAdmin ? kRolesOfAdmins : kRoles),
+      isAdmin &&
+        input(
+          "Owner",
+          "owner",
+          { value: owner, required: true },
+          "A new name creates a new owner.",
+        ),
+      select("Valid for", "seconds", { ...Object.fromEntries(lifetimes), "": longest }, ""),
+      !isAdmin &&
+        note(
+          "It is revoked with your own token. If you signed in with a link, that happens when you sign out.",
+        ),
+    ],
+    verb: "Create",
+    async act({ seconds, ...members }) {
+      const expires_at = seconds ? new Date(Date.now() + 1_000 * Number(seconds)) : undefined;
+      /** @type {{token: string}} */
+      const { token } = await post("tokens", { ...members, expires_at });
+      return [
+        make("p", {}, "Copy the token now. It cannot be shown again."),
+        copyable("Token", token),
+      ];
+    },
+  });
+}
+
+/** @param {Api.Token} token */
+const nameOf = (token) =>
+  token.name || token.node_id || token.fl?.client_id || shortId(token.token_id);
+
+/** @param {Api.Token} token */
+function expiry({ expires_at: end }) {
+  if (!end) return "never";
+  return Date.parse(end) < Date.now() ? state("expired") : ago(end);
+}
+
+/** @type {(token: Api.Token, session: Session) => Content} */
+const revokeButton = (token, session) =>
+  dangerButton(["Revoke", unseen(` ${nameOf(token)}`)], {
+    title: `Revoke ${nameOf(token)}`,
+    text: "It stops working at once, and so do the sign-ins, links, webhooks and tokens that depend on it.",
+    fields: [
+      token.token_id === session.token_id &&
+        make("p", { class: "bad" }, "You are signed in with this token."),
+      token.role === "admin" &&
+        !token.parent_id &&
+        make("p", { class: "bad" }, "Make sure that you have another administrator’s token."),
+    ],
+    verb: "Revoke the token",
+    act: () => remove(path("tokens", token.token_id)),
+  });
+
+/** @type {(place: Place) => View} */
+export function openTokens(place) {
+  const { session } = place;
+  /** @type {Column<Api.Token>[]} */
+  const columns = [
+    {
+      name: "Name",
+      kind: "wraps",
+      cell: (token) => [nameOf(token), token.token_id === session.token_id && " (in use here)"],
+    },
+    { name: "Role", cell: (token) => words(token.role) },
+    ...ownerColumn(session),
+    { name: "Created", aside: true, cell: (token) => ago(token.created_at) },
+    { name: "Expires", cell: expiry },
+    actionColumn((token) => revokeButton(token, session)),
+  ];
+  const list = pagedList(place, {
+    label: "Tokens",
+    target: "tokens",
+    defaults: { role: kListedRoles.join(",") },
+    columns,
+    key: (token) => token.token_id,
+    none: "No tokens have been created with yours.",
+  });
+  const role = { label: "Role", options: [...kListedRoles, "node"], placeholder: "all but node" };
+  return {
+    ...list,
+    title: "Tokens",
+    actions: makeButton("Create a token", () => createToken(session), "main"),
+    content: [session.isAdmin && filterForm(place, { role }), list.content],
+  };
+}

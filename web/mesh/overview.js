@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// The overview: current load, charts of recent activity, and the newest tasks.
+
+import { get } from "../api.js";
+import { count, duration, make, makeTable, plural, roughly, section, show } from "../dom.js";
+import { idOf, readWork, workColumns } from "../tasks/table.js";
+import { barChart } from "../ui/chart.js";
+import { viewLink } from "../ui/links.js";
+
+const kRangesInHours = [1, 6, 24];
+const kNewest = 10;
+/** With this many tasks, a user no longer needs the first steps. */
+const kPractisedTasks = 3;
+
+/**
+ * @param {string} name
+ * @param {string} value
+ * @param {string} [href]
+ */
+function tile(name, value, href, kind = "") {
+  const number = make("strong", { class: kind }, value);
+  return href
+    ? make("a", { class: "panel tile", href }, number, make("span", {}, name))
+    : make("div", { class: "panel tile" }, number, make("span", {}, name));
+}
+
+/** @param {Api.Statistics} stats */
+function tiles(stats) {
+  return [
+    tile("running", roughly(stats.running_tasks), "#/tasks?status=running"),
+    tile("waiting", roughly(stats.pending_tasks), "#/tasks?status=pending"),
+    tile("completed", roughly(stats.completed_tasks), "#/tasks?status=completed"),
+    tile("failed", roughly(stats.failed_tasks), "#/dead", stats.failed_tasks ? "bad" : ""),
+    tile(`of ${plural(stats.total_nodes, "node")} online`, roughly(stats.healthy_nodes), "#/nodes"),
+    tile(
+      stats.total_compute_capacity === 1 ? "core" : "cores",
+      roughly(stats.total_compute_capacity),
+    ),
+  ];
+}
+
+/** @type {(history: Api.History, hours: number) => Content} */
+function charts({ from, interval_ms: intervalMs, intervals }, hours) {
+  /** @param {keyof Api.History["intervals"][number]} member */
+  const of = (member) => intervals.map((each) => each[member]);
+  const common = { from: Date.parse(from), intervalMs, slots: (hours * 3_600_000) / intervalMs };
+  /** @type {(title: string, name: "completed" | "failed", kind: string) => Content} */
+  const counts = (title, name, kind) =>
+    barChart({
+      ...common,
+      title,
+      summary: plural(
+        of(name).reduce((a, b) => a + b, 0),
+        "task",
+      ),
+      write: count,
+      series: [{ name, kind, values: of(name) }],
+    });
+  return [
+    counts("Completed", "completed", "good"),
+    barChart({
+      ...common,
+      title: "Waited for a node",
+      summary: `${duration(Math.max(0, ...of("longest_wait_ms")))} at most`,
+      write: duration,
+      series: [
+        { name: "at most", kind: "faint", values: of("longest_wait_ms") },
+        { name: "on average", kind: "calm", values: of("mean_wait_ms") },
+      ],
+    }),
+    counts("Failed", "failed", "bad"),
+  ];
+}
+
+/** @param {number} chosen */
+function rangeLinks(chosen) {
+  const links = kRangesInHours.map((hours) => {
+    const link = viewLink("", { hours: String(hours) }, plural(hours, "hour"), "button");
+    link.ariaCurrent = hours === chosen ? "true" : null;
+    return link;
+  });
+  return make("nav", { class: "actions", "aria-label": "Range of the charts" }, links);
+}
+
+/** @type {(place: Place) => View} */
+export function openOverview({ session, query }) {
+  const hours = kRangesInHours.find((each) => String(each) === query.get("hours")) ?? 1;
+  const ranges = rangeLinks(hours);
+  const alarm = make(
+    "p",
+    { class: "warning", hidden: true },
+    "A witness of the log has raised ",
+    viewLink("coordinator", {}, "an alarm"),
+    ".",
+  );
+  const steps = make("div", { class: "steps" });
+  const numbers = make("div", { class: "tiles" });
+  const activity = make("div", { class: "charts" });
+  const newest = makeTable("Newest tasks", workColumns(session), idOf);
+  return {
+    title: "Overview",
+    actions: ranges,
+    content: [alarm, steps, numbers, activity, section("Newest tasks", newest.element)],
+    follows: ["task", "node"],
+    async refresh() {
+      /** @type {[Api.Statistics, Api.History, Api.Health, Api.List<Work>]} */
+      const [stats, history, health, work] = await Promise.all([
+        get("cluster/stats"),
+        get("cluster/history", { hours }),
+        get("health"),
+        readWork({}, kNewest),
+      ]);
+      alarm.hidden = !health.witnesses?.some((witness) => witness.alarm);
+      ranges.hidden = activity.hidden = stats.total_tasks === 0;
+      show(numbers, stats, tiles);
+      show(activity, history, () => charts(history, hours));
+      newest.show(work.items, "There are no tasks yet.");
+      const hasNodes = stats.healthy_nodes > 0;
+      steps.hidden = hasNodes && work.items.length > 0 && stats.total_tasks >= kPractisedTasks;
+      if (steps.hidden) return;
+      const { firstSteps } = await import("./first_steps.js");
+      show(steps, hasNodes, () => firstSteps(session, hasNodes));
+    },
+  };
+}

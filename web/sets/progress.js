@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// The name and the progress of a set, wherever it is shown.
+
+import { count, duration, shortId, stackedLevel } from "../dom.js";
+
+/** @param {Api.Set} set */
+export const setName = (set) => set.name || `Set ${shortId(set.set_id)}`;
+
+/** @param {Api.Set} set */
+export const timeLeft = (set) => set.seconds_left != null && duration(1_000 * set.seconds_left);
+
+/** @param {Api.Set} set */
+export function setProgress({ tasks, completed, failed, cancelled, running }) {
+  return stackedLevel({ good: completed, bad: failed, soft: cancelled, calm: running }, tasks, [
+    `${count(completed)} of ${count(tasks)}`,
+    failed > 0 && `, ${count(failed)} failed`,
+    cancelled > 0 && `, ${count(cancelled)} cancelled`,
+  ]);
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// Saves the outputs and files of a set's tasks as one archive.
+
+import { get, path } from "../api.js";
+import { bytes, count, note, plural, saveBlob } from "../dom.js";
+import { decode } from "../hashes.js";
+import { readFile, writtenFiles } from "../tasks/files.js";
+import { ask, copyable } from "../ui/dialogs.js";
+import { makeTar } from "./tar.js";
+
+// The browser holds the whole archive before it is saved.
+const kMostEntries = 20_000;
+const kMostBytes = 1 << 30;
+
+/** @typedef {{columns: unknown[], parameters: Map<string, string>}} IndexRow */
+
+/** @param {IndexRow[]} rows */
+function indexOf(rows) {
+  const names = [...new Set(rows.flatMap((row) => [...row.parameters.keys()]))];
+  const lines = [
+    ["index", "task_id", "status", "reason", ...names],
+    ...rows.map((row) => [...row.columns, ...names.map((name) => row.parameters.get(name))]),
+  ];
+  /** @param {unknown} value */
+  const quote = (value) => `"${String(value ?? "").replaceAll('"', '""')}"`;
+  return new Blob(lines.map((line) => `${line.map(quote).join(",")}\r\n`));
+}
+
+/** @type {(entries: number, size: number) => void} */
+function checkSize(entries, size) {
+  if (entries <= kMostEntries && size <= kMostBytes) return;
+  throw new Error(
+    `A browser saves at most ${count(kMostEntries)} files and ${bytes(kMostBytes)}. Use the command above.`,
+  );
+}
+
+/** @type {(id: string, progress: import("../ui/dialogs.js").Progress) => Promise<Blob>} */
+async function collect(id, { tell, signal }) {
+  /** @type {Api.Set} */
+  const set = await get(path("sets", id));
+  checkSize(set.submitted, 0);
+  /** @type {Map<string, Blob>} */
+  const files = new Map();
+  /** @type {IndexRow[]} */
+  const rows = [];
+  let size = 0;
+  let cursor = null;
+  do {
+    /** @type {Api.List<Api.TaskInfo>} */
+    const page = await get(path("sets", id, "tasks"), { cursor, limit: 200 }, { signal });
+    for (const task of page.items) {
+      const { set_index: index, task_id, status, failure, parameters = {} } = task;
+      rows.push({
+        columns: [index, task_id, status, failure?.reason],
+        parameters: new Map(Object.entries(parameters)),
+      });
+      if (status !== "completed" && failure?.reason !== "exit_code") continue;
+      const output = new Blob([decode(task.result?.output ?? "")]);
+      const written = writtenFiles(task);
+      files.set(`${index}.stdout`, output);
+      size += written.reduce((sum, file) => sum + file.size, output.size);
+      checkSize(files.size + written.length, size);
+      for (const file of written)
+        files.set(`${index}/${file.path}`, await readFile(task, file, { signal }));
+      tell(`Read ${count(rows.length)} of ${plural(set.submitted, "task")}.`);
+    }
+    cursor = page.next_cursor;
+  } while (cursor);
+  return makeTar(files.set("index.csv", indexOf(rows)));
+}
+
+/** @param {string} id */
+export function saveResults(id) {
+  ask({
+    title: "Save the results",
+    text: "The archive has the output and the files of each task that has them so far. Its index.csv lists all tasks with their states and parameters.",
+    fields: [
+      note("For a large set, use the command line:"),
+      copyable("Command", `vcp sets output ${id} --out results`),
+    ],
+    verb: "Save the archive",
+    act: async (_, progress) => saveBlob(await collect(id, progress), `${id}.tar`),
+  });
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+// The set view: its progress, its pipeline and its tasks.
+
+import { get, path, post, remove } from "../api.js";
+import {
+  ago,
+  code,
+  count,
+  facts,
+  make,
+  makeButton,
+  note,
+  pairsOf,
+  plural,
+  section,
+  show,
+  state,
+} from "../dom.js";
+import { kStatuses, nodesOf, outcomeOf } from "../tasks/table.js";
+import { dangerButton } from "../ui/dialogs.js";
+import { goTo, itemLink, viewLink } from "../ui/links.js";
+import { filterForm, pagedList } from "../ui/lists.js";
+import { pipelineSection } from "./pipeline.js";
+import { setName, setProgress, timeLeft } from "./progress.js";
+import { saveResults } from "./results.js";
+
+/** @param {Api.Set} set */
+function describe(set) {
+  /** @param {"pending" | "running" | "failed" | "cancelled"} status */
+  const counted = (status) =>
+    set[status] && viewLink(path("sets", set.set_id), { status }, count(set[status]));
+  return facts([
+    ["State", state(set.status)],
+    ["Completed", setProgress(set)],
+    ["Time left", timeLeft(set)],
+    ["Running", counted("running")],
+    ["Waiting", counted("pending")],
+    ["Not submitted yet", set.submitted < set.tasks && count(set.tasks - set.submitted)],
+    ["Failed", counted("failed")],
+    ["Cancelled", counted("cancelled")],
+    ["Given up", set.given_up],
+    ["Submitted", ago(set.created_at)],
+    ["Last change", ago(set.updated_at)],
+    ["Owner", set.owner],
+  ]);
+}
+
+/** @param {Api.Set} set */
+function changes(set) {
+  const target = path("sets", set.set_id);
+  if (set.status === "running") {
+    return dangerButton("Cancel", {
+      title: `Cancel ${setName(set)}`,
+      text: "Its waiting and running tasks are cancelled. Completed tasks keep their results.",
+      verb: "Cancel the set",
+      act: () => post(`${target}/cancel`),
+    });
+  }
+  return [
+    set.completed < set.tasks &&
+      makeButton("Run the failed tasks again", () => post(`${target}/retry`)),
+    dangerButton("Delete", {
+      title: `Delete ${setName(set)}`,
+      text: `This deletes the set and its ${plural(set.tasks, "task")}, with all results and receipts.`,
+      verb: "Delete the set",
+      act: () => remove(target).then(() => goTo("sets")),
+    }),
+  ];
+}
+
+/** @type {(place: Place) => View} */
+export function openSet(place) {
+  const { id, session } = place;
+  const about = make("div", { class: "panel" });
+  const actions = make("div", { class: "actions" });
+  const pipeline = pipelineSection(session);
+  /** @type {Column<Api.TaskInfo>[]} */
+  const columns = [
+    { name: "Task", cell: (task) => itemLink("tasks", task.task_id, `#${task.set_index}`) },
+    { name: "State", cell: (task) => state(task.status) },
+    { name: "Parameters", kind: "wraps", cell: (task) => pairsOf(task.parameters).join(", ") },
+    { name: "Result", cell: outcomeOf },
+    { name: "Node", aside: true, cell: nodesOf },
+  ];
+  const tasks = pagedList(place, {
+    label: "Tasks",
+    target: path("sets", id, "tasks"),
+    defaults: { outputs: "false" },
+    columns,
+    key: (task) => task.task_id,
+    none: "No tasks yet.",
+  });
+  const filters = filterForm(place, { status: { label: "State", options: kStatuses } });
+  return {
+    title: "Set",
+    actions,
+    content: [
+      note("Set ", code(id)),
+      about,
+      pipeline.element,
+      section("Tasks", filters, tasks.content),
+    ],
+    follows: ["task"],
+    async refresh() {
+      /** @type {Api.Set} */
+      const set = await get(path("sets", id));
+      place.rename(setName(set));
+      const hasResults = set.completed + set.failed > 0;
+      show(actions, [set.status, hasResults], () => [
+        hasResults && makeButton("Save the results", () => saveResults(set.set_id)),
+        session.maySubmit && changes(set),
+      ]);
+      show(about, set, describe);
+      await Promise.all([tasks.refresh(), pipeline.refresh(set)]);
+    },
+  };
+}

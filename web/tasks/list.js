@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// The lists of tasks and of dead letters, with filters and actions on many rows.
+
+import { make, makeTable, note, show, unseen } from "../dom.js";
+import { resolveProgram } from "../programs/catalog.js";
+import { filterForm, kPage, noMatch, pager } from "../ui/lists.js";
+import { matchingActions, selectionActions } from "./bulk.js";
+import { idOf, isSet, kStatuses, nameOf, readTasks, readWork, workColumns } from "./table.js";
+
+const kTypes = ["wasm_execution", "computation", "zk_proof", "federated_learning"];
+
+/**
+ * Creates a column of checkboxes. Selected rows stay selected when newer ones push them off the page.
+ * @param {() => void} changed
+ */
+function makeSelection(changed) {
+  /** @type {Map<string, Work>} */
+  const chosen = new Map();
+  /** @param {boolean} checked */
+  const checkAll = (checked) => {
+    for (const box of all.closest("table")?.tBodies[0].querySelectorAll("input") ?? []) {
+      if (box.checked !== checked) box.click();
+    }
+    all.checked = checked;
+    if (!checked) chosen.clear();
+    changed();
+  };
+  /** @type {HTMLInputElement} */
+  const all = make("input", {
+    type: "checkbox",
+    "aria-label": "Select all rows",
+    change: () => checkAll(all.checked),
+  });
+  /** @type {Column<Work>} */
+  const column = {
+    name: [all, unseen("Selected")],
+    kind: "narrow",
+    cell(work) {
+      const change = () => {
+        if (!chosen.delete(idOf(work))) chosen.set(idOf(work), work);
+        changed();
+      };
+      return make("input", {
+        type: "checkbox",
+        "aria-label": `Select ${nameOf(work)}`,
+        checked: chosen.has(idOf(work)),
+        change,
+      });
+    },
+  };
+  return { chosen, column, clear: () => checkAll(false) };
+}
+
+/**
+ * @param {Place} place
+ * @param {Column<Work>[]} columns
+ * @param {Record<string, string>} fixed Filters that the user cannot change.
+ * @param {string} none
+ */
+function taskList(place, columns, fixed, none) {
+  const { cursor, ...entered } = Object.fromEntries([...place.query].filter(([, value]) => value));
+  const filter = { ...entered, ...fixed };
+  const foldsSets = Object.keys(filter).every((name) => name === "owner");
+  const actions = make("div", { class: "actions" });
+  const selection = makeSelection(drawActions);
+  const table = makeTable(
+    "Tasks",
+    place.session.maySubmit ? [selection.column, ...columns] : columns,
+    idOf,
+  );
+  const pages = pager(place);
+  let isEmpty = true;
+  function drawActions() {
+    if (!place.session.maySubmit) return;
+    const { chosen, clear } = selection;
+    show(actions, [isEmpty, ...chosen.keys()], () =>
+      chosen.size > 0
+        ? selectionActions([...chosen.values()], clear)
+        : !isEmpty && matchingActions(filter, place.session),
+    );
+  }
+  return {
+    actions,
+    content: [table.element, pages.element],
+    follows: cursor ? [] : ["task"],
+    async refresh() {
+      if (filter.module_id) {
+        const id = await resolveProgram(filter.module_id);
+        if (!id) return table.show([], "No single program has this name or hash.");
+        filter.module_id = id;
+      }
+      const page = await (foldsSets ? readWork : readTasks)({ ...filter, cursor }, kPage);
+      table.show(
+        page.items,
+        place.query.size || page.next_cursor ? noMatch(page.next_cursor) : none,
+      );
+      pages.show(page.next_cursor);
+      isEmpty = page.items.length === 0 && !page.next_cursor;
+      drawActions();
+    },
+  };
+}
+
+/** @param {Session} session */
+const commonFilters = (session) => ({
+  name_contains: { label: "Name" },
+  module_id: { label: "Program" },
+  tag: { label: "Tag", placeholder: "key=value" },
+  ...(session.isAdmin && { owner: { label: "Owner" } }),
+});
+
+/** @type {(place: Place) => View} */
+export function openTasks(place) {
+  const filters = filterForm(place, {
+    status: { label: "State", options: kStatuses },
+    task_type: { label: "Type", options: kTypes },
+    ...commonFilters(place.session),
+    node_id: { label: "Node" },
+    id: { label: "Open by id", placeholder: "or its start" },
+  });
+  const list = taskList(place, workColumns(place.session), {}, "There are no tasks yet.");
+  return { ...list, title: "Tasks", content: [filters, list.content] };
+}
+
+/** @type {(place: Place) => View} */
+export function openDeadLetters(place) {
+  const [name, , result, ...others] = workColumns(place.session);
+  /** @type {Column<Work>} */
+  const detail = {
+    name: "Detail",
+    kind: "wraps",
+    cell: (work) => !isSet(work) && work.failure?.detail.split("\n")[0].slice(0, 200),
+  };
+  const list = taskList(
+    place,
+    [name, result, detail, ...others],
+    { status: "failed" },
+    "No task has failed.",
+  );
+  const about = note(
+    "These tasks failed, and the mesh will not retry them. They stay here until they are deleted, even if you run them again.",
+  );
+  return {
+    ...list,
+    title: "Dead letters",
+    content: [about, filterForm(place, commonFilters(place.session)), list.content],
+  };
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tables of work, in which a row is a task or a whole set.
+
+import { find, get, path } from "../api.js";
+import { ago, duration, make, pairsOf, shortId, state, words } from "../dom.js";
+import { setName, setProgress } from "../sets/progress.js";
+import { itemLink, programLink } from "../ui/links.js";
+import { ownerColumn } from "../ui/lists.js";
+
+export const kUnfinished = ["pending", "running", "verifying"];
+export const kStatuses = [...kUnfinished, "completed", "failed", "cancelled"];
+// The server scans about 10,000 records per request and returns a cursor to continue from.
+const kCallsForAPage = 5;
+
+/** @type {(work: Work) => work is Api.Set} */
+export const isSet = (work) => !("task_id" in work);
+/** @param {Work} work */
+export const idOf = (work) => (isSet(work) ? work.set_id : work.task_id);
+/** @param {Work} work */
+export const kindOf = (work) => (isSet(work) ? "sets" : "tasks");
+/** @param {Work} work */
+export const hasEnded = (work) => !kUnfinished.includes(work.status);
+/** @param {Work} work */
+export const workLink = (work) => itemLink(kindOf(work), idOf(work), nameOf(work));
+
+/** @param {Work} work */
+export function nameOf(work) {
+  if (isSet(work)) return setName(work);
+  return `${work.name ?? shortId(work.task_id)}${work.set_id ? ` #${work.set_index}` : ""}`;
+}
+
+/** @param {Api.TaskInfo} task */
+export function nodesOf(task) {
+  const [first, ...others] = new Set(task.assigned_nodes);
+  return first && [itemLink("nodes", first), others.length > 0 && ` and ${others.length} more`];
+}
+
+/** @param {Api.TaskInfo} task */
+export const programOf = ({ task_type: type, module_id, verification: { circuit_id } }) =>
+  type === "zk_proof" && circuit_id
+    ? itemLink("circuits", circuit_id, "a circuit")
+    : programLink(module_id);
+
+/**
+ * Returns a few words on how far the work is, or how it ended.
+ * @param {Work} work
+ */
+export function outcomeOf(work) {
+  if (isSet(work)) return setProgress(work);
+  const { failure, result, progress } = work;
+  if (failure?.reason === "exit_code" && result) return `exit code ${result.exit_code}`;
+  if (work.status === "cancelled") return null;
+  if (failure) return words(failure.reason);
+  if (work.reused_from) return "reused";
+  if (work.status === "completed" && result) return `ran for ${duration(result.execution_time_ms)}`;
+  return !hasEnded(work) && progress != null && `${Math.floor(100 * progress)} %`;
+}
+
+/** @type {(session: Session) => Column<Work>[]} */
+export const workColumns = (session) => [
+  {
+    name: "Name",
+    kind: "wraps",
+    cell: (work) => [
+      workLink(work),
+      " ",
+      make(
+        "small",
+        { class: "soft" },
+        isSet(work) ? "set" : pairsOf(work.parameters).join(", ").slice(0, 100),
+      ),
+    ],
+  },
+  { name: "State", cell: (work) => state(work.status) },
+  { name: "Result", cell: outcomeOf },
+  { name: "Program", aside: true, cell: (work) => !isSet(work) && programOf(work) },
+  { name: "Node", aside: true, cell: (work) => !isSet(work) && nodesOf(work) },
+  ...ownerColumn(session),
+  { name: "Submitted", aside: true, cell: (work) => ago(work.created_at) },
+];
+
+/**
+ * Fetches a page of matching tasks. This may take several requests if matches are rare.
+ * @param {import("../api.js").Query} query
+ * @param {number} limit
+ */
+export async function readTasks(query, limit, calls = kCallsForAPage) {
+  /** @type {Api.List<Api.TaskInfo>} */
+  const page = { items: [], next_cursor: null };
+  for (let call = 0; call < calls && page.items.length < limit; ++call) {
+    const cursor = page.next_cursor ?? query.cursor;
+    /** @type {Api.List<Api.TaskInfo>} */
+    const part = await get("tasks", {
+      ...query,
+      cursor,
+      partial: "true",
+      limit: limit - page.items.length,
+    });
+    page.items.push(...part.items);
+    page.next_cursor = part.next_cursor;
+    if (!page.next_cursor) break;
+  }
+  return page;
+}
+
+/**
+ * Fetches a page of the newest work, with each set in place of its tasks.
+ * @type {(query: import("../api.js").Query, limit: number) => Promise<Api.List<Work>>}
+ */
+export async function readWork(query, limit) {
+  // The first request finds a set even if its first task is beyond the reach of one scan.
+  let { items, next_cursor: cursor } = await readTasks(query, limit, 1);
+  const rows = new Map(items.map((task) => [task.set_id ?? task.task_id, task]));
+  if (!items.some((task) => task.set_id)) return { items, next_cursor: cursor };
+  if (cursor && rows.size < limit) {
+    const rest = await readTasks({ ...query, cursor, first_of_sets: "true" }, limit - rows.size, 1);
+    for (const task of rest.items) rows.set(task.set_id ?? task.task_id, task);
+    cursor = rest.next_cursor;
+  }
+  /** @type {Api.List<Api.Set>} */
+  const newest = await get("sets", { limit });
+  /** @type {(task: Api.TaskInfo) => Promise<Work>} */
+  const fold = async (task) => {
+    if (!task.set_id) return task;
+    const listed = newest.items.find((set) => set.set_id === task.set_id);
+    return listed ?? (await find(path("sets", task.set_id))) ?? task;
+  };
+  return { items: await Promise.all([...rows.values()].map(fold)), next_cursor: cursor };
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// Links between views.
+
+import { find, path } from "../api.js";
+import { make, shortHash } from "../dom.js";
+
+const kNameLifetimeMs = 60_000;
+
+/** @type {(view: string, query?: URLSearchParams | Record<string, string>) => string} */
+export function address(view, query) {
+  const text = String(new URLSearchParams(query));
+  return `#/${view}${text && `?${text}`}`;
+}
+
+/** @type {(view: string, id: string, text?: Content) => HTMLElement} */
+export const itemLink = (view, id, text = id) =>
+  make("a", { href: address(path(view, id)), title: id }, text);
+
+/** @type {(view: string, query: Record<string, string>, text: Content, kind?: string) => HTMLElement} */
+export const viewLink = (view, query, text, kind) =>
+  make("a", { href: address(view, query), class: kind }, text);
+
+/** @param {string[]} parts */
+export function goTo(...parts) {
+  location.hash = address(path(...parts));
+}
+
+/** @param {Content[]} items */
+export const withCommas = (items) =>
+  items.length > 0 && items.map((item, index) => [index > 0 && ", ", item]);
+
+/** @type {Map<string, Promise<string | undefined>>} */
+const names = new Map();
+export const forgetProgramNames = () => names.clear();
+setInterval(forgetProgramNames, kNameLifetimeMs);
+
+/**
+ * Returns the name of a module, or the start of its hash if it has none or cannot be read.
+ * @param {string} id
+ */
+export async function programName(id) {
+  if (!names.has(id)) {
+    /** @type {Promise<Api.Module | null>} */
+    const module = find(path("modules", id)).catch(() => null);
+    names.set(
+      id,
+      module.then((found) => found?.name),
+    );
+  }
+  return (await names.get(id)) ?? shortHash(id);
+}
+
+/**
+ * Links to a module. Its name is filled in later, so that no view waits for it.
+ * @param {string} id
+ */
+export function programLink(id) {
+  const link = itemLink("programs", id, shortHash(id));
+  programName(id).then((name) => link.replaceChildren(name));
+  return link;
+}
