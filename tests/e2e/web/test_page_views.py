@@ -185,7 +185,8 @@ def test_the_reference_is_accessible_and_fits_a_phone(driver, server):
     page = Page(driver, server)
     driver.get(f"{server.url}/docs")
     page.find("//h3[contains(., 'WhoAmI')]", "the schemas")
-    # All entries have the same form, and axe-core is slow on the whole reference.
+    assert axe.violations(page, ["link-in-text-block"]) == []
+    # The other rules are slow on the whole reference, so they examine a part.
     page.fill("Search", "invitation")
     page.sees("found", "#found")
     assert faults_of(page, "reference") == []
