@@ -51,6 +51,9 @@ bool equal(const EndedCounts& a, const EndedCounts& b) {
          a.forgotten == b.forgotten;
 }
 bool equal(const FlJob& a, const FlJob& b) { return encode(a) == encode(b); }
+bool equal(const FlSite& a, const FlSite& b) { return encode(a) == encode(b); }
+bool equal(const FlEvaluation& a, const FlEvaluation& b) { return encode(a) == encode(b); }
+bool equal(const FlKeptRound& a, const FlKeptRound& b) { return encode(a) == encode(b); }
 template <std::equality_comparable T>
 bool equal(const T& a, const T& b) {
   return a == b;
