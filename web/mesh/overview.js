@@ -2,7 +2,7 @@
 // The overview: current load, charts of recent activity, and the newest tasks.
 
 import { get } from "../api.js";
-import { count, duration, make, makeTable, plural, roughly, section, show } from "../dom.js";
+import { count, duration, make, makeTable, note, plural, roughly, section, show } from "../dom.js";
 import { idOf, readWork, workColumns } from "../tasks/table.js";
 import { barChart } from "../ui/chart.js";
 import { viewLink } from "../ui/links.js";
@@ -39,11 +39,15 @@ function tiles(stats) {
   ];
 }
 
+/** @type {(history: Api.History, hours: number) => number} */
+const slotsOf = (history, hours) => (hours * 3_600_000) / history.interval_ms;
+
 /** @type {(history: Api.History, hours: number) => Content} */
-function charts({ from, interval_ms: intervalMs, intervals }, hours) {
+function charts(history, hours) {
+  const { from, interval_ms: intervalMs, intervals } = history;
   /** @param {keyof Api.History["intervals"][number]} member */
   const of = (member) => intervals.map((each) => each[member]);
-  const common = { from: Date.parse(from), intervalMs, slots: (hours * 3_600_000) / intervalMs };
+  const common = { from: Date.parse(from), intervalMs, slots: slotsOf(history, hours) };
   /** @type {(title: string, name: "completed" | "failed", kind: string) => Content} */
   const counts = (title, name, kind) =>
     barChart({
@@ -72,6 +76,22 @@ function charts({ from, interval_ms: intervalMs, intervals }, hours) {
   ];
 }
 
+/**
+ * Says what the figures cover, where a reader would assume otherwise.
+ * @type {(session: Session, history: Api.History, hours: number) => string}
+ */
+function coverage({ isAdmin, owner }, history, hours) {
+  const isPartial = history.intervals.length < slotsOf(history, hours);
+  const start = new Date(history.from).toLocaleTimeString([], { timeStyle: "short" });
+  return [
+    !isAdmin && `These figures cover all owners. The lists show only the tasks of ${owner}.`,
+    isPartial &&
+      `The charts have no data before ${start}; a restart of the coordinator clears them.`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+}
+
 /** @param {number} chosen */
 function rangeLinks(chosen) {
   const links = kRangesInHours.map((hours) => {
@@ -96,11 +116,12 @@ export function openOverview({ session, query }) {
   const steps = make("div", { class: "steps" });
   const numbers = make("div", { class: "tiles" });
   const activity = make("div", { class: "charts" });
+  const covered = note();
   const newest = makeTable("Newest tasks", workColumns(session), idOf);
   return {
     title: "Overview",
     actions: ranges,
-    content: [alarm, steps, numbers, activity, section("Newest tasks", newest.element)],
+    content: [alarm, steps, numbers, activity, covered, section("Newest tasks", newest.element)],
     follows: ["task", "node"],
     async refresh() {
       /** @type {[Api.Statistics, Api.History, Api.Health, Api.List<Work>]} */
@@ -111,9 +132,10 @@ export function openOverview({ session, query }) {
         readWork({}, kNewest),
       ]);
       alarm.hidden = !health.witnesses?.some((witness) => witness.alarm);
-      ranges.hidden = activity.hidden = stats.total_tasks === 0;
+      ranges.hidden = activity.hidden = covered.hidden = stats.total_tasks === 0;
       show(numbers, stats, tiles);
       show(activity, history, () => charts(history, hours));
+      show(covered, coverage(session, history, hours), (text) => text);
       newest.show(work.items, "There are no tasks yet.");
       const hasNodes = stats.healthy_nodes > 0;
       steps.hidden = hasNodes && work.items.length > 0 && stats.total_tasks >= kPractisedTasks;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds and uploads modules.
 
-import { find, get, path, request } from "../api.js";
+import { find, get, path, request, statusOf } from "../api.js";
 import { shortHash } from "../dom.js";
 import { forgetProgramNames } from "../ui/links.js";
 
@@ -36,4 +36,18 @@ export async function uploadModule(file, query) {
   const answer = await request("POST", "modules", { body: file, headers, query });
   forgetProgramNames();
   return answer.json();
+}
+
+/**
+ * Uploads a module. If it has no name, it gets its file's, unless that means another program.
+ * @param {File} file
+ */
+export async function uploadAndName(file) {
+  const module = await uploadModule(file);
+  const name = file.name.replace(/\.\w+$/, "");
+  if (module.name || !name || (await find(path("modules", name)))) return module;
+  return uploadModule(file, { name }).catch((error) => {
+    if ([409, 422].includes(statusOf(error))) return module;
+    throw error;
+  });
 }

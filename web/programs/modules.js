@@ -22,10 +22,19 @@ import { ask, dangerButton } from "../ui/dialogs.js";
 import { checkbox, chosenFile, input } from "../ui/forms.js";
 import { itemLink, viewLink } from "../ui/links.js";
 import { actionColumn, pagedList } from "../ui/lists.js";
-import { moduleName, uploadModule } from "./catalog.js";
+import { moduleName, uploadAndName, uploadModule } from "./catalog.js";
 
 /** @param {Api.Module} module */
 const ownerOf = (module) => (module.published ? "published for all" : module.owner);
+
+/** @type {(session: Session, attributes: Record<string, Attribute>) => Content} */
+const nameFields = (session, attributes) => [
+  input("Name", "name", { maxlength: 64, ...attributes }, "Tasks can name it instead of its hash."),
+  checkbox("Replace its old name, and take the new one from any other program", "replace", {
+    value: "true",
+  }),
+  session.isAdmin && checkbox("Publish it for all owners", "published", { value: "true" }),
+];
 
 /** @param {Session} session */
 function upload(session) {
@@ -34,13 +43,33 @@ function upload(session) {
     title: "Upload a program",
     fields: [
       labelled("Module", file, "WebAssembly, as a binary or as text."),
-      input("Name", "name", { maxlength: 64 }, "Tasks can name it instead of its hash."),
-      checkbox("Take the name from the program that has it", "replace", { value: "true" }),
-      session.isAdmin && checkbox("Publish it for all owners", "published", { value: "true" }),
+      nameFields(session, { placeholder: "that of the file, if it is free" }),
     ],
     verb: "Upload",
-    act: (query) => uploadModule(chosenFile(file), query),
+    act: (query) =>
+      Object.values(query).some(Boolean)
+        ? uploadModule(chosenFile(file), query)
+        : uploadAndName(chosenFile(file)),
   });
+}
+
+/**
+ * The API names and publishes a module only when it is uploaded, so this uploads it again.
+ * @type {(module: Api.Module, session: Session) => Content}
+ */
+function nameButton(module, session) {
+  const verb = session.isAdmin ? "Name or publish" : "Name";
+  return makeButton(`${verb} it`, () =>
+    ask({
+      title: `${verb} ${moduleName(module)}`,
+      fields: nameFields(session, { value: module.name, required: true }),
+      verb: "Apply",
+      async act(query) {
+        const content = await download(path("modules", module.module_id, "content"));
+        await uploadModule(new File([content], "module.wasm"), query);
+      },
+    }),
+  );
 }
 
 /** @type {(module: Api.Module, session: Session) => Content} */
@@ -50,7 +79,7 @@ function deleteButton(module, { isAdmin, maySubmit }) {
     (module.published ? isAdmin : maySubmit) &&
     dangerButton(["Delete", unseen(` ${moduleName(module)}`)], {
       title: `Delete ${moduleName(module)}`,
-      text: `${module.published ? "All owners lose it. " : ""}Its tasks keep their results, but cannot be run again.`,
+      text: `${module.published ? "All owners lose" : `The owner ${module.owner} loses`} it. Its tasks keep their results, but cannot be run again.`,
       verb: "Delete the program",
       act: () => remove(path("modules", module.module_id), whose),
     })
@@ -127,6 +156,7 @@ export function openModule({ id, session, rename }) {
     show(actions, module, ({ module_id }) => [
       mayRun && viewLink("submit", { program: module_id }, "Run it", "button main"),
       viewLink("tasks", { module_id }, "Its tasks", "button"),
+      mayRun && !module.published && nameButton(module, session),
       makeButton("Save", save),
     ]);
   }

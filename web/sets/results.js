@@ -14,6 +14,15 @@ const kMostBytes = 1 << 30;
 
 /** @typedef {{columns: unknown[], parameters: Map<string, string>}} IndexRow */
 
+/**
+ * Puts an apostrophe before text that a spreadsheet would run, as `vcp sets output` does.
+ * @param {string} cell
+ */
+function escapeFormula(cell) {
+  const isFormula = /^[\p{Cc} ]*[-+=@－＋＝＠\t\r]/u.test(cell);
+  return isFormula && !Number.isFinite(Number(cell)) ? `'${cell}` : cell;
+}
+
 /** @param {IndexRow[]} rows */
 function indexOf(rows) {
   const names = [...new Set(rows.flatMap((row) => [...row.parameters.keys()]))];
@@ -22,7 +31,7 @@ function indexOf(rows) {
     ...rows.map((row) => [...row.columns, ...names.map((name) => row.parameters.get(name))]),
   ];
   /** @param {unknown} value */
-  const quote = (value) => `"${String(value ?? "").replaceAll('"', '""')}"`;
+  const quote = (value) => `"${escapeFormula(String(value ?? "")).replaceAll('"', '""')}"`;
   return new Blob(lines.map((line) => `${line.map(quote).join(",")}\r\n`));
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The set view: its progress, its pipeline and its tasks.
 
-import { get, path, post, remove } from "../api.js";
+import { find, get, path, post, remove } from "../api.js";
 import {
   ago,
   code,
@@ -16,7 +16,7 @@ import {
   show,
   state,
 } from "../dom.js";
-import { kStatuses, nodesOf, outcomeOf } from "../tasks/table.js";
+import { kCancelsLaterStages, kStatuses, nodesOf, outcomeOf } from "../tasks/table.js";
 import { dangerButton } from "../ui/dialogs.js";
 import { goTo, itemLink, viewLink } from "../ui/links.js";
 import { filterForm, pagedList } from "../ui/lists.js";
@@ -51,14 +51,17 @@ function changes(set) {
   if (set.status === "running") {
     return dangerButton("Cancel", {
       title: `Cancel ${setName(set)}`,
-      text: "Its waiting and running tasks are cancelled. Completed tasks keep their results.",
+      text: `Its waiting and running tasks are cancelled. ${kCancelsLaterStages} Completed tasks keep their results.`,
       verb: "Cancel the set",
       act: () => post(`${target}/cancel`),
     });
   }
+  const retried = [set.failed && "failed", set.cancelled && "cancelled"]
+    .filter(Boolean)
+    .join(" and ");
   return [
     set.completed < set.tasks &&
-      makeButton("Run the failed tasks again", () => post(`${target}/retry`)),
+      makeButton(`Run the ${retried || "remaining"} tasks again`, () => post(`${target}/retry`)),
     dangerButton("Delete", {
       title: `Delete ${setName(set)}`,
       text: `This deletes the set and its ${plural(set.tasks, "task")}, with all results and receipts.`,
@@ -68,11 +71,30 @@ function changes(set) {
   ];
 }
 
+/**
+ * Returns why the first waiting task of a set waits, if none of its tasks runs.
+ * @param {Api.Set} set
+ */
+async function readObstacle(set) {
+  if (set.running > 0 || set.pending === 0) return null;
+  /** @type {Api.List<Api.TaskInfo>} */
+  const { items } = await get(path("sets", set.set_id, "tasks"), {
+    status: "pending",
+    limit: 1,
+    outputs: "false",
+  });
+  if (items.length === 0) return null;
+  /** @type {Api.Explanation | null} */
+  const explained = await find(path("tasks", items[0].task_id, "explain"));
+  return explained && `Task #${items[0].set_index}: ${explained.explanation}`;
+}
+
 /** @type {(place: Place) => View} */
 export function openSet(place) {
   const { id, session } = place;
   const about = make("div", { class: "panel" });
   const actions = make("div", { class: "actions" });
+  const waiting = make("div");
   const pipeline = pipelineSection(session);
   /** @type {Column<Api.TaskInfo>[]} */
   const columns = [
@@ -97,6 +119,7 @@ export function openSet(place) {
     content: [
       note("Set ", code(id)),
       about,
+      waiting,
       pipeline.element,
       section("Tasks", filters, tasks.content),
     ],
@@ -106,12 +129,17 @@ export function openSet(place) {
       const set = await get(path("sets", id));
       place.rename(setName(set));
       const hasResults = set.completed + set.failed > 0;
-      show(actions, [set.status, hasResults], () => [
+      show(actions, [set.status, hasResults, set.failed > 0, set.cancelled > 0], () => [
         hasResults && makeButton("Save the results", () => saveResults(set.set_id)),
         session.maySubmit && changes(set),
       ]);
       show(about, set, describe);
-      await Promise.all([tasks.refresh(), pipeline.refresh(set)]);
+      const [obstacle] = await Promise.all([
+        readObstacle(set),
+        tasks.refresh(),
+        pipeline.refresh(set),
+      ]);
+      show(waiting, obstacle, () => obstacle && section("Waiting for", make("p", {}, obstacle)));
     },
   };
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The form for running a program or a script.
 
-import { find, path, statusOf } from "../api.js";
+import { find, path } from "../api.js";
 import { code, labelled, make, makeButton, show } from "../dom.js";
-import { listModules, moduleName, uploadModule } from "../programs/catalog.js";
-import { makeForm, select } from "../ui/forms.js";
+import { listModules, moduleName, uploadAndName } from "../programs/catalog.js";
+import { makeForm } from "../ui/forms.js";
 import { makeAttachments } from "./attachments.js";
 import { makeCallFields, submissionOf, termFields } from "./fields.js";
 import { run, runExample } from "./run.js";
@@ -13,20 +13,6 @@ const kInterpreters = [
   { extension: ".py", name: "python" },
   { extension: ".js", name: "js" },
 ];
-
-/**
- * Uploads a module. If it has no name, it gets its file's, unless that means another program.
- * @param {File} file
- */
-async function uploadAndName(file) {
-  const module = await uploadModule(file);
-  const name = file.name.replace(/\.\w+$/, "");
-  if (module.name || !name || (await find(path("modules", name)))) return module;
-  return uploadModule(file, { name }).catch((error) => {
-    if ([409, 422].includes(statusOf(error))) return module;
-    throw error;
-  });
-}
 
 /** @param {(module?: Api.Module) => void} changed */
 function makeProgramChoice(changed) {
@@ -77,12 +63,20 @@ function scriptField(paths, module, chosen) {
   const scripts = paths.filter((each) => interpretersFor([each]).length > 0);
   const language = kInterpreters.find(({ name }) => module.name?.split(/[^a-z]/)[0] === name);
   const runnable = scripts.filter((each) => language && each.endsWith(language.extension));
+  const outermost = runnable.filter((each) => !each.includes("/"));
+  const candidates = outermost.length > 0 ? outermost : runnable;
   const likely =
-    runnable.find((each) => each === chosen) ??
-    runnable.find((each) => !each.includes("/")) ??
-    runnable[0];
-  const options = Object.fromEntries([["", "None"], ...scripts.map((each) => [each, each])]);
-  return select("Script to run, as the first argument", "script", options, likely);
+    runnable.find((each) => each === chosen) ?? (candidates.length === 1 && candidates[0]);
+  // A wrong guess would go unnoticed, because a library that is run as a script completes too.
+  const mustChoose = !likely && candidates.length > 1;
+  const field = make(
+    "select",
+    { name: "script", required: mustChoose },
+    mustChoose && new Option("Choose one", ""),
+    new Option("None", ""),
+    scripts.map((each) => make("option", { value: each, selected: each === likely }, each)),
+  );
+  return labelled("Script to run, as the first argument", field);
 }
 
 /** @type {(place: Place) => View} */

@@ -6,7 +6,16 @@ import { code, count, make, makeButton, pairsOf, plural } from "../dom.js";
 import { ask, dangerButton } from "../ui/dialogs.js";
 import { input } from "../ui/forms.js";
 import { withCommas } from "../ui/links.js";
-import { idOf, isSet, kindOf, kUnfinished, readTasks, workLink } from "./table.js";
+import {
+  hasEnded,
+  idOf,
+  isSet,
+  kCancelsLaterStages,
+  kindOf,
+  kUnfinished,
+  readTasks,
+  workLink,
+} from "./table.js";
 
 const kIdsPerRequest = 200;
 
@@ -42,33 +51,64 @@ async function applyToEach(rows, send, past, { tell, signal }) {
   ];
 }
 
-/** @type {(rows: Work[], unselect: () => void) => Content} */
-export function selectionActions(rows, unselect) {
-  /** @type {(verb: string, past: string, text: string, send: (target: string) => Promise<unknown>) => import("../ui/dialogs.js").Question} */
-  const question = (verb, past, text, send) => ({
-    ...{ title: `${verb} the selection`, text, verb: `${verb} ${counted(rows)}` },
-    act: (_, progress) => applyToEach(rows, send, past, progress).finally(unselect),
+/**
+ * @typedef {object} Change
+ * @property {string} verb
+ * @property {string} past
+ * @property {string} text
+ * @property {boolean} destroys
+ * @property {(work: Work) => boolean} appliesTo
+ * @property {(target: string) => Promise<unknown>} send
+ */
+
+/** @type {Change[]} */
+const kChanges = [
+  {
+    verb: "Retry",
+    past: "Retried",
+    text: "A whole set runs the tasks that did not complete. A single task runs as a new task outside its set, so that set does not get the result.",
+    destroys: false,
+    appliesTo: (work) => hasEnded(work) && !(isSet(work) && work.status === "completed"),
+    send: (target) => post(`${target}/retry`),
+  },
+  {
+    verb: "Cancel",
+    past: "Cancelled",
+    text: `Running tasks lose their progress. ${kCancelsLaterStages}`,
+    destroys: true,
+    appliesTo: (work) => !hasEnded(work),
+    send: (target) => post(`${target}/cancel`),
+  },
+  {
+    verb: "Delete",
+    past: "Deleted",
+    text: "Their results and receipts are deleted too.",
+    destroys: true,
+    appliesTo: hasEnded,
+    send: remove,
+  },
+];
+
+/** @type {(selected: Work[], unselect: () => void) => Content} */
+export function selectionActions(selected, unselect) {
+  const buttons = kChanges.map(({ verb, past, text, destroys, appliesTo, send }) => {
+    const rows = selected.filter(appliesTo);
+    const others = selected.filter((work) => !appliesTo(work));
+    const states = [...new Set(others.map((work) => work.status))].join(", ");
+    const confirm = () =>
+      ask({
+        title: `${verb} the selection`,
+        text,
+        fields: others.length > 0 && make("p", {}, `This skips ${counted(others)} (${states}).`),
+        verb: `${verb} ${counted(rows)}`,
+        destroys,
+        act: (_, progress) => applyToEach(rows, send, past, progress).finally(unselect),
+      });
+    const button = makeButton(verb, confirm, destroys ? "danger" : "");
+    button.disabled = rows.length === 0;
+    return button;
   });
-  const retry = question(
-    "Retry",
-    "Retried",
-    "Each task is submitted again. A set runs only the tasks that did not complete.",
-    (target) => post(`${target}/retry`),
-  );
-  return [
-    makeButton(`Unselect ${count(rows.length)}`, unselect),
-    makeButton("Retry", () => ask(retry)),
-    dangerButton(
-      "Cancel",
-      question("Cancel", "Cancelled", "Running tasks lose their progress.", (target) =>
-        post(`${target}/cancel`),
-      ),
-    ),
-    dangerButton(
-      "Delete",
-      question("Delete", "Deleted", "Their results and receipts are deleted too.", remove),
-    ),
-  ];
+  return [makeButton(`Unselect ${count(selected.length)}`, unselect), buttons];
 }
 
 /** @param {Record<string, string>} filter */
@@ -95,7 +135,7 @@ async function cancelMatching(filter, { tell, signal }) {
     tell(`${count(cancelled)} so far. Close this dialog to stop.`);
     cursor = page.next_cursor;
   } while (cursor);
-  return make("p", {}, `Cancelled ${plural(cancelled, "task")}.`);
+  return make("p", {}, `Cancelled ${plural(cancelled, "matching task")}.`);
 }
 
 /** @param {Record<string, string>} filter */
@@ -121,7 +161,7 @@ export function matchingActions(filter, session) {
     unfinishedStatuses(filter).length > 0 &&
       dangerButton("Cancel all matching", {
         title: "Cancel all matching tasks",
-        text: `This cancels the unfinished tasks${isOfAllOwners ? " of all owners" : ""} on every page of this list, including those in sets.`,
+        text: `This cancels the unfinished tasks${isOfAllOwners ? " of all owners" : ""} on every page of this list, including those in sets. ${kCancelsLaterStages}`,
         fields: scope(),
         verb: "Cancel the tasks",
         act: (_, progress) => cancelMatching(filter, progress),

@@ -48,7 +48,11 @@ function makeSelection(changed) {
       });
     },
   };
-  return { chosen, column, clear: () => checkAll(false) };
+  /** @param {Work[]} rows */
+  const update = (rows) => {
+    for (const work of rows) if (chosen.has(idOf(work))) chosen.set(idOf(work), work);
+  };
+  return { chosen, column, update, clear: () => checkAll(false) };
 }
 
 /**
@@ -73,7 +77,8 @@ function taskList(place, columns, fixed, none) {
   function drawActions() {
     if (!place.session.maySubmit) return;
     const { chosen, clear } = selection;
-    show(actions, [isEmpty, ...chosen.keys()], () =>
+    const states = [...chosen].map(([id, work]) => [id, work.status]);
+    show(actions, [isEmpty, states], () =>
       chosen.size > 0
         ? selectionActions([...chosen.values()], clear)
         : !isEmpty && matchingActions(filter, place.session),
@@ -94,6 +99,7 @@ function taskList(place, columns, fixed, none) {
         page.items,
         place.query.size || page.next_cursor ? noMatch(page.next_cursor) : none,
       );
+      selection.update(page.items);
       pages.show(page.next_cursor);
       isEmpty = page.items.length === 0 && !page.next_cursor;
       drawActions();

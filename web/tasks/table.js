@@ -9,6 +9,8 @@ import { ownerColumn } from "../ui/lists.js";
 
 export const kUnfinished = ["pending", "running", "verifying"];
 export const kStatuses = [...kUnfinished, "completed", "failed", "cancelled"];
+export const kCancelsLaterStages =
+  "Later stages of a pipeline that need the results are cancelled too.";
 // The server scans about 10,000 records per request and returns a cursor to continue from.
 const kCallsForAPage = 5;
 

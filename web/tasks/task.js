@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The task view: its status, the reason it is waiting, each node's answer, and the result.
 
-import { find, get, path, post, remove, statusOf } from "../api.js";
+import { find, get, Problem, path, post, remove, statusOf } from "../api.js";
 import {
   ago,
   code,
@@ -26,7 +26,7 @@ import {
 import { inviteButtons } from "../nodes/invite.js";
 import { receiptSection } from "../receipts/receipt.js";
 import { pipelineSection } from "../sets/pipeline.js";
-import { dangerButton } from "../ui/dialogs.js";
+import { dangerButton, inform } from "../ui/dialogs.js";
 import { address, goTo, itemLink, programName, viewLink, withCommas } from "../ui/links.js";
 import { readRequest } from "./request.js";
 import { growingLog, resultSections } from "./result.js";
@@ -142,6 +142,21 @@ function failure({ reason, detail, attempts }) {
   );
 }
 
+/** @param {string} target */
+async function retry(target) {
+  try {
+    /** @type {Api.TaskInfo} */
+    const again = await post(`${target}/retry`);
+    goTo("tasks", again.task_id);
+  } catch (error) {
+    if (!(error instanceof Problem && error.errors[0]?.pointer.startsWith("/after/"))) throw error;
+    inform(
+      "The task was not run again",
+      "An earlier stage did not complete, or was deleted. Run the pipeline again from that stage.",
+    );
+  }
+}
+
 /** @param {Api.TaskInfo} task */
 function changes(task) {
   const target = path("tasks", task.task_id);
@@ -153,13 +168,11 @@ function changes(task) {
       act: () => post(`${target}/cancel`),
     });
   }
-  const retry = async () => {
-    /** @type {Api.TaskInfo} */
-    const again = await post(`${target}/retry`);
-    goTo("tasks", again.task_id);
-  };
   return [
-    task.task_type !== "federated_learning" && makeButton("Run it again", retry),
+    task.task_type !== "federated_learning" &&
+      makeButton(task.set_id ? "Run it again outside its set" : "Run it again", () =>
+        retry(target),
+      ),
     !task.set_id &&
       dangerButton("Delete", {
         title: `Delete ${nameOf(task)}`,

@@ -315,7 +315,7 @@ def test_a_set_shows_how_far_it_is_and_what_failed(page, server, names):
     assert "alpha=0.2" not in page.text()
     page.click("Cancel")
     page.confirm("Cancel the set")
-    page.sees("Run the failed tasks again")
+    page.sees("Run the failed and cancelled tasks again")
 
 
 def test_an_address_that_names_nothing_says_so(page):

@@ -168,7 +168,8 @@ def test_all_matching_tasks_are_cancelled_and_deleted_and_no_others(page, server
     ok(client.post(f"tasks/{ended}/cancel"))
     others = [tasks.park(client), tasks.park(server.admin, name="a mistake")]
     page.open(f"tasks?name_contains=mistake&owner={others[0]['owner']}")
-    for verb, outcome in [("Cancel", "Cancelled 230 tasks."), ("Delete", "Deleted 230 tasks.")]:
+    for verb, outcome in [("Cancel", "Cancelled 230 matching tasks."),
+                          ("Delete", "Deleted 230 tasks.")]:
         page.click(f"{verb} all matching")
         page.click(f"{verb} the tasks")
         page.sees(outcome, "dialog")
@@ -184,7 +185,6 @@ def test_selected_dead_letters_are_retried_and_deleted(page, client, node):
         ok(node.result(node.leased(client, name=name), status="trap"))
     page.open("dead")
     for rows, verb, count, outcome in [("first", "Retry", "1 task", "Retried 1 task."),
-                                       ("first", "Cancel", "1 task", "Cancelled 0 tasks.\nfirst: "),
                                        ("all rows", "Delete", "2 tasks", "Deleted 2 tasks.")]:
         page.find(f"//input[@aria-label='Select {rows}']", rows).click()
         page.click(verb)
@@ -193,6 +193,48 @@ def test_selected_dead_letters_are_retried_and_deleted(page, client, node):
         page.click("Done")
     page.sees("No task has failed.")
     assert [task["name"] for task in ok(client.get("tasks"))["items"]] == ["first"]
+
+
+def test_a_selection_counts_only_the_rows_that_it_can_change(page, client):
+    group = ok(client.post("sets", json={"tasks": 1}), 201)["set_id"]
+    member = tasks.park(client, name="mixed", set_id=group)["task_id"]
+    tasks.park(client, name="mixed")
+    page.open("tasks?name_contains=mixed")
+    page.click("Cancel all matching")
+    page.sees("Later stages", "dialog")
+    page.confirm("Close")
+    page.find("//input[@aria-label='Select all rows']", "the box").click()
+    page.find("//button[.='Delete'][@disabled]", "a disabled button")
+    ok(client.post(f"tasks/{member}/cancel"))
+    page.sees("cancelled", "tbody")
+    for verb, warning, skipped in [("Cancel", "Later stages", "cancelled"),
+                                   ("Retry", "outside its set", "pending")]:
+        page.click(verb)
+        for text in [warning, f"This skips 1 task ({skipped}).", f"{verb} 1 task"]:
+            page.sees(text, "dialog")
+        page.confirm("Close")
+    page.click("Delete")
+    page.click("Delete 1 task")
+    page.sees("Deleted 0 tasks.\nmixed #0: ", "dialog")
+
+
+def test_a_program_is_named_after_its_file_and_published_later(page, client, tmp_path):
+    (tmp_path / "greet.wat").write_text(modules.arguments())
+    page.open("programs")
+    page.click("Upload a program")
+    page.fill("Module", tmp_path / "greet.wat")
+    page.confirm("Upload")
+    page.click("greet")
+    page.click("Name or publish it")
+    page.fill("Name", "welcome")
+    page.field("Replace its old name").click()
+    page.confirm("Apply")
+    page.sees("welcome", "h1")
+    problem(client.get("modules/welcome"), 404)
+    page.click("Name or publish it")
+    page.field("Publish it").click()
+    page.confirm("Apply")
+    assert ok(client.get("modules/welcome"))["published"]
 
 
 def test_a_webhook_is_added_and_its_deliveries_are_inspected(enter, start_daemon):

@@ -76,6 +76,21 @@ def test_a_script_is_given_to_its_interpreter(page, client, tmp_path):
     assert "4 bytes" in page.row("fit.py")
 
 
+def test_the_user_chooses_among_several_scripts(page, client, tmp_path):
+    name_module(client, "python", modules.arguments())
+    scripts = [tmp_path / "common.py", tmp_path / "fit.py"]
+    for script in scripts:
+        script.write_text("pass")
+    page.open("submit")
+    page.drop(*scripts)
+    page.sees("Choose one", "select:invalid")
+    page.choose("Script to run", "None")
+    assert page.count("select:invalid") == 0
+    page.choose("Script to run", "fit.py")
+    page.click("Run it")
+    page.sees("fit.py", "h1")
+
+
 def test_a_script_runs_in_cpython(page, client, tmp_path):
     interpreter = python_interpreter().read_bytes()
     ok(client.send("POST", "modules?name=python", "application/wasm", interpreter), 201)
@@ -135,7 +150,7 @@ def test_a_set_is_one_row_and_its_results_are_saved(page, client, tmp_path):
     sweep = new_set(client, "sweep", 60)
     name = "n" * 120
     tasks.completed(client, modules.writing(name), set_id=sweep, limits={"files_bytes": 100},
-                    parameters={"title": 'a,"b"'})
+                    parameters={"title": 'a,"b"', "sum": " =1+1", "low": "-1e-3"})
     tasks.run(client, modules.trapping(), set_id=sweep)
     echo = tasks.upload(client, modules.echo())
     tasks.batch(client, tasks.lines(*[tasks.body(echo, set_id=sweep, input=b64(b"\xff"))] * 58))
@@ -150,12 +165,38 @@ def test_a_set_is_one_row_and_its_results_are_saved(page, client, tmp_path):
         saved = {each.name: archive.extractfile(each).read() for each in archive}
     index = list(csv.DictReader(saved.pop("index.csv").decode().splitlines()))
     assert (len(index), index[0]["title"], index[1]["reason"]) == (60, 'a,"b"', "trap")
+    assert (index[0]["sum"], index[0]["low"]) == ("' =1+1", "-1e-3")
     assert saved == {"0.stdout": b"done", f"0/{name}": b"aaaaa",
                      **{f"{i}.stdout": b"\xff" for i in range(2, 60)}}
 
     page.click("Delete")
     page.confirm("Delete the set")
     page.sees("There are no sets yet")
+
+
+def test_the_overview_says_what_its_figures_cover(page, client):
+    tasks.park(client)
+    page.open("?hours=24")
+    page.sees("These figures cover all owners.")
+    page.sees("The charts have no data before")
+
+
+def test_a_set_says_why_it_waits_and_what_its_buttons_change(page, client):
+    stuck = new_set(client, "stuck", 1)
+    member = tasks.park(client, set_id=stuck)["task_id"]
+    report = tasks.submit(client, after=[stuck])["task_id"]
+    page.open(f"sets/{stuck}")
+    page.sees("Task #0: no node can run it")
+    page.click("Cancel")
+    page.sees("Later stages", "dialog")
+    page.confirm("Cancel the set")
+    page.sees("Run the cancelled tasks again")
+    page.loses("Waiting for")
+    page.open(f"tasks/{member}")
+    page.sees("Run it again outside its set")
+    page.open(f"tasks/{report}")
+    page.click("Run it again")
+    page.sees("An earlier stage did not complete", "dialog")
 
 
 def test_a_pipeline_is_one_graph_from_every_stage_and_can_be_run_again(page, client, node):
