@@ -90,10 +90,10 @@ def test_the_token_goes_to_no_other_server(vcp: Vcp, server: Daemon) -> None:
 
 @pytest.mark.usefixtures("logged_in")
 def test_a_given_token_takes_precedence(vcp: Vcp, server: Daemon) -> None:
-    assert vcp("tokens", "list").returncode == 1
-    assert (
-        vcp("tokens", "list", VCP_SERVER=server.url, VCP_TOKEN=server.admin_token).returncode == 0
-    )
+    for_administrators = ("tokens", "create", "--role", "admin")
+    assert vcp(*for_administrators).returncode == 1
+    done = vcp(*for_administrators, VCP_SERVER=server.url, VCP_TOKEN=server.admin_token)
+    assert done.returncode == 0, done
     found = find_connection(token="vcp_other")
     assert (found.token, found.server.partition("://")[2]) == ("vcp_other", "127.0.0.1:8080")
 
