@@ -214,7 +214,7 @@ def test_a_submitter_makes_no_other_tokens_and_none_for_others_jobs(server, clie
     other = server.submitter(names("owner"))
     fl = {"job_id": job.id, "client_id": "a"}
     invalid(other.post("tokens", json={"role": "fl_client", "fl": fl}), "/fl/job_id")
-    problem(client.post("tokens", json={"role": "reader"}), 403)
+    problem(client.post("tokens", json={"role": "admin"}), 403)
     invalid_within(server.admin.post("tokens", json={"role": "reader", "fl": fl}), "/fl")
 
 
