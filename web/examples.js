@@ -185,7 +185,7 @@ const kTrainedJob =
   kRunningJob + kModel + prepare(kUpdate, "--data-binary @-", kSafetensors) + kUntilRoundTwo;
 
 const kSecureJob =
-  `KEYS=$(mktemp -d example-XXXXXX)
+  `KEYS=$(mktemp -d)
 key() {
   openssl genpkey -algorithm ed25519 -out "$KEYS/$1"
   openssl pkey -in "$KEYS/$1" -pubout -outform DER | tail -c 32 | base64

@@ -13,6 +13,7 @@ from harness import modules, tasks, zk
 from harness.expect import ok, problem, status
 from harness.models import Job, model
 from harness.node import FakeNode
+from harness.programs import Daemon
 from harness.rest import authorized
 from harness.wait import eventually
 
@@ -42,6 +43,15 @@ class Operation:
         body = None if self.method in ("GET", "DELETE") else b"{}"
         headers = {"Content-Type": self.media_types[0]} if body and self.media_types[0] else {}
         return client.request(self.method, path, body=body, headers=headers, **options)
+
+
+@pytest.fixture(scope="module")
+def server(programs, tmp_path_factory):
+    """A vcpd that allows webhooks on loopback."""
+    daemon = Daemon(programs, tmp_path_factory.mktemp("vcpd"),
+                    args=["--webhook-hosts", "127.0.0.1"]).start()
+    yield daemon
+    programs.end(daemon)
 
 
 @pytest.fixture(scope="module")
@@ -78,6 +88,7 @@ def things(server, job):
         "fl/jobs": job.id,
         "nodes": FakeNode(server, "anns-node").node_id,
         "tokens": token["token_id"],
+        "webhooks": ok(ann.post("webhooks", json={"url": server.url}), 201)["webhook_id"],
     }
 
 

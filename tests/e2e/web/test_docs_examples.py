@@ -304,7 +304,11 @@ def test_what_was_on_the_mesh_stays_as_it_was(runs, belongings, before):
 def test_no_example_changes_something_that_it_has_looked_up(runs):
     """An example that reads nothing before it writes knows only the ids of what it has created."""
     for run in runs:
-        reads = [method == "GET" for method, _, _ in run.exchanges]
+        # Only a new job accepts its first model, so reading that job looks nothing up.
+        own_jobs = tuple(target.removesuffix("/model") for method, target, status in run.exchanges
+                         if (method, status) == ("PUT", 201) and target.endswith("/model"))
+        reads = [method == "GET" and not target.startswith(own_jobs)
+                 for method, target, _ in run.exchanges]
         assert reads == sorted(reads), str(run)
 
 
