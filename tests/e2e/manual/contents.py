@@ -12,12 +12,13 @@ QUICK = ["README.md", "SECURITY.md", "examples/README.md",
          *_in("docs/guides", "command-line many-tasks receipts rest verification web-page"),
          *_in("docs/operating", "browsers installing security witnesses"),
          *_in("docs/reference",
-              "errors limits proof-formats python-interpreter receipts rest sandbox"),
-         "docs/reference/round-receipts.md"]
+              """errors limits proof-formats python-interpreter receipts rest round-receipts
+                 sandbox""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
-SLOW = ["clients/python/README.md", "docs/reference/libraries.md", "docs/guides/checking-rounds.md",
-        *_in("docs/guides", "circuits federated-learning flower programs proving python webhooks")]
+SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
+        *_in("docs/guides", """checking-rounds circuits federated-learning flower programs proving
+                               python secure-aggregation webhooks""")]
 
 # test_real_models.py and test_real_packages.py: these need the inference program and the models, or
 # packages from PyPI.
@@ -32,4 +33,5 @@ GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
     aggregation architecture browser circuit-compiler contributing dependencies groth16 http json
-    performance placement python-calls sandbox simulation storage transparency-log verification""")
+    performance placement python-calls sandbox secure-aggregation simulation storage
+    transparency-log verification""")
