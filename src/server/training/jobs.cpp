@@ -8,6 +8,7 @@
 
 #include "commands.hpp"
 #include "editor.hpp"
+#include "records/read_table.hpp"
 #include "training/receipts/kept_round.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -23,16 +24,8 @@ template <class Record>
 Result<std::vector<Record>> read_with_prefix(const store::Backend& backend,
                                              const std::string& prefix,
                                              Result<Record> (*decode)(std::string_view)) {
-  Result<std::vector<Record>> records;
-  const auto visit = [&](std::string_view, std::string_view bytes) {
-    if (Result<Record> record = decode(bytes)) {
-      records->push_back(std::move(*record));
-    } else {
-      records = std::unexpected(record.error());
-    }
-    return records.has_value();
-  };
-  VCP_TRY(backend.scan(Table::meta, prefix, prefix + '\xff', store::Order::ascending, visit));
+  std::vector<Record> records;
+  VCP_TRY(read_table(backend, Table::meta, decode, records, prefix, prefix + '\xff'));
   return records;
 }
 
