@@ -53,7 +53,7 @@ Fields::Fields(Value value, const Fields& outer, std::string_view name,
   }
 }
 
-std::size_t Fields::position(std::string_view name) const {
+[[gnu::flatten]] std::size_t Fields::position(std::string_view name) const {
   return static_cast<std::size_t>(std::ranges::find(members_, name, &Member::name) -
                                   members_.begin());
 }

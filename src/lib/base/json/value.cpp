@@ -39,7 +39,7 @@ std::optional<std::string> Value::as_string() const {
   return text;
 }
 
-std::optional<Value> Value::find(std::string_view name) const {
+[[gnu::flatten]] std::optional<Value> Value::find(std::string_view name) const {
   if (!is(Kind::object)) return std::nullopt;
   for (const Item item : *this) {
     if (item.name == name) return item.value;

@@ -235,6 +235,7 @@ void fill_in_index(Fields& fields, Sources& sources) {
 }
 
 void set_order(Fields& fields, const Sources& sources, Submission& submission) {
+  if (sources.after.empty() && sources.after_failure == model::AfterFailure::cancel) return;
   model::After after{.work = {}, .on_failure = sources.after_failure};
   for (std::size_t i = 0; i < sources.after.size(); ++i) {
     const auto id = model::WorkId::parse(sources.after[i]);
