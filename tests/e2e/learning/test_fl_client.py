@@ -123,6 +123,16 @@ def test_each_round_has_its_settings(create):
     assert isinstance(trained[0]["lr"], float)
 
 
+def test_settings_can_be_numbers_of_numpy(create, np):
+    job = create(rounds=np.int64(2), config={"lr": np.float32(0.5)})
+    assert (job.info()["rounds"], job.info()["config"]) == (2, {"lr": 0.5})
+
+
+def test_a_site_without_samples_is_told_so(create):
+    with pytest.warns(MeshWarning, match="0 samples"), pytest.raises(ApiError, match="num_samples"):
+        create().join(lambda weights: (weights, 0), "a")
+
+
 def test_an_update_from_a_pause_is_sent_afterwards_without_training_again(
         create, background, caplog):
     job = create()

@@ -32,6 +32,12 @@ class Instructions(NamedTuple):
     evaluate: int | None  # the round whose result the client should evaluate
 
 
+class Download(NamedTuple):
+    round: int  # the round that starts from this model
+    file: bytes
+    hash: str
+
+
 class Upload(NamedTuple):
     round: int
     model: str  # the hash of the model that it was trained from
@@ -52,7 +58,7 @@ class Client:
         self._learner = learner
         self._checker = checker
         self._terms = self._request("GET", path).json()
-        self._model = (0, b"")  # the last download, which serves both evaluation and training
+        self._model: Download | None = None  # It serves both evaluation and training.
         self._undelivered: Upload | None = None
         self._last_sent = 0  # the newest round that `_read_job` need not try again
         self._last_evaluated = 0
@@ -111,15 +117,15 @@ class Client:
             self._undelivered = None  # Training needs the memory.
             if (model := self._download(round)) is None:
                 return False
-            self._undelivered = self._train(model, round)
+            self._undelivered = self._train(model)
         if not self._deliver(self._undelivered):
             return False
         self._undelivered, self._last_sent = None, round
         return True
 
-    def _download(self, round: int) -> bytes | None:
+    def _download(self, round: int) -> Download | None:
         """Returns the model that `round` starts from, or None if the job has left it far behind."""
-        if self._model[0] != round:
+        if self._model is None or self._model.round != round:
             try:
                 answer = self._request("GET", f"{self._path}/model", params={"round": round})
             except ApiError as refused:
@@ -127,19 +133,21 @@ class Client:
                     raise
                 logger.warning("round %d is skipped: %s", round, refused)
                 return None
-            self._checker.received(round, digest(answer.content))
-            self._model = (round, answer.content)
-        return self._model[1]
+            self._model = Download(round, answer.content, digest(answer.content))
+            self._checker.received(round, self._model.hash)
+        return self._model
 
-    def _train(self, model: bytes, round: int) -> Upload:
-        update = self._learner.make_update(model, round, self._terms)
+    def _train(self, model: Download) -> Upload:
+        update = self._learner.make_update(model.file, model.round, self._terms)
+        if update.samples == 0:
+            warn("train returned 0 samples, which no round accepts; check this site's data")
         # Metrics get no noise, so in a private job they do not leave the client.
         metrics = {} if self._terms.get("privacy") else update.metrics
         for name in metrics.keys() & RESERVED:
             warn(f"the metric {name!r} is left out, because that name is reserved")
         metadata = {name: repr(value) for name, value in metrics.items() if name not in RESERVED}
         file = tensors.save(update.arrays, update.types, metadata)
-        return Upload(round, digest(model), update.samples, file)
+        return Upload(model.round, model.hash, update.samples, file)
 
     def _deliver(self, upload: Upload) -> bool:
         """Sends an update. Returns False if the job is paused or the round has no place for it."""
@@ -173,7 +181,7 @@ class Client:
         self._last_evaluated = round
         if (model := self._download(round + 1)) is None:
             return
-        if (result := self._learner.make_evaluation(model, round, self._terms)) is None:
+        if (result := self._learner.make_evaluation(model.file, round, self._terms)) is None:
             return
         path = f"{self._path}/rounds/{round}/evaluation"
         report = {"num_samples": result.samples, "metrics": result.metrics}

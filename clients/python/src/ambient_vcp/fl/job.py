@@ -41,7 +41,7 @@ class Job:
         """
         file = _file_of(model)
         terms = {"name": "job", "strategy": {"name": "fedavg"}, "round_timeout_sec": 600, **options}
-        job = cls(mesh, _submit(mesh, {"rounds": rounds, "min_clients": clients, **terms}))
+        job = cls(mesh, _submit(mesh, _plain({"rounds": rounds, "min_clients": clients, **terms})))
         try:
             headers = {"Content-Type": tensors.MEDIA_TYPE}
             mesh.request("PUT", f"{job._path}/model", content=file, headers=headers)
@@ -177,6 +177,15 @@ def _file_of(model: Model) -> bytes:
     if isinstance(model, Weights):
         types |= {name: kind for name, kind in model.types.items() if kind == "BF16"}
     return tensors.save(arrays, types, tensors.describe_order(arrays))
+
+
+def _plain(value: Any) -> Any:
+    """Replaces the numbers and arrays of numpy and PyTorch with values that JSON can hold."""
+    if isinstance(value, Mapping):
+        return {key: _plain(item) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [_plain(item) for item in value]
+    return value.tolist() if hasattr(value, "tolist") else value
 
 
 def _submit(mesh: Mesh, terms: dict[str, Any]) -> str:
