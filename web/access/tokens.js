@@ -13,7 +13,7 @@ const kRolesOfAdmins = {
   join: "join: registers nodes",
   admin: "admin: may do everything",
 };
-/** A large mesh has so many node tokens that they would hide all others. */
+/** Node tokens are left out, because in a large mesh they would hide all others. */
 const kListedRoles = [...Object.keys(kRolesOfAdmins), "fl_client"];
 
 /** @param {Session} session */

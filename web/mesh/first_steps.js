@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a new mesh offers instead of empty charts.
+// The first steps that the overview suggests while a mesh is new.
 
 import { make, makeButton, note } from "../dom.js";
 import { inviteButtons } from "../nodes/invite.js";

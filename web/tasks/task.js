@@ -250,7 +250,9 @@ export function openTask({ id, session, rename }) {
   }
 
   async function refresh() {
-    // An ended task is read once, because its output can have many megabytes.
+    // An ended task is read once, because its output can have many megabytes. After that, a small
+    // request finds out whether it was deleted.
+    if (ended) await get(path("tasks", id, "explain"));
     const task = ended ?? (await readTask(id));
     if (!task) return;
     if (hasEnded(task)) ended = task;

@@ -36,11 +36,12 @@ export function filterForm(place, filters) {
     if (chosen.id) goTo(place.name, chosen.id);
     else location.hash = address(viewOf(place), chosen);
   };
-  const form = make(
-    "form",
-    { class: "filters", role: "search", change: apply, submit: apply },
-    fields,
-  );
+  /** @param {Event} event */
+  const change = (event) => {
+    // Pressing a link also ends the editing. A new list would remove the link before its click.
+    if (!document.querySelector("a:active")) apply(event);
+  };
+  const form = make("form", { class: "filters", role: "search", change, submit: apply }, fields);
   return form;
 }
 

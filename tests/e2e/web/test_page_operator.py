@@ -180,6 +180,24 @@ def test_all_matching_tasks_are_cancelled_and_deleted_and_no_others(page, server
         assert ok(server.admin.get(f"tasks/{task['task_id']}"))["status"] == "pending"
 
 
+def test_a_link_works_while_a_filter_is_being_typed(page, client):
+    task = tasks.park(client, name="wanted")["task_id"]
+    page.open("tasks")
+    page.field("Name").send_keys("want")
+    link = page.find("//a[.='wanted']", "the link")
+    ActionChains(page.driver).click_and_hold(link).pause(0.3).release().perform()
+    page.sees(task)
+
+
+def test_an_open_task_says_when_it_was_deleted_elsewhere(page, client):
+    task = tasks.park(client)["task_id"]
+    ok(client.post(f"tasks/{task}/cancel"))
+    page.open(f"tasks/{task}")
+    page.sees("Why it was cancelled")
+    status(client.delete(f"tasks/{task}"), 204)
+    page.sees("Not found")
+
+
 def test_selected_dead_letters_are_retried_and_deleted(page, client, node):
     for name in ["first", "second"]:
         ok(node.result(node.leased(client, name=name), status="trap"))
