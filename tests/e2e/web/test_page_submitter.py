@@ -6,12 +6,16 @@ import json
 import tarfile
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from harness import modules, tasks, zk
 from harness.expect import b64, ok, status
 from harness.models import Job, model, values
 from harness.tools.browser import Page, start_browser
 from harness.tools.interpreters import python_interpreter
+
+RAW_KEY = Encoding.Raw, PublicFormat.Raw
 
 
 @pytest.fixture(scope="module")
@@ -244,6 +248,17 @@ def test_a_stalled_job_names_the_missing_site_and_goes_on_to_its_model(page, cli
     page.click("Extend")
     page.confirm("Extend the job")
     page.sees("1 of 4")
+
+
+def test_a_secure_job_names_its_missing_sites_and_cannot_be_extended(page, client):
+    keys = {site: b64(Ed25519PrivateKey.generate().public_key().public_bytes(*RAW_KEY))
+            for site in ["north", "south"]}
+    job = Job(client, model(w=[0.0]), max_samples_per_client=10, secure={"clients": keys})
+    page.open(f"learning/{job.id}")
+    page.sees("Secure aggregation\nyes")
+    page.sees("Round 1 has no update from north, south.")
+    page.sees("Stop")
+    assert "Extend" not in page.text()
 
 
 def test_a_circuit_is_registered_and_proofs_are_verified_and_made(page, tmp_path):
