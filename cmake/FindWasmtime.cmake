@@ -8,6 +8,11 @@
 set(_wasmtime_major 48)
 set(_wasmtime_rust 1.95)
 set(_wasmtime_crate "${CMAKE_CURRENT_LIST_DIR}/wasmtime")
+# Rust's name for the system that the programs will run on, if that is not this one.
+set(_wasmtime_target "")
+if(CMAKE_CROSSCOMPILING)
+  set(_wasmtime_target "${CMAKE_SYSTEM_PROCESSOR}-unknown-linux-gnu")
+endif()
 
 # Sets `out` to the version that the headers in `include` state.
 function(_wasmtime_version include out)
@@ -27,7 +32,7 @@ function(_wasmtime_locked_version out)
   set(${out} "${CMAKE_MATCH_1}" PARENT_SCOPE)
 endfunction()
 
-# Sets `out` to the directory that belongs to these sources, this compiler and this machine.
+# Sets `out` to the directory that belongs to these sources, this compiler and the target.
 function(_wasmtime_cache_directory rustc out)
   execute_process(COMMAND "${rustc}" -vV OUTPUT_VARIABLE inputs COMMAND_ERROR_IS_FATAL ANY)
   if(NOT inputs MATCHES "release: ([0-9]+\\.[0-9]+)" OR CMAKE_MATCH_1 VERSION_LESS _wasmtime_rust)
@@ -39,7 +44,7 @@ function(_wasmtime_cache_directory rustc out)
     file(SHA256 "${_wasmtime_crate}/${file}" hash)
     string(APPEND inputs "${hash}")
   endforeach()
-  string(SHA256 key "${inputs}")
+  string(SHA256 key "${inputs}${_wasmtime_target}")
   string(SUBSTRING "${key}" 0 16 key)
   set(base "$ENV{XDG_CACHE_HOME}")
   if(NOT base)
@@ -50,7 +55,7 @@ endfunction()
 
 # Builds into `directory`: beside it first, then renamed, so that it is there whole or not at all. Two
 # builds that start at once wait for one another.
-function(_wasmtime_build cargo directory)
+function(_wasmtime_build cargo rustc directory)
   get_filename_component(parent "${directory}" DIRECTORY)
   file(MAKE_DIRECTORY "${parent}")
   file(LOCK "${directory}.lock" GUARD FUNCTION TIMEOUT 3600)
@@ -60,13 +65,21 @@ function(_wasmtime_build cargo directory)
   message(STATUS "Building Wasmtime into ${directory} (once; it takes minutes)")
   set(work "${directory}.partial")
   file(REMOVE_RECURSE "${work}")
+  set(cross --unset=CARGO_BUILD_TARGET)
+  if(_wasmtime_target)
+    string(MAKE_C_IDENTIFIER "CARGO_TARGET_${_wasmtime_target}_LINKER" linker)
+    string(TOUPPER "${linker}" linker)
+    set(cross "CARGO_BUILD_TARGET=${_wasmtime_target}" "RUSTC=${rustc}"
+              "TARGET_CC=${CMAKE_C_COMPILER}" "${linker}=${CMAKE_C_COMPILER}")
+  endif()
   execute_process(
-    COMMAND "${CMAKE_COMMAND}" -E env --unset=RUSTFLAGS --unset=CARGO_BUILD_TARGET
+    COMMAND "${CMAKE_COMMAND}" -E env --unset=RUSTFLAGS ${cross}
             "VCP_WASMTIME_INCLUDE=${work}/include" "${cargo}" build --release --locked
             --manifest-path "${_wasmtime_crate}/Cargo.toml" --target-dir "${work}/target"
     COMMAND_ERROR_IS_FATAL ANY)
   file(MAKE_DIRECTORY "${work}/lib")
-  file(RENAME "${work}/target/release/libwasmtime.a" "${work}/lib/libwasmtime.a")
+  file(RENAME "${work}/target/${_wasmtime_target}/release/libwasmtime.a"
+       "${work}/lib/libwasmtime.a")
   file(REMOVE_RECURSE "${work}/target")
   file(RENAME "${work}" "${directory}")
 endfunction()
@@ -80,7 +93,7 @@ if(NOT Wasmtime_LIBRARY OR NOT Wasmtime_VERSION MATCHES "^${_wasmtime_major}\\."
   find_program(RUSTC_EXECUTABLE rustc)
   if(CARGO_EXECUTABLE AND RUSTC_EXECUTABLE)
     _wasmtime_cache_directory("${RUSTC_EXECUTABLE}" _wasmtime_directory)
-    _wasmtime_build("${CARGO_EXECUTABLE}" "${_wasmtime_directory}")
+    _wasmtime_build("${CARGO_EXECUTABLE}" "${RUSTC_EXECUTABLE}" "${_wasmtime_directory}")
     set(Wasmtime_INCLUDE_DIR "${_wasmtime_directory}/include")
     set(Wasmtime_LIBRARY "${_wasmtime_directory}/lib/libwasmtime.a")
     _wasmtime_locked_version(Wasmtime_VERSION)
