@@ -7,19 +7,26 @@
 
 namespace vcp::rest {
 
+namespace {
+
+[[gnu::flatten]] std::optional<http::Principal> principal_of(const server::Token& token) {
+  std::optional<http::Principal> who;  // It is filled in place, because every request needs one.
+  const auto role = http::parse_role(token.role);
+  if (!role) return who;
+  who.emplace(*role, token.owner, token.id, token.fl ? token.fl->client : token.node);
+  if (token.fl) who->job = token.fl->job.to_string();
+  return who;
+}
+
+}  // namespace
+
 http::Authenticator Api::authenticator() const {
   return [&coordinator = state_->coordinator()](
              const std::optional<Digest>& secret) -> std::optional<http::Principal> {
     if (!secret) return std::nullopt;
     const auto token = coordinator.views().tokens.authenticate(*secret, coordinator.clock().now());
     if (!token) return std::nullopt;
-    const auto role = http::parse_role(token->role);
-    if (!role) return std::nullopt;
-    return http::Principal{.role = *role,
-                           .owner = token->owner,
-                           .token_id = token->id,
-                           .subject = token->fl ? token->fl->client : token->node,
-                           .job = token->fl ? token->fl->job.to_string() : std::string()};
+    return principal_of(*token);
   };
 }
 

@@ -24,7 +24,7 @@ Response secret_response(std::string body) {
 
 Response no_content() { return {.status = 204, .content_type = {}, .body = {}}; }
 
-Response created_response(Created created, std::string_view location_prefix) {
+[[gnu::flatten]] Response created_response(Created created, std::string_view location_prefix) {
   Response response = json_response(std::move(created.response.body), created.response.status);
   if (!location_prefix.empty()) {
     append(response.headers.emplace_back("Location", std::string()).second, location_prefix,
