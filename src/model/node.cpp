@@ -2,8 +2,23 @@
 #include "vcp/model/node.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 namespace vcp::model {
+namespace {
+
+/// The confirmed results that end the first probation. Each further offence doubles them.
+constexpr std::uint32_t kFirstProbation = 20;
+constexpr std::uint64_t kMaxProbationDoublings = 7;
+
+/// Each offence halves the share of a node on probation, up to this many times.
+constexpr std::uint64_t kMaxShareHalvings = 4;
+
+/// Without credit, a node's share grows from 1 to kEstablishedShare over this many results.
+constexpr std::uint32_t kEstablishedAfter = 30;
+constexpr double kEstablishedShare = 4;
+
+}  // namespace
 
 double SafetyPolicy::latency_bound_ms() const {
   constexpr double kDefaultOfOldRecords = 100;
@@ -24,6 +39,20 @@ std::uint32_t Node::slots_free() const {
 
 bool Node::is_transient() const {
   return std::ranges::count(registration.features, kTransientFeature) > 0;
+}
+
+std::uint32_t Node::probation_left() const {
+  if (offences() == 0) return 0;
+  const std::uint32_t length = kFirstProbation << std::min(offences() - 1, kMaxProbationDoublings);
+  return length - std::min(length, valid_in_a_row);
+}
+
+double Node::share() const {
+  const double standing =
+      1 + (kEstablishedShare - 1) * std::min(valid_in_a_row, kEstablishedAfter) / kEstablishedAfter;
+  const double earned =
+      credit >= 0 ? standing + credit : standing * std::exp2(1.0 * credit / kCreditPerDrop);
+  return is_on_probation() ? earned / (1U << std::min(offences(), kMaxShareHalvings)) : earned;
 }
 
 std::uint64_t Node::memory_with(std::uint64_t memory_mb) const {

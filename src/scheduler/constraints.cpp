@@ -83,6 +83,10 @@ bool accepts_work(const Node& node) {
 
 bool is_unfit(const Node& node, const Task& task) {
   if (avoids_transient_nodes(task) && node.is_transient()) return true;
+  const auto keeps_losing_it = [&node](const Drop& drop) {
+    return drop.node == node.id() && drop.losses >= kMaxTransientLosses;
+  };
+  if (std::ranges::any_of(*task.drops, keeps_losing_it)) return true;
   return task.refusals && std::ranges::count(*task.refusals, node.id(), &Attempt::node) > 0;
 }
 

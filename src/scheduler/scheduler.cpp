@@ -9,6 +9,7 @@
 #include "workflows/placement.hpp"
 #include "workflows/results.hpp"
 #include "workflows/segments.hpp"
+#include "workflows/waits.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -37,28 +38,37 @@ struct Scheduler::Parts {
   Nodes nodes{settings, clock};
   Polls polls{clock, nodes};
   Leases leases{settings, clock, nodes, polls, tasks};
+  ResultFiles files{tasks};
 
   Planner planner{settings, random, nodes};
   Judge judge{settings, clock, nodes};
+  Auditor auditor{settings, random, nodes};
 
-  Candidates candidates{random, queues, nodes, polls};
+  Presence presence{settings, clock, nodes, polls};
+  Draws draws{settings, clock, random, queues, nodes, presence};
+  Credits credits{clock, nodes};
+
+  Candidates candidates{random, queues, nodes, polls, presence, draws};
   Gangs gangs{settings, clock, nodes, polls, tasks, candidates};
-  Backlog backlog{settings, clock, queues, nodes, tasks, gangs};
+  Backlog backlog{settings, clock, queues, nodes, tasks, presence, draws, gangs};
   Refusals refusals{clock, nodes, tasks, backlog};
   Dependencies dependencies{successors, sets, tasks, backlog};
   Stragglers stragglers{clock, nodes, sets, tasks};
-  Lottery lottery{settings, random, nodes, leases, backlog};
+  Lottery lottery{random, nodes, leases, draws, backlog};
 
   // clang-format off
-  Placement placement{clock, queues, nodes, tasks, leases, planner, candidates, gangs, backlog,
+  Placement placement{queues, nodes, tasks, leases, planner, draws, candidates, gangs, backlog,
                       dependencies};
-  Lifecycle lifecycle{settings, clock, random, nodes, tasks, leases, backlog, refusals,
-                      dependencies};
-  // clang-format on
+  Waits waits{clock, queues, nodes, polls, leases, draws, gangs, backlog, dependencies};
+  Lifecycle lifecycle{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
+                      refusals, dependencies};
   Segments segments{sets, tasks, backlog};
-  Results results{nodes, tasks, leases, planner, judge, backlog, refusals, lifecycle, segments};
-  Copies copies{clock,   nodes,      sets,       tasks,   leases,
-                planner, candidates, stragglers, lottery, results};
+  Audits audits{settings, tasks, draws, backlog, auditor};
+  Results results{nodes, tasks, leases, planner, judge, credits, backlog, refusals, files, audits,
+                  lifecycle, segments};
+  Copies copies{clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery,
+                results};
+  // clang-format on
 
   std::vector<TaskEntry*> restored;  ///< Used only until `start`.
 };
@@ -84,6 +94,7 @@ void Scheduler::restore(std::shared_ptr<Task> task) {
   parts_->restored.push_back(&parts_->tasks.restore(std::move(task)));
 }
 
+void Scheduler::restore_offender(const Node& node) { parts_->nodes.remember_offender(node); }
 void Scheduler::restore_failure(const TaskId& id) { parts_->dependencies.restore_failure(id); }
 void Scheduler::restore_epoch(Epoch last) { parts_->leases.continue_after(last); }
 void Scheduler::restore_last_id(const TaskId& last) { parts_->ids.continue_after(last); }
@@ -91,9 +102,11 @@ void Scheduler::restore_last_id(const TaskId& last) { parts_->ids.continue_after
 void Scheduler::start(Time now) {
   Parts& parts = at(now);
   parts.nodes.start();
+  parts.presence.start();
   for (TaskEntry* const entry : std::exchange(parts.restored, {})) {
     const Task& task = *entry->record;
     parts.leases.restore(*entry);
+    parts.files.track(*entry);
     parts.copies.restore(*entry);
     if (Refusals::needs_watching(task)) parts.refusals.watch(task.id);
     if (task.status == TaskStatus::verifying) {
@@ -122,12 +135,7 @@ Result<NodePtr> Scheduler::register_node(Time now, Registration registration, bo
   if (!node && again) return no_such_node(registration.id);
   if (node) {
     // A tab that a task has crashed may register again before its lease expires.
-    if (parts.nodes[*node].is_transient() && !is_leaving) {
-      for (const Epoch epoch : parts.leases.held_by(*node)) {
-        parts.refusals.note_transient_loss(parts.leases.at(epoch).task);
-      }
-    }
-    vacate(*node);
+    vacate(*node, /*may_have_crashed=*/!is_leaving);
     parts.nodes.register_again(*node, std::move(registration));
   } else {
     node = parts.nodes.add(std::move(registration));
@@ -140,8 +148,10 @@ Result<> Scheduler::remove_node(Time now, const NodeId& id) {
   Parts& parts = at(now);
   const std::optional<Handle> node = parts.nodes.find(id);
   if (!node) return no_such_node(id);
-  vacate(*node);
+  vacate(*node, /*may_have_crashed=*/false);
   parts.candidates.remove_node(*node);
+  parts.draws.remove_node(*node);
+  parts.presence.remove_node(*node);
   parts.nodes.remove(*node);
   return {};
 }
@@ -150,16 +160,18 @@ Result<> Scheduler::remove_node(Time now, const NodeId& id) {
 void Scheduler::add_handle(Handle node) {
   parts_->polls.add_node(node);
   parts_->leases.add_node(node);
+  parts_->presence.add_node(node);
+  parts_->draws.add_node(node);
   parts_->candidates.add_node(node);
 }
 
-/// Takes everything from a node that belongs to its current registration, without penalizing it.
-void Scheduler::vacate(Handle node) {
+/// Takes everything from a node that belongs to its current registration.
+void Scheduler::vacate(Handle node, bool may_have_crashed) {
   Parts& parts = *parts_;
   parts.gangs.release_node(node);
   while (!parts.leases.held_by(node).empty()) {
     const Epoch epoch = *parts.leases.held_by(node).begin();
-    parts.lifecycle.revoke(epoch);
+    parts.lifecycle.abandon(epoch, may_have_crashed);
   }
   parts.refusals.forget_node(parts.nodes[node].id());
   parts.polls.reset_node(node);
@@ -280,7 +292,7 @@ std::vector<TaskPtr> Scheduler::continue_runs(Time now) {
 
 /// Decides the tasks whose runs have changed in a way that their last report did not settle.
 void Scheduler::settle() {
-  parts_->results.settle_undecided_gas();
+  parts_->results.settle_without_more_runs();
   parts_->copies.settle();
 }
 
@@ -320,6 +332,9 @@ void Scheduler::advance(Time now) {
   Parts& parts = at(now);
   parts.lifecycle.expire_leases();
   parts.nodes.advance();
+  parts.presence.advance();
+  parts.draws.advance();
+  parts.credits.advance();
   parts.backlog.advance();
   parts.judge.advance();
   while (auto next = parts.refusals.take_unschedulable()) {
@@ -356,7 +371,7 @@ std::optional<Time> Scheduler::next_event() const {
   for (const std::optional<Time>& each :
        {parts.leases.next_event(), parts.nodes.next_event(), parts.polls.next_event(),
         parts.backlog.next_event(parts.polls.any_open()), parts.gangs.next_event(),
-        parts.refusals.next_event(),
+        parts.refusals.next_event(), parts.draws.next_event(),
         parts.polls.any_open() ? parts.stragglers.next_event() : std::nullopt}) {
     first = earlier(first, each);
   }
@@ -368,6 +383,7 @@ Changes Scheduler::take_changes(std::uint64_t commit) {
   Parts& parts = *parts_;
   Changes changes;
   parts.copies.observe();
+  parts.files.prune();
   parts.tasks.publish(changes, commit);
   parts.nodes.publish(changes, commit);  // Appends to the tasks' transitions.
   parts.sets.publish(changes, commit);
@@ -400,6 +416,8 @@ Counts Scheduler::counts() const {
   counts.verifying = parts_->tasks.count(TaskStatus::verifying);
   counts.trust = parts_->judge.counts();
   counts.trust.spot_checks = parts_->planner.spot_checks();
+  counts.trust.redraws = parts_->draws.all_redraws();
+  parts_->audits.add_counts(counts.trust);
   return counts;
 }
 
@@ -409,10 +427,13 @@ std::uint64_t Scheduler::nodes_joined_with(const TokenId& token) const {
 
 std::vector<NodeId> Scheduler::expired_nodes(Time now) const { return parts_->nodes.expired(now); }
 
-WaitStatus Scheduler::wait_status(Time now, const TaskId& id, std::uint64_t eligible,
-                                  std::uint64_t with_room) const {
+WaitStatus Scheduler::wait_status(Time now, const TaskId& id) const {
   const TaskEntry* const entry = parts_->tasks.find_active(id);
-  return entry ? parts_->placement.wait_status(now, *entry, eligible, with_room) : WaitStatus();
+  return entry ? parts_->waits.status_of(now, *entry) : WaitStatus();
+}
+
+std::uint64_t Scheduler::unjudged_bytes(const std::string& owner, const NodeId& except) const {
+  return parts_->files.unjudged_bytes(owner, except);
 }
 
 bool Scheduler::needs_content(const NodeId& node, const Digest& content) const {

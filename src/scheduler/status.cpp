@@ -18,11 +18,12 @@ constexpr std::array<std::string_view, 10> kWaitReasons{
 }  // namespace
 
 Counts::Contribution Counts::of(const Node& node) {
-  return {.status = node.status(),
-          .cores = node.offline ? 0 : node.registration.capabilities.cpu_cores,
-          .health_micros = static_cast<std::uint64_t>(std::llround(node.health_score() * 1e6)),
-          .error_nanos =
-              static_cast<std::uint64_t>(std::llround(error_rate(track_record(node)) * 1e9))};
+  return {
+      .status = node.status(),
+      .cores = node.offline ? 0 : node.registration.capabilities.cpu_cores,
+      .health_micros = static_cast<std::uint64_t>(std::llround(node.health_score() * 1e6)),
+      .error_nanos = static_cast<std::uint64_t>(std::llround(error_rate(track_record(node)) * 1e9)),
+      .on_probation = node.is_on_probation()};
 }
 
 void Counts::add(const Contribution& node) {
@@ -30,6 +31,7 @@ void Counts::add(const Contribution& node) {
   cores += node.cores;
   health_micros += node.health_micros;
   error_nanos += node.error_nanos;
+  if (node.on_probation) ++on_probation;
 }
 
 void Counts::subtract(const Contribution& node) {
@@ -37,6 +39,7 @@ void Counts::subtract(const Contribution& node) {
   cores -= node.cores;
   health_micros -= node.health_micros;
   error_nanos -= node.error_nanos;
+  if (node.on_probation) --on_probation;
 }
 
 std::uint64_t Counts::all_nodes() const {

@@ -101,7 +101,7 @@ TEST(Lease, IsBeingPreparedUntilItsNodeSaysOtherwise) {
   const auto prepared_after_beat = [&](bool preparing) {
     const LeaseRef named{.task = task->id, .epoch = offer.lease.epoch, .preparing = preparing};
     EXPECT_TRUE(mesh.beat("a", {}, {named}).has_value());
-    return mesh.scheduler().wait_status(mesh.now(), task->id, 1, 0).preparing;
+    return mesh.scheduler().wait_status(mesh.now(), task->id).preparing;
   };
   EXPECT_EQ(prepared_after_beat(true), std::vector{offer.lease.epoch});
   EXPECT_TRUE(prepared_after_beat(false).empty());

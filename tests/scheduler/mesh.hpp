@@ -12,10 +12,17 @@
 
 namespace vcp::scheduler {
 
+/// Returns the default settings without audits, which would strike tests at random.
+inline Settings without_audits() {
+  Settings settings;
+  settings.audit_budget = 0;
+  return settings;
+}
+
 /// A core with a hand on its clock. Each call is followed by what a turn of the writer does.
 class Mesh {
  public:
-  explicit Mesh(Settings settings = {}) : scheduler_(settings, random_) {}
+  explicit Mesh(Settings settings = without_audits()) : scheduler_(settings, random_) {}
 
   Scheduler& scheduler() { return scheduler_; }
   [[nodiscard]] Time now() const { return now_; }
@@ -50,6 +57,18 @@ class Mesh {
     EXPECT_TRUE(added.has_value());
     turn();
     return *added;
+  }
+
+  /// Adds a node with an owner and, unless `token` is 0, a join token.
+  NodePtr add_node_of(const std::string& owner, const std::string& id, std::uint8_t token = 0,
+                      std::uint32_t slots = 1) {
+    Registration node;
+    node.id.value = id;
+    node.owner = owner;
+    node.capabilities = {.bandwidth_mbps = 1'000, .cpu_cores = 4, .memory_gb = 256};
+    node.slots = node.threads = slots;
+    if (token != 0) node.joined_with = TokenId{{token}};
+    return add_node(std::move(node));
   }
 
   TaskPtr submit(TaskSpec spec = {}) {
@@ -143,10 +162,16 @@ class Mesh {
     return scheduler_.find_node(NodeId{id});
   }
 
+  [[nodiscard]] const std::vector<Offence>& offences() const { return offences_; }
+  [[nodiscard]] WaitStatus wait_status(const TaskPtr& task) const {
+    return scheduler_.wait_status(now_, task->id);
+  }
+
   void turn() {
     scheduler_.advance(now_);
     scheduler_.place(now_);
     Changes changes = scheduler_.take_changes(++commit_);
+    offences_.insert(offences_.end(), changes.offences.begin(), changes.offences.end());
     for (const auto& change : changes.tasks) tasks_[change.record->id] = change.record;
     for (PollResponse& answer : changes.polls) answers_[answer.poll] = std::move(answer.offers);
   }
@@ -160,6 +185,7 @@ class Mesh {
   std::uint64_t commit_ = 0;
   std::map<PollId, std::vector<Offer>> answers_;
   std::map<TaskId, TaskPtr> tasks_;
+  std::vector<Offence> offences_;
 };
 
 }  // namespace vcp::scheduler

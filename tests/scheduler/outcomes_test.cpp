@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One node reports a false outcome, for every combination of claimed outcome, true outcome, mode
 // and feature. The table is generated from the enums, so a new outcome is covered automatically and
-// a new mode causes a compile error.
+// a new mode causes a compile error. A second table has a node that misbehaves whenever it can.
 #include <array>
 #include <memory>
 #include <string>
@@ -50,6 +50,20 @@ TaskSpec spec_with(const Verification& verification, Feature feature) {
   if (feature == Feature::files || feature == Feature::segments) spec.limits.files_bytes = 100;
   if (feature == Feature::segments) spec.segments = 2;
   return spec;
+}
+
+/// Does what an honest coordinator does with a task in verification.
+void verify(Mesh& mesh, const TaskPtr& task, RunStatus truth) {
+  if (task->recheck) return mesh.run_again(task, truth, "truth");
+  Verdict verdict;
+  if (task->verification().mode != VerificationMode::proof) {
+    verdict.assembled = task->accepted(0)->result;
+  } else if (const Lease& lease = task->accepted_or_open(0)->lease; lease.node.value == "liar") {
+    verdict.refused.push_back(
+        {.epoch = lease.epoch, .reason = RunStatus::proof_invalid, .detail = "It does not hold."});
+  }
+  mesh.scheduler().verified(mesh.now(), task->id, verdict);
+  mesh.turn();
 }
 
 /// A mesh of one liar and honest nodes, whose coordinator runs tasks honestly.
@@ -101,26 +115,11 @@ class Trial {
         static_cast<void>(mesh_.report(offer, lies ? claim_ : truth_, lies ? "lie" : "truth"));
       }
     }
-    while (task()->status == TaskStatus::verifying) verify();
-    mesh_.pass(Duration(3'000));
-  }
-
-  void verify() {
-    if (task()->recheck) {
+    while (task()->status == TaskStatus::verifying) {
       own_runs_ += ranks_to_run(*task()).size();
-      return mesh_.run_again(task_, truth_, "truth");
+      verify(mesh_, task(), truth_);
     }
-    Verdict verdict;
-    if (task()->verification().mode != VerificationMode::proof) {
-      verdict.assembled = task()->accepted(0)->result;
-    } else if (const Lease& lease = task()->accepted_or_open(0)->lease;
-               lease.node.value == "liar") {
-      verdict.refused.push_back({.epoch = lease.epoch,
-                                 .reason = RunStatus::proof_invalid,
-                                 .detail = "It does not hold."});
-    }
-    mesh_.scheduler().verified(mesh_.now(), task_->id, verdict);
-    mesh_.turn();
+    mesh_.pass(Duration(3'000));
   }
 
   Mesh mesh_;
@@ -175,6 +174,106 @@ TEST_P(EveryOutcome, IsCheckedAsTheTaskAsks) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Features, EveryOutcome, testing::ValuesIn(kFeatures));
+
+/// What a faulty node does with every lease, other than to report an outcome.
+enum class Misdeed : std::uint8_t { reports, refuses, reloads, leaves, stalls, vanishes };
+
+/// A mesh of one faulty node that is always first to ask for work, and sound nodes that are busy
+/// for a while.
+class FaultyNode {
+ public:
+  FaultyNode(TaskSpec spec, bool are_tabs) {
+    for (std::size_t i = 0; i < kNodes; ++i) {
+      Registration node;
+      node.id.value = name(i);
+      node.owner = name(i);
+      node.capabilities = {.bandwidth_mbps = 1'000, .cpu_cores = 4, .memory_gb = 16};
+      node.engine = "engine/rules-1";
+      node.features = {protocol::kFeatures.begin(), protocol::kFeatures.end()};
+      if (are_tabs) node.features.emplace_back(kTransientFeature);
+      mesh_.add_node(std::move(node));
+    }
+    spec.max_retries = 0;
+    spec.requirements.max_execution_time_sec = 10;
+    task_ = mesh_.submit(std::move(spec));
+  }
+
+  /// Returns the task as it ends.
+  TaskPtr play(Misdeed misdeed, RunStatus claim) {
+    for (int round = 0; round < kRounds && !is_final(task()->status); ++round) {
+      for (std::size_t i = 0; i < kNodes; ++i) {
+        const bool is_busy = i > 0 && round < kBusyRounds;
+        std::vector<LeaseRef> held;
+        for (const Lease& lease : task()->leases) {
+          if (i == 0 && misdeed == Misdeed::stalls) held.push_back({task_->id, lease.epoch});
+        }
+        EXPECT_TRUE(mesh_.beat(name(i), {}, held).has_value());
+        if (!is_busy) mesh_.wait_for_lease(name(i), 1, Duration(1'000));
+      }
+      for (const Offer& offer : mesh_.take_all()) {
+        if (offer.lease.node.value == name(0)) {
+          misbehave(offer, misdeed, claim);
+        } else {
+          static_cast<void>(mesh_.report(offer, RunStatus::ok, "truth"));
+        }
+      }
+      while (task()->status == TaskStatus::verifying) verify(mesh_, task(), RunStatus::ok);
+      mesh_.pass(
+          Duration(misdeed == Misdeed::stalls || misdeed == Misdeed::vanishes ? 5'000 : 2'500));
+    }
+    return task();
+  }
+
+ private:
+  static constexpr std::size_t kNodes = 8;
+  static constexpr int kBusyRounds = 110;  // More than a task has placements.
+  static constexpr int kRounds = 200;
+
+  static std::string name(std::size_t node) {
+    return node == 0 ? "liar" : "sound" + std::to_string(node);
+  }
+
+  [[nodiscard]] TaskPtr task() const { return mesh_.task(task_); }
+
+  void misbehave(const Offer& offer, Misdeed misdeed, RunStatus claim) {
+    if (misdeed == Misdeed::reports) static_cast<void>(mesh_.report(offer, claim, "lie"));
+    if (misdeed == Misdeed::refuses) mesh_.refuse(offer, "no room");
+    if (misdeed == Misdeed::refuses || misdeed == Misdeed::reloads || misdeed == Misdeed::leaves) {
+      const Registration again = mesh_.node(name(0))->registration;
+      const bool is_leaving = misdeed == Misdeed::leaves;
+      EXPECT_TRUE(
+          mesh_.scheduler().register_node(mesh_.now(), again, true, is_leaving).has_value());
+    }
+  }
+
+  Mesh mesh_;
+  TaskPtr task_;
+};
+
+void expect_completion(const TaskSpec& spec, Misdeed misdeed, RunStatus claim = RunStatus::ok) {
+  for (const bool are_tabs : {false, true}) {
+    SCOPED_TRACE(testing::Message()
+                 << to_string(spec.verification.mode) << ": misdeed " << static_cast<int>(misdeed)
+                 << ", the claim " << to_string(claim) << (are_tabs ? ", in tabs" : ""));
+    const TaskPtr task = FaultyNode(spec, are_tabs).play(misdeed, claim);
+    ASSERT_EQ(task->status, TaskStatus::completed) << task->detail;
+    EXPECT_EQ(task->accepted(0)->result->output.bytes, "truth");
+  }
+}
+
+TEST_P(EveryOutcome, OneFaultyNodeCannotFailAVerifiedTask) {
+  using enum Misdeed;
+  for (const VerificationMode mode : all_of<VerificationMode>()) {
+    if (mode == VerificationMode::proof && GetParam() != Feature::plain) continue;  // not allowed
+    for (const Verification& verification : strict_settings(mode)) {
+      const TaskSpec spec = spec_with(verification, GetParam());
+      for (const RunStatus claim : all_of<RunStatus>()) expect_completion(spec, reports, claim);
+      for (const Misdeed each : {refuses, reloads, leaves, stalls, vanishes}) {
+        expect_completion(spec, each);
+      }
+    }
+  }
+}
 
 TEST(Unverified, TakesEveryOutcomeOnTheNodesWordAndEarnsItNoTrust) {
   for (const RunStatus claim : all_of<RunStatus>()) {

@@ -140,7 +140,7 @@ class After : public Sets {
   static WorkId id(const SetPtr& set) { return {set->id.bytes}; }
 
   [[nodiscard]] WaitStatus wait_status(const TaskPtr& task) {
-    return mesh_.scheduler().wait_status(mesh_.now(), task->id, 1, 1);
+    return mesh_.scheduler().wait_status(mesh_.now(), task->id);
   }
 };
 
@@ -222,8 +222,7 @@ TEST_F(After, ARestartDecidesWhatWasLeftOpen) {
   scheduler.start(mesh_.now());
   scheduler.place(mesh_.now());
   EXPECT_EQ(scheduler.find_task(hopeless->id)->status, TaskStatus::cancelled);
-  EXPECT_EQ(scheduler.wait_status(mesh_.now(), waiting->id, 1, 1).tasks_before,
-            std::vector{active->id});
+  EXPECT_EQ(scheduler.wait_status(mesh_.now(), waiting->id).tasks_before, std::vector{active->id});
 }
 
 }  // namespace

@@ -125,10 +125,10 @@ class World {
     for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {
       const NodeResult* accepted = task.accepted(rank);
       ASSERT_NE(accepted, nullptr);
-      if (asked.mode == VerificationMode::recheck) {
+      if (asked.mode == VerificationMode::recheck || task.rechecked) {
         ASSERT_EQ(accepted->result->output_sha256, sha256("truth")) << "a lie passed a recheck";
       }
-      if (asked.mode != VerificationMode::quorum) continue;
+      if (asked.mode != VerificationMode::quorum || task.rechecked) continue;
       const auto equal = std::ranges::count_if(task.node_results, [&](const NodeResult& answer) {
         return answer.lease.rank == rank && answer.judgement == Judgement::accepted &&
                answer.result->output_sha256 == accepted->result->output_sha256;

@@ -28,8 +28,17 @@ constexpr std::size_t kAll = 100'000;
 /// nobody sees before it is committed, is seen: for so long after the commit.
 constexpr Duration kMayWait{100};
 
-/// And so long while gangs keep nodes for themselves.
+/// And so long while gangs keep nodes for themselves, or a quorum waits for the drawn nodes.
 constexpr Duration kMayWaitForGangs{180'000};
+
+/// A quorum waits for a drawn node only in a mesh with more nodes than this.
+constexpr std::size_t kSmallMesh = 4;
+
+bool may_be_drawn(const Task& task, std::size_t nodes) {
+  const VerificationMode mode = task.spec->verification.mode;
+  return nodes > kSmallMesh &&
+         (mode == VerificationMode::quorum || mode == VerificationMode::automatic);
+}
 
 bool is_gang(const Task& task) { return task.spec->requirements.min_nodes > 1; }
 
@@ -565,6 +574,11 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   const bool failed_it =
       std::ranges::find(task.failures, id, &model::Attempt::node) != task.failures.end();
   const bool verified = task.spec->verification.mode != VerificationMode::none;
+  const auto drop = std::ranges::find(*task.drops, id, &model::Drop::node);
+  if (drop != task.drops->end() && drop->count >= 3) return false;
+  if (compared && node.is_on_probation() && task.node_results.size() >= task.verification().agree) {
+    return false;  // It cannot confirm the quorum.
+  }
   if (failed_it && verified && task.failures.size() > task.spec->max_retries) return false;
   if (schedule_.now() > task.not_before + settings_.prefer_other_node) return true;
   return task.handed_back_by != id && !failed_it;
@@ -593,7 +607,16 @@ bool Promises::waits_needlessly(const Task& task) const {
   if (waits_for_others(task)) return false;
   if (task.status != TaskStatus::pending || backs_off(task)) return false;
   const std::string& owner = task.spec->owner;
-  if (running_.at(owner) >= settings_.owners.at(owner).max_running) return false;
+  // A task that awaits its drawn node keeps its place in the quota.
+  const auto places_kept = std::ranges::count_if(now_.tasks, [&](const auto& entry) {
+    const Task& other = *entry.second;
+    return other.spec->owner == owner && other.status == TaskStatus::pending && other.started > 0 &&
+           other.id != task.id && may_be_drawn(other, now_.nodes.size());
+  });
+  if (running_.at(owner) + static_cast<std::uint64_t>(places_kept) >=
+      settings_.owners.at(owner).max_running) {
+    return false;
+  }
   const auto ready = std::ranges::count_if(
       asking_, [&](const auto& entry) { return entry.second > 0 && could_run(task, entry.first); });
   const model::Verification& asked = task.verification();
@@ -621,9 +644,10 @@ void Promises::check_waiting() {
     const auto since = waits_since_.find(id);
     const Time from = since == waits_since_.end() ? schedule_.steady() : since->second;
     still.emplace(id, from);
-    require(
-        schedule_.steady() - from <= (gangs_wait ? kMayWaitForGangs : slowest_commit_ + kMayWait),
-        *task, " waits beside nodes that are free for it");
+    const bool is_drawn = may_be_drawn(*task, now_.nodes.size());
+    require(schedule_.steady() - from <=
+                (gangs_wait || is_drawn ? kMayWaitForGangs : slowest_commit_ + kMayWait),
+            *task, " waits beside nodes that are free for it");
   }
   waits_since_ = std::move(still);
 }

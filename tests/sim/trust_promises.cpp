@@ -36,6 +36,7 @@ bool is_excusable_overflow(const model::NodeResult& node_result) {
 /// The results for the rank of `accepted`, split into accepted results and others.
 struct Sides {
   std::set<NodeId> for_it;
+  std::size_t on_probation = 0;  ///< How many of `for_it` were.
   std::vector<const model::NodeResult*> against;
 };
 
@@ -45,6 +46,7 @@ Sides sides_of(const model::Task& task, const model::NodeResult& accepted) {
     if (node_result.lease.rank != accepted.lease.rank) continue;
     if (node_result.judgement == model::Judgement::accepted) {
       sides.for_it.insert(node_result.lease.node);
+      if (node_result.on_probation) ++sides.on_probation;
     } else {
       sides.against.push_back(&node_result);
     }
@@ -55,7 +57,7 @@ Sides sides_of(const model::Task& task, const model::NodeResult& accepted) {
 Broken check_quorum(const model::Task& task, const model::NodeResult& accepted) {
   const model::Verification& asked = task.verification();
   const Sides sides = sides_of(task, accepted);
-  const bool enough = sides.for_it.size() >= asked.agree;
+  const bool enough = sides.for_it.size() - sides.on_probation >= asked.agree;
   if (task.rechecked && !is_true(task, accepted)) return "a lie passed the referee";
   if (asked.referee || task.rechecked) {
     if (task.rechecked || (enough && sides.against.empty())) return std::nullopt;
@@ -105,7 +107,8 @@ Broken check_acceptance(const model::Task& task, const model::NodeResult& accept
     return broken;
   if (asked.mode == model::VerificationMode::quorum) return check_quorum(task, accepted);
   if (asked.mode != model::VerificationMode::recheck) return std::nullopt;
-  const bool always = asked.probability == 1 || task.rechecked;
+  const bool always =
+      asked.probability == 1 || task.rechecked || (asked.probability > 0 && accepted.on_probation);
   if ((always || is_excusable_overflow(accepted)) && !is_true(task, accepted)) {
     return "a lie passed the recheck";
   }
@@ -114,7 +117,7 @@ Broken check_acceptance(const model::Task& task, const model::NodeResult& accept
 
 bool is_decided_by_votes(const model::Task& task) {
   const model::Verification& asked = task.verification();
-  return asked.mode == model::VerificationMode::quorum && !asked.referee;
+  return asked.mode == model::VerificationMode::quorum && !asked.referee && !task.referee_called;
 }
 
 bool is_unverified_copy(const model::Task& task, const model::NodeResult& node_result) {

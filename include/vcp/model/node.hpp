@@ -64,12 +64,21 @@ struct Registration {
   std::uint32_t threads = 1;  ///< How many of its leases run concurrently.
   Labels labels;
   SafetyPolicy safety_policy;
-  std::string engine;                       ///< See wasm::Engine::name. Empty if not declared.
-  std::optional<TokenId> joined_with = {};  ///< The join token used at first registration.
-  std::vector<std::string> features = {};   ///< Supported lease features; none in release 0.1.0.
+  std::string engine;                        ///< See wasm::Engine::name. Empty if not declared.
+  std::optional<TokenId> joined_with = {};   ///< The join token used at first registration.
+  std::vector<std::string> features = {};    ///< Supported lease features; none in release 0.1.0.
+  std::optional<TokenId> invited_with = {};  ///< The id of the invitation that it redeemed.
+
+  /// Returns the join token or the invitation that admitted the node, if any.
+  [[nodiscard]] const std::optional<TokenId>& credential() const {
+    return joined_with ? joined_with : invited_with;
+  }
 
   friend bool operator==(const Registration&, const Registration&) = default;
 };
+
+/// The credit that a node loses for each replica that it drops. In debt, this halves its share.
+inline constexpr std::int32_t kCreditPerDrop = 4;
 
 /// The coordinator's record of a node. Published records are immutable; a change creates a new
 /// record.
@@ -94,7 +103,11 @@ struct Node {
   std::uint64_t failed = 0;
   std::uint64_t disputed = 0;
   std::uint64_t doubted = 0;  ///< Contradicted results that a difference in rules may explain.
-  std::uint32_t valid_in_a_row = 0;  ///< Confirmed results since the last contradicted one.
+  std::uint32_t valid_in_a_row = 0;   ///< Confirmed results since the last contradicted one.
+  std::uint64_t shared_offences = 0;  ///< Taken over from nodes with the same credential.
+  Time caught_at = {};                ///< When a result was last contradicted; zero if unknown.
+  /// Raises its share of quorums for recent confirmed work, or lowers it for dropped work.
+  std::int32_t credit = 0;
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
@@ -108,6 +121,16 @@ struct Node {
   /// Returns how many results a check has contradicted, whether or not the node was to blame. This
   /// decides how far its other results are trusted.
   [[nodiscard]] std::uint64_t contradicted() const { return disputed + doubted; }
+
+  [[nodiscard]] std::uint64_t offences() const { return contradicted() + shared_offences; }
+
+  /// Returns how many more confirmed results the node needs before its word counts again.
+  [[nodiscard]] std::uint32_t probation_left() const;
+  [[nodiscard]] bool is_on_probation() const { return probation_left() > 0; }
+
+  /// Returns the node's weight in the draws for quorums, which is 1 for a newcomer. Nothing that
+  /// the node declares enters it.
+  [[nodiscard]] double share() const;
 
   /// Returns the node's peak memory use if it gets another lease of `memory_mb`. Leases that are
   /// waiting for a thread use no memory.

@@ -116,7 +116,9 @@ struct Replication {
 }
 
 [[nodiscard, gnu::always_inline]] inline Replication replication_of(const Task& task) {
-  return replication_of(*task.spec, task.plan ? &*task.plan : nullptr);
+  Replication policy = replication_of(*task.spec, task.plan ? &*task.plan : nullptr);
+  if (task.referee_called && policy.votes()) policy.check = Replication::Check::referee;
+  return policy;
 }
 
 }  // namespace vcp::model

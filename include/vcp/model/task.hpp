@@ -40,6 +40,8 @@ struct Lease {
   bool trusted = false;  ///< In an adaptive quorum: its result may be accepted unconfirmed.
   bool copy = false;     ///< Granted because another run was slow. It never uses up a retry.
   bool spare = false;    ///< A copy that does not count yet as one of the runs that the task needs.
+  /// Probation and audits apply to its result. They do not for leases of releases up to 0.3.0.
+  bool screened = false;
 
   friend bool operator==(const Lease&, const Lease&) = default;
 };
@@ -62,6 +64,25 @@ void describe(Visitor& visit, Is<Attempt> auto& r) {
                     .help = "`ok` if the run succeeded but no other node agreed with its result."});
   visit(r.detail, {.name = "detail"});
 }
+
+/// A node that took the task and let go of it, in ways that use up no retry.
+struct Drop {
+  NodeId node;
+  std::uint32_t count = 0;
+  std::uint32_t losses = 0;  ///< How often of these it was a transient node that could not go on.
+
+  friend bool operator==(const Drop&, const Drop&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Drop> auto& r) {
+  visit(r.node, r.count, r.losses);
+}
+
+/// Says who repeats a task whose refereed quorum has agreed.
+enum class Audit : std::uint8_t { undecided, nobody, coordinator, node };
+
+[[nodiscard]] std::span<const std::string_view> names_of(Audit);
 
 /// A proof as received from a node.
 struct Evidence {
@@ -124,7 +145,9 @@ struct NodeResult {
   Judgement judgement = Judgement::open;
   /// Set if a quorum accepted the result as a vote, and took the task's result from another node.
   bool only_confirms = false;
-  Rules rules = {};  ///< As the node declared them when it reported.
+  Rules rules = {};           ///< As the node declared them when it reported.
+  bool on_probation = false;  ///< The result does not count unless others confirm it.
+  Duration took{0};           ///< From the lease to the report. Not durable.
 
   /// Returns whether the result has been accepted or still can be.
   [[nodiscard]] bool is_viable() const { return judgement <= Judgement::accepted; }
@@ -132,7 +155,7 @@ struct NodeResult {
   friend bool operator==(const NodeResult& a, const NodeResult& b) {
     return a.lease == b.lease && a.outcome == b.outcome && a.detail == b.detail &&
            a.judgement == b.judgement && a.only_confirms == b.only_confirms && a.rules == b.rules &&
-           *a.result == *b.result;
+           a.on_probation == b.on_probation && *a.result == *b.result;
   }
 };
 
@@ -186,11 +209,13 @@ struct Task {
   std::vector<Lease> leases;             ///< Live leases only.
   std::vector<NodeResult> node_results;  ///< Includes rejected results.
   std::vector<Attempt> failures;
-  BoxedOptional<Plan> plan;                     ///< For `automatic`: chosen with the first node.
-  bool recheck = false;                         ///< The coordinator must rerun the task.
-  bool rechecked = false;                       ///< The coordinator's run confirmed the result.
-  bool recounted = false;                       ///< The gas count comes from that run.
-  std::uint8_t transient_losses = 0;            ///< Runs that transient nodes could not finish.
+  BoxedOptional<Plan> plan;           ///< For `automatic`: chosen with the first node.
+  bool recheck = false;               ///< The coordinator must rerun the task.
+  bool rechecked = false;             ///< The coordinator's run confirmed the result.
+  bool recounted = false;             ///< The gas count comes from that run.
+  std::uint8_t transient_losses = 0;  ///< Transient nodes that could not finish it.
+  Audit audit = Audit::undecided;
+  bool referee_called = false;  ///< Its quorum got a referee, because it has nodes on probation.
   std::optional<RunStatus> reason;              ///< Why the task failed.
   std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang's ranks.
   std::string detail;
@@ -205,6 +230,7 @@ struct Task {
   /// Kept until the task ends, so that no node can make the coordinator run a rank twice.
   BoxedDefault<std::vector<CoordinatorRun>> coordinator_runs;
   BoxedDefault<TaskCopies> copies;
+  BoxedDefault<std::vector<Drop>> drops;
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

@@ -45,6 +45,14 @@ struct Transition {
   std::variant<OfTask, OfNode> subject;
 };
 
+/// A result that a check has contradicted. It puts its node on probation.
+struct Offence {
+  NodeId node;
+  TaskId task;
+  bool is_doubt = false;          ///< The rules that the node declares may explain the difference.
+  std::uint64_t shared_with = 0;  ///< Nodes with the same credential that now share the probation.
+};
+
 /// A changed record, and whether it must be written to the store. Changes such as renewals and
 /// telemetry are kept in memory only.
 template <class Ptr>
@@ -64,6 +72,10 @@ struct Changes {
   std::vector<SetId> removed_sets;
   std::vector<Change<NodePtr>> nodes;
   std::vector<NodeId> removed_nodes;
+  /// The last records of the removed nodes that were ever caught. They must be stored, and passed
+  /// to `Scheduler::restore_offender` after a restart.
+  std::vector<NodePtr> removed_offenders;
+  std::vector<Offence> offences;
   std::vector<PollResponse> polls;
   /// The owner and digest of each piece of content that a record has stopped referring to.
   std::vector<std::pair<std::string, Digest>> dropped_contents;

@@ -21,7 +21,8 @@ struct ConstraintCheck {
 /// Returns whether the node's current state allows it to receive new work.
 [[nodiscard]] bool accepts_work(const Node& node);
 
-/// After this many runs that transient nodes could not finish, a task goes only to other nodes.
+/// A task goes only to other nodes once this many transient ones could not finish it. A single
+/// transient node gets the same number of tries.
 inline constexpr std::uint8_t kMaxTransientLosses = 3;
 
 [[nodiscard]] inline bool avoids_transient_nodes(const Task& task) {

@@ -59,4 +59,12 @@ struct Verdict {
 /// Returns the ranks that the coordinator must run itself to verify the task.
 [[nodiscard]] std::vector<std::uint32_t> ranks_to_run(const Task& task);
 
+/// The reason why the coordinator runs a task itself, which decides how hard it tries.
+enum class RerunPurpose : std::uint8_t {
+  audit,    ///< The quorum stands without the run, and a further node can take its place.
+  check,    ///< The task asks for the run.
+  dispute,  ///< Nothing else can settle the quorum.
+};
+[[nodiscard]] RerunPurpose purpose_of_rerun(const Task& task);
+
 }  // namespace vcp::scheduler

@@ -37,6 +37,9 @@ class Scheduler {
   void restore(std::shared_ptr<Set> set);  ///< Must be called before restoring the set's tasks.
   void restore(std::shared_ptr<Task> task);
 
+  /// Remembers a node that was caught and then removed. See Changes::removed_offenders.
+  void restore_offender(const Node& node);
+
   /// Records that a predecessor of a restored task ended without completing.
   void restore_failure(const TaskId& id);
   void restore_epoch(Epoch last);
@@ -169,10 +172,12 @@ class Scheduler {
   /// Returns the offline nodes that have been silent for long enough to be removed.
   [[nodiscard]] std::vector<NodeId> expired_nodes(Time now) const;
 
-  /// Returns why an active task is waiting. `eligible` is the number of nodes that could run it,
-  /// and `with_room` is how many of them have room for it now.
-  [[nodiscard]] WaitStatus wait_status(Time now, const TaskId& id, std::uint64_t eligible,
-                                       std::uint64_t with_room) const;
+  /// Returns why an active task is waiting. This looks at every node.
+  [[nodiscard]] WaitStatus wait_status(Time now, const TaskId& id) const;
+
+  /// Returns the most bytes of content that any one node other than `except` has returned for the
+  /// owner's tasks, in results that have not been judged yet.
+  [[nodiscard]] std::uint64_t unjudged_bytes(const std::string& owner, const NodeId& except) const;
 
   /// Returns whether any of the node's leases needs the content, such as a module or an input.
   [[nodiscard]] bool needs_content(const NodeId& node, const Digest& content) const;
@@ -188,7 +193,7 @@ class Scheduler {
 
   Parts& at(Time now);
   void add_handle(std::uint32_t node);
-  void vacate(std::uint32_t node);
+  void vacate(std::uint32_t node, bool may_have_crashed);
   void settle();
   void cancel_abandoned();
 

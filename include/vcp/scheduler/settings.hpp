@@ -38,8 +38,11 @@ struct Settings {
   Strategy strategy = Strategy::weighted;           ///< Default for tasks that do not specify one.
   Duration gang_patience{2'000};     ///< How long a gang waits before it reserves nodes.
   std::uint32_t trusted_after = 10;  ///< Consecutive confirmed results that adaptive quorums need.
-  double recheck_cost = 1;  ///< For `automatic`: the cost of a recheck, relative to a node's run.
-  double coalition = 0.01;  ///< For `automatic`: the fraction of nodes assumed to collude.
+  double recheck_cost = 1;    ///< For `automatic`: the cost of a recheck, relative to a node's run.
+  double coalition = 0.01;    ///< For `automatic`: the fraction of nodes assumed to collude.
+  double audit_budget = 0.1;  ///< The share of agreeing refereed quorums that may be audited.
+  std::uint32_t coordinator_threads = 2;  ///< How many tasks the coordinator can run at once.
+  Duration min_draw_wait{1'000};          ///< A drawn node is awaited for at least this long.
   OwnerPolicy any_owner;
   std::map<std::string, OwnerPolicy> owners;  ///< Per-owner overrides of `any_owner`.
 

@@ -24,6 +24,9 @@ bool has_tried(const Sibling& sibling, const NodeId& node) {
 }  // namespace
 
 std::optional<Handle> Lottery::draw(const Sibling& sibling, std::size_t needed) {
+  if (const Quorums* const quorums = sibling.entry.ticket.task_class.quorums.get()) {
+    if (draws_.governs(sibling.entry)) return draw_by_share(sibling, quorums->pool, needed);
+  }
   const Handle limit = nodes_.handle_limit();
   std::vector<Handle> found;
   for (std::size_t i = 0; i < kLotterySamples && limit > kLotterySamples; ++i) {
@@ -40,14 +43,27 @@ std::optional<Handle> Lottery::draw(const Sibling& sibling, std::size_t needed) 
   return found[random_.below(found.size())];
 }
 
+std::optional<Handle> Lottery::draw_by_share(const Sibling& sibling, const DrawPool& pool,
+                                             std::size_t needed) {
+  std::vector<Handle> found;
+  const auto is_new = [&](Handle node) {
+    return std::ranges::count(found, node) == 0 && is_eligible(sibling, node);
+  };
+  while (found.size() < needed) {
+    const std::optional<Handle> node = pool.draw(random_, pool.members(), is_new);
+    if (!node) return std::nullopt;
+    found.push_back(*node);
+  }
+  return found.front();
+}
+
 bool Lottery::is_eligible(const Sibling& sibling, Handle node) const {
   if (!nodes_.is_in_use(node)) return false;
   const Node& record = nodes_[node];
   const Task& task = *sibling.entry.record;
-  const bool is_suspect =
-      record.contradicted() > 0 && record.valid_in_a_row < settings_.trusted_after;
-  return accepts_work(record) && !record.safe_mode && !is_suspect && !is_unfit(record, task) &&
-         has_memory(record, *task.spec) && meets(record, task.spec->requirements.constraints) &&
+  return accepts_work(record) && !record.safe_mode && !record.is_on_probation() &&
+         !is_unfit(record, task) && has_memory(record, *task.spec) &&
+         meets(record, task.spec->requirements.constraints) &&
          !sibling.group.pace.is_slow(record.id()) && !has_tried(sibling, record.id()) &&
          !is_busy_with_copy(node) &&
          !std::ranges::binary_search(backlog_.barred_owners(task), record.registration.owner);

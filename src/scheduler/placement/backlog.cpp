@@ -7,57 +7,96 @@
 #include "replication/quorum.hpp"
 
 namespace vcp::scheduler {
+namespace {
+
+/// A verified task avoids a node that has dropped it this often, for as long as it has other nodes.
+constexpr std::uint32_t kMaxDropsPerNode = 3;
+
+/// How often it checks that it still has them.
+constexpr Duration kOtherNodesCheckInterval{10'000};
+
+}  // namespace
 
 void Backlog::enqueue(TaskEntry& entry) {
   const Task& task = *entry.record;
-  if (entry.queue || task.status == TaskStatus::verifying || !next_rank_to_run(task)) return;
-  QueueKey key{.owner = &entry.ticket.owner,
-               .task_class = &entry.ticket.task_class,
-               .inverse_priority = inverse_priority(*task.spec),
-               .width = nodes_needed(task),
-               .continuing = task.status == TaskStatus::running,
-               .excluded = barred_nodes(task),
-               .excluded_owners = barred_owners(task),
-               .excludes_transient = avoids_transient_nodes(task)};
-  avoid_tried_nodes(entry, key.excluded);
+  if (entry.queue) return;
+  if (task.status == TaskStatus::verifying || !next_rank_to_run(task)) {
+    return draws_.leave_line(entry);
+  }
+  QueueKey key = strict_key_for(entry);
+  const std::optional<Time> avoids_until = avoid_tried_nodes(entry, key);
+  if (draws_.stays_in_line(entry, key)) return;
+  if (avoids_until) avoidances_.set(*avoids_until, task.id);
   if (key.width > 1) gangs_.wait(task.id);
   entry.queue = queues_.add(task.id, key);
 }
 
-std::vector<std::string> Backlog::barred_owners(const Task& task) const {
-  std::vector<std::string> owners;
-  if (!replication_of(task).distinct_owners) return owners;
-  const auto bar = [&](const NodeId& id) {
-    if (const Node* const node = nodes_.find_record(id)) owners.push_back(node->registration.owner);
-  };
-  for (const NodeResult& node_result : task.node_results) bar(node_result.lease.node);
-  for (const Lease& lease : task.leases) bar(lease.node);
-  sort_unique(owners);
-  return owners;
+QueueKey Backlog::key_for(const TaskEntry& entry) const {
+  if (entry.queue) return static_cast<const QueueKey&>(*entry.queue);
+  QueueKey key = strict_key_for(entry);
+  static_cast<void>(avoid_tried_nodes(entry, key));
+  return key;
 }
 
-/// Excludes, for a short while, the nodes that failed the task or handed it back.
-void Backlog::avoid_tried_nodes(const TaskEntry& entry, std::vector<NodeId>& excluded) {
+/// Returns the key that excludes only the nodes that must not get the task in any case.
+QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
   const Task& task = *entry.record;
-  const Time until = entry.not_before + settings_.prefer_other_node;
-  if (until <= clock_.now() || (task.failures.empty() && !task.handed_back_by)) return;
-  for (const Attempt& attempt : task.failures) excluded.push_back(attempt.node);
-  if (task.handed_back_by) excluded.push_back(*task.handed_back_by);
-  sort_unique(excluded);
-  avoidances_.set(until, task.id);
+  return {.owner = &entry.ticket.owner,
+          .task_class = &entry.ticket.task_class,
+          .inverse_priority = inverse_priority(*task.spec),
+          .width = nodes_needed(task),
+          .continuing = task.status == TaskStatus::running,
+          .excluded = barred_nodes(task),
+          .excluded_owners = barred_owners(task),
+          .excludes_transient = avoids_transient_nodes(task),
+          .excludes_probation = seeks_confirmation(task)};
+}
+
+std::vector<std::string> Backlog::barred_owners(const Task& task) const {
+  if (!replication_of(task).distinct_owners) return {};
+  return nodes_.owners_involved(task);
+}
+
+/// Excludes, for a while, the nodes that failed the task or handed it back. Returns until when.
+std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const {
+  const Task& task = *entry.record;
+  std::optional<Time> until;
+  if (!task.drops->empty() && replication_of(task).is_verified()) {
+    QueueKey without = key;
+    for (const Drop& drop : *task.drops) {
+      if (drop.count >= kMaxDropsPerNode) without.excluded.push_back(drop.node);
+    }
+    sort_unique(without.excluded);
+    if (without != key && has_nodes_for(task, without, /*only_present=*/false)) {
+      key = std::move(without);
+      until = clock_.now() + kOtherNodesCheckInterval;
+    }
+  }
+  const Time preference_end = entry.not_before + settings_.prefer_other_node;
+  if (preference_end <= clock_.now() || (task.failures.empty() && !task.handed_back_by)) {
+    return until;
+  }
+  for (const Attempt& attempt : task.failures) key.excluded.push_back(attempt.node);
+  if (task.handed_back_by) key.excluded.push_back(*task.handed_back_by);
+  sort_unique(key.excluded);
+  return preference_end;
 }
 
 void Backlog::dequeue(TaskEntry& entry) {
   const TaskId& id = entry.record->id;
   if (entry.queue) queues_.remove(id, std::exchange(entry.queue, nullptr));
+  draws_.leave_line(entry);
   back_offs_.drop(id);
   avoidances_.drop(id);
   gangs_.forget(entry);
 }
 
 void Backlog::update_queue(TaskEntry& entry) {
-  if (entry.queue == nullptr) return;
-  dequeue(entry);
+  if (entry.queue != nullptr || draws_.awaited_node(entry)) requeue(entry);
+}
+
+void Backlog::requeue(TaskEntry& entry) {
+  if (!draws_.awaited_node(entry)) dequeue(entry);
   enqueue(entry);
 }
 
@@ -78,15 +117,17 @@ void Backlog::restore(TaskEntry& entry) {
   enqueue(entry);
 }
 
-bool Backlog::has_other_nodes(const Task& task) const {
-  const std::vector<NodeId> barred = barred_nodes(task);
-  const std::vector<std::string> owners = barred_owners(task);
+bool Backlog::has_other_nodes(const TaskEntry& entry) const {
+  const QueueKey key = strict_key_for(entry);
+  return has_nodes_for(*entry.record, key, /*only_present=*/key.excludes_probation);
+}
+
+bool Backlog::has_nodes_for(const Task& task, const QueueKey& key, bool only_present) const {
   const auto is_other = [&](const Node& node) {
-    return !node.offline && !node.draining && !is_unfit(node, task) &&
-           !std::ranges::binary_search(barred, node.id()) &&
-           !std::ranges::binary_search(owners, node.registration.owner);
+    return !node.offline && !node.draining && !key.excludes(node) &&
+           (!only_present || presence_.is_present(nodes_.find(node.id()).value()));
   };
-  return nodes_.count_eligible(*task.spec, is_other) >= nodes_needed(task);
+  return nodes_.has_eligible(*task.spec, key.width, is_other);
 }
 
 void Backlog::advance() {

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "clock.hpp"
+#include "draws/draws.hpp"
+#include "draws/presence.hpp"
 #include "gangs.hpp"
 #include "queues/queues.hpp"
 #include "records/nodes.hpp"
@@ -19,22 +21,31 @@ namespace vcp::scheduler {
 class Backlog {
  public:
   Backlog(const Settings& settings, const StepClock& clock, Queues& queues, const Nodes& nodes,
-          Tasks& tasks, Gangs& gangs)
+          Tasks& tasks, const Presence& presence, Draws& draws, Gangs& gangs)
       : settings_(settings),
         clock_(clock),
         queues_(queues),
         nodes_(nodes),
         tasks_(tasks),
+        presence_(presence),
+        draws_(draws),
         gangs_(gangs) {}
 
-  /// Queues the task if it needs more runs and is not queued already.
+  /// Queues the task if it needs more runs and is neither queued nor waiting in a line.
   void enqueue(TaskEntry& entry);
 
-  /// Removes the task from its queue, and cancels its back-off and its reservation.
+  /// Removes the task from its queue or line, and cancels its back-off and its reservation.
   void dequeue(TaskEntry& entry);
 
   /// Moves a queued task to the right queue after its excluded nodes have changed.
   void update_queue(TaskEntry& entry);
+
+  /// Queues the task afresh after one of its runs has ended. A node that was drawn for it stays
+  /// drawn, so that no node can force a new draw by answering.
+  void requeue(TaskEntry& entry);
+
+  /// Returns the key of the queue that the task belongs in now.
+  [[nodiscard]] QueueKey key_for(const TaskEntry& entry) const;
 
   /// Dequeues the task, and queues it again at `until` on the monotonic clock.
   void back_off(TaskEntry& entry, Time until);
@@ -47,8 +58,10 @@ class Backlog {
     return back_offs_.of(id);
   }
 
-  /// Returns whether enough eligible nodes that are not barred from the task are online.
-  [[nodiscard]] bool has_other_nodes(const Task& task) const;
+  /// Returns whether enough eligible nodes that are not barred from the task are online. A task
+  /// that only needs its quorum confirmed can do without them, so it counts only those that are
+  /// present.
+  [[nodiscard]] bool has_other_nodes(const TaskEntry& entry) const;
 
   /// Returns the owners whose nodes must not get the task, sorted. With `distinct_owners`, these
   /// are all owners that are already involved.
@@ -60,13 +73,17 @@ class Backlog {
   [[nodiscard]] std::optional<Time> next_event(bool is_polling) const;
 
  private:
-  void avoid_tried_nodes(const TaskEntry& entry, std::vector<NodeId>& excluded);
+  [[nodiscard]] std::optional<Time> avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const;
+  [[nodiscard]] QueueKey strict_key_for(const TaskEntry& entry) const;
+  [[nodiscard]] bool has_nodes_for(const Task& task, const QueueKey& key, bool only_present) const;
 
   const Settings& settings_;
   const StepClock& clock_;
   Queues& queues_;
   const Nodes& nodes_;
   Tasks& tasks_;
+  const Presence& presence_;
+  Draws& draws_;
   Gangs& gangs_;
   KeyedTimers<TaskId> back_offs_;
   KeyedTimers<TaskId> avoidances_;  // When a task stops avoiding the nodes that it has tried.

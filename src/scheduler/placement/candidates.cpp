@@ -10,12 +10,8 @@
 namespace vcp::scheduler {
 namespace {
 
-/// How many nodes are sampled in the search for one that is unrelated to a task's other nodes.
+/// How many nodes are examined in the search for one that is unrelated to a task's other nodes.
 constexpr std::size_t kMaxSamples = 32;
-
-/// Flags for what a candidate has in common with the nodes already involved in a task.
-constexpr int kSameRegion = 1;
-constexpr int kSameOwner = 2;
 
 }  // namespace
 
@@ -47,6 +43,7 @@ void Candidates::refresh() {
 
 void Candidates::refresh(Handle node) {
   const bool ready = polls_.wants_lease(node) && has_free_slot(node);
+  for (TaskClass* const each : queues_.with_quorums()) refresh_pool(node, *each, ready);
   if (!ready && !by_node_[node].ready) return;
   for (TaskClass* const each : queues_.indexed()) {
     if (ready && has_memory_for(node, *each)) {
@@ -58,10 +55,17 @@ void Candidates::refresh(Handle node) {
   by_node_[node].ready = ready;
 }
 
+void Candidates::refresh_pool(Handle node, TaskClass& task_class, bool ready) {
+  presence_.update(node, ready);
+  draws_.update(node, task_class, ready && has_memory_for(node, task_class));
+}
+
 void Candidates::index_new_classes() {
   while (TaskClass* const fresh = queues_.take_unindexed()) {
     for (Handle node = 0; node < by_node_.size(); ++node) {
       if (by_node_[node].ready && has_memory_for(node, *fresh)) nodes_.put_into(fresh->ready, node);
+      if (fresh->quorums && nodes_.is_in_use(node))
+        refresh_pool(node, *fresh, by_node_[node].ready);
     }
   }
 }
@@ -78,14 +82,11 @@ void Candidates::set_aside_excluded(const Queue& queue) {
   for (const NodeId& id : queue.excluded) {
     if (const auto node = nodes_.find(id)) set_aside(ready, *node);
   }
-  if (queue.excluded_owners.empty() && !queue.excludes_transient) return;
+  if (queue.excluded_owners.empty() && !queue.excludes_transient && !queue.excludes_probation)
+    return;
   const std::vector<Handle> all = ready.all();
   for (const Handle node : all) {
-    const std::string& owner = nodes_[node].registration.owner;
-    if (std::ranges::binary_search(queue.excluded_owners, owner) ||
-        (queue.excludes_transient && nodes_[node].is_transient())) {
-      set_aside(ready, node);
-    }
+    if (queue.excludes(nodes_[node])) set_aside(ready, node);
   }
 }
 
@@ -96,9 +97,21 @@ bool Candidates::may_have_nodes_for(const Queue& queue) const {
   return queue.task_class->ready.size() + between_polls >= queue.width;
 }
 
-std::vector<Handle> Candidates::pick(const Task& task, const Queue& queue) {
+std::vector<Handle> Candidates::pick(const TaskEntry& entry) {
+  const Task& task = *entry.record;
+  const Queue& queue = *entry.queue;
   ReadyNodes& ready = queue.task_class->ready;
   set_aside_excluded(queue);
+  if (draws_.governs(entry)) {
+    std::vector<Handle> drawn;
+    if (queue.width > 1) {
+      drawn = available_of_drawn(entry, {});
+    } else if (const std::optional<Handle> first = draws_.choose_first(*queue.task_class)) {
+      drawn.push_back(*first);
+    }
+    if (drawn.size() < queue.width) drawn.clear();
+    return drawn;
+  }
   std::vector<Handle> more;
   if (queue.width > 1 && ready.size() < queue.width) more = recent_pollers_for(queue);
   std::vector<Handle> chosen;
@@ -118,7 +131,7 @@ std::vector<Handle> Candidates::pick(const Task& task, const Queue& queue) {
 
 bool Candidates::is_idle_for(Handle node, const TaskClass& task_class) const {
   return polls_.wants_lease(node) && nodes_[node].leases < nodes_[node].registration.threads &&
-         has_free_slot(node) && has_memory_for(node, task_class);
+         has_room_for(node, task_class);
 }
 
 /// Returns the nodes that could run a queue's tasks and are between two polls. Using them means
@@ -127,14 +140,23 @@ std::vector<Handle> Candidates::recent_pollers_for(const Queue& queue) {
   polls_.prune_recent_pollers();
   std::vector<Handle> suitable;
   for (const Handle node : polls_.recent_pollers()) {
-    if (queue.excludes_transient && nodes_[node].is_transient()) continue;
-    if (has_free_slot(node) && has_memory_for(node, *queue.task_class) &&
-        meets(nodes_[node], queue.task_class->ready.constraints()) &&
-        !std::ranges::binary_search(queue.excluded, nodes_[node].id())) {
+    if (has_room_for(node, *queue.task_class) && !queue.excludes(nodes_[node]) &&
+        meets(nodes_[node], queue.task_class->ready.constraints())) {
       suitable.push_back(node);
     }
   }
   return suitable;
+}
+
+/// Returns the nodes that were drawn for a gang, are not `reserved` yet, and could start it now.
+std::vector<Handle> Candidates::available_of_drawn(const TaskEntry& gang,
+                                                   const std::vector<Handle>& reserved) {
+  std::vector<Handle> nodes = draws_.draw_gang(gang, reserved);
+  std::erase_if(nodes, [&](Handle node) {
+    return std::ranges::find(reserved, node) != reserved.end() || !polls_.is_polling(node) ||
+           !has_room_for(node, gang.ticket.task_class) || gang.queue->excludes(nodes_[node]);
+  });
+  return nodes;
 }
 
 Handle Candidates::choose(const Task& task, ReadyNodes& ready) {
@@ -142,58 +164,43 @@ Handle Candidates::choose(const Task& task, ReadyNodes& ready) {
   return ready.choose(random_, nodes_.regions());
 }
 
-/// Picks a random node, preferring first an owner and then a region not yet involved in the task.
+/// Picks a random node, if possible of an owner that is not yet involved in the task.
 Handle Candidates::choose_unrelated(const Task& task, const std::vector<Handle>& all) {
-  std::vector<const Registration*> involved;
-  const auto involve = [&](const NodeId& id) {
-    if (const Node* const node = nodes_.find_record(id)) involved.push_back(&node->registration);
-  };
-  for (const Lease& lease : task.leases) involve(lease.node);
-  for (const NodeResult& node_result : task.node_results) involve(node_result.lease.node);
-  const auto overlap = [&](Handle node) {
-    const Registration& candidate = nodes_[node].registration;
-    int shared = 0;
-    for (const Registration* other : involved) {
-      if (other->owner == candidate.owner) shared |= kSameOwner;
-      if (other->region == candidate.region) shared |= kSameRegion;
-    }
-    return shared;
-  };
+  const std::vector<std::string> involved = nodes_.owners_involved(task);
   const std::size_t start = random_.below(all.size());
-  Handle best = all[start];
-  int least = overlap(best);
-  const auto consider = [&](Handle candidate) {
-    const int shared = overlap(candidate);
-    if (shared >= least) return;
-    best = candidate;
-    least = shared;
-  };
-  // Sample a few nodes. Scan all if there are only a few, or if no sample had an uninvolved owner.
-  for (std::size_t i = 0; least > 0 && i < kMaxSamples && all.size() > kMaxSamples; ++i) {
-    consider(all[random_.below(all.size())]);
+  for (std::size_t i = 0; i < std::min(all.size(), kMaxSamples); ++i) {
+    const Handle node = all[(start + i) % all.size()];
+    if (!std::ranges::binary_search(involved, nodes_[node].registration.owner)) return node;
   }
-  const bool look_at_all = all.size() <= kMaxSamples || least >= kSameOwner;
-  for (std::size_t i = 1; look_at_all && least > 0 && i < all.size(); ++i) {
-    consider(all[(start + i) % all.size()]);
-  }
-  return best;
+  return all[start];
 }
 
 // --- Reserving nodes
 
-void Candidates::reserve(const Task& gang, const Queue& queue, std::vector<Handle>& reserved) {
+void Candidates::reserve(const TaskEntry& gang, std::vector<Handle>& reserved) {
+  const Queue& queue = *gang.queue;
   ReadyNodes& ready = queue.task_class->ready;
   if (ready.size() == 0 && polls_.recent_pollers().empty()) return;
-  for (const Handle node : reserved) set_aside(ready, node);
-  set_aside_excluded(queue);
   const auto keep = [&](Handle node) {
     ++by_node_[node].reserved_slots;
     by_node_[node].reserved_mb += queue.task_class->memory_mb;
     nodes_.mark_stale(node);
     reserved.push_back(node);
   };
+  if (draws_.governs(gang)) {
+    for (const Handle node : available_of_drawn(gang, reserved)) {
+      if (reserved.size() < queue.width) keep(node);
+    }
+    // The order in which the nodes became free must not decide which of them share a rank.
+    for (std::size_t i = reserved.size(); reserved.size() == queue.width && i > 1; --i) {
+      std::swap(reserved[i - 1], reserved[random_.below(i)]);
+    }
+    return;
+  }
+  for (const Handle node : reserved) set_aside(ready, node);
+  set_aside_excluded(queue);
   while (reserved.size() < queue.width && ready.size() > 0) {
-    keep(choose(gang, ready));
+    keep(choose(*gang.record, ready));
     ready.erase(reserved.back());
   }
   if (reserved.size() == queue.width) return;

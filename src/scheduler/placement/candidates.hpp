@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "draws/draws.hpp"
+#include "draws/presence.hpp"
 #include "queues/queues.hpp"
 #include "records/nodes.hpp"
 #include "records/polls.hpp"
@@ -15,8 +17,14 @@ namespace vcp::scheduler {
 /// ready if it is polling and has room beyond what gangs have reserved on it.
 class Candidates {
  public:
-  Candidates(Random& random, Queues& queues, Nodes& nodes, Polls& polls)
-      : random_(random), queues_(queues), nodes_(nodes), polls_(polls) {}
+  Candidates(Random& random, Queues& queues, Nodes& nodes, Polls& polls, Presence& presence,
+             Draws& draws)
+      : random_(random),
+        queues_(queues),
+        nodes_(nodes),
+        polls_(polls),
+        presence_(presence),
+        draws_(draws) {}
 
   /// Makes room for a new node's handle.
   void add_node(Handle node);
@@ -33,15 +41,15 @@ class Candidates {
   /// Returns whether there may be enough nodes for a task of the queue. This is a quick estimate.
   [[nodiscard]] bool may_have_nodes_for(const Queue& queue) const;
 
-  /// Picks as many nodes as the queue's first task needs, or none. Call `refresh` afterwards.
-  [[nodiscard]] std::vector<Handle> pick(const Task& task, const Queue& queue);
+  /// Picks as many nodes as a queued task needs, or none. Call `refresh` afterwards.
+  [[nodiscard]] std::vector<Handle> pick(const TaskEntry& entry);
 
   /// Returns whether the node asks for work, and could start a task of the class without delay.
   [[nodiscard]] bool is_idle_for(Handle node, const TaskClass& task_class) const;
 
   /// Adds nodes to `reserved` until the gang has enough or none are left, and sets aside one slot
   /// and the gang's memory on each. Call `refresh` afterwards.
-  void reserve(const Task& gang, const Queue& queue, std::vector<Handle>& reserved);
+  void reserve(const TaskEntry& gang, std::vector<Handle>& reserved);
   void release(Handle node, std::uint64_t memory_mb);
 
   /// Withholds the nodes of a complete reservation from all other tasks if `step` is 1, so that
@@ -58,7 +66,13 @@ class Candidates {
 
   [[nodiscard]] bool has_free_slot(Handle node) const;
   [[nodiscard]] bool has_memory_for(Handle node, const TaskClass& task_class) const;
+  [[nodiscard]] bool has_room_for(Handle node, const TaskClass& task_class) const {
+    return has_free_slot(node) && has_memory_for(node, task_class);
+  }
   void refresh(Handle node);
+  void refresh_pool(Handle node, TaskClass& task_class, bool ready);
+  [[nodiscard]] std::vector<Handle> available_of_drawn(const TaskEntry& gang,
+                                                       const std::vector<Handle>& reserved);
   void set_aside(ReadyNodes& ready, Handle node);
   void set_aside_excluded(const Queue& queue);
   [[nodiscard]] std::vector<Handle> recent_pollers_for(const Queue& queue);
@@ -69,6 +83,8 @@ class Candidates {
   Queues& queues_;
   Nodes& nodes_;
   Polls& polls_;
+  Presence& presence_;
+  Draws& draws_;
   std::vector<Availability> by_node_;  // Indexed by handle.
 };
 

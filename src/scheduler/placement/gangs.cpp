@@ -91,7 +91,7 @@ const Reservation* Gangs::find(const TaskEntry& entry) const {
 bool Gangs::may_reserve(const TaskEntry& gang) const {
   VCP_CHECK(gang.queue != nullptr);  // A task that leaves its queue is forgotten here as well.
   return gang.queue->listed &&
-         nodes_.count_eligible(*gang.record->spec, accepts_work) >= gang.queue->width;
+         nodes_.has_eligible(*gang.record->spec, gang.queue->width, accepts_work);
 }
 
 bool Gangs::can_start(const Reservation& reservation) const {
@@ -106,7 +106,7 @@ bool Gangs::can_start(const Reservation& reservation) const {
 void Gangs::fill(Reservation& reservation) {
   if (reservation.complete_since) return;
   const TaskEntry& gang = *reservation.gang;
-  candidates_.reserve(*gang.record, *gang.queue, reservation.nodes);
+  candidates_.reserve(gang, reservation.nodes);
   if (reservation.nodes.size() < gang.queue->width) return;
   reservation.complete_since = clock_.now();
   candidates_.withhold(reservation.nodes, 1);

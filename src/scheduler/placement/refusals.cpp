@@ -22,7 +22,7 @@ bool refuses(const Task& task, const NodeId& node) {
 
 Refusals::Unschedulable explain_unschedulable(TaskEntry& entry) {
   const Task& task = *entry.record;
-  if (is_inconclusive(task) || lacks_only_gas(task)) {
+  if (is_inconclusive(task) || has_its_quorum(task)) {
     return {entry, RunStatus::no_agreement,
             "no result could be confirmed, and no other node can run it" +
                 (task.failures.empty() ? "" : ": " + task.failures.back().detail)};
@@ -52,14 +52,22 @@ std::uint32_t Refusals::note_hand_back(TaskEntry& entry, const Report& report) {
   return hand_backs_[task.id]++;
 }
 
-void Refusals::note_transient_loss(TaskEntry& entry) {
+void Refusals::note_drop(TaskEntry& entry, const NodeId& node, bool is_loss) {
+  if (!is_loss && !replication_of(*entry.record).is_verified()) return;
   Task& task = tasks_.edit(entry);
-  if (!avoids_transient_nodes(task)) ++task.transient_losses;
-  if (avoids_transient_nodes(task)) watch(task.id);
+  std::vector<Drop> drops = *task.drops;
+  auto drop = std::ranges::find(drops, node, &Drop::node);
+  if (drop == drops.end()) drop = drops.insert(drop, {.node = node});
+  ++drop->count;
+  if (is_loss && ++drop->losses == 1 && !avoids_transient_nodes(task)) ++task.transient_losses;
+  task.drops = std::move(drops);
+  if (is_loss && needs_watching(task)) watch(task.id);
 }
 
 bool Refusals::needs_watching(const Task& task) {
-  return task.refusals || is_stalled(task) || avoids_transient_nodes(task);
+  const auto is_given_up = [](const Drop& drop) { return drop.losses >= kMaxTransientLosses; };
+  return task.refusals || is_stalled(task) || avoids_transient_nodes(task) ||
+         std::ranges::any_of(*task.drops, is_given_up);
 }
 
 void Refusals::watch(const TaskId& id) {
@@ -98,7 +106,7 @@ std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
     if (!needs_watching(task)) continue;  // Later results resolved the disagreement.
     const bool stalled = is_stalled(task);
     const bool has_hope = task.status != TaskStatus::pending ||
-                          (stalled ? backlog_.has_other_nodes(task) : has_willing_nodes(task));
+                          (stalled ? backlog_.has_other_nodes(entry) : has_willing_nodes(task));
     if (!has_hope) return explain_unschedulable(entry);
     watch(*id);
   }
@@ -109,7 +117,7 @@ std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
 /// refused task has not failed anywhere, so it also waits for nodes that are offline or draining.
 bool Refusals::has_willing_nodes(const Task& task) const {
   const auto is_willing = [&task](const Node& node) { return !is_unfit(node, task); };
-  return nodes_.count_eligible(*task.spec, is_willing) >= replication_of(task).ranks;
+  return nodes_.has_eligible(*task.spec, replication_of(task).ranks, is_willing);
 }
 
 }  // namespace vcp::scheduler

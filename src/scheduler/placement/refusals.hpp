@@ -19,7 +19,8 @@ namespace vcp::scheduler {
 /// Tracks the tasks that nodes hand back. A node that can never run a task is not offered it again
 /// until the node registers again. If no node can run a task, it eventually fails with the last
 /// node's reason. A stalled task also fails when there are no nodes left to try.
-/// Transient nodes are given up together, once several of them could not finish the task.
+/// A transient node is given up once it could not finish the task several times, and all of them
+/// are once several could not.
 class Refusals {
  public:
   /// A task that no node can run, and the failure that it must end with.
@@ -35,8 +36,9 @@ class Refusals {
   /// Records that a node handed the task back. Returns how many times this had happened before.
   [[nodiscard]] std::uint32_t note_hand_back(TaskEntry& entry, const Report& report);
 
-  /// Records that a transient node could not finish a run. The caller must requeue the task.
-  void note_transient_loss(TaskEntry& entry);
+  /// Records that a node let go of the task without using up a retry. `is_loss` means that it is a
+  /// transient node that could not finish the run. The caller must requeue the task.
+  void note_drop(TaskEntry& entry, const NodeId& node, bool is_loss);
 
   /// Returns whether the task is one that `watch` is for.
   [[nodiscard]] static bool needs_watching(const Task& task);

@@ -26,7 +26,8 @@ void add_bound(std::string& key, const std::optional<double>& bound) {
 /// Returns a key that uniquely identifies the task's class.
 std::string class_key(const TaskSpec& spec, Strategy strategy) {
   std::string key;
-  append(key, object_bytes(spec.memory_mb()), object_bytes(strategy));
+  const bool has_quorums = may_need_quorum(spec);
+  append(key, object_bytes(spec.memory_mb()), object_bytes(strategy), object_bytes(has_quorums));
   if (spec.requirements.constraints.is_default()) return key;
   const Constraints& wanted = *spec.requirements.constraints;
   key.push_back(wanted.require_gpu ? 1 : 0);
@@ -96,6 +97,7 @@ TaskClass* Queues::take_unindexed() {
     }
     drop_idle_classes();
     indexed_.push_back(next);
+    if (next->quorums) with_quorums_.push_back(next);
     return next;
   }
   return nullptr;
@@ -110,6 +112,10 @@ void Queues::drop_idle_classes() {
     --idle;
     each->indexed = false;
     each->ready.clear();
+    if (each->quorums) {
+      each->quorums->pool = DrawPool();
+      std::erase(with_quorums_, each);
+    }
     if (each->tasks == 0) classes_.erase(each->key);
     return true;
   });
@@ -177,6 +183,13 @@ void Queues::count(Owner& owner, TaskStatus status, int step) {
 }
 
 // --- Queues
+
+bool QueueKey::excludes(const Node& node) const {
+  return std::ranges::binary_search(excluded, node.id()) ||
+         std::ranges::binary_search(excluded_owners, node.registration.owner) ||
+         (excludes_transient && node.is_transient()) ||
+         (excludes_probation && node.is_on_probation());
+}
 
 Queue& Queues::queue_for(const QueueKey& key) {
   const auto [entry, fresh] = queues_.try_emplace(key, key);

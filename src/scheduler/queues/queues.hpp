@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "draw_pool.hpp"
 #include "ready.hpp"
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/base/result.hpp"
@@ -36,20 +37,41 @@ struct QueueOrder {
   friend auto operator<=>(const QueueOrder&, const QueueOrder&) = default;
 };
 
+/// Returns whether the task has a quorum, or may be planned to have one.
+[[nodiscard]] inline bool may_need_quorum(const TaskSpec& spec) {
+  return spec.verification.mode == VerificationMode::quorum ||
+         spec.verification.mode == VerificationMode::automatic;
+}
+
+/// What a class keeps in addition if its tasks may need quorums. A task is open from its first
+/// lease until it ends.
+struct Quorums {
+  DrawPool pool;                         ///< Valid while the class is indexed.
+  std::vector<std::uint32_t> opened_by;  ///< The open tasks, by the handle of their first node.
+  std::uint64_t open = 0;
+  std::uint64_t closed = 0;
+  std::uint64_t earned = 0;  ///< The pool's local credit since that was last halved.
+  Duration typical_run{0};   ///< A moving average over confirmed results.
+  bool has_backlog = false;  ///< The last placement ran out of nodes.
+};
+
 /// Tasks with the same constraints, memory and strategy, which the same nodes can therefore run.
+/// Tasks that may need quorums have classes of their own.
 struct TaskClass {
   TaskClass(std::string class_key, const TaskSpec& spec, Strategy strategy)
       : key(std::move(class_key)),
         memory_mb(spec.memory_mb()),
-        ready(strategy, spec.requirements.constraints) {}
+        ready(strategy, spec.requirements.constraints),
+        quorums(may_need_quorum(spec) ? std::make_unique<Quorums>() : nullptr) {}
 
   std::string key;
   std::uint64_t memory_mb;
   ReadyNodes ready;            ///< Nodes that could run the tasks now. Valid while `indexed`.
   bool indexed = false;        ///< `ready` is maintained, or will be from the next placement.
   std::uint64_t tasks = 0;     ///< The number of active tasks.
-  std::uint64_t pending = 0;   ///< The number of queued tasks.
+  std::uint64_t pending = 0;   ///< The number of tasks that are queued or await a drawn node.
   std::set<QueueOrder> heads;  ///< The queues that are eligible for placement.
+  std::unique_ptr<Quorums> quorums;
 };
 
 /// An owner's current use of the mesh.
@@ -72,6 +94,10 @@ struct QueueKey {
   std::vector<NodeId> excluded = {};              ///< Nodes that must not get the tasks. Sorted.
   std::vector<std::string> excluded_owners = {};  ///< Owners whose nodes are also excluded.
   bool excludes_transient = false;                ///< So are all transient nodes.
+  bool excludes_probation = false;                ///< So are all nodes on probation.
+
+  /// Returns whether the node must not get the tasks, although it may suit their class.
+  [[nodiscard]] bool excludes(const Node& node) const;
 
   friend auto operator<=>(const QueueKey&, const QueueKey&) = default;
 };
@@ -122,6 +148,9 @@ class Queues {
   /// Returns the classes that track ready nodes: all with pending tasks, and a few idle ones.
   [[nodiscard]] const std::vector<TaskClass*>& indexed() const { return indexed_; }
 
+  /// Returns those of the `indexed` classes that have `quorums`.
+  [[nodiscard]] const std::vector<TaskClass*>& with_quorums() const { return with_quorums_; }
+
   /// Adds the next unindexed class with pending tasks to `indexed` and returns it, or returns null.
   [[nodiscard]] TaskClass* take_unindexed();
 
@@ -142,6 +171,7 @@ class Queues {
   std::unordered_map<std::string, Owner> owners_;
   std::array<double, 10> level_{};  ///< For each priority, the highest share that was served.
   std::vector<TaskClass*> indexed_;
+  std::vector<TaskClass*> with_quorums_;
   std::vector<TaskClass*> unindexed_;
 
   /// Caches the last owner looked up, because consecutive tasks usually have the same owner.

@@ -34,7 +34,8 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
                          .granted_at = clock_.wall_clock(),
                          .trusted = kind == LeaseKind::trusted,
                          .copy = kind == LeaseKind::copy,
-                         .spare = kind == LeaseKind::copy});
+                         .spare = kind == LeaseKind::copy,
+                         .screened = true});
   ++task.started;
   const Lease& lease = task.leases.back();
   const Time deadline = hold(entry, lease, node).deadline;
@@ -115,6 +116,10 @@ const LiveLease& Leases::at(Epoch epoch) const {
 
 const Lease& Leases::record_of(Epoch epoch) const {
   return *std::ranges::find(at(epoch).task.record->leases, epoch, &Lease::epoch);
+}
+
+Duration Leases::age_of(const Lease& lease) const {
+  return std::max(clock_.wall_clock() - lease.granted_at, Duration::zero());
 }
 
 bool Leases::needs_content(Handle node, const Digest& content) const {

@@ -68,6 +68,7 @@ class Leases {
 
   /// Returns a live lease as its task's record has it.
   [[nodiscard]] const Lease& record_of(Epoch epoch) const;
+  [[nodiscard]] Duration age_of(const Lease& lease) const;
   [[nodiscard]] const std::set<Epoch>& held_by(Handle node) const { return by_node_[node]; }
 
   /// Returns whether any of the node's leases needs the content.

@@ -2,6 +2,7 @@
 #include "nodes.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "vcp/base/check.hpp"
@@ -14,6 +15,10 @@ constexpr Duration kStoreLastSeenInterval{24 * 60 * 60 * 1'000};
 /// The cooldown for each lease that a node hands back after it has run out of credits.
 constexpr Duration kCooldown{2'000};
 constexpr Duration kMaxCooldown{60'000};
+
+/// At the lower bound, a node has 1/64 of its share.
+constexpr std::int32_t kMinCredit = -6 * kCreditPerDrop;
+constexpr std::int32_t kMaxCredit = 1'000'000;
 
 /// Returns whether both registrations declare the same labels, region, type and GPU availability.
 bool declares_same(const Registration& a, const Registration& b) {
@@ -60,6 +65,13 @@ Nodes::Entry& Nodes::insert(std::shared_ptr<Node> node) {
 
 Handle Nodes::restore(std::shared_ptr<Node> node) { return insert(std::move(node)).handle; }
 
+void Nodes::remember_offender(const Node& node) {
+  const std::optional<TokenId>& credential = node.registration.credential();
+  if (!credential || !node.is_on_probation()) return;
+  std::uint64_t& offences = unserved_offences_[*credential];
+  offences = std::max(offences, node.offences());
+}
+
 void Nodes::start() {
   for (auto& [id, entry] : entries_) {
     // A live node polls immediately or sends a heartbeat within one interval. Wait no longer,
@@ -74,10 +86,29 @@ Handle Nodes::add(Registration registration) {
   auto fresh = std::make_shared<Node>();
   fresh->registration = std::move(registration);
   fresh->registered_at = clock_.wall_clock();
+  inherit_standing(*fresh);
   Entry& entry = insert(std::move(fresh));
   entry.record.mark_new(changed_, entry.handle);
   mark_seen(entry);
   return entry.handle;
+}
+
+/// Gives a new node the worst probation and debt among the nodes with its credential, so that a new
+/// name gains nothing.
+void Nodes::inherit_standing(Node& fresh) const {
+  const std::optional<TokenId>& credential = fresh.registration.credential();
+  if (!credential) return;
+  if (const auto found = unserved_offences_.find(*credential); found != unserved_offences_.end()) {
+    fresh.shared_offences = found->second;
+  }
+  for (const Entry* const entry : by_handle_) {
+    if (entry == nullptr || entry->record->registration.credential() != credential) continue;
+    const Node& sibling = *entry->record;
+    fresh.credit = std::min(fresh.credit, sibling.credit);
+    if (sibling.is_on_probation()) {
+      fresh.shared_offences = std::max(fresh.shared_offences, sibling.offences());
+    }
+  }
 }
 
 void Nodes::register_again(Handle node, Registration registration) {
@@ -85,6 +116,7 @@ void Nodes::register_again(Handle node, Registration registration) {
   entry.region = regions_.intern(registration.region);
   Node& record = edit(entry, true);
   registration.joined_with = record.registration.joined_with;
+  registration.invited_with = record.registration.invited_with;
   if (!declares_same(record.registration, registration)) record.redeclared_at = clock_.wall_clock();
   record.registration = std::move(registration);
   mark_seen(entry);
@@ -98,6 +130,10 @@ void Nodes::remove(Handle node) {
   std::erase(changed_, node);
   std::erase(stale_, node);
   free_handles_.push_back(node);
+  if (entry.record->contradicted() > 0) {
+    remember_offender(*entry.record);
+    removed_offenders_.push_back(entry.record.share());
+  }
   removed_.push_back(entry.record->id());
   entries_.erase(removed_.back());
 }
@@ -116,6 +152,16 @@ std::vector<NodeId> Nodes::expired(Time now) const {
     if (silent && entry.record->offline) ids.push_back(id);
   }
   return ids;
+}
+
+std::vector<std::string> Nodes::owners_involved(const Task& task) const {
+  std::set<std::string> owners;
+  const auto involve = [&](const NodeId& id) {
+    if (const Node* const node = find_record(id)) owners.insert(node->registration.owner);
+  };
+  for (const NodeResult& node_result : task.node_results) involve(node_result.lease.node);
+  for (const Lease& lease : task.leases) involve(lease.node);
+  return {owners.begin(), owners.end()};
 }
 
 // --- Health
@@ -268,21 +314,45 @@ void Nodes::note_accepted(const NodeId& id, bool confirmed) {
   if (confirmed) ++record.valid_in_a_row;
 }
 
-void Nodes::note_dispute(const NodeId& id) {
-  Entry* const entry = find_entry(id);
+void Nodes::note_offence(Offence offence) {
+  Entry* const entry = find_entry(offence.node);
   if (entry == nullptr) return;
   Node& record = edit(*entry, true);
-  ++record.disputed;
-  ++record.failed;
+  ++(offence.is_doubt ? record.doubted : record.disputed);
+  if (!offence.is_doubt) ++record.failed;
   record.valid_in_a_row = 0;
+  record.credit = std::min(record.credit, 0);
+  record.caught_at = clock_.wall_clock();
+  offence.shared_with = share_offences(record);
+  offences_.push_back(std::move(offence));
 }
 
-void Nodes::note_doubt(const NodeId& id) {
-  Entry* const entry = find_entry(id);
-  if (entry == nullptr) return;
-  Node& record = edit(*entry, true);
-  ++record.doubted;
-  record.valid_in_a_row = 0;
+/// Returns how many other nodes have taken over the offences.
+std::uint64_t Nodes::share_offences(const Node& offender) {
+  const std::optional<TokenId>& credential = offender.registration.credential();
+  if (!credential) return 0;
+  std::uint64_t siblings = 0;
+  for (Entry* const entry : by_handle_) {
+    if (entry == nullptr || entry->record->registration.credential() != credential) continue;
+    const Node& sibling = *entry->record;
+    if (sibling.valid_in_a_row > 0 || sibling.offences() >= offender.offences()) continue;
+    const std::uint64_t shared = offender.offences() - sibling.contradicted();
+    edit(*entry, true).shared_offences = shared;
+    ++siblings;
+  }
+  return siblings;
+}
+
+void Nodes::add_credit(Handle node, std::int32_t amount) {
+  Node& record = edit(*by_handle_[node], false);
+  record.credit = std::clamp(record.credit + amount, kMinCredit, kMaxCredit);
+}
+
+void Nodes::halve_credit(bool only_debts) {
+  for (Entry* const entry : by_handle_) {
+    const std::int32_t credit = entry == nullptr ? 0 : entry->record->credit;
+    if (credit < 0 || (credit > 0 && !only_debts)) edit(*entry, false).credit /= 2;
+  }
 }
 
 void Nodes::note_failure(const NodeId& id) {
@@ -349,6 +419,8 @@ void Nodes::publish(Changes& changes, std::uint64_t commit) {
   }
   changed_.clear();
   changes.removed_nodes = std::exchange(removed_, {});
+  if (!removed_offenders_.empty()) changes.removed_offenders.swap(removed_offenders_);
+  if (!offences_.empty()) changes.offences.swap(offences_);
 }
 
 }  // namespace vcp::scheduler

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <unordered_map>
 #include <vector>
 
@@ -41,6 +43,9 @@ class Nodes {
 
   [[nodiscard]] Handle restore(std::shared_ptr<Node> node);
 
+  /// Remembers a removed node, so that new nodes with its credential take over its probation.
+  void remember_offender(const Node& node);
+
   /// Finishes recovery, and gives each node one heartbeat interval.
   void start();
 
@@ -52,15 +57,19 @@ class Nodes {
   /// Removes a node, which must hold no leases. Its handle will be reused.
   void remove(Handle node);
 
-  /// Counts the nodes that pass `test` and could run the task when idle.
-  [[nodiscard]] std::uint64_t count_eligible(const TaskSpec& spec, auto test) const {
-    return static_cast<std::uint64_t>(std::ranges::count_if(by_handle_, [&](const Entry* entry) {
+  /// Returns whether `count` nodes, at least 1, pass `test` and could run the task when idle.
+  [[nodiscard]] bool has_eligible(const TaskSpec& spec, std::uint32_t count, auto test) const {
+    return std::ranges::any_of(by_handle_, [&](const Entry* entry) {
       return entry != nullptr && test(*entry->record) && has_memory(*entry->record, spec) &&
-             meets(*entry->record, spec.requirements.constraints);
-    }));
+             meets(*entry->record, spec.requirements.constraints) && --count == 0;
+    });
   }
   [[nodiscard]] std::uint64_t count_joined_with(const TokenId& token) const;
   [[nodiscard]] std::vector<NodeId> expired(Time now) const;
+
+  /// Returns the owners of the nodes that hold a lease of the task or have returned a result,
+  /// sorted.
+  [[nodiscard]] std::vector<std::string> owners_involved(const Task& task) const;
 
   /// Returns the totals over all nodes as of the last `publish`. The other members are zero.
   [[nodiscard]] const Counts& counts() const { return counts_; }
@@ -101,10 +110,13 @@ class Nodes {
 
   /// Records an accepted result. `confirmed` means that other nodes or the coordinator verified it.
   void note_accepted(const NodeId& id, bool confirmed);
-  void note_dispute(const NodeId& id);
 
-  /// Records a contradicted result that the node may have computed honestly.
-  void note_doubt(const NodeId& id);
+  /// Records a contradicted result. This puts the node on probation, and with it the nodes that
+  /// have the same credential and no confirmed result.
+  void note_offence(Offence offence);
+
+  void add_credit(Handle node, std::int32_t amount);
+  void halve_credit(bool only_debts);
 
   /// Records a failure that was the node's fault.
   void note_failure(const NodeId& id);
@@ -148,6 +160,8 @@ class Nodes {
 
   [[nodiscard]] Entry* find_entry(const NodeId& id);
   Entry& insert(std::shared_ptr<Node> node);
+  void inherit_standing(Node& fresh) const;
+  std::uint64_t share_offences(const Node& offender);
   Node& edit(Entry& entry, bool durable);
   Node& edit_load(Entry& entry);
   void mark_seen(Entry& entry);
@@ -168,6 +182,9 @@ class Nodes {
   std::vector<Handle> changed_;
   std::vector<Handle> stale_;
   std::vector<NodeId> removed_;
+  std::vector<NodePtr> removed_offenders_;
+  std::vector<Offence> offences_;
+  std::map<TokenId, std::uint64_t> unserved_offences_;  // Of removed nodes, by credential.
   std::uint64_t last_version_ = 0;
   std::uint64_t grants_ = 0;
 };

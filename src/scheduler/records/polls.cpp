@@ -9,9 +9,6 @@
 namespace vcp::scheduler {
 namespace {
 
-/// A node whose poll returned nothing is expected to poll again within this time.
-constexpr Duration kNextPollGrace{5'000};
-
 /// A poll gets no more leases once it holds this many bytes. Nodes reject responses larger than
 /// 256 MiB, and JSON escaping can turn one byte into six.
 constexpr std::uint64_t kFullPollBytes = 8 << 20;

@@ -14,6 +14,9 @@
 
 namespace vcp::scheduler {
 
+/// A node that has nothing to do is expected to poll again within this time.
+inline constexpr Duration kNextPollGrace{5'000};
+
 /// The nodes' open requests for leases, and the offers that are on their way to the nodes.
 class Polls {
  public:

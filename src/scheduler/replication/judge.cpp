@@ -84,7 +84,7 @@ void Judge::decide_rank(Task& task, const NodeResult& winner) {
   for (NodeResult& node_result : task.node_results) {
     if (!is_open(node_result)) continue;
     if (std::ranges::find(voters, node_result.lease, &NodeResult::lease) == voters.end()) {
-      reject(node_result, fault_against(voters, node_result, task.spec->limits.gas));
+      reject(task.id, node_result, fault_against(voters, node_result, task.spec->limits.gas));
       continue;
     }
     if (!confirmed) ++counts_.accepted_adaptively;
@@ -110,7 +110,8 @@ void Judge::decide_spare_copies(Task& task) {
     if (!is_undecided(copy)) continue;
     // One word against another shows nobody to be wrong.
     const bool is_outvoted = voters.size() > 1;
-    reject(copy, is_outvoted ? fault_against(voters, copy, task.spec->limits.gas) : Fault::none);
+    reject(task.id, copy,
+           is_outvoted ? fault_against(voters, copy, task.spec->limits.gas) : Fault::none);
   }
 }
 
@@ -135,12 +136,12 @@ void Judge::accept(NodeResult& node_result, bool confirmed) {
   nodes_.note_accepted(node_result.lease.node, earns_trust);
 }
 
-void Judge::reject(NodeResult& node_result, Fault fault) {
+void Judge::reject(const TaskId& task, NodeResult& node_result, Fault fault) {
   node_result.judgement = fault == Fault::wrong ? Judgement::disputed : Judgement::inconclusive;
-  if (fault == Fault::doubt) nodes_.note_doubt(node_result.lease.node);
-  if (fault != Fault::wrong) return;
-  ++counts_.disputed;
-  nodes_.note_dispute(node_result.lease.node);
+  if (fault == Fault::none) return;
+  if (fault == Fault::wrong) ++counts_.disputed;
+  nodes_.note_offence(
+      {.node = node_result.lease.node, .task = task, .is_doubt = fault == Fault::doubt});
 }
 
 // --- Checks by the coordinator
@@ -186,7 +187,7 @@ std::optional<Attempt> Judge::compare(Task& task, NodeResult& node_result,
     return std::nullopt;
   }
   const Fault fault = fault_against(task, node_result, own);
-  reject(node_result, fault);
+  reject(task.id, node_result, fault);
   const Lease& lease = node_result.lease;
   if (fault == Fault::wrong) return Attempt{lease.node, lease.epoch, RunStatus::refuted, *differs};
   return Attempt{lease.node, lease.epoch, RunStatus::no_agreement,
@@ -201,10 +202,10 @@ std::vector<Attempt> Judge::apply_proof_check(Task& task, const Verdict& verdict
     const Lease& lease = node_result.lease;
     const auto refusal = std::ranges::find(verdict.refused, lease.epoch, &Verdict::Refusal::epoch);
     if (refusal != verdict.refused.end()) {
-      reject(node_result, Fault::wrong);
+      reject(task.id, node_result, Fault::wrong);
       rejected.push_back({lease.node, lease.epoch, refusal->reason, refusal->detail});
     } else if (!verdict.undecided.empty()) {
-      reject(node_result, Fault::none);
+      reject(task.id, node_result, Fault::none);
       rejected.push_back({lease.node, lease.epoch, RunStatus::no_agreement,
                           "the node reported " + std::string(to_string(node_result.outcome)) +
                               " (" + node_result.detail + "), and " + verdict.undecided});
@@ -272,7 +273,7 @@ void Judge::judge_late(const Report& report) {
   if (fault == Fault::none && same(late, voters.front())) {
     accept(late, is_chosen_gas(voters, late.result->gas_used, 1));
   } else {
-    reject(late, fault);
+    reject(report.task, late, fault);
   }
   late_run_ends_.drop(run->second.until, run->first);
   late_runs_.erase(run);

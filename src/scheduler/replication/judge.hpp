@@ -52,7 +52,7 @@ class Judge {
   /// Stops waiting for late results whose runs cannot still be in progress.
   void advance();
 
-  /// Returns the counters, except for `spot_checks`, which the Planner counts.
+  /// Returns the counters that concern judgements. The others are zero.
   [[nodiscard]] const TrustCounts& counts() const { return counts_; }
 
  private:
@@ -67,7 +67,7 @@ class Judge {
   };
 
   void accept(NodeResult& node_result, bool confirmed);
-  void reject(NodeResult& node_result, Fault fault);
+  void reject(const TaskId& task, NodeResult& node_result, Fault fault);
   [[nodiscard]] std::optional<Attempt> compare(Task& task, NodeResult& node_result,
                                                const CoordinatorRun& own);
   void charge_for_run(const Task& task, const NodeResult& node_result, const Verdict& verdict);

@@ -39,10 +39,20 @@ bool Planner::trusts(const Task& task, const Node& node) {
   if (!replication_of(task).adaptive || !task.leases.empty() || !task.node_results.empty()) {
     return false;
   }
+  if (node.is_on_probation()) return false;
   const double checked = spot_check_probability(node.valid_in_a_row, settings_.trusted_after);
   if (random_.uniform() >= checked) return true;
   if (checked < 1) ++spot_checks_;
   return false;
+}
+
+void Planner::mark_probation(Task& task) const {
+  if (!replication_of(task).is_verified()) return;
+  for (NodeResult& result : task.node_results) {
+    if (!is_undecided(result) || !result.lease.screened) continue;
+    const Node* const node = nodes_.find_record(result.lease.node);
+    if (node != nullptr && node->is_on_probation()) result.on_probation = true;
+  }
 }
 
 bool Planner::needs_coordinator_run(const Task& task) {
@@ -63,14 +73,17 @@ bool Planner::needs_coordinator_run(const Task& task) {
   const bool all_viable = std::ranges::all_of(task.node_results, &NodeResult::is_viable);
   switch (policy.check) {
     case Replication::Check::referee:
-      return !is_unanimous(task) || differs_in_gas(task);
+      return !is_unanimous(task) || differs_in_gas(task) || rests_on_probation(task) ||
+             any_open(
+                 [&](const NodeResult& each) { return each.lease.screened && may_be_faked(each); });
     case Replication::Check::proof:  // A failure cannot be proved.
       return any_open([](const NodeResult& each) { return each.outcome != RunStatus::ok; });
     case Replication::Check::recheck:
       // Always recheck after a rejection: another node could return the same wrong result. Also
       // recheck engine-dependent outcomes, which spot checks cannot deter as they carry no penalty.
       return !all_viable || (task.plan && has_suspect_node(task)) ||
-             (policy.recheck_probability > 0 && any_open(may_be_faked)) ||
+             (policy.recheck_probability > 0 &&
+              (any_open(may_be_faked) || rests_on_probation(task))) ||
              random_.uniform() < policy.recheck_probability;
     default:
       return false;

@@ -24,8 +24,12 @@ class Planner {
 
   /// Returns whether the lease was trusted, and its node has returned no wrong result since.
   [[nodiscard]] bool still_trusts(const Lease& lease, const Node& node) const {
-    return lease.trusted && node.valid_in_a_row >= settings_.trusted_after;
+    return lease.trusted && node.valid_in_a_row >= settings_.trusted_after &&
+           !(lease.screened && node.is_on_probation());
   }
+
+  /// Marks the open results of a verified task whose nodes are on probation now.
+  void mark_probation(Task& task) const;
 
   /// Decides whether the coordinator must run the task itself to check the open results.
   [[nodiscard]] bool needs_coordinator_run(const Task& task);

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "comparison.hpp"
+#include "vcp/scheduler/constraints.hpp"
 #include "vcp/scheduler/reports.hpp"
 
 namespace vcp::scheduler {
@@ -43,20 +45,30 @@ Tally first_result(const Task& task, std::uint32_t rank) {
   return result;
 }
 
-/// The most common result of a rank, and how many nodes returned it.
+/// A result of a rank, and how many nodes returned it.
 struct Plurality {
   const NodeResult* node_result = nullptr;
   std::uint32_t votes = 0;
+  std::uint32_t full_votes = 0;  ///< Those of nodes that are not on probation.
 };
+
+Plurality count_votes(const Task& task, const NodeResult& candidate) {
+  Plurality counted{.node_result = &candidate};
+  for (const NodeResult& voter : task.node_results) {
+    if (!votes_for(task, voter, candidate)) continue;
+    ++counted.votes;
+    if (!voter.on_probation) ++counted.full_votes;
+  }
+  return counted;
+}
 
 Plurality plurality(const Task& task, std::uint32_t rank) {
   Plurality best;
   for (const NodeResult& node_result : task.node_results) {
     if (!counts_for(node_result, rank)) continue;
-    const auto votes = static_cast<std::uint32_t>(std::ranges::count_if(
-        task.node_results,
-        [&](const NodeResult& other) { return votes_for(task, other, node_result); }));
-    if (votes > best.votes) best = {&node_result, votes};
+    const Plurality each = count_votes(task, node_result);
+    if (std::pair(each.full_votes, each.votes) > std::pair(best.full_votes, best.votes))
+      best = each;
   }
   return best;
 }
@@ -107,6 +119,15 @@ Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
   Tally result;
   const bool accepted = best.node_result && best.node_result->judgement == Judgement::accepted;
   result.contested = policy.has_referee() && !accepted && best.votes < result_count;
+  const std::uint32_t needed = policy.replicas + (task.audit == Audit::node ? 1 : 0);
+  const bool agrees = !accepted && !result.contested && best.votes >= policy.replicas;
+  if (agrees && best.full_votes < needed) {
+    if (task.referee_called || best.full_votes + live + room < needed) {
+      return {.winner = best.node_result};
+    }
+    return {.wanted = needed - std::min(needed, best.full_votes + live),
+            .fallback = best.node_result};
+  }
   if (best.node_result && !accepted && !policy.has_referee() && best.votes >= policy.replicas) {
     return vote_on_gas(task, policy, *best.node_result, live, room);
   }
@@ -127,6 +148,12 @@ Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
   result.cannot_agree = expected + room < policy.replicas;
   result.wanted = result.cannot_agree ? 0 : policy.replicas - expected;
   return result;
+}
+
+/// A quick test that rules out nearly all tasks.
+bool may_seek_confirmation(const Task& task) {
+  return task.audit == Audit::node ||
+         std::ranges::any_of(task.node_results, &NodeResult::on_probation);
 }
 
 }  // namespace
@@ -194,8 +221,8 @@ bool differs_in_gas(const Task& task) {
   });
 }
 
-bool lacks_only_gas(const Task& task) {
-  if (!differs_in_gas(task)) return false;
+bool has_its_quorum(const Task& task) {
+  if (!may_seek_confirmation(task) && !differs_in_gas(task)) return false;
   const std::uint32_t ranks = replication_of(task).ranks;
   bool is_open = false;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
@@ -204,6 +231,26 @@ bool lacks_only_gas(const Task& task) {
     is_open = is_open || current.fallback != nullptr;
   }
   return is_open;
+}
+
+bool seeks_confirmation(const Task& task) {
+  return may_seek_confirmation(task) && (task.audit == Audit::node || rests_on_probation(task)) &&
+         has_its_quorum(task);
+}
+
+bool rests_on_probation(const Task& task, std::optional<std::uint32_t> rank) {
+  return std::ranges::any_of(task.node_results, [&](const NodeResult& each) {
+    if (!each.on_probation || !is_undecided(each) || (rank && each.lease.rank != *rank))
+      return false;
+    const Replication policy = replication_of(task);
+    return !policy.votes() || plurality(task, each.lease.rank).full_votes < policy.replicas;
+  });
+}
+
+RerunPurpose purpose_of_rerun(const Task& task) {
+  if (!replication_of(task).has_referee()) return RerunPurpose::check;
+  if (!is_unanimous(task) || rests_on_probation(task)) return RerunPurpose::dispute;
+  return task.audit == Audit::coordinator ? RerunPurpose::audit : RerunPurpose::check;
 }
 
 bool all_ranks_have_results(const Task& task) {
@@ -250,6 +297,9 @@ std::vector<NodeId> barred_nodes(const Task& task) {
   }
   if (task.refusals) {
     for (const Attempt& refusal : *task.refusals) nodes.push_back(refusal.node);
+  }
+  for (const Drop& drop : *task.drops) {
+    if (drop.losses >= kMaxTransientLosses) nodes.push_back(drop.node);
   }
   sort_unique(nodes);
   return nodes;

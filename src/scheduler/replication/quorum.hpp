@@ -17,8 +17,8 @@ struct Tally {
   std::uint32_t wanted = 0;            ///< The number of additional runs to start.
   bool cannot_agree = false;           ///< The remaining replicas cannot produce a quorum.
   bool contested = false;  ///< The results differ and the referee decides; `winner` is arbitrary.
-  /// Set in place of `winner` while further runs decide the gas of a quorum that agrees on all
-  /// else. It wins if those runs cannot take place.
+  /// Set in place of `winner` while further runs confirm a quorum that agrees, or decide its gas.
+  /// If those runs cannot take place, it wins or goes to the referee.
   const NodeResult* fallback = nullptr;
 };
 [[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
@@ -62,8 +62,17 @@ struct Tally {
 /// Returns whether two results of one rank have different counts of gas, under whatever rules.
 [[nodiscard]] bool differs_in_gas(const Task& task);
 
-/// Returns whether every rank has its quorum, so that further runs serve only to decide the gas.
-[[nodiscard]] bool lacks_only_gas(const Task& task);
+/// Returns whether every rank has its quorum, so that further runs serve only to confirm it or to
+/// decide the gas.
+[[nodiscard]] bool has_its_quorum(const Task& task);
+
+/// Returns whether the task has its quorum, and needs further runs as an audit or because nodes of
+/// the quorum are on probation.
+[[nodiscard]] bool seeks_confirmation(const Task& task);
+
+/// Returns whether a result that has not been judged comes from a node on probation, and no full
+/// quorum of other nodes confirms it.
+[[nodiscard]] bool rests_on_probation(const Task& task, std::optional<std::uint32_t> rank = {});
 
 /// Returns whether a task with verification has used all its retries. Such a task continues only if
 /// its failures were on too few different nodes.
@@ -74,7 +83,7 @@ struct Tally {
 
 /// Returns whether the task needs a node that has not tried it, and will end if none appears soon.
 [[nodiscard]] inline bool is_stalled(const Task& task) {
-  return is_inconclusive(task) || is_past_retries(task) || lacks_only_gas(task);
+  return is_inconclusive(task) || is_past_retries(task) || has_its_quorum(task);
 }
 
 /// Returns the probability that a node's result is checked. For a trusted node, it decreases with

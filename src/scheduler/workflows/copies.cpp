@@ -37,12 +37,14 @@ auto* oldest_spare(Record& task) {
 }
 
 /// Returns whether copies could still win. Once any two results differ, the task is decided as if
-/// it had no copies. Faking an outcome that depends on the engine is not penalized.
+/// it had no copies. Faking an outcome that depends on the engine is not penalized, and the word of
+/// a node on probation does not count.
 bool is_open_to_copies(const Task& task) {
   const auto may_be_faked = [](const NodeResult& each) {
     return depends_on_engine(each.outcome, each.rules);
   };
-  return all_results_equal(task) && std::ranges::none_of(task.node_results, may_be_faked);
+  return all_results_equal(task) && std::ranges::none_of(task.node_results, may_be_faked) &&
+         std::ranges::none_of(task.node_results, &NodeResult::on_probation);
 }
 
 /// Returns how many identical results the copies need to win.

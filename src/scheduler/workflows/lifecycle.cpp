@@ -51,7 +51,7 @@ void Lifecycle::fail(TaskEntry& entry, RunStatus reason, std::string detail) {
 
 void Lifecycle::give_up(TaskEntry& entry, RunStatus reason, std::string detail) {
   const Task& task = tasks_.edit(entry);
-  if (!lacks_only_gas(task)) return fail(entry, reason, std::move(detail));
+  if (!has_its_quorum(task)) return fail(entry, reason, std::move(detail));
   tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
   to_settle_.push_back(task.id);
 }
@@ -67,6 +67,7 @@ void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
   Task& task = tasks_.edit(entry);
   backlog_.dequeue(entry);
   leases_.end_all(entry);
+  draws_.forget(entry);
   refusals_.forget(task.id);
   dependencies_.forget(task.id);
   task.progress.reset();
@@ -86,15 +87,17 @@ void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus out
     if (attempt.outcome != RunStatus::timeout) nodes_.note_failure(attempt.node);
   }
   const bool has_vanished = outcome == RunStatus::node_lost && is_on_transient_node(lease);
-  if (has_vanished) refusals_.note_transient_loss(entry);
+  if (!is_deterministic(outcome)) credits_.note_drop(entry, lease.node);
+  if (has_vanished) refusals_.note_drop(entry, lease.node, /*is_loss=*/true);
   if (has_vanished || lease.copy) return run_again(entry);
   Task& task = tasks_.edit(entry);
   task.failures.push_back(attempt);
-  if (retries_exhausted(task)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
+  if (retries_exhausted(entry)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
   retry(entry);
 }
 
-bool Lifecycle::retries_exhausted(const Task& task) const {
+bool Lifecycle::retries_exhausted(const TaskEntry& entry) const {
+  const Task& task = *entry.record;
   const std::optional<std::uint32_t> max_retries = replication_of(task).max_retries;
   if (!max_retries) return false;
   std::set<NodeId> failed_on;
@@ -106,8 +109,8 @@ bool Lifecycle::retries_exhausted(const Task& task) const {
   if (lost_on.size() >= settings_.poison_nodes) return true;
   if (task.failures.size() <= *max_retries) return false;
   // A single node must not be able to fail a verified task while other nodes could still try it.
-  return !is_past_retries(task) || failed_on.size() > *max_retries ||
-         !backlog_.has_other_nodes(task);
+  return !is_past_retries(task) || failed_on.size() > std::max(*max_retries, 1U) ||
+         !backlog_.has_other_nodes(entry);
 }
 
 void Lifecycle::retry(TaskEntry& entry) {
@@ -118,7 +121,8 @@ void Lifecycle::retry(TaskEntry& entry) {
 }
 
 void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& report) {
-  if (report.unfit && is_on_transient_node(lease)) refusals_.note_transient_loss(entry);
+  credits_.note_drop(entry, lease.node);
+  refusals_.note_drop(entry, lease.node, /*is_loss=*/report.unfit && is_on_transient_node(lease));
   if (lease.copy) return run_again(entry);
   // The delay doubles each time, because the cause may persist.
   requeue(entry, back_off(refusals_.note_hand_back(entry, report)));
@@ -141,6 +145,14 @@ void Lifecycle::revoke(Epoch epoch) {
   run_again(entry);
 }
 
+void Lifecycle::abandon(Epoch epoch, bool may_have_crashed) {
+  TaskEntry& entry = leases_.at(epoch).task;
+  const Lease lease = leases_.record_of(epoch);
+  credits_.note_drop(entry, lease.node);
+  refusals_.note_drop(entry, lease.node, may_have_crashed && is_on_transient_node(lease));
+  revoke(epoch);
+}
+
 void Lifecycle::expire_leases() {
   while (const auto epoch = leases_.take_expired()) {
     const LiveLease live = leases_.at(*epoch);
@@ -160,7 +172,7 @@ void Lifecycle::expire_leases() {
 void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
-  if (policy.is_gang() && !lacks_only_gas(task)) restart_gang(entry);
+  if (policy.is_gang() && !has_its_quorum(task)) restart_gang(entry);
   if (task.started - task.copies->started >= settings_.max_placements * policy.runs) {
     return give_up(entry, RunStatus::node_lost,
                    "it was assigned " + std::to_string(task.started) + " times without a result");

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "clock.hpp"
+#include "draws/credits.hpp"
+#include "draws/draws.hpp"
 #include "placement/backlog.hpp"
 #include "placement/dependencies.hpp"
 #include "placement/refusals.hpp"
@@ -23,14 +25,16 @@ namespace vcp::scheduler {
 class Lifecycle {
  public:
   Lifecycle(const Settings& settings, const StepClock& clock, Random& random, Nodes& nodes,
-            Tasks& tasks, Leases& leases, Backlog& backlog, Refusals& refusals,
-            Dependencies& dependencies)
+            Tasks& tasks, Leases& leases, Draws& draws, Credits& credits, Backlog& backlog,
+            Refusals& refusals, Dependencies& dependencies)
       : settings_(settings),
         clock_(clock),
         random_(random),
         nodes_(nodes),
         tasks_(tasks),
         leases_(leases),
+        draws_(draws),
+        credits_(credits),
         backlog_(backlog),
         refusals_(refusals),
         dependencies_(dependencies) {}
@@ -44,7 +48,7 @@ class Lifecycle {
   void fail(TaskEntry& entry, RunStatus reason, std::string detail);
   void cancel(TaskEntry& entry, std::string why);
 
-  /// Stops running a task. It fails, unless it has its quorum and only the gas is undecided.
+  /// Stops running a task. It fails, unless it has its quorum already.
   void give_up(TaskEntry& entry, RunStatus reason, std::string detail);
 
   /// Returns the tasks that `give_up` has spared, which must be settled with the results they have.
@@ -62,7 +66,7 @@ class Lifecycle {
 
   /// Requeues a task after a back-off that depends on its number of failures, which must not be 0.
   void retry(TaskEntry& entry);
-  [[nodiscard]] bool retries_exhausted(const Task& task) const;
+  [[nodiscard]] bool retries_exhausted(const TaskEntry& entry) const;
 
   /// Requeues a task that a node handed back, without using up a retry.
   void hand_back(TaskEntry& entry, const Lease& lease, const Report& report);
@@ -70,6 +74,10 @@ class Lifecycle {
   /// Ends a lease and requeues its task, without penalizing the node or using up a retry. Does
   /// nothing if the lease has already ended.
   void revoke(Epoch epoch);
+
+  /// Revokes a lease that its node has given up by registering again. A transient node has lost
+  /// the task if `may_have_crashed`.
+  void abandon(Epoch epoch, bool may_have_crashed);
 
   /// Ends each lease whose deadline has passed as a failed attempt.
   void expire_leases();
@@ -87,6 +95,8 @@ class Lifecycle {
   Nodes& nodes_;
   Tasks& tasks_;
   Leases& leases_;
+  Draws& draws_;
+  Credits& credits_;
   Backlog& backlog_;
   Refusals& refusals_;
   Dependencies& dependencies_;

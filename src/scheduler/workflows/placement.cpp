@@ -24,10 +24,16 @@ struct ClassHead {
 
 void Placement::place() {
   candidates_.refresh();
+  while (TaskEntry* const entry = draws_.take_undrawn()) backlog_.enqueue(*entry);
   candidates_.index_new_classes();
   serve_reservations();
   candidates_.refresh();
+  serve_lines();
   serve_queues();
+  for (TaskClass* const each : queues_.with_quorums()) {
+    Quorums& quorums = *each->quorums;
+    quorums.has_backlog = !each->heads.empty() && !quorums.pool.is_mostly_ready();
+  }
 }
 
 void Placement::serve_reservations() {
@@ -36,6 +42,15 @@ void Placement::serve_reservations() {
     const std::vector<Handle> reserved = reservation->nodes;
     start(*reservation->gang, reserved);  // This ends the reservation.
     candidates_.refresh();
+  }
+}
+
+void Placement::serve_lines() {
+  while (const std::optional<Handle> node = draws_.take_due_node()) {
+    TaskEntry* const entry = draws_.first_in_line(*node);
+    if (entry == nullptr || !entry->ticket.task_class.ready.contains(*node)) continue;
+    start(*entry, {*node});
+    candidates_.refresh();  // The node is due again if it is still ready.
   }
 }
 
@@ -68,10 +83,28 @@ void Placement::serve_queues() {
 bool Placement::place_first(const Queue& queue) {
   TaskEntry& entry = tasks_.at(queue.tasks.front());
   if (gangs_.find(entry) != nullptr || !candidates_.may_have_nodes_for(queue)) return false;
-  const std::vector<Handle> chosen = candidates_.pick(*entry.record, queue);
+  if (queue.width == 1 && entry.record->started > 0 && draws_.governs(entry)) {
+    return draw_next_node(entry);
+  }
+  const std::vector<Handle> chosen = candidates_.pick(entry);
   if (!chosen.empty()) start(entry, chosen);
   candidates_.refresh();
   return !chosen.empty();
+}
+
+/// Draws a node for a queued task, and either starts the task there or moves it to the node's line.
+bool Placement::draw_next_node(TaskEntry& entry) {
+  const QueueKey key = backlog_.key_for(entry);
+  const std::optional<Handle> node = draws_.draw(*entry.record, key);
+  if (!node) return false;
+  if (key.task_class->ready.contains(*node)) {
+    start(entry, {*node});
+    candidates_.refresh();
+  } else {
+    backlog_.dequeue(entry);
+    draws_.line_up(entry, *node, key);
+  }
+  return true;
 }
 
 /// Leases the task to the chosen nodes: either all of its initial nodes, or one additional node.
@@ -81,9 +114,11 @@ void Placement::start(TaskEntry& entry, const std::vector<Handle>& chosen) {
   const auto width = static_cast<std::uint32_t>(chosen.size());
   const std::optional<std::uint32_t> first = width == 1 ? next_rank_to_run(task) : 0;
   // The owner is within its quota, a gang starts whole, and no replica gets a second live lease.
-  VCP_CHECK(entry.queue->listed && width == entry.queue->width);
+  VCP_CHECK(entry.queue ? entry.queue->listed && width == entry.queue->width
+                        : draws_.awaited_node(entry) == chosen.front());
   VCP_CHECK(first && (width == 1 || task.leases.empty()));
-  const bool continuing = entry.queue->continuing;
+  const bool continuing = task.status == TaskStatus::running;
+  draws_.note_start(entry, chosen.front());
   backlog_.dequeue(entry);
   dependencies_.forget(task.id);
   for (std::uint32_t i = 0; i < width; ++i) {
@@ -95,42 +130,6 @@ void Placement::start(TaskEntry& entry, const std::vector<Handle>& chosen) {
   tasks_.set_status(entry, TaskStatus::running);
   if (!continuing) queues_.charge(entry.ticket.owner, inverse_priority(*task.spec), width);
   backlog_.enqueue(entry);  // The task may need another replica.
-}
-
-WaitStatus Placement::wait_status(Time now, const TaskEntry& entry, std::uint64_t eligible,
-                                  std::uint64_t with_room) const {
-  const Task& task = *entry.record;
-  WaitStatus status;
-  if (task.status != TaskStatus::pending) {
-    status.waiting_for =
-        task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
-    for (const Lease& lease : task.leases) {
-      if (leases_.at(lease.epoch).preparing) status.preparing.push_back(lease.epoch);
-    }
-    return status;
-  }
-  if (dependencies_.list_open(task, status)) {
-    status.waiting_for = WaitReason::other_tasks;
-    return status;
-  }
-  status.position = queues_.position(task);
-  const std::optional<Time> back_off_end = backlog_.back_off_end(task.id);
-  if (back_off_end > clock_.to_monotonic(now)) {
-    status.waiting_for = WaitReason::back_off;
-    status.until = clock_.to_wall(*back_off_end);
-  } else if (eligible < (entry.queue ? entry.queue->width : 1)) {
-    status.waiting_for = WaitReason::eligible_nodes;
-  } else if (entry.queue && !entry.queue->listed) {
-    status.waiting_for = WaitReason::quota;
-  } else if (const Reservation* const reservation = gangs_.find(entry)) {
-    status.waiting_for = WaitReason::reservation;
-    status.nodes_reserved = reservation->nodes.size();
-  } else if (with_room == 0) {
-    status.waiting_for = WaitReason::free_slots;
-  } else {
-    status.waiting_for = gangs_.has_reservations() ? WaitReason::reservation : WaitReason::turn;
-  }
-  return status;
 }
 
 }  // namespace vcp::scheduler

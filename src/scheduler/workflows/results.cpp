@@ -129,18 +129,22 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   if (!finished || !is_result(replication_of(task), lease, report)) {
     return lifecycle_.fail_attempt(entry, lease, report.outcome, report.detail);
   }
+  const Duration took = leases_.age_of(lease);
   lease.trusted = planner_.still_trusts(lease, nodes_[node]);
   task.node_results.push_back({.lease = std::move(lease),
                                .outcome = report.outcome,
                                .detail = report.detail,
                                .result = std::make_shared<const TaskResult>(report.result),
-                               .rules = rules_of(nodes_[node].registration.engine)});
+                               .rules = rules_of(nodes_[node].registration.engine),
+                               .took = took});
+  files_.track(entry);
   settle(entry, report.rank);
 }
 
 void Results::settle(TaskEntry& entry, std::uint32_t rank) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
+  planner_.mark_probation(task);
   Tally current = tally(task, rank);
   if (current.cannot_agree) {
     for (const NodeResult& node_result : task.node_results) {
@@ -153,25 +157,25 @@ void Results::settle(TaskEntry& entry, std::uint32_t rank) {
                            std::to_string(task.node_results.size()) + " nodes answered, but no " +
                                std::to_string(policy.replicas) + " of them agreed");
   }
-  if (current.fallback && task.leases.empty() && !backlog_.has_other_nodes(task)) {
+  if (current.fallback && task.leases.empty() && !backlog_.has_other_nodes(entry)) {
     current.winner = current.fallback;
   }
   if (!current.winner) {
-    backlog_.dequeue(entry);
     tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
     if (is_stalled(task)) refusals_.watch(task.id);
-    return backlog_.enqueue(entry);
+    return backlog_.requeue(entry);
   }
   accept_rank(entry, rank, current);
 }
 
-void Results::settle_undecided_gas() {
+void Results::settle_without_more_runs() {
   for (const TaskId& id : lifecycle_.take_to_settle()) {
     // Accepting a rank may end the task, so look it up each time.
     for (std::uint32_t rank = 0; TaskEntry* const entry = tasks_.find_active(id); ++rank) {
       if (entry->record->status == TaskStatus::verifying) break;
       if (rank == replication_of(*entry->record).ranks) break;
-      Tally current = tally(tasks_.edit(*entry), rank);
+      planner_.mark_probation(tasks_.edit(*entry));
+      Tally current = tally(*entry->record, rank);
       current.winner = current.fallback;
       if (current.winner) accept_rank(*entry, rank, current);
     }
@@ -181,12 +185,14 @@ void Results::settle_undecided_gas() {
 /// Ends the runs of a rank that has a winner, and concludes the task if it needs no other rank.
 void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current) {
   Task& task = tasks_.edit(entry);
+  if (replication_of(task).votes() && rests_on_probation(task, rank)) task.referee_called = true;
   const Replication policy = replication_of(task);
   const bool fails = current.winner->outcome != RunStatus::ok && !current.contested;
   // A rank that the coordinator will not check does not have to wait for the other ranks.
   if (policy.check == Replication::Check::none) {
     judge_.decide_rank(task, *current.winner);
     if (task.copies->started > 0) judge_.decide_spare_copies(task);
+    files_.discard_rejected(entry);
   }
   leases_.end_all(entry, rank);
   if (fails || all_ranks_have_results(task)) return conclude(entry);
@@ -194,7 +200,7 @@ void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& cur
   if (!task.leases.empty()) return;
   tasks_.set_status(entry, TaskStatus::pending);
   backlog_.update_queue(entry);  // The queue of running tasks ignores the quota of their owner.
-  if (lacks_only_gas(task)) refusals_.watch(task.id);
+  if (has_its_quorum(task)) refusals_.watch(task.id);
 }
 
 /// Starts verification or ends the task, once every rank has a result or one rank has failed.
@@ -205,6 +211,11 @@ void Results::conclude(TaskEntry& entry) {
   // The coordinator's check covers the results of copies like any others.
   for (NodeResult& node_result : task.node_results) node_result.lease.spare = false;
   task.recheck = planner_.needs_coordinator_run(task);
+  if (!task.recheck && policy.has_referee() && task.audit == Audit::undecided) {
+    audits_.assign(entry);
+    if (task.audit == Audit::node) return settle(entry, 0);
+    task.recheck = task.audit == Audit::coordinator;
+  }
   if (!task.recheck && policy.check != Replication::Check::proof) {
     judge_.accept_open_results(task);
     if (has_accepted_failure(task) || !policy.is_gang()) return finish(entry);
@@ -226,7 +237,10 @@ void Results::verified(const TaskId& id, const Verdict& verdict) {
   const Replication policy = replication_of(task);
   const bool proved = policy.check == Replication::Check::proof;
   if (!verdict.undecided.empty()) {
-    if (policy.has_referee() && is_unanimous(task)) return do_without_referee(*entry);
+    planner_.mark_probation(task);
+    if (policy.has_referee() && purpose_of_rerun(task) != RerunPurpose::dispute) {
+      return do_without_referee(*entry);
+    }
     judge_.charge_for_undecided(task, verdict);
     // Another node can still supply a proof, but all other checks depend on the coordinator's run.
     if (!proved) return lifecycle_.fail(*entry, RunStatus::no_agreement, verdict.undecided);
@@ -238,6 +252,7 @@ void Results::verified(const TaskId& id, const Verdict& verdict) {
   } else if (proved) {
     rejected = judge_.apply_proof_check(task, verdict);
   }
+  files_.discard_rejected(*entry);
   const bool failed = has_accepted_failure(task);
   if (!failed && !all_ranks_accepted(task)) return retry_elsewhere(*entry, std::move(rejected));
   if (ran) task.rechecked = true;
@@ -247,10 +262,17 @@ void Results::verified(const TaskId& id, const Verdict& verdict) {
   finish(*entry);
 }
 
-/// Accepts a quorum whose referee was to decide only the gas, and cannot run the task.
+/// Goes on with a quorum that agrees, and that the coordinator is unable to run.
 void Results::do_without_referee(TaskEntry& entry) {
   Task& task = tasks_.edit(entry);
   task.recheck = false;
+  if (task.audit == Audit::coordinator) {
+    audits_.reassign(entry);
+    if (task.audit == Audit::node) {
+      tasks_.set_status(entry, TaskStatus::pending);
+      return settle(entry, 0);
+    }
+  }
   judge_.accept_open_results(task);
   if (has_accepted_failure(task) || !replication_of(task).is_gang()) return finish(entry);
   request_verification(task.id);  // It combines the outputs of the gang.
@@ -266,7 +288,7 @@ void Results::retry_elsewhere(TaskEntry& entry, std::vector<Attempt> rejected) {
   task.failures.insert(task.failures.end(), rejected.begin(), rejected.end());
   const Attempt& last = rejected.back();
   const bool referee = replication_of(task).has_referee();
-  if (referee ? replicas_exhausted(task) : lifecycle_.retries_exhausted(task)) {
+  if (referee ? replicas_exhausted(task) : lifecycle_.retries_exhausted(entry)) {
     return lifecycle_.fail(entry, referee ? RunStatus::no_agreement : last.outcome, last.detail);
   }
   lifecycle_.retry(entry);
@@ -276,6 +298,7 @@ void Results::retry_elsewhere(TaskEntry& entry, std::vector<Attempt> rejected) {
 /// stacks count against their nodes, because the program has turned out not to be the cause.
 void Results::finish(TaskEntry& entry) {
   Task& task = tasks_.edit(entry);
+  credits_.note_results(entry);
   const auto failed = std::ranges::find_if(task.node_results, is_accepted_failure);
   if (failed == task.node_results.end()) {
     for (const Attempt& attempt : task.failures) {

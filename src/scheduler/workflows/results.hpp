@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <vector>
 
+#include "audits.hpp"
+#include "draws/credits.hpp"
 #include "lifecycle.hpp"
 #include "placement/backlog.hpp"
 #include "placement/refusals.hpp"
 #include "records/leases.hpp"
 #include "records/nodes.hpp"
+#include "records/result_files.hpp"
 #include "records/tasks.hpp"
 #include "replication/judge.hpp"
 #include "replication/planner.hpp"
@@ -25,14 +28,18 @@ namespace vcp::scheduler {
 class Results {
  public:
   Results(Nodes& nodes, Tasks& tasks, Leases& leases, Planner& planner, Judge& judge,
-          Backlog& backlog, Refusals& refusals, Lifecycle& lifecycle, Segments& segments)
+          Credits& credits, Backlog& backlog, Refusals& refusals, ResultFiles& files,
+          Audits& audits, Lifecycle& lifecycle, Segments& segments)
       : nodes_(nodes),
         tasks_(tasks),
         leases_(leases),
         planner_(planner),
         judge_(judge),
+        credits_(credits),
         backlog_(backlog),
         refusals_(refusals),
+        files_(files),
+        audits_(audits),
         lifecycle_(lifecycle),
         segments_(segments) {}
 
@@ -48,8 +55,8 @@ class Results {
   /// Re-evaluates a rank after the runs that count for it have changed.
   void settle(TaskEntry& entry, std::uint32_t rank);
 
-  /// Accepts the quorums that can get no more runs to decide their gas.
-  void settle_undecided_gas();
+  /// Concludes the quorums that can get no more runs to confirm them or to decide their gas.
+  void settle_without_more_runs();
 
   void publish(Changes& changes);
 
@@ -67,8 +74,11 @@ class Results {
   Leases& leases_;
   Planner& planner_;
   Judge& judge_;
+  Credits& credits_;
   Backlog& backlog_;
   Refusals& refusals_;
+  ResultFiles& files_;
+  Audits& audits_;
   Lifecycle& lifecycle_;
   Segments& segments_;
   std::vector<TaskId> to_verify_;

@@ -5,6 +5,7 @@
 
 #include "local_node.hpp"
 #include "nodes/node_protocol.hpp"
+#include "tasks/verification.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/node/wasm_execute.hpp"
@@ -100,7 +101,8 @@ Result<scheduler::Report> Recheck::run(const model::Task& task, std::uint32_t ra
                                        const std::stop_token& stop) const {
   const auto start = std::chrono::steady_clock::now();
   const model::Lease as_if{.node = {}, .epoch = {}, .rank = rank, .granted_at = {}};
-  const node::Lease lease = server::to_lease(task, as_if, Duration(0), {});
+  node::Lease lease = server::to_lease(task, as_if, Duration(0), {});
+  lease.max_execution_time = server::rerun_time_limit(task);
   VCP_TRY_ASSIGN(const auto ran, execute(*task.spec, lease, stop));
   const auto outcome = server::outcome_of(*task.spec, ran);
   if (!is_deterministic(outcome)) return fail(code_of(ran), ran.detail);

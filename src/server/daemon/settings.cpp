@@ -297,6 +297,11 @@ void declare(CLI::App& app, Settings& s) {
       "--gang-patience-ms", s.gang_patience_ms,
       "time that a gang (a task that needs several nodes) waits before nodes are reserved for it")
       ->check(CLI::Range(0, 3'600'000));
+  option("--audit-percent", s.audit_percent,
+         "most refereed tasks out of 100 that are run once more although their nodes agree; a "
+         "quarter of these are picked among all, and the rest among newcomers and suspects; 0 "
+         "turns audits off")
+      ->check(CLI::Range(0.0, 100.0));
   option("--owner-weight", s.owner_weight,
          "default weight of an owner; owners share the nodes in proportion to their weights")
       ->check(CLI::Range(0.001, 1'000'000.0));
@@ -438,6 +443,7 @@ Result<http::ServerOptions> server_options(const Settings& settings) {
 Result<server::Options> coordinator_options(const Settings& settings) {
   server::Options options;
   options.mesh.gang_patience = Duration(settings.gang_patience_ms);
+  options.mesh.audit_budget = settings.audit_percent / 100;
   options.mesh.any_owner = {.weight = settings.owner_weight,
                             .max_pending = quota(settings.max_pending_per_owner),
                             .max_running = quota(settings.max_running_per_owner),
@@ -471,6 +477,7 @@ Result<server::Options> coordinator_options(const Settings& settings) {
   options.receipt_verifiers = std::move(*receipt_verifiers);
   options.pool_threads =
       settings.pool_threads > 0 ? settings.pool_threads : std::max(2U, usable_processors());
+  options.mesh.coordinator_threads = static_cast<std::uint32_t>(options.pool_threads);
   options.max_pool_queue = settings.pool_queue;
   return options;
 }

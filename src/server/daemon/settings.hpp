@@ -75,6 +75,7 @@ struct Settings {
   std::uint32_t retain_blobs_days = 0;    ///< days without use; 0 keeps blobs forever
   std::uint32_t retain_events = 100'000;
   std::uint32_t gang_patience_ms = 2'000;
+  double audit_percent = 10;
   double owner_weight = 1;
   std::uint64_t max_pending_per_owner = 1'000'000;  ///< for all five quotas, 0 means no limit
   std::uint64_t max_running_per_owner = 0;

@@ -5,6 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "records/keys.hpp"
 #include "records/read_table.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/try.hpp"
@@ -69,6 +70,8 @@ Result<> restore_failures(scheduler::Scheduler& scheduler, const RecoveredState&
 Result<RecoveredState> recover_state(const store::Backend& backend) {
   RecoveredState stored;
   VCP_TRY(read_table(backend, Table::nodes, decode_node, stored.nodes));
+  VCP_TRY(read_table(backend, Table::meta, decode_node, stored.removed_offenders, kOffenderKeys,
+                     kOffenderKeysEnd));
   VCP_TRY(read_table(backend, Table::sets, decode_set, stored.sets));
   VCP_TRY(read_table(backend, Table::active, decode_task, stored.active));
   VCP_TRY(read_table(backend, Table::tokens, decode_token, stored.tokens));
@@ -85,6 +88,7 @@ Result<RecoveredState> recover_state(const store::Backend& backend) {
 Result<> restore_scheduler(scheduler::Scheduler& scheduler, const RecoveredState& stored,
                            const TaskStore& tasks) {
   for (const auto& node : stored.nodes) scheduler.restore(node);
+  for (const auto& node : stored.removed_offenders) scheduler.restore_offender(*node);
   for (const auto& set : stored.sets) scheduler.restore(set);
   for (const auto& task : stored.active) scheduler.restore(task);
   if (stored.last_epoch) scheduler.restore_epoch(*stored.last_epoch);

@@ -16,6 +16,7 @@ namespace vcp::server {
 /// The stored records from which the in-memory state is rebuilt.
 struct RecoveredState {
   std::vector<std::shared_ptr<model::Node>> nodes;
+  std::vector<std::shared_ptr<model::Node>> removed_offenders;
   std::vector<std::shared_ptr<model::Set>> sets;
   std::vector<std::shared_ptr<model::Task>> active;
   std::vector<Token> tokens;

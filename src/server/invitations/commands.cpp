@@ -61,6 +61,7 @@ Result<model::NodePtr> RedeemInvitation::run(Transaction& transaction) {
   if (!known) return unknown_invitation();
   VCP_TRY(check_is_open(*known, transaction.now));
   registration.node.owner = known->owner;
+  registration.node.invited_with = TokenId{id.bytes};
   VCP_TRY_ASSIGN(model::NodePtr node, registration.run(transaction));
   Invitation used = *known;
   ++used.joined;

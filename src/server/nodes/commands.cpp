@@ -45,14 +45,18 @@ void renew_node_token(Transaction& transaction, const model::Node& node, const D
                          .created_at = transaction.now});
 }
 
-/// Returns whether the node's result keeps the other nodes of its owner away from the task.
-bool bars_its_owner(const model::Task& task, const NodeId& node) {
-  const auto is_its = [&node](const model::NodeResult& each) { return each.lease.node == node; };
-  return std::ranges::any_of(task.node_results, is_its) && replication_of(task).distinct_owners;
+/// Returns whether the node has a result that is yet to be checked, or that keeps the other nodes
+/// of its owner away from the task.
+bool is_needed_by(const model::Task& task, const NodeId& node) {
+  const model::Replication policy = replication_of(task);
+  return policy.is_verified() && std::ranges::any_of(task.node_results, [&](const auto& each) {
+           return each.lease.node == node &&
+                  (each.judgement == model::Judgement::open || policy.distinct_owners);
+         });
 }
 
 /// Searches all unfinished tasks, which each node can cause only once.
-Result<bool> bars_its_owner(const Transaction& transaction, const NodeId& node) {
+Result<bool> is_needed_by_a_task(const Transaction& transaction, const NodeId& node) {
   using enum model::TaskStatus;
   constexpr std::size_t kPage = 1'000;
   for (const model::TaskStatus status : {pending, running, verifying}) {
@@ -63,7 +67,7 @@ Result<bool> bars_its_owner(const Transaction& transaction, const NodeId& node) 
         // The views lack the results that were reported in this cycle.
         const TaskPtr task =
             shown->leases.empty() ? shown : transaction.scheduler.find_task(shown->id);
-        if (task && bars_its_owner(*task, node)) return true;
+        if (task && is_needed_by(*task, node)) return true;
       }
     } while (page.next);
   }
@@ -74,9 +78,9 @@ Result<bool> bars_its_owner(const Transaction& transaction, const NodeId& node) 
 Result<std::string> reason_to_keep(const Transaction& transaction, const model::Node& node) {
   // It could register again with that token, and be rid of its track record.
   if (node.registration.joined_with) return "it registered with a join token";
-  // The scheduler would forget its owner, and let another node of that owner confirm the result.
-  VCP_TRY_ASSIGN(const bool is_needed, bars_its_owner(transaction, node.id()));
-  return is_needed ? "an unfinished quorum has a result from it" : "";
+  // A wrong result could not be held against it, and another node of its owner could confirm it.
+  VCP_TRY_ASSIGN(const bool is_needed, is_needed_by_a_task(transaction, node.id()));
+  return is_needed ? "an unfinished quorum or check has a result from it" : "";
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ namespace vcp::server {
 
 /// The version of all records that this release writes. Increment it when adding the first new
 /// field after a release.
-inline constexpr std::uint8_t kRecordVersion = 5;
+inline constexpr std::uint8_t kRecordVersion = 6;
 
 /// Returns the greatest value of an enumeration that is valid in a record.
 template <class E>

@@ -41,6 +41,13 @@ std::string place_key(const model::SetPosition& place) {
   return key;
 }
 
+std::string offender_key(const model::Node& node) {
+  // Several nodes can have had the same name, one after the other.
+  std::string key = std::string(kOffenderKeys) + owned_key(node.id().value, "");
+  append_u64(key, static_cast<std::uint64_t>(node.registered_at.time_since_epoch().count()));
+  return key;
+}
+
 std::string proof_key(const Digest& proof, std::string_view owned) {
   std::string key(proof.view());
   key.append(owned);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "vcp/base/hash.hpp"
+#include "vcp/model/node.hpp"
 #include "vcp/model/task.hpp"
 
 /// The keys under which records and index entries are stored.
@@ -28,6 +29,11 @@ using Tag = std::pair<std::string, std::string>;
 
 /// Returns the key in Table::set_tasks for a position in a set.
 [[nodiscard]] std::string place_key(const model::SetPosition& place);
+
+/// The keys in Table::meta of the nodes that were caught and then removed.
+inline constexpr std::string_view kOffenderKeys = "offender/";
+inline constexpr std::string_view kOffenderKeysEnd = "offender0";
+[[nodiscard]] std::string offender_key(const model::Node& node);
 
 /// Returns the key in Table::proofs for a task completed by `proof`. `owned` is its `owned_key`.
 [[nodiscard]] std::string proof_key(const Digest& proof, std::string_view owned);

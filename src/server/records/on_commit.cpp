@@ -18,6 +18,9 @@ using store::Table;
 void RecordWriter::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   store::Batch& batch = cycle.transaction.batch;
   for (const NodeId& id : changes.removed_nodes) batch.erase(Table::nodes, id.value);
+  for (const model::NodePtr& node : changes.removed_offenders) {
+    batch.put(Table::meta, offender_key(*node), encode(*node));
+  }
   for (const auto& [node, durable] : changes.nodes) {
     if (durable) batch.put(Table::nodes, node->id().value, encode(*node));
   }

@@ -23,6 +23,7 @@ void describe(Visitor& visit, Is<model::Registration> auto& r) {
   visit(r.engine, {.since = 2});
   visit(r.joined_with, {.since = 2});
   visit(r.features, {.since = 2});
+  visit(r.invited_with, {.since = 6});
 }
 
 template <class Visitor>
@@ -32,6 +33,9 @@ void describe(Visitor& visit, Is<model::Node> auto& r) {
   visit(r.offline, {.since = 2});
   visit(r.redeclared_at, {.since = 5});
   visit(r.doubted, {.since = 5});
+  visit(r.shared_offences, {.since = 6});
+  visit(r.caught_at, {.since = 6});
+  visit(r.credit, {.since = 6});
 }
 
 template <class Visitor>
@@ -39,6 +43,7 @@ void describe(Visitor& visit, Is<model::Lease> auto& r) {
   visit(r.node, r.epoch, r.rank, r.granted_at, r.trusted);
   visit(r.copy, {.since = 5});
   visit(r.spare, {.since = 5});
+  visit(r.screened, {.since = 6});
 }
 
 template <class Visitor>
@@ -70,6 +75,7 @@ void describe(Visitor& visit, Is<model::NodeResult> auto& r) {
   visit(r.lease, r.outcome, r.detail, r.result, r.judgement);
   visit(r.only_confirms, {.since = 5});
   visit(r.rules, {.since = 5});
+  visit(r.on_probation, {.since = 6});
 }
 
 template <class Visitor>
@@ -96,6 +102,9 @@ void describe(Visitor& visit, Is<model::Task> auto& r) {
   visit(r.recounted, {.since = 5});
   visit(r.copies, {.since = 5});
   visit(r.transient_losses, {.since = 5});
+  visit(r.audit, {.since = 6});
+  visit(r.referee_called, {.since = 6});
+  visit(r.drops, {.since = 6});
 }
 
 template <class Visitor>

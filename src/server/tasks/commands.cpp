@@ -70,7 +70,11 @@ Result<std::vector<TaskId>> CancelTasks::run(Transaction& transaction) {
 }
 
 Result<scheduler::WaitStatus> ExplainTask::run(Transaction& transaction) const {
-  return transaction.scheduler.wait_status(transaction.now, id, eligible, with_room);
+  return transaction.scheduler.wait_status(transaction.now, id);
+}
+
+Result<std::uint64_t> CountUnjudgedBytes::run(Transaction& transaction) const {
+  return transaction.scheduler.unjudged_bytes(owner, except);
 }
 
 std::unexpected<Error> no_such_module() {

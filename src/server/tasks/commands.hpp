@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "content/contents.hpp"
@@ -53,10 +54,16 @@ struct CancelTasks {
 /// Yields the reason why a task is waiting. Changes nothing.
 struct ExplainTask {
   TaskId id;
-  std::uint64_t eligible = 0;   ///< the number of nodes that could run the task
-  std::uint64_t with_room = 0;  ///< how many of them have room for it now
 
   [[nodiscard]] Result<scheduler::WaitStatus> run(Transaction& transaction) const;
+};
+
+/// Yields Scheduler::unjudged_bytes. Changes nothing.
+struct CountUnjudgedBytes {
+  std::string owner;
+  NodeId except;
+
+  [[nodiscard]] Result<std::uint64_t> run(Transaction& transaction) const;
 };
 
 /// Returns whether the task runs a module. A zk_proof task has a circuit instead.

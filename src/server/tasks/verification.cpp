@@ -24,7 +24,16 @@ namespace {
 /// After this many failed reruns, which take about six minutes, the coordinator gives up and
 /// assumes that the module or its memory is too large for this machine.
 constexpr unsigned kMaxFailedReruns = 12;
-constexpr unsigned kMaxTimedOutReruns = 2;  // Each of these costs the task's whole time limit.
+
+/// A dispute gets this multiple of the task's time limit and a little more, within a bound.
+constexpr int kDisputeTimeFactor = 10;
+constexpr std::chrono::seconds kDisputeExtraTime{20};
+constexpr std::chrono::seconds kMaxDisputeTime = std::chrono::hours(4);
+
+/// Returns how many reruns may reach their time limit.
+unsigned max_timed_out_reruns(const Task& task) {
+  return scheduler::purpose_of_rerun(task) == scheduler::RerunPurpose::check ? 2 : 1;
+}
 
 /// Passes a verdict to the scheduler.
 struct ApplyVerdict {
@@ -81,8 +90,11 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
 /// Returns whether to stop trying to rerun the task. Other kinds of verification fail only because
 /// of disk problems, which an operator can fix, so they are retried indefinitely.
 bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
-  const unsigned most = failure.code == Code::timed_out ? kMaxTimedOutReruns : kMaxFailedReruns;
-  return task.recheck && (failure.code == Code::too_large || failures >= most);
+  if (!task.recheck) return false;
+  if (scheduler::purpose_of_rerun(task) == scheduler::RerunPurpose::audit) return true;
+  const bool timed_out = failure.code == Code::timed_out;
+  return failure.code == Code::too_large ||
+         failures >= (timed_out ? max_timed_out_reruns(task) : kMaxFailedReruns);
 }
 
 /// Joins the results of all ranks: concatenates their outputs in rank order and sums their gas.
@@ -131,18 +143,25 @@ Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const
 Verdict undecided_verdict(const Task& task, const Error& failure) {
   Verdict verdict;
   if (failure.code == Code::timed_out) {
-    verdict.wasted_time =
-        std::chrono::seconds(task.spec->requirements.max_execution_time_sec) * kMaxTimedOutReruns;
+    verdict.wasted_time = rerun_time_limit(task) * max_timed_out_reruns(task);
   }
   verdict.undecided =
       "the coordinator cannot run it again to check the result (" + failure.message + ")";
-  if (task.verification().mode != model::VerificationMode::proof) {
+  if (task.referee_called) {
+    verdict.undecided += "; it had to, because too few of the nodes are not on probation";
+  } else if (task.verification().mode != model::VerificationMode::proof) {
     verdict.undecided += "; a quorum without a referee does not need this rerun";
   }
   return verdict;
 }
 
 }  // namespace
+
+std::chrono::seconds rerun_time_limit(const Task& task) {
+  const std::chrono::seconds limit(task.spec->requirements.max_execution_time_sec);
+  if (scheduler::purpose_of_rerun(task) != scheduler::RerunPurpose::dispute) return limit;
+  return std::max(limit, std::min(limit * kDisputeTimeFactor + kDisputeExtraTime, kMaxDisputeTime));
+}
 
 void TaskVerifier::post_all(const scheduler::Changes& changes) {
   for (const model::TaskPtr& task : changes.to_verify) post({.task = task});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,10 @@
 #include "retry_timer.hpp"
 
 namespace vcp::server {
+
+/// Returns how long the coordinator may run one rank of the task. It may be slower than the nodes,
+/// so it gets longer than they do where only its run can keep a faulty node from failing the task.
+[[nodiscard]] std::chrono::seconds rerun_time_limit(const model::Task& task);
 
 /// Does the verification work that the scheduler cannot do itself: rerunning a task's ranks,
 /// verifying its proof, and joining the outputs of a gang. The work runs on a pool, and its verdict

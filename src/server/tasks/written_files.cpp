@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "commands.hpp"
 #include "nodes/node_protocol.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
@@ -105,6 +106,19 @@ ReceivedFiles refused_for_quota(const Error& error) {
   return {.files = {}, .pin = {}, .refusal = error.message, .over_quota = true};
 }
 
+/// Returns whether `size` more bytes fit into the owner's quota, if the results that one other node
+/// has returned turn out to be wrong. Otherwise a faulty node could fill the quota, and keep out
+/// the results that would refute it. This can exceed the quota by at most the room that was left in
+/// it.
+Async<bool> fits_if_refuted(Coordinator& coordinator, const std::string& owner, const NodeId& node,
+                            std::uint64_t size) {
+  CountUnjudgedBytes count{.owner = owner, .except = node};
+  const Result<std::uint64_t> unjudged = co_await coordinator.send(std::move(count));
+  const std::uint64_t stored = coordinator.views().usage.of(owner);
+  const std::uint64_t certain = stored - std::min(stored, unjudged.value_or(0));
+  co_return certain + size <= coordinator.views().policy(owner).max_stored_bytes;
+}
+
 /// Discards files of `size` bytes that exceed the task's limit. Honest nodes up to release 0.2.0
 /// send such files, because they count a file with several hard links only once.
 Async<Result<ReceivedFiles>> refuse_over_limit(IncomingBytes& bytes, std::uint64_t size,
@@ -139,7 +153,9 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   const Views& views = coordinator.views();
   const Result<> may = size > kMaxRecordBytes ? views.may_receive(spec.owner, size)
                                               : views.may_store(spec.owner, size);
-  if (!may) {
+  bool is_excused = false;
+  if (!may) is_excused = co_await fits_if_refuted(coordinator, spec.owner, node, size);
+  if (!may && !is_excused) {
     VCP_CO_TRY(co_await skip(bytes));
     co_return refused_for_quota(may.error());
   }
@@ -168,7 +184,8 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   VCP_CO_TRY_ASSIGN(auto content, co_await coordinator.pools().quick.run(std::move(finish)));
   if (content.content) {
     const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});
-    if (!fits) co_return refused_for_quota(fits.error());
+    if (!fits) is_excused = co_await fits_if_refuted(coordinator, spec.owner, node, size);
+    if (!fits && !is_excused) co_return refused_for_quota(fits.error());
   }
   received.files = to_written(hasher.take(), std::move(content));
   co_return received;

@@ -18,13 +18,15 @@ def registration(name, **changes):
 
 
 class FakeNode:
-    """Registers with a join token and answers leases as the test says."""
+    """Registers with a join token and answers leases as the test says. Unless `join_token` is
+    given, it gets one of its own, so that it shares no probation with the nodes of other tests."""
 
-    def __init__(self, daemon, node_id, **changes):
+    def __init__(self, daemon, node_id, join_token=None, **changes):
         self.daemon = daemon
         self.node_id = node_id
         self.body = registration(node_id, **{"labels": {"node": node_id}, **changes})
-        self.info = ok(daemon.role("join").post("nodes", json=self.body), 201)
+        join_token = join_token or daemon.new_token("join")
+        self.info = ok(daemon.client(join_token).post("nodes", json=self.body), 201)
         self.token = self.info["node_token"]
 
     @property

@@ -217,9 +217,11 @@ class Daemon(Process):
         """A token of the role and owner; made once."""
         key = (role, owner)
         if key not in self._tokens:
-            body = {"role": role, "owner": owner}
-            self._tokens[key] = ok(self.admin.post("tokens", json=body), 201)["token"]
+            self._tokens[key] = self.new_token(role, owner)
         return self._tokens[key]
+
+    def new_token(self, role, owner="default"):
+        return ok(self.admin.post("tokens", json={"role": role, "owner": owner}), 201)["token"]
 
     def forget_tokens(self):
         """Makes `token` create new ones, as is needed once the store has lost the old ones."""

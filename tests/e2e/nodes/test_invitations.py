@@ -257,6 +257,28 @@ def test_leaving_does_not_let_an_owner_confirm_its_own_result(
     assert ok(client.get(f"tasks/{task['task_id']}?wait=30"))["status"] == "completed"
 
 
+def test_leaving_does_not_let_a_node_escape_the_referee(
+    server: Daemon, client: Client, names: Names
+) -> None:
+    labels = {"test": names("quorum")}
+    invitation = invite(server, max_nodes=2)
+    liar = InvitedNode(server, invitation, names("node"), labels=labels)
+    task = tasks.submit(
+        client,
+        requirements=tasks.requirements(labels=labels),
+        verification={"mode": "quorum", "referee": True},
+    )
+    ok(liar.result(liar.lease_one(), b"lie"))
+
+    assert "quorum" in liar.leave()["kept_because"]
+
+    honest = InvitedNode(server, invite(server), names("node"), labels=labels)
+    ok(honest.result(honest.lease_one()))
+    assert ok(client.get(f"tasks/{task['task_id']}?wait=30"))["status"] == "completed"
+    renamed = InvitedNode(server, invitation, names("node"))
+    assert ok(server.admin.get(f"nodes/{renamed.node_id}"))["probation_left"] == 20
+
+
 # --- The programs
 
 

@@ -76,8 +76,7 @@ TEST(Quota, OfRunningTasksLetsOthersGoFirst) {
   mesh.submit(of("bob", 1));
   const auto offers = mesh.lease("a", 10);
   EXPECT_EQ(shares(offers), (std::map<std::string, int>{{"ada", 1}, {"bob", 1}}));
-  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), waiting->id, 1, 1).waiting_for,
-            WaitReason::quota);
+  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), waiting->id).waiting_for, WaitReason::quota);
   ASSERT_TRUE(mesh.report(offers[0], RunStatus::ok).has_value());
   EXPECT_EQ(mesh.lease("a", 10).size(), 1U);
 }
@@ -102,7 +101,7 @@ TEST(Position, CountsTasksBeforeItByPriorityAndSubmission) {
   const TaskPtr second = mesh.submit(of("bob"));
   mesh.submit(of("ada"));
   mesh.submit(of("ada", 9));
-  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), second->id, 1, 1).position, 2U);
+  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), second->id).position, 2U);
 }
 
 TEST(Counts, FollowNodesAndTasks) {

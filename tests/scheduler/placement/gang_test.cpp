@@ -179,7 +179,7 @@ TEST(Gang, ThatTooFewNodesCouldRunKeepsNothing) {
   static_cast<void>(mesh.beat("a"));
   EXPECT_EQ(mesh.lease("a").size(), 1U);
   EXPECT_EQ(mesh.task(small)->status, TaskStatus::running);
-  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), impossible->id, 1, 0).waiting_for,
+  EXPECT_EQ(mesh.scheduler().wait_status(mesh.now(), impossible->id).waiting_for,
             WaitReason::eligible_nodes);
 }
 

@@ -121,7 +121,7 @@ TEST_F(QuorumTest, PrefersNodesOfDifferentOwners) {
   for (int i = 0; i < 8; ++i) {
     Registration node = mesh_.add_node("x" + std::to_string(i))->registration;
     node.id.value = "n" + std::to_string(i);
-    node.owner = i == 7 ? "other" : "one";
+    node.owner = i < 4 ? "other" : "one";
     node.slots = 100;
     mesh_.add_node(std::move(node));
     mesh_.wait_for_lease("n" + std::to_string(i), 100);
@@ -130,7 +130,8 @@ TEST_F(QuorumTest, PrefersNodesOfDifferentOwners) {
     const TaskPtr task = mesh_.submit(quorum(2, 5));
     const auto& leases = mesh_.task(task)->leases;
     ASSERT_EQ(leases.size(), 2U);
-    EXPECT_EQ(std::ranges::count(leases, NodeId{"n7"}, &Lease::node), 1);
+    EXPECT_NE(mesh_.node(leases[0].node.value)->registration.owner,
+              mesh_.node(leases[1].node.value)->registration.owner);
     for (int i = 0; i < 8; ++i) mesh_.wait_for_lease("n" + std::to_string(i), 100);
   }
 }

@@ -23,14 +23,15 @@ bool equal(const model::Node& a, const model::Node& b) {
   const auto durable = [](const model::Node& n) {
     return std::tie(n.registration, n.registered_at, n.last_seen, n.draining, n.safe_mode,
                     n.consecutive_errors, n.completed, n.failed, n.disputed, n.doubted,
-                    n.valid_in_a_row, n.offline);
+                    n.valid_in_a_row, n.offline, n.shared_offences, n.caught_at, n.credit);
   };
   return durable(a) == durable(b);
 }
 bool equal(const model::Task& a, const model::Task& b) {
   const auto durable = [](const model::Task& t) {
     return std::tie(t.id, *t.spec, t.status, t.created_at, t.updated_at, t.not_before, t.started,
-                    t.leases, t.node_results, t.failures, t.recheck, t.reason, t.detail);
+                    t.leases, t.node_results, t.failures, t.recheck, t.reason, t.detail, t.audit,
+                    t.referee_called, t.drops);
   };
   const bool same_result =
       a.assembled && b.assembled ? *a.assembled == *b.assembled : a.assembled == b.assembled;

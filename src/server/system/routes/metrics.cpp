@@ -270,7 +270,9 @@ std::string Metrics::render(server::Coordinator& coordinator, const server::FlJo
   for (const auto& [event, count] :
        {std::pair("confirmed", trust.confirmed), std::pair("disputed", trust.disputed),
         std::pair("rechecked", trust.rechecked), std::pair("spot_check", trust.spot_checks),
-        std::pair("accepted_adaptively", trust.accepted_adaptively)}) {
+        std::pair("accepted_adaptively", trust.accepted_adaptively),
+        std::pair("audit_by_coordinator", trust.audits_by_coordinator),
+        std::pair("audit_by_node", trust.audits_by_nodes), std::pair("redraw", trust.redraws)}) {
     carry(state_->trust.Add({{"event", event}}), static_cast<double>(count));
   }
   state_->log_leaves.Set(static_cast<double>(coordinator.receipts().published()->tree.size()));

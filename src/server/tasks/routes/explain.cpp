@@ -20,21 +20,6 @@ using model::Task;
 
 namespace {
 
-struct Suitable {
-  std::uint64_t nodes = 0;      ///< nodes that could run the task
-  std::uint64_t with_room = 0;  ///< nodes that could start it now
-};
-
-Suitable suitable(const std::vector<NodePtr>& nodes, const Task& task) {
-  Suitable counted;
-  for (const NodePtr& node : nodes) {
-    if (!is_suitable(*node, *task.spec) || scheduler::is_unfit(*node, task)) continue;
-    ++counted.nodes;
-    if (busy_reason(*node, *task.spec).empty()) ++counted.with_room;
-  }
-  return counted;
-}
-
 /// A constraint and the number of nodes that it rules out on its own.
 struct Removal {
   std::string_view constraint = {};
@@ -69,7 +54,6 @@ struct ExplanationResponse {
   const Task& task;
   const scheduler::WaitStatus& wait_status;
   const std::vector<NodePtr>& nodes;
-  std::uint64_t eligible = 0;
 };
 
 template <class Visitor>
@@ -87,8 +71,9 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
   visit(
       wait_status.waiting_for,
       {.name = "waiting_for",
-       .help = "`eligible_nodes`: no node meets the requirements. `free_slots`: all suitable nodes "
-               "are busy. `turn`: other tasks are ahead of it. `other_tasks`: those in `after` "
+       .help = "`eligible_nodes`: too few nodes meet the requirements and may still take part. "
+               "`free_slots`: all suitable nodes are busy, or the one that was drawn. `turn`: "
+               "other tasks are ahead of it. `other_tasks`: those in `after` "
                "must end first. `quota`: its owner already runs as many tasks as allowed. "
                "`reservation`: nodes are being kept free for a task that needs several, this one "
                "or another. `back_off`: it will be retried at `not_before`. `result`: it is "
@@ -96,7 +81,9 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
   visit(explain(r.task, wait_status, r.nodes),
         {.name = "explanation", .help = "The reason in a sentence."});
   visit(r.nodes.size(), {.name = "nodes_total"});
-  visit(r.eligible, {.name = "nodes_eligible"});
+  visit(wait_status.eligible(),
+        {.name = "nodes_eligible",
+         .help = "How many nodes could get the task's next run, now or when they are free."});
   visit(removals(r.nodes, *r.task.spec), {.name = "constraints"});
   visit(wait_status.position,
         {.name = "position",
@@ -133,14 +120,11 @@ Async<Handled> explain_task(State& api, http::Request& request) {
   const Task task = visible(*found);
   const std::vector<NodePtr> nodes = api.views().nodes.all();
 
-  const Suitable counted = suitable(nodes, *found);
-  const server::ExplainTask command{
-      .id = task.id, .eligible = counted.nodes, .with_room = counted.with_room};
+  const server::ExplainTask command{.id = task.id};
   VCP_CO_TRY_ASSIGN(const auto wait_status, co_await api.coordinator().send(command));
 
   VCP_CO_TRY(co_await api.coordinator().durable(task.commit));
-  const ExplanationResponse response{
-      .task = task, .wait_status = wait_status, .nodes = nodes, .eligible = counted.nodes};
+  const ExplanationResponse response{.task = task, .wait_status = wait_status, .nodes = nodes};
   co_return json_response(protocol::to_json(response, Empty::written));
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "vcp/base/time.hpp"
 
@@ -13,6 +14,7 @@ using model::Node;
 using model::NodePtr;
 using model::Task;
 using model::TaskSpec;
+using scheduler::Obstacle;
 using scheduler::WaitReason;
 
 namespace {
@@ -75,11 +77,52 @@ model::Constraints without_common_features(const TaskSpec& spec,
   return wanted;
 }
 
+/// How to say of one node, and of several, that what they did rules them out.
+struct Exclusion {
+  Obstacle obstacle;
+  std::string_view one;
+  std::string_view several;
+};
+
+constexpr std::array<Exclusion, 8> kExclusions{{
+    {Obstacle::refuted, "has returned a result that was rejected",
+     "have returned results that were rejected"},
+    {Obstacle::took_part, "has taken part already", "have taken part already"},
+    {Obstacle::handed_back, "has handed it back or lost it", "have handed it back or lost it"},
+    {Obstacle::failed, "has failed to run it", "have failed to run it"},
+    {Obstacle::same_owner, "has the same owner as a node that has taken part",
+     "have the same owner as a node that has taken part"},
+    {Obstacle::transient, "is transient, and such nodes could not finish it",
+     "are transient, and such nodes could not finish it"},
+    {Obstacle::probation, "is on probation", "are on probation"},
+    {Obstacle::excluded, "is excluded from it", "are excluded from it"},
+}};
+
+/// Says what the next node is needed for.
+std::string lacking(const Task& task, const scheduler::WaitStatus& wait_status) {
+  if (wait_status.nodes_needed > 1) {
+    return "fewer than " + std::to_string(wait_status.nodes_needed) + " nodes can run it";
+  }
+  if (wait_status.only_to_confirm) return "no other node can confirm its quorum";
+  if (wait_status.nodes_with(Obstacle::took_part) == 0) return "no node can run it";
+  if (!model::replication_of(task).votes()) return "no other node can run it";
+  return task.verification().distinct_owners
+             ? "its quorum needs a node of another owner, and none can run it"
+             : "its quorum needs another node, and none can run it";
+}
+
 /// Explains why too few nodes are able to run the task.
-std::string unsuitable(const Task& task, const std::vector<NodePtr>& nodes) {
+std::string unsuitable(const Task& task, const scheduler::WaitStatus& wait_status,
+                       const std::vector<NodePtr>& nodes) {
   const TaskSpec& spec = *task.spec;
   if (nodes.empty()) return "no node has joined yet";
   std::vector<std::string> reasons;
+  for (const auto& [obstacle, one, several] : kExclusions) {
+    const std::uint64_t excluded = wait_status.nodes_with(obstacle);
+    if (excluded == 0) continue;
+    reasons.push_back(
+        fmt::format("{} of {} {}", excluded, nodes.size(), excluded == 1 ? one : several));
+  }
   const auto count = [&](const auto& passes, const std::string& otherwise) {
     const auto removed =
         std::ranges::count_if(nodes, [&](const NodePtr& node) { return !passes(*node); });
@@ -91,17 +134,28 @@ std::string unsuitable(const Task& task, const std::vector<NodePtr>& nodes) {
   for (const scheduler::ConstraintCheck& each : scheduler::constraints()) {
     count([&](const Node& node) { return each.passes(node, wanted); }, failing(each.name, wanted));
   }
-  count(scheduler::accepts_work, "offline, draining or in safe mode");
+  count([](const Node& node) { return node.in_cooldown || scheduler::accepts_work(node); },
+        "offline, draining or in safe mode");
+  count([](const Node& node) { return !node.in_cooldown; },
+        "getting no work for a while, after handing back tasks or returning a wrong result");
   count([&](const Node& node) { return scheduler::has_memory(node, spec); },
         "below the " + std::to_string(spec.memory_mb()) + " MiB of memory that it needs");
-  if (scheduler::avoids_transient_nodes(task)) {
-    count([](const Node& node) { return !node.is_transient(); },
-          "transient, and such nodes could not finish it");
-  }
-  const std::uint32_t needed = spec.requirements.min_nodes;
-  const std::string found =
-      needed > 1 ? "fewer than " + std::to_string(needed) + " nodes" : "no node";
-  return found + " can run it: " + list(reasons);
+  return lacking(task, wait_status) + ": " + list(reasons);
+}
+
+bool is_suitable(const Node& node, const TaskSpec& spec) {
+  return scheduler::accepts_work(node) && scheduler::has_memory(node, spec) &&
+         scheduler::meets(node, spec.requirements.constraints);
+}
+
+/// Returns why a suitable node cannot start the task now, or an empty string if it can.
+std::string busy_reason(const Node& node, const TaskSpec& spec) {
+  if (node.telemetry && !node.telemetry->paused.empty()) return node.telemetry->paused;
+  return scheduler::has_room(node, spec) ? "" : "busy";
+}
+
+std::string awaited(const NodeId& drawn) {
+  return "node " + drawn.value + " was drawn for its next run, and is not free yet";
 }
 
 std::string busy(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
@@ -145,15 +199,17 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
     case WaitReason::nothing:
       return "it has ended";
     case WaitReason::result:
-      return running(task, wait_status);
+      if (wait_status.drawn) return running(task, wait_status) + "; " + awaited(*wait_status.drawn);
+      if (wait_status.eligible() >= wait_status.nodes_needed) return running(task, wait_status);
+      return running(task, wait_status) + "; " + unsuitable(task, wait_status, nodes);
     case WaitReason::verification:
       return "its result is being verified";
     case WaitReason::back_off:
       return "it will be retried at " + to_rfc3339(wait_status.until.value_or(task.not_before));
     case WaitReason::eligible_nodes:
-      return unsuitable(task, nodes);
+      return unsuitable(task, wait_status, nodes);
     case WaitReason::free_slots:
-      return busy(*task.spec, nodes);
+      return wait_status.drawn ? awaited(*wait_status.drawn) : busy(*task.spec, nodes);
     case WaitReason::quota:
       return "its owner is already running as many tasks as allowed";
     case WaitReason::reservation:
@@ -165,24 +221,20 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
       break;
   }
   const std::uint64_t before = wait_status.position.value_or(0);
-  if (before == 0) return "it is next in line";
-  return std::to_string(before) + (before == 1 ? " task comes" : " tasks come") + " before it";
+  const std::uint64_t asking = wait_status.nodes_with(Obstacle::none);
+  if (before > 0) {
+    return std::to_string(before) + (before == 1 ? " task comes" : " tasks come") + " before it";
+  }
+  if (asking >= wait_status.nodes_needed) return "it is next in line";
+  return wait_status.nodes_needed > 1
+             ? "too few of the nodes that can run it are free and asking for work"
+             : "no node that can run it is asking for work";
 }
 
 }  // namespace
 
-bool is_suitable(const Node& node, const TaskSpec& spec) {
-  return scheduler::accepts_work(node) && scheduler::has_memory(node, spec) &&
-         scheduler::meets(node, spec.requirements.constraints);
-}
-
 bool is_preparing(const scheduler::WaitStatus& wait_status, const model::Lease& lease) {
   return std::ranges::find(wait_status.preparing, lease.epoch) != wait_status.preparing.end();
-}
-
-std::string busy_reason(const Node& node, const TaskSpec& spec) {
-  if (node.telemetry && !node.telemetry->paused.empty()) return node.telemetry->paused;
-  return scheduler::has_room(node, spec) ? "" : "busy";
 }
 
 std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,

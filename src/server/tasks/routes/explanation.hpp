@@ -16,10 +16,4 @@ namespace vcp::rest {
 [[nodiscard]] bool is_preparing(const scheduler::WaitStatus& wait_status,
                                 const model::Lease& lease);
 
-/// Returns whether the node could run the task, now or later.
-[[nodiscard]] bool is_suitable(const model::Node& node, const model::TaskSpec& spec);
-
-/// Returns why a suitable node cannot start the task now, or an empty string if it can.
-[[nodiscard]] std::string busy_reason(const model::Node& node, const model::TaskSpec& spec);
-
 }  // namespace vcp::rest

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "waits.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "replication/quorum.hpp"
+#include "vcp/scheduler/constraints.hpp"
+
+namespace vcp::scheduler {
+namespace {
+
+/// Returns why a node is among those that the key excludes.
+Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& key) {
+  const NodeId& id = node.id();
+  for (const NodeResult& result : task.node_results) {
+    if (result.lease.node == id)
+      return result.is_viable() ? Obstacle::took_part : Obstacle::refuted;
+  }
+  if (std::ranges::count(task.leases, id, &Lease::node) > 0) return Obstacle::took_part;
+  if (std::ranges::binary_search(key.excluded, id)) {
+    if (std::ranges::count(task.failures, id, &Attempt::node) > 0) return Obstacle::failed;
+    const bool has_let_go = std::ranges::count(*task.drops, id, &Drop::node) > 0 ||
+                            (task.handed_back_by && *task.handed_back_by == id) ||
+                            is_unfit(node, task);
+    return has_let_go ? Obstacle::handed_back : Obstacle::excluded;
+  }
+  if (std::ranges::binary_search(key.excluded_owners, node.registration.owner)) {
+    return Obstacle::same_owner;
+  }
+  return key.excludes_transient && node.is_transient() ? Obstacle::transient : Obstacle::probation;
+}
+
+}  // namespace
+
+WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
+  const Task& task = *entry.record;
+  WaitStatus status;
+  count_nodes(entry, status);
+  if (task.status != TaskStatus::pending) {
+    status.waiting_for =
+        task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
+    for (const Lease& lease : task.leases) {
+      if (leases_.at(lease.epoch).preparing) status.preparing.push_back(lease.epoch);
+    }
+    return status;
+  }
+  if (dependencies_.list_open(task, status)) {
+    status.waiting_for = WaitReason::other_tasks;
+    return status;
+  }
+  status.position = status.drawn ? 0 : queues_.position(task);
+  const std::optional<Time> back_off_end = backlog_.back_off_end(task.id);
+  if (back_off_end > clock_.to_monotonic(now)) {
+    status.waiting_for = WaitReason::back_off;
+    status.until = clock_.to_wall(*back_off_end);
+  } else if (status.eligible() < status.nodes_needed) {
+    status.waiting_for = WaitReason::eligible_nodes;
+  } else if (entry.queue && !entry.queue->listed) {
+    status.waiting_for = WaitReason::quota;
+  } else if (const Reservation* const reservation = gangs_.find(entry)) {
+    status.waiting_for = WaitReason::reservation;
+    status.nodes_reserved = reservation->nodes.size();
+  } else if (status.drawn || status.eligible() == status.nodes_with(Obstacle::busy)) {
+    status.waiting_for = WaitReason::free_slots;
+  } else {
+    status.waiting_for = gangs_.has_reservations() ? WaitReason::reservation : WaitReason::turn;
+  }
+  return status;
+}
+
+void Waits::count_nodes(const TaskEntry& entry, WaitStatus& status) const {
+  const Task& task = *entry.record;
+  const QueueKey key = backlog_.key_for(entry);
+  if (task.status != TaskStatus::verifying && next_rank_to_run(task)) {
+    status.nodes_needed = key.width;
+    status.only_to_confirm = key.excludes_probation;
+  }
+  if (const auto drawn = draws_.awaited_node(entry)) status.drawn = nodes_[*drawn].id();
+  for (Handle node = 0; node < nodes_.handle_limit(); ++node) {
+    if (nodes_.is_in_use(node)) ++status.nodes.at(std::to_underlying(obstacle_of(node, task, key)));
+  }
+}
+
+Obstacle Waits::obstacle_of(Handle node, const Task& task, const QueueKey& key) const {
+  const Node& record = nodes_[node];
+  if (!has_memory(record, *task.spec) || !meets(record, task.spec->requirements.constraints)) {
+    return Obstacle::unsuitable;
+  }
+  if (key.excludes(record)) return cause_of_exclusion(record, task, key);
+  if (!accepts_work(record)) return Obstacle::unsuitable;
+  const bool is_paused = record.telemetry && !record.telemetry->paused.empty();
+  if (is_paused || !has_room(record, *task.spec)) return Obstacle::busy;
+  return polls_.is_polling(node) ? Obstacle::none : Obstacle::not_asking;
+}
+
+}  // namespace vcp::scheduler

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "clock.hpp"
+#include "draws/draws.hpp"
+#include "placement/backlog.hpp"
+#include "placement/dependencies.hpp"
+#include "placement/gangs.hpp"
+#include "queues/queues.hpp"
+#include "records/leases.hpp"
+#include "records/nodes.hpp"
+#include "records/polls.hpp"
+#include "vcp/scheduler/status.hpp"
+
+namespace vcp::scheduler {
+
+/// Says why a task is waiting. It reads the queue key and the draws that placement itself
+/// uses, so the two cannot disagree.
+class Waits {
+ public:
+  Waits(const StepClock& clock, const Queues& queues, const Nodes& nodes, const Polls& polls,
+        const Leases& leases, const Draws& draws, const Gangs& gangs, const Backlog& backlog,
+        const Dependencies& dependencies)
+      : clock_(clock),
+        queues_(queues),
+        nodes_(nodes),
+        polls_(polls),
+        leases_(leases),
+        draws_(draws),
+        gangs_(gangs),
+        backlog_(backlog),
+        dependencies_(dependencies) {}
+
+  /// See Scheduler::wait_status.
+  [[nodiscard]] WaitStatus status_of(Time now, const TaskEntry& entry) const;
+
+ private:
+  void count_nodes(const TaskEntry& entry, WaitStatus& status) const;
+  [[nodiscard]] Obstacle obstacle_of(Handle node, const Task& task, const QueueKey& key) const;
+
+  const StepClock& clock_;
+  const Queues& queues_;
+  const Nodes& nodes_;
+  const Polls& polls_;
+  const Leases& leases_;
+  const Draws& draws_;
+  const Gangs& gangs_;
+  const Backlog& backlog_;
+  const Dependencies& dependencies_;
+};
+
+}  // namespace vcp::scheduler
