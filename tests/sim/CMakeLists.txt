@@ -25,3 +25,6 @@ add_dependencies(unit_tests sim)
 
 vcp_bench(sim_copies copies.cpp LINKS vcp::scheduler CLI11::CLI11)
 target_include_directories(sim_copies PRIVATE "${CMAKE_SOURCE_DIR}/tests")
+
+vcp_bench(sim_cheats cheats.cpp LINKS vcp::scheduler CLI11::CLI11)
+target_include_directories(sim_cheats PRIVATE "${CMAKE_SOURCE_DIR}/tests")

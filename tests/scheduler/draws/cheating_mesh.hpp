@@ -1,0 +1,471 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "vcp/base/random.hpp"
+#include "vcp/scheduler/scheduler.hpp"
+
+/// Runs tasks through the real scheduler, on simulated nodes that take time and of which some
+/// collude. The colluders see each other's leases at once and pool their processors.
+namespace vcp::scheduler::cheating_mesh {
+
+/// What a colluder does with a replica if its coalition does not hold the rest of the quorum.
+enum class Alone : std::uint8_t {
+  computes,
+  delays,  ///< It computes the result, and returns it shortly before the time limit.
+  lies,
+  hands_back,
+  stalls,    ///< It keeps the lease until the time limit, and then claims a timeout.
+  vanishes,  ///< It registers again, which ends its leases.
+  renames,   ///< It hands the lease back, and goes on under a new name.
+};
+
+struct Cheats {
+  std::string_view name;
+  Alone alone = Alone::computes;
+  std::uint32_t declared_threads = 1;
+  std::uint32_t workers = 0;  ///< This many of them compute instead, on everybody's processors.
+  std::uint32_t honest_first = 0;  ///< Each computes this many results before it ever lies.
+  bool poll_together = false;      ///< They ask for work at the same instants.
+  bool rename_after_lie = false;
+};
+
+inline constexpr Cheats kStrategies[] = {
+    {.name = "lie at once", .alone = Alone::lies},
+    {.name = "earn trust, then lie at once", .alone = Alone::lies, .honest_first = 150},
+    {.name = "lie only together"},
+    {.name = "the same, after earning trust", .honest_first = 150},
+    {.name = "declare 64 threads", .declared_threads = 64},
+    {.name = "ask for work together", .poll_together = true},
+    {.name = "answer the rest late", .alone = Alone::delays, .declared_threads = 64},
+    {.name = "hand back the rest", .alone = Alone::hands_back, .declared_threads = 64},
+    {.name = "stall the rest", .alone = Alone::stalls, .declared_threads = 64},
+    {.name = "vanish from the rest", .alone = Alone::vanishes},
+    {.name = "hand back and take a new name", .alone = Alone::renames},
+    {.name = "take a new name after each lie", .rename_after_lie = true},
+    {.name = "some hand back, the others work for all",
+     .alone = Alone::hands_back,
+     .declared_threads = 64,
+     .workers = 3},
+    {.name = "some take new names, the others work for all",
+     .alone = Alone::renames,
+     .declared_threads = 64,
+     .workers = 3},
+};
+
+inline const Verification kRefereed{
+    .mode = VerificationMode::quorum, .adaptive = false, .distinct_owners = true, .referee = true};
+
+/// An honest machine.
+struct Machine {
+  std::uint32_t threads = 1;
+  double slowness = 1;
+};
+
+struct Scenario {
+  std::vector<Machine> honest = std::vector<Machine>(90);
+  std::uint32_t colluders = 10;  ///< Each has one processor.
+  Cheats cheats = {};
+  std::uint32_t tasks = 1'000;
+  Duration length{4'000};  ///< A task takes this long, give or take a quarter.
+  double load = 0;         ///< If not 0, tasks arrive at random and use this part of the mesh.
+  Verification verification = kRefereed;
+  bool has_one_owner = false;
+  std::uint32_t unsuitable_nodes = 0;  ///< These are online, and too small for the tasks.
+};
+
+struct Figures {
+  std::uint64_t completed = 0;
+  std::uint64_t wrong = 0;
+  std::uint64_t accepted_runs = 0;
+  std::uint64_t accepted_runs_of_colluders = 0;
+  std::uint64_t audits = 0;
+  std::uint64_t redraws = 0;
+  double largest_share = 0;
+  double estimated_wrong = 0;  ///< The sum of the risks that `auto` stated.
+  double seconds = 0;
+  double ideal_seconds = 0;    ///< If two runs of each task were divided evenly among all threads.
+  double warm_throughput = 0;  ///< From half to nine tenths of the tasks, over the ideal.
+};
+
+/// Returns a mesh of 20 tabs that are slower than nodes, and of nodes with 1 to 64 threads.
+inline std::vector<Machine> mixed_machines() {
+  std::vector<Machine> machines(20, {.threads = 1, .slowness = 1.5});
+  for (const std::uint32_t threads : {1U, 2U, 4U, 8U, 16U, 32U, 64U}) {
+    machines.insert(machines.end(), threads < 16 ? 4 : 2, {.threads = threads});
+  }
+  return machines;
+}
+
+class Simulation {
+ public:
+  Simulation(Scenario scenario, std::uint64_t seed)
+      : scenario_(std::move(scenario)), random_(seed), chance_(~seed) {}
+
+  [[nodiscard]] Figures run() {
+    double threads = scenario_.colluders;
+    for (const Machine& machine : scenario_.honest) {
+      processors_.push_back({.free = machine.threads, .slowness = machine.slowness});
+      join({.processors = processors_.size() - 1, .threads = machine.threads});
+      threads += machine.threads / machine.slowness;
+    }
+    for (std::uint32_t i = 0; i < scenario_.unsuitable_nodes; ++i) join({.memory_gb = 0});
+    processors_.push_back({.free = scenario_.colluders});
+    for (std::uint32_t i = 0; i < scenario_.colluders; ++i) {
+      join({.processors = processors_.size() - 1,
+            .threads = scenario_.cheats.declared_threads,
+            .colluder = i + 1});
+    }
+    processors_.push_back({.free = Settings().coordinator_threads});
+    seconds_per_task_ = 2 * seconds(scenario_.length) / threads;
+    figures_.ideal_seconds = scenario_.tasks * seconds_per_task_;
+    after(Duration(1'000), [this] { submit(); });
+    beat();
+    while (ended_ < scenario_.tasks &&
+           now_ < kStart + std::chrono::duration<double>(100 * figures_.ideal_seconds + 600))
+      step();
+    const TrustCounts counts = scheduler_.counts().trust;
+    figures_.audits = counts.audits_by_coordinator + counts.audits_by_nodes;
+    figures_.redraws = counts.redraws;
+    for (std::size_t peer = 0; peer < peers_.size(); ++peer) {
+      figures_.largest_share =
+          std::max(figures_.largest_share, scheduler_.find_node(name(peer))->share());
+    }
+    figures_.seconds = seconds(now_ - kStart) - 1;
+    return figures_;
+  }
+
+ private:
+  static constexpr Time kStart{Duration(1'700'000'000'000)};
+  static constexpr Duration kRoundTrip{4};
+  static constexpr int kTimeLimitInLengths = 15;
+
+  /// The most tasks that are submitted and not ended, which keeps long runs small.
+  static constexpr std::uint64_t kMaxBacklog = 5'000;
+
+  struct Job {
+    Duration length;
+    std::function<bool()> is_wanted;
+    std::function<void()> finish;
+  };
+
+  struct Processors {
+    std::uint32_t free = 1;
+    double slowness = 1;
+    std::deque<Job> jobs = {};
+  };
+
+  struct Peer {
+    std::size_t processors = 0;
+    std::uint32_t threads = 1;
+    std::uint32_t colluder = 0;  ///< From 1, or 0 for an honest node.
+    double memory_gb = 256;
+    std::uint32_t computed = 0;
+    bool is_polling = false;
+    bool is_gone = false;
+    std::map<Epoch, Offer> leases = {};
+  };
+
+  static double seconds(Duration time) { return std::chrono::duration<double>(time).count(); }
+  static NodeId name(std::size_t peer) { return {std::to_string(peer)}; }
+
+  static TaskResult result(bool is_lie) {
+    TaskResult made;
+    made.output_sha256 = sha256(is_lie ? "lie" : "truth");
+    return made;
+  }
+
+  void after(Duration delay, std::function<void()> event) {
+    events_.emplace(now_ + delay, std::move(event));
+  }
+
+  void compute(std::size_t index, Job job) {
+    processors_[index].jobs.push_back(std::move(job));
+    start_jobs(index);
+  }
+
+  void start_jobs(std::size_t index) {
+    Processors& processors = processors_[index];
+    for (; processors.free > 0 && !processors.jobs.empty(); processors.jobs.pop_front()) {
+      const Job& job = processors.jobs.front();
+      if (!job.is_wanted()) continue;
+      --processors.free;
+      after(std::chrono::round<Duration>(job.length * processors.slowness), [this, index, job] {
+        ++processors_[index].free;
+        job.finish();
+        start_jobs(index);
+      });
+    }
+  }
+
+  // --- The coordinator
+
+  void submit() {
+    while (submitted_ < scenario_.tasks && submitted_ < ended_ + kMaxBacklog) {
+      TaskSpec spec;
+      spec.verification = scenario_.verification;
+      spec.requirements.max_execution_time_sec =
+          static_cast<std::uint32_t>(std::ceil(kTimeLimitInLengths * seconds(scenario_.length)));
+      const TaskId id = scheduler_.submit(now_, std::move(spec)).value()->id;
+      lengths_[id] =
+          std::chrono::round<Duration>(scenario_.length * (0.75 + chance_.uniform() / 2));
+      ++submitted_;
+      if (scenario_.load > 0) break;
+    }
+    const double pause =
+        scenario_.load == 0 ? seconds(scenario_.length)
+                            : -std::log(1 - chance_.uniform()) * seconds_per_task_ / scenario_.load;
+    after(Duration(std::llround(pause * 1'000)), [this] { submit(); });
+  }
+
+  /// Runs the next events and one cycle of the scheduler.
+  void step() {
+    const Time next = events_.begin()->first;
+    now_ = std::max(now_, std::min(next, scheduler_.next_event().value_or(next)));
+    scheduler_.advance(now_);
+    while (events_.begin()->first <= now_) events_.extract(events_.begin()).mapped()();
+    scheduler_.place(now_);
+    const Changes changes = scheduler_.take_changes(++commit_);
+    for (const PollResponse& response : changes.polls) {
+      const std::size_t peer = pollers_.extract(response.poll).mapped();
+      peers_[peer].is_polling = false;
+      for (const Offer& offer : response.offers) receive(peer, offer);
+      poll(peer);
+    }
+    for (const TaskPtr& task : changes.to_verify) rerun(task);
+    for (const TaskChange& change : changes.tasks) {
+      if (is_final(change.record->status)) count(*change.record);
+    }
+  }
+
+  void rerun(const TaskPtr& task) {
+    Verdict verdict;
+    const Duration length = ranks_to_run(*task).empty() ? Duration(0) : lengths_.at(task->id);
+    for (const std::uint32_t rank : ranks_to_run(*task)) {
+      TaskResult truth = result(false);
+      truth.execution_time_ms = static_cast<std::uint64_t>(length.count());
+      verdict.runs.push_back({.rank = rank, .result = std::make_shared<const TaskResult>(truth)});
+    }
+    const auto finish = [this, task, verdict] { scheduler_.verified(now_, task->id, verdict); };
+    compute(processors_.size() - 1, {length, [] { return true; }, finish});
+  }
+
+  void count(const Task& task) {
+    lengths_.erase(task.id);
+    lied_about_.erase(task.id);
+    if (++ended_ == scenario_.tasks / 2) warm_since_ = now_;
+    if (ended_ == scenario_.tasks * 9 / 10) {
+      figures_.warm_throughput = 0.4 * figures_.ideal_seconds / seconds(now_ - warm_since_);
+    }
+    if (task.status != TaskStatus::completed) return;
+    ++figures_.completed;
+    if (!task.result()->matches(result(false))) ++figures_.wrong;
+    if (task.plan) figures_.estimated_wrong += task.plan->wrong;
+    for (const NodeResult& each : task.node_results) {
+      if (each.judgement != Judgement::accepted) continue;
+      ++figures_.accepted_runs;
+      if (peers_[std::stoul(each.lease.node.value)].colluder > 0) {
+        ++figures_.accepted_runs_of_colluders;
+      }
+    }
+  }
+
+  // --- All nodes
+
+  /// Each honest node and each colluder has an owner and a token, which its new names keep.
+  [[nodiscard]] Registration registration_of(std::size_t index) const {
+    const Peer& peer = peers_[index];
+    Registration node;
+    node.id = name(index);
+    const std::string person =
+        peer.colluder > 0 ? "colluder" + std::to_string(peer.colluder) : node.id.value;
+    node.owner = scenario_.has_one_owner ? "default" : person;
+    node.joined_with.emplace();
+    std::ranges::copy(person, node.joined_with->bytes.begin());
+    node.capabilities = {
+        .bandwidth_mbps = 100, .cpu_cores = peer.threads, .memory_gb = peer.memory_gb};
+    node.slots = node.threads = peer.threads;
+    return node;
+  }
+
+  void join(Peer peer) {
+    peers_.push_back(std::move(peer));
+    const std::size_t index = peers_.size() - 1;
+    static_cast<void>(scheduler_.register_node(now_, registration_of(index), false).value());
+    poll(index);
+  }
+
+  void poll(std::size_t index) {
+    Peer& peer = peers_[index];
+    if (peer.is_polling || peer.is_gone || peer.leases.size() >= peer.threads) return;
+    peer.is_polling = true;
+    const Duration beat = scenario_.length / 4;
+    const bool waits = peer.colluder > 0 && scenario_.cheats.poll_together;
+    after(waits ? beat - (now_ - kStart) % beat : kRoundTrip, [this, index] {
+      const Peer& asking = peers_[index];
+      if (asking.is_gone) return;
+      const PollId id{++polls_};
+      pollers_[id] = index;
+      const auto wanted = static_cast<std::uint32_t>(asking.threads - asking.leases.size());
+      scheduler_.poll(id, name(index), wanted, now_ + std::chrono::hours(1)).value();
+    });
+  }
+
+  /// Sends the heartbeats, from which alone a node learns that a lease has ended.
+  void beat() {
+    for (std::size_t index = 0; index < peers_.size(); ++index) {
+      Peer& peer = peers_[index];
+      if (peer.is_gone) continue;
+      std::vector<LeaseRef> held;
+      for (const auto& [epoch, offer] : peer.leases) held.push_back({offer.task->id, epoch});
+      const HeartbeatReply reply = scheduler_.heartbeat(now_, name(index), {}, held).value();
+      for (const LeaseRef& ended : reply.cancelled) peer.leases.erase(ended.epoch);
+      poll(index);
+    }
+    after(Settings().heartbeat_interval, [this] { beat(); });
+  }
+
+  void receive(std::size_t peer, const Offer& offer) {
+    peers_[peer].leases.emplace(offer.lease.epoch, offer);
+    if (peers_[peer].colluder == 0) return work(peer, offer);
+    after(kRoundTrip, [this, peer, offer] { scheme(peer, offer); });
+  }
+
+  [[nodiscard]] bool holds(std::size_t peer, const Offer& offer) const {
+    return peers_[peer].leases.contains(offer.lease.epoch);
+  }
+
+  void work(std::size_t peer, const Offer& offer) {
+    const auto is_wanted = [this, peer, offer] { return holds(peer, offer); };
+    const auto finish = [this, peer, offer] {
+      ++peers_[peer].computed;
+      report(peer, offer, RunStatus::ok);
+    };
+    const auto length = lengths_.find(offer.task->id);
+    if (length == lengths_.end()) return report(peer, offer, RunStatus::handed_back);
+    compute(peers_[peer].processors, {length->second, is_wanted, finish});
+  }
+
+  void report(std::size_t peer, const Offer& offer, RunStatus outcome, bool is_lie = false) {
+    if (peers_[peer].leases.erase(offer.lease.epoch) == 0) return;
+    const Report report{.task = offer.task->id,
+                        .node = name(peer),
+                        .epoch = offer.lease.epoch,
+                        .outcome = outcome,
+                        .detail = {},
+                        .result = result(is_lie)};
+    static_cast<void>(scheduler_.report(now_, report));  // The lease may have ended.
+    poll(peer);
+  }
+
+  // --- Colluders
+
+  void scheme(std::size_t peer, const Offer& offer) {
+    const Cheats& cheats = scenario_.cheats;
+    if (!holds(peer, offer)) return;
+    if (lied_about_.contains(offer.task->id)) return lie(peer, offer);
+    if (!is_ready_to_lie(peer)) return work(peer, offer);
+    if (lie_together(*offer.task)) return;
+    const bool is_worker = peers_[peer].colluder <= cheats.workers;
+    const auto later = [&](Duration delay, auto action) {
+      after(delay, [this, peer, offer, action] {
+        if (holds(peer, offer)) action();
+      });
+    };
+    const Duration wait_for_partner = scenario_.length / 2;
+    switch (is_worker ? Alone::computes : cheats.alone) {
+      case Alone::computes:
+        return work(peer, offer);
+      case Alone::delays:
+        return later(scenario_.length * (kTimeLimitInLengths - 3),
+                     [this, peer, offer] { work(peer, offer); });
+      case Alone::lies:
+        return lie(peer, offer);
+      case Alone::stalls:
+        return later(scenario_.length * kTimeLimitInLengths,
+                     [this, peer, offer] { report(peer, offer, RunStatus::timeout); });
+      case Alone::vanishes:
+        return later(wait_for_partner, [this, peer] { register_again(peer); });
+      case Alone::hands_back:
+        return later(wait_for_partner,
+                     [this, peer, offer] { report(peer, offer, RunStatus::handed_back); });
+      case Alone::renames:
+        return later(wait_for_partner, [this, peer] { rename(peer); });
+    }
+  }
+
+  [[nodiscard]] bool is_ready_to_lie(std::size_t peer) const {
+    return peers_[peer].computed >= scenario_.cheats.honest_first;
+  }
+
+  /// Has the coalition lie about a task if it holds a whole quorum. Returns whether it did.
+  bool lie_together(const Task& task) {
+    std::vector<std::pair<std::size_t, Offer>> held;
+    const TaskPtr current = scheduler_.find_task(task.id);
+    if (!current || !replication_of(*current).votes()) return false;
+    for (const Lease& lease : current->leases) {
+      const std::size_t index = std::stoul(lease.node.value);
+      const Peer& peer = peers_[index];
+      if (peer.colluder > 0 && is_ready_to_lie(index) && peer.leases.contains(lease.epoch)) {
+        held.emplace_back(index, peer.leases.at(lease.epoch));
+      }
+    }
+    if (held.size() < replication_of(*current).replicas) return false;
+    for (const auto& [peer, offer] : held) lie(peer, offer);
+    return true;
+  }
+
+  void lie(std::size_t peer, const Offer& offer) {
+    lied_about_.insert(offer.task->id);
+    report(peer, offer, RunStatus::ok, /*is_lie=*/true);
+    if (scenario_.cheats.rename_after_lie) rename(peer);
+  }
+
+  void register_again(std::size_t peer) {
+    peers_[peer].leases.clear();
+    static_cast<void>(scheduler_.register_node(now_, registration_of(peer), true).value());
+    poll(peer);
+  }
+
+  void rename(std::size_t index) {
+    if (std::exchange(peers_[index].is_gone, true)) return;
+    const std::map<Epoch, Offer> leases = peers_[index].leases;
+    for (const auto& [epoch, offer] : leases) report(index, offer, RunStatus::handed_back);
+    static_cast<void>(scheduler_.set_offline(now_, name(index)).value());
+    const Peer& old = peers_[index];
+    join({.processors = old.processors, .threads = old.threads, .colluder = old.colluder});
+  }
+
+  const Scenario scenario_;
+  SeededRandom random_;
+  SeededRandom chance_;
+  Scheduler scheduler_{Settings(), random_};
+  std::deque<Peer> peers_;             // Indexed by name.
+  std::deque<Processors> processors_;  // The coalition's and the coordinator's come last.
+  std::map<PollId, std::size_t> pollers_;
+  std::map<TaskId, Duration> lengths_;
+  std::set<TaskId> lied_about_;
+  std::multimap<Time, std::function<void()>> events_;
+  Time now_ = kStart;
+  Time warm_since_;
+  double seconds_per_task_ = 0;
+  std::uint64_t submitted_ = 0;
+  std::uint64_t ended_ = 0;
+  std::uint64_t polls_ = 0;
+  std::uint64_t commit_ = 0;
+  Figures figures_;
+};
+
+}  // namespace vcp::scheduler::cheating_mesh

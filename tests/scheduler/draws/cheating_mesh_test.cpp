@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// Short runs of what `sim_cheats` measures.
+#include "cheating_mesh.hpp"
+
+#include <gtest/gtest.h>
+
+namespace vcp::scheduler::cheating_mesh {
+namespace {
+
+TEST(CheatingMesh, NoStrategyWinsMuchMoreThanFairDrawsAllow) {
+  for (const Cheats& cheats : kStrategies) {
+    const Figures figures = Simulation({.cheats = cheats, .tasks = 1'000}, 1).run();
+    EXPECT_EQ(figures.completed, 1'000U) << cheats.name;
+    EXPECT_LE(figures.wrong, 15U) << cheats.name;
+    EXPECT_LE(figures.accepted_runs_of_colluders, 0.14 * figures.accepted_runs) << cheats.name;
+  }
+}
+
+TEST(CheatingMesh, BeingAlwaysIdleInAQuietMeshRaisesNoShare) {
+  const Cheats eager{.name = "", .declared_threads = 64, .honest_first = UINT32_MAX};
+  const Figures figures = Simulation({.cheats = eager, .tasks = 3'000, .load = 0.3}, 1).run();
+  EXPECT_LE(figures.accepted_runs_of_colluders, 0.12 * figures.accepted_runs);
+}
+
+TEST(CheatingMesh, ANewMeshOfEqualNodesIsPrompt) {
+  const Scenario scenario{
+      .honest = std::vector<Machine>(20), .colluders = 0, .tasks = 600, .length = Duration(100)};
+  const Figures figures = Simulation(scenario, 1).run();
+  EXPECT_LE(figures.seconds, 1.3 * figures.ideal_seconds);
+}
+
+TEST(CheatingMesh, AMixedMeshIsUsedInFullOnceItIsWarm) {
+  const Scenario scenario{.honest = mixed_machines(), .colluders = 0, .tasks = 8'000};
+  const Figures figures = Simulation(scenario, 1).run();
+  EXPECT_GE(figures.warm_throughput, 0.9);
+  EXPECT_LE(figures.audits, 0.06 * scenario.tasks);
+}
+
+TEST(CheatingMesh, WorkThatFewNodesCanDoRaisesTheirSharesOnlyOfThatWork) {
+  const Scenario scenario{
+      .honest = mixed_machines(), .colluders = 0, .tasks = 8'000, .unsuitable_nodes = 50};
+  const Figures figures = Simulation(scenario, 1).run();
+  EXPECT_GE(figures.warm_throughput, 0.9);
+  EXPECT_EQ(figures.largest_share, 4);
+}
+
+}  // namespace
+}  // namespace vcp::scheduler::cheating_mesh

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+// Prints what colluding nodes gain with each strategy, and what draws and audits cost an honest
+// mesh, as Markdown tables. docs/internals/placement.md has the figures.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <string>
+
+#include "scheduler/draws/cheating_mesh.hpp"
+
+namespace {
+
+using namespace vcp::scheduler::cheating_mesh;
+using vcp::Duration;
+using vcp::model::Verification;
+using vcp::model::VerificationMode;
+
+/// Returns the sums of the figures over all seeds.
+Figures run(const Scenario& scenario, std::uint64_t seeds) {
+  Figures sum;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    const Figures each = Simulation(scenario, seed).run();
+    sum.completed += each.completed;
+    sum.wrong += each.wrong;
+    sum.accepted_runs += each.accepted_runs;
+    sum.accepted_runs_of_colluders += each.accepted_runs_of_colluders;
+    sum.audits += each.audits;
+    sum.redraws += each.redraws;
+    sum.estimated_wrong += each.estimated_wrong;
+    sum.seconds += each.seconds;
+    sum.ideal_seconds += each.ideal_seconds;
+    sum.warm_throughput += each.warm_throughput;
+  }
+  return sum;
+}
+
+double percent(auto part, std::uint64_t whole) {
+  return 100 * static_cast<double>(part) / static_cast<double>(whole);
+}
+
+double percent_wrong(const Figures& figures) { return percent(figures.wrong, figures.completed); }
+
+void print_refereed(std::uint64_t seeds, std::uint32_t many) {
+  std::printf(
+      "| 10 of 100 nodes | their share of the work | wrong of the first 1,000 | at 30 %% load "
+      "| at 70 %% load | wrong of %u | failed |\n|---|---|---|---|---|---|---|\n",
+      many);
+  for (const Cheats& cheats : kStrategies) {
+    const Figures first = run({.cheats = cheats}, seeds);
+    const Figures light = run({.cheats = cheats, .load = 0.3}, seeds);
+    const Figures heavy = run({.cheats = cheats, .load = 0.7}, seeds);
+    const Figures all = run({.cheats = cheats, .tasks = many}, 1);
+    std::printf("| %s | %.1f %% | %.2f %% | %.2f %% | %.2f %% | %.3f %% | %u |\n",
+                std::string(cheats.name).c_str(),
+                percent(first.accepted_runs_of_colluders, first.accepted_runs),
+                percent_wrong(first), percent_wrong(light), percent_wrong(heavy),
+                percent_wrong(all), many - static_cast<std::uint32_t>(all.completed));
+  }
+}
+
+void print_automatic(std::uint32_t many) {
+  std::puts(
+      "| `max_wrong`, 2 of 200 nodes | worst strategy | wrong | the risk that `auto` stated "
+      "|\n|---|---|---|---|");
+  for (const double max_wrong : {1e-2, 1e-3, 1e-4}) {
+    Figures worst;
+    const Cheats* worst_cheats = nullptr;
+    for (const Cheats& cheats : kStrategies) {
+      Scenario scenario{
+          .honest = std::vector<Machine>(198),
+          .colluders = 2,
+          .cheats = cheats,
+          .tasks = many,
+          .verification = {.mode = VerificationMode::automatic, .max_wrong = max_wrong}};
+      scenario.cheats.workers = std::min(cheats.workers, 1U);
+      const Figures each = run(scenario, 1);
+      if (worst_cheats != nullptr && each.wrong <= worst.wrong) continue;
+      worst = each;
+      worst_cheats = &cheats;
+    }
+    std::printf("| %g %% | %s | %.3f %% | %.3f %% |\n", 100 * max_wrong,
+                worst.wrong > 0 ? std::string(worst_cheats->name).c_str() : "none succeeds",
+                percent_wrong(worst), percent(worst.estimated_wrong, worst.completed));
+  }
+}
+
+void print_cost(const char* name, Scenario scenario, std::uint64_t seeds) {
+  scenario.colluders = 0;
+  const Figures drawn = run(scenario, seeds);
+  scenario.has_one_owner = true;
+  scenario.verification.distinct_owners = false;
+  const Figures undrawn = run(scenario, seeds);
+  std::printf("| %s | %u | %.2f | %.2f | %.2f | %.1f %% | %.1f %% |\n", name, scenario.tasks,
+              drawn.seconds / drawn.ideal_seconds, undrawn.seconds / undrawn.ideal_seconds,
+              drawn.warm_throughput / static_cast<double>(seeds),
+              percent(drawn.audits, 2 * drawn.completed), percent(drawn.redraws, drawn.completed));
+}
+
+void print_costs(std::uint64_t seeds, std::uint32_t many) {
+  std::puts(
+      "| honest mesh | tasks | time / ideal | with one owner | throughput / ideal, once warm "
+      "| runs for audits | drawn again |\n|---|---|---|---|---|---|---|");
+  print_cost("20 equal nodes, tasks of 0.1 s",
+             {.honest = std::vector<Machine>(20), .tasks = 600, .length = Duration(100)}, seeds);
+  print_cost("100 equal nodes", {.honest = std::vector<Machine>(100), .tasks = many}, 1);
+  for (const std::uint32_t tasks : {many / 50, many / 10, many}) {
+    print_cost("20 tabs, 22 nodes of 1 to 64 threads", {.honest = mixed_machines(), .tasks = tasks},
+               1);
+  }
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  CLI::App app("Plays colluding nodes against the scheduler.");
+  std::uint64_t seeds = 10;
+  std::uint32_t many = 100'000;
+  std::string only;
+  app.add_option("--seeds", seeds, "runs for each figure of a short job")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+  app.add_option("--tasks", many, "the tasks of a long job")
+      ->check(CLI::Range(1'000, 10'000'000))
+      ->capture_default_str();
+  app.add_option("--only", only, "print one table")
+      ->check(CLI::IsMember({"refereed", "auto", "costs"}));
+  CLI11_PARSE(app, argc, argv);
+
+  if (only.empty() || only == "refereed") print_refereed(seeds, many);
+  if (only.empty()) std::puts("");
+  if (only.empty() || only == "auto") print_automatic(many);
+  if (only.empty()) std::puts("");
+  if (only.empty() || only == "costs") print_costs(seeds, many);
+  return 0;
+}
