@@ -46,6 +46,8 @@ export async function checkReceipt(evidence, policy, known, fetchReceipt) {
   }
   const names = new Set([...kExpectedNames, ...Object.values(known).flatMap(Object.keys)]);
   if ("commitment" in receipt) names.add("commitment");
+  if ("clock_ns" in receipt) names.add("segments");
+  if ("reused" in receipt) names.add("reuse");
   const notCompared = [...names].filter((name) => !compared.includes(name)).sort();
   return { cosigners, compared, notCompared, chain };
 }

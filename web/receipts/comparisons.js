@@ -3,6 +3,7 @@
 // A rule returns true for a match, false for a difference, and null if it cannot compare.
 
 import { canonical, encode, hashed, hex, same } from "../hashes.js";
+import { hasLimits } from "./limits.js";
 import { acceptedAnswers, isVerifiedAsAsked } from "./method.js";
 
 /** @type {(name: string) => Check.Rule} */
@@ -66,8 +67,9 @@ function namesTask(id, scope) {
 /** @type {Check.Rule} */
 function hasSeed(seed, { receipt, given }) {
   if (seed !== null) return seed === receipt.seed;
-  const isChosen = given.segments === true || (given.reuse === true && receipt.seed === 0);
-  return isChosen || !("seed" in receipt);
+  // The default seed of a run is derived from the id of its set, which no receipt has.
+  if (given.segments === true) return null;
+  return (given.reuse === true && receipt.seed === 0) || !("seed" in receipt);
 }
 
 /** @type {Check.Rule} */
@@ -96,8 +98,7 @@ export const kRequestRules = {
   ),
   input: unlessPrivate("input"),
   files: atStart(listsFiles("files")),
-  limits: (limits, { receipt }) =>
-    Object.entries(limits).every(([name, limit]) => limit === (receipt.limits?.[name] ?? 0)),
+  limits: hasLimits,
   seed: atStart(hasSeed),
   verification: (asked, { receipt }) => isVerifiedAsAsked(asked, receipt),
   commitment: (commitment, { receipt }) => commitment === (receipt.commitment ?? null),

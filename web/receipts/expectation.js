@@ -3,6 +3,7 @@
 
 import { path, request } from "../api.js";
 import { decode, encode, hashed } from "../hashes.js";
+import { kNoLimitsGiven } from "./limits.js";
 
 /** The browser hashes only whole buffers, so larger contents are not compared. */
 export const kMostHashedBytes = 256 << 20;
@@ -37,7 +38,8 @@ export async function rememberRequest(id, submission, input, files) {
   const listFiles = () =>
     Promise.all([...files].map(async ([path, file]) => ({ path, ...(await hashedBlob(file)) })));
   const asked = {
-    ...{ module_id, args, argv, env, limits, verification },
+    ...{ module_id, args, argv, env, verification },
+    limits: { ...kNoLimitsGiven, ...limits },
     function: submission.function ?? null,
     input: input.size <= kMostHashedBytes ? await hashedBlob(input) : undefined,
     files: size <= kMostHashedBytes ? await listFiles() : undefined,

@@ -45,7 +45,8 @@ struct TrustPolicy {
 
 /// The values to compare a receipt with. Each string is a JSON object keyed by rule name, such as
 /// `{"argv": ["-n"], "input": {"sha256": "sha256:…", "size": 5}}`. File lists have the form
-/// `[{"path", "sha256", "size"}]`, and `args` is a string that contains JSON.
+/// `[{"path", "sha256", "size"}]`, and `args` is a string that contains JSON. In `limits`, null
+/// stands for a limit that the submission left out.
 struct Expectation {
   std::string asked = "{}";     ///< the request, from the user's own records
   std::string reported = "{}";  ///< the request, as the server describes it

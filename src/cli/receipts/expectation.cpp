@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "count_option.hpp"
+#include "expected_limits.hpp"
 #include "files.hpp"
 #include "files/files.hpp"
 #include "folder.hpp"
@@ -118,6 +119,10 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
       ->check(CLI::Range(std::uint64_t{1}, kMaxExpectedOutMb));
   add_count(verb, "--scratch-mb", asked.scratch_mb, "the task's scratch space in MiB")
       ->check(CLI::Range(std::uint64_t{1}, kMaxExpectedOutMb));
+  add_count(verb, "--files-bytes", asked.files_bytes, "the limit on files under /out, in bytes")
+      ->excludes("--out-mb");
+  add_count(verb, "--scratch-bytes", asked.scratch_bytes, "the task's scratch space in bytes")
+      ->excludes("--scratch-mb");
   add_count(verb, "--seed", asked.seed, "the task's seed");
   add_count(verb, "--nodes", asked.nodes, "how many nodes ran the task in parallel");
   add_count(verb, "--segments", asked.segments,
@@ -168,8 +173,7 @@ void write_expected_call(json::Writer& writer, const ExpectationArguments& asked
   writer.end_object();
 }
 
-void write_expected_terms(json::Writer& writer, const ExpectationArguments& asked,
-                          const json::Value& receipt) {
+void write_expected_terms(json::Writer& writer, const ExpectationArguments& asked) {
   if (asked.verify || asked.exact) {
     writer.key("verification").raw(verification_json(asked.verify.value_or("none")).value());
   }
@@ -177,20 +181,7 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
   if (asked.nodes || asked.exact) writer.member("size", asked.nodes.value_or(1));
   if (asked.segments || asked.exact) writer.member("segments", asked.segments.has_value());
   if (asked.reuse || asked.exact) writer.member("reuse", asked.reuse);
-  // Added scratch space can change the output of a successful run. If the receipt has none, stating
-  // that would report the limits as matching, although the others were not compared.
-  const bool states_scratch =
-      asked.scratch_mb || (asked.exact && !text_at(receipt, "limits.scratch_bytes").empty());
-  if (!asked.gas && !asked.memory_mb && !asked.output_bytes && !asked.out_mb && !states_scratch) {
-    return;
-  }
-  writer.key("limits").begin_object();
-  if (asked.gas) writer.member("gas", asked.gas);
-  if (asked.memory_mb) writer.member("memory_mb", asked.memory_mb);
-  if (asked.output_bytes) writer.member("output_bytes", asked.output_bytes);
-  if (asked.out_mb) writer.member("files_bytes", *asked.out_mb << 20);
-  if (states_scratch) writer.member("scratch_bytes", asked.scratch_mb.value_or(0) << 20);
-  writer.end_object();
+  write_expected_limits(writer, asked);
 }
 
 Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& asked) {
@@ -245,8 +236,9 @@ void declare_expectation(CLI::App& verb, ExpectationArguments& arguments) {
   verb.add_option("--exit-code", arguments.exit_code, "the exit code that you received");
   // An empty value would count as omitted, and its comparison would be skipped.
   const auto not_empty = [](const std::string& value) { return value.empty() ? "is empty" : ""; };
-  for (const char* const name : {"--input", "--output", "--gas", "--memory-mb", "--output-bytes",
-                                 "--seed", "--nodes", "--segments", "--exit-code"}) {
+  for (const char* const name :
+       {"--input", "--output", "--gas", "--memory-mb", "--output-bytes", "--files-bytes",
+        "--scratch-bytes", "--seed", "--nodes", "--segments", "--exit-code"}) {
     verb.get_option(name)->check(not_empty);
   }
 }
@@ -257,7 +249,7 @@ Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
   json::Writer request(asked);
   request.begin_object();
   write_expected_call(request, arguments);
-  write_expected_terms(request, arguments, receipt);
+  write_expected_terms(request, arguments);
   Result<> written = write_expected_files(request, arguments);
   request.end_object();
 

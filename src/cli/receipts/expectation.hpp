@@ -31,6 +31,8 @@ struct ExpectationArguments {
   std::optional<std::uint64_t> output_bytes = {};
   std::optional<std::uint64_t> out_mb = {};
   std::optional<std::uint64_t> scratch_mb = {};
+  std::optional<std::uint64_t> files_bytes = {};
+  std::optional<std::uint64_t> scratch_bytes = {};
   std::optional<std::uint64_t> seed = {};
   std::optional<std::uint64_t> nodes = {};
   std::optional<std::uint64_t> segments = {};

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "expectation.hpp"
+#include "expected_limits.hpp"
 #include "files/files.hpp"
 #include "folder.hpp"
 #include "json/exact.hpp"
@@ -161,7 +162,27 @@ Result<Exit> explain_failed_check(Error error, const ExpectationArguments& given
   if (failed_in(error, "output_files") && given.out) {
     error.message += "\nvcp: " + describe_folder_difference(*given.out, receipt);
   }
+  const std::string flags = flags_for_unstated_limits(given, receipt);
+  if (failed_in(error, "limits") && !flags.empty()) {
+    error.message += "\nvcp: --exact expects the default for each limit that you leave out, but ";
+    error.message += "the task ran with " + flags;
+    error.message +=
+        ". Add that only if you submitted it, if a command such as `vcp models` chose it for you, "
+        "or if you know it to be this coordinator's default";
+  }
   return std::unexpected(std::move(error));
+}
+
+/// Says why the limits are reported as not compared although the flags describe some of them.
+void explain_uncompared_limits(const ExpectationArguments& given, const json::Value& receipt,
+                               const log::ReceiptReport& report) {
+  if (!std::ranges::binary_search(report.not_compared, std::string("limits"))) return;
+  if (const std::string flags = flags_for_unstated_limits(given, receipt); !flags.empty()) {
+    std::cerr << "vcp: the task ran with " << flags
+              << ", the default only in release 0.1.0; add that if the task is from then\n";
+  } else if (!given.exact && states_a_limit(given)) {
+    std::cerr << "vcp: the limits that you gave match; --exact also compares the others\n";
+  }
 }
 
 void print_names(std::string_view heading, const std::vector<std::string>& names) {
@@ -198,6 +219,7 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
                                                   " of the log: " + verified.digest.to_string();
   const Result<> met = check_requirements(arguments, receipt, chain, *report);
   Result<Exit> exit = met ? print(passed + "\n") : std::unexpected(met.error());
+  explain_uncompared_limits(given, receipt, *report);
   print_names("matches", report->compared);
   print_names("not compared", report->not_compared);
   print_assurance(*report, policy);

@@ -14,6 +14,9 @@
 
 namespace vcp::cli {
 
+/// The default for `--out-mb` when `--out` is given.
+inline constexpr std::uint64_t kDefaultOutMb = 1024;
+
 /// The task options of `vcp submit`. The server chooses defaults for any that are not set.
 struct Submission {
   std::string module = {};   ///< a file, a name or an id

@@ -20,9 +20,6 @@ namespace vcp::cli {
 
 namespace {
 
-/// The default for `--out-mb` when `--out` is given.
-constexpr std::uint64_t kDefaultOutMb = 1024;
-
 struct SubmitArguments {
   Submission submission;
   std::string out;  ///< the folder for output files; if empty, they stay on the server

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "limits.hpp"
 #include "method.hpp"
 #include "vcp/base/file_list.hpp"
 
@@ -108,19 +109,16 @@ Comparison lists_files(const Subject& subject) {
 }
 
 Comparison has_limits(const Subject& subject) {
-  const Member limits = subject.value();
-  const auto is_kept = [&](const std::string& name) {
-    const Member own = subject.receipt["limits"][name];
-    return own.exists() ? limits[name] == own : limits[name].integer() == 0;
-  };
-  return matches_if(limits.is(json::Kind::object) && std::ranges::all_of(limits.names(), is_kept));
+  return compare_limits(subject.value(), subject.receipt);
 }
 
 Comparison has_seed(const Subject& subject) {
   const Member own = subject.receipt["seed"];
-  const bool is_chosen = subject.given["segments"].is_true() ||
-                         (subject.given["reuse"].is_true() && own.integer() == 0);
-  if (is_chosen && subject.value().is_null()) return Comparison::matches;
+  if (subject.value().is_null()) {
+    // The default seed of a run is derived from the id of its set, which no receipt has.
+    if (subject.given["segments"].is_true()) return Comparison::impossible;
+    if (subject.given["reuse"].is_true() && own.integer() == 0) return Comparison::matches;
+  }
   return equals_or_both_none(subject.value(), own);
 }
 

@@ -8,6 +8,7 @@ import runpy
 from base64 import b64encode
 from hashlib import sha256
 from pathlib import Path
+from typing import Any
 
 import httpx
 import pytest
@@ -155,12 +156,43 @@ def test_a_changed_request_is_noticed(mesh, alter, name, old, new):
         answer.receipt.verify()
 
 
-def test_added_scratch_space_is_noticed(mesh, alter):
-    added = (b'"memory_mb": 64', b'"memory_mb": 64, "scratch_bytes": 1')
-    alter("/tasks/batch", request=replacing(added))
-    answer = mesh.run(ECHO, limits={"memory_mb": 64})
-    with pytest.raises(ReceiptError, match="differs in limits from what was asked for"):
+def adding(**members: Any) -> Any:
+    """Returns a function that adds members to a submission."""
+    return lambda line: json.dumps({**json.loads(line), **members}).encode() + b"\n"
+
+
+@pytest.mark.parametrize("name, value", [
+    ("gas", 10**6), ("memory_mb", 16), ("output_bytes", 1000), ("files_bytes", 1),
+    ("scratch_bytes", 1)])
+def test_an_added_limit_is_noticed(mesh: Any, alter: Any, name: str, value: int) -> None:
+    alter("/tasks/batch", request=adding(limits={name: value}))
+    answer = mesh.run(ECHO)
+    with pytest.raises(ReceiptError, match=rf"in limits .*'{name}': {value}\b.*submit with limits"):
         answer.receipt.verify()
+    assert "limits" in mesh.receipt(answer.task.id).check().not_compared
+    assert mesh.run(ECHO, limits={name: value}).receipt.check().not_compared == UNKNOWABLE
+
+
+def test_the_defaults_of_the_first_release_are_not_refused(mesh: Any, alter: Any) -> None:
+    alter("/tasks/batch", request=adding(limits={"gas": 10**10, "output_bytes": 1 << 20}))
+    with pytest.warns(MeshWarning, match="not compared on: limits$"):
+        mesh.run(modules.binary(), 2, 40, function="add").receipt.verify()
+
+
+@pytest.mark.parametrize("is_in_a_set", [False, True])
+def test_the_default_seed_of_a_run_is_compared(mesh: Any, alter: Any, is_in_a_set: bool) -> None:
+    def check() -> Any:
+        place = {}
+        if is_in_a_set:
+            made = mesh.request("POST", "/sets", json={"tasks": 2}).json()
+            place = {"set_id": made["set_id"]}
+            mesh.run(ECHO, **place)  # The run's index in the set must not be 0.
+        return mesh.run(modules.counting_in_state(2).encode(), segments=2, **place).receipt.check()
+
+    assert {"seed", "limits"}.isdisjoint(check().not_compared)
+    alter("/tasks/batch", request=adding(seed=7))
+    with pytest.raises(ReceiptError, match="differs in seed"):
+        check()
 
 
 def test_an_upload_that_was_changed_is_noticed(mesh, alter):

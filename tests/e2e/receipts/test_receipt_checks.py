@@ -7,6 +7,7 @@ import pathlib
 import re
 import subprocess
 import sys
+from typing import Any
 
 import pytest
 
@@ -137,6 +138,58 @@ def test_what_was_not_given_is_reported_as_not_compared(client, verify):
     passes(verify(task, "--function", "add", "--args", "[2,  40]"), "matches: function, args\n",
            "not compared: argv, env, exit_code,", f"weakest link: unchecked, task {task}\n")
     fails(verify(task, "--at-least", "quorum"), "the weakest link is below quorum")
+
+
+@pytest.mark.parametrize("flags", [
+    ["--gas", "1000000"], ["--memory-mb", "16"], ["--memory-mb", "512"], ["--output-bytes", "1000"],
+    ["--out-mb", "1"], ["--scratch-mb", "1"]], ids=" ".join)
+def test_exact_notices_a_limit_that_was_left_out(
+        vcp: Any, verify: Any, wat: Any, flags: list[str]) -> None:
+    task = json.loads(vcp("submit", wat(modules.echo()), *flags, "--json").stdout)["task_id"]
+    refused = verify(task, "--exact")
+    fails(refused, "vcp: limits: ")
+    fails(refused, f"the task ran with {' '.join(flags)}. Add that only if")
+    passes(verify(task, "--exact", *flags), ", files, limits, seed, ")
+
+
+def test_exact_knows_the_defaults_of_the_limits(
+        client: Any, vcp: Any, verify: Any, wat: Any, tmp_path: pathlib.Path) -> None:
+    passes(verify(tasks.completed(client, modules.echo())["task_id"], "--exact"), " limits, seed, ")
+    out = ["--out", tmp_path / "out"]
+    task = json.loads(vcp("submit", wat(modules.writing("a")), *out, "--json").stdout)["task_id"]
+    passes(verify(task, "--exact", *out), ", files, limits, seed, ")
+    fails(verify(task, "--exact"), "the task ran with --out-mb 1024.")
+
+
+def test_limits_of_any_size_can_be_stated(client: Any, verify: Any) -> None:
+    limits = {"files_bytes": 99, "scratch_bytes": 1000}
+    task = tasks.completed(client, modules.echo(), limits=limits)["task_id"]
+    flags = "--files-bytes 99 --scratch-bytes 1000"
+    fails(verify(task, "--exact"), flags)
+    passes(verify(task, "--exact", *flags.split()), ", files, limits, seed, ")
+
+
+def test_one_limit_does_not_stand_for_all(client: Any, verify: Any) -> None:
+    limits = {"gas": 10**6, "memory_mb": 16}
+    task = tasks.completed(client, modules.echo(), limits=limits)["task_id"]
+    run = verify(task, "--gas", "1e6")
+    passes(run, "--exact also compares the others", " input, limits, module_id, ")
+    assert b"matches:" not in run.stderr
+
+
+def test_the_defaults_of_the_first_release_are_not_refused(client: Any, verify: Any) -> None:
+    limits = {"gas": 10**10, "output_bytes": 1 << 20}
+    task = tasks.completed(client, modules.echo(), limits=limits)["task_id"]
+    flags = "--gas 10000000000 --output-bytes 1048576"
+    passes(verify(task, "--exact"), flags, "not compared: exit_code, file_contents, limits, ")
+    passes(verify(task, "--exact", *flags.split()), ", files, limits, seed, ")
+
+
+def test_the_seed_of_a_run_is_not_compared_unless_it_is_given(client: Any, verify: Any) -> None:
+    last = completed_run(client, 2, seed=7)[-1]
+    exact = verify(last, "--exact", "--segments", "2")
+    passes(exact, ", limits, verification, ", ", seed, task_id\n")
+    passes(verify(last), ", seed, segments, size, ")
 
 
 def test_json_input_is_compared_as_it_was_submitted(vcp, verify, wat):

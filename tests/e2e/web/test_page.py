@@ -166,6 +166,7 @@ def test_the_browser_compares_a_receipt_with_what_was_typed(page, wat):
     page.click("Verify it in this browser")
     page.sees("✓ Matching fields")
     assert "arguments of the function" in line_of(page, "✓ Matching fields")
+    assert "limits" in line_of(page, "✓ Matching fields")
 
 
 def test_the_browser_follows_a_run_to_its_first_segment(page, server):

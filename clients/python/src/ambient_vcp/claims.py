@@ -9,6 +9,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from .checks.basics import Json, described, entry
+from .checks.chains import seed_from
+from .checks.limits import DEFAULTS
 
 # The submission members that `Request.asked` translates. All others are reported as not compared.
 TRANSLATED = set(
@@ -38,7 +40,7 @@ class Request:
             "argv": body.get("argv", []),
             "env": body.get("env", {}),
             "input": self.input or _input_of(body, sizes),
-            "limits": {"scratch_bytes": 0, **body.get("limits", {})},
+            "limits": {**dict.fromkeys(DEFAULTS), **body.get("limits", {})},
             "seed": body.get("seed"),
             "size": requirements["min_nodes"],
             "verification": body.get("verification", {"mode": "none"}),
@@ -46,7 +48,7 @@ class Request:
             "segments": "segments" in body,
         }
         if asked["segments"] and not asked["limits"].get("files_bytes"):
-            asked["limits"].pop("files_bytes", None)  # For a run, 0 stands for the default.
+            asked["limits"]["files_bytes"] = None  # For a run, 0 stands for the default.
         if asked["input"] is None:
             del asked["input"]
         if self.knows_module:
@@ -103,6 +105,15 @@ def lent(wanted: Json, written: Mapping[str, Json]) -> list[Json]:
     if path := wanted.get("from_path"):
         return [{**written[path], "path": wanted["path"]}] if path in written else []
     return [{**file, "path": f"{wanted['path']}/{path}"} for path, file in written.items()]
+
+
+def default_seed_of_run(task: Json) -> int | None:
+    """Returns the first seed of a run that was submitted without one, given any of its segments.
+    The server chooses the set's id as it does a task's, but cannot find an id for a given seed."""
+    if "set_id" not in task:
+        return None
+    index = f"/{task.get('set_index')}" if "segment_index" in task else ""
+    return seed_from(f"{task['set_id']}{index}")
 
 
 def reported(task: Json, receipt: Json) -> Json:

@@ -15,7 +15,7 @@ from .answers import Answer
 from .checks.basics import MALFORMED, Json, require, step, summary
 from .checks.chains import MAX_LINKS, links
 from .checks.evidence import LOG, Witnesses, check_evidence, distinct, read_keys
-from .claims import Request, lent
+from .claims import Request, default_seed_of_run, lent
 from .errors import ApiError, ReceiptError
 from .receipts import Context, Keys, Receipt, key_text
 from .transport import Api
@@ -60,6 +60,8 @@ class ReceiptSource:
         asked: Json = {"task_id": first_id}
         if task._request is not None:
             asked.update(await self._asked(task._request, linked, task.data.get("after", [])))
+            if asked["segments"] and asked["seed"] is None:
+                asked["seed"] = default_seed_of_run(task.data)
         elif first_id != task.id:
             asked["segments"] = True
         context = Context(

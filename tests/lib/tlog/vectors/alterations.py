@@ -4,7 +4,21 @@
 from collections.abc import Iterator
 from typing import Any
 
-from bases import BASES, GIVEN, NONE, REFEREED, WRITTEN, answer, content, file, link, run, task_id
+from bases import (
+    BASES,
+    GIVEN,
+    LEFT_OUT,
+    LIMITS,
+    NONE,
+    REFEREED,
+    WRITTEN,
+    answer,
+    content,
+    file,
+    link,
+    run,
+    task_id,
+)
 from patches import Patch, find, leaves, member, patched
 from signing import LOG, LOG_KEY, WITNESS_KEY, Json, Key, base64, digest, evidence_for
 
@@ -314,6 +328,47 @@ def requests() -> Iterator[Json]:
         yield vector(f"reported another {name}", "quorum", name, patch)
 
 
+def omissions() -> Iterator[Json]:
+    """Covers what the submission left out, and what the check is not told."""
+    unsure = {"not_compared": ["limits"]}
+    for name in LEFT_OUT:
+        added = [[f"/limits/{name}", 16]]
+        yield signed(f"with {name} that was left out", "gang", "limits", added)
+        yield signed(f"of 0.1.0 with {name} that was left out", "release_0_1_0", "limits", added)
+        unknown = [f"/asked/limits/{name}"]
+        yield signed(f"with {name} that is not known", "gang", unsure, added, unknown)
+        yield vector(f"asked without knowing {name}", "gang", unsure, [unknown])
+    yield signed("with more memory", "gang", "limits", [["/limits/memory_mb", 257]])
+    yield signed("without a limit that has a default", "gang", "limits", [["/limits/gas"]])
+    later = [["/limits/later", 1]]
+    yield signed("with an unknown limit", "gang", unsure, later)
+    for value, outcome in ((None, unsure), (1, PASSES), (2, "limits")):
+        asked = ["/asked/limits/later", value]
+        yield signed(f"with an unknown limit, asked as {value}", "gang", outcome, later, asked)
+    yield signed(
+        "with less room for state", "release_0_2_0", "limits", [["/limits/files_bytes", 1]]
+    )
+
+    old = find(BASES["release_0_1_0"], RECEIPT)["limits"]
+    yield signed("with the limits of 0.1.0 in version 2", "reused", "limits", [["/limits", old]])
+    yield signed("with only the gas of 0.1.0", "gang", "limits", [["/limits/gas", old["gas"]]])
+    rows: list[tuple[str, str, Expected, Json]] = [
+        ("no limit that is known", "gang", unsure, {}),
+        ("one wrong limit, and no other", "gang", "limits", {"memory_mb": 16}),
+        ("the defaults", "gang", PASSES, {**LEFT_OUT, **LIMITS}),
+        ("the defaults of 0.1.0", "release_0_1_0", {"not_compared": []}, {**LEFT_OUT, **old}),
+        ("today's defaults of 0.1.0", "release_0_1_0", "limits", {**LEFT_OUT, **LIMITS}),
+    ]
+    for name, base, expected, limits in rows:
+        yield vector(f"asked {name}", base, expected, [["/asked/limits", limits]])
+
+    patch: Patch = [["/asked/reuse"], ["/asked/seed"]]
+    yield vector("asked nothing about reuse", "reused", {"not_compared": ["reuse", "seed"]}, patch)
+    patch = [[f"/asked/{name}"] for name in ("segments", "task_id", "seed", "files")]
+    expected = {"not_compared": ["files", "seed", "segments", "task_id"]}
+    yield vector("asked nothing about segments", "run", expected, patch)
+
+
 def results() -> Iterator[Json]:
     own = link(find(BASES["quorum"], RECEIPT))["receipt_id"]
     parts, extra = BASES["gang"]["received"]["parts"], file("extra", "")
@@ -355,7 +410,7 @@ def chains() -> Iterator[Json]:
         ("asked by a later segment", "run", PASSES, [["/asked/task_id", task_id(12)]]),
         ("asked without segments", "run", "task_id", [["/asked/segments", False]]),
         ("with another first seed", "run", "seed", [["/asked/seed", 8]]),
-        ("with any first seed", "run", PASSES, [["/asked/seed", None]]),
+        ("without a first seed", "run", {"not_compared": ["seed"]}, [["/asked/seed", None]]),
         ("with other first files", "run", "files", [["/asked/files", []]]),
         ("reported by its last segment", "run", PASSES, [["/reported/task_id", task_id(13)]]),
         ("with an altered segment", "run", "chain", [[first + "/receipt/gas_used", 1]]),
@@ -382,7 +437,7 @@ def chains() -> Iterator[Json]:
     yield signed("without its predecessor", "run", no_start, [["/previous"]])
     yield signed("as a first segment with a clock", "run", no_start, [["/previous", None]])
     old_first = [["/files"], ["/task_id", task_id(11)]]
-    known = {"weakest": "rechecked", "not_compared": []}
+    known = {"weakest": "rechecked", "not_compared": ["seed"]}
     yield signed("as a first segment of 0.2.0", "release_0_2_0", known, old_first)
     alias = find(BASES["chain"], left)
     patch = [["/sources/0/task_id", task_id(99)]]
@@ -397,5 +452,5 @@ def all_vectors() -> Iterator[Json]:
         yield vector("unaltered", base, PASSES, [])
     for group in (receipt_members, signed_changes, evidence, witnesses):
         yield from group()
-    for group in (asked_and_received, requests, results, chains):
+    for group in (asked_and_received, requests, omissions, results, chains):
         yield from group()

@@ -38,6 +38,7 @@ def next_seed(seed: int) -> int:
 GIVEN = [file(ASTRAL, "a,b"), file(HIGH, "c"), file("data/in.csv", "1,2")]
 WRITTEN = [file("result.txt", "dose=10"), file("empty", "")]
 LIMITS = {"gas": 10**15, "memory_mb": 256, "output_bytes": 67108864}
+LEFT_OUT = dict.fromkeys([*LIMITS, "files_bytes", "scratch_bytes"])
 NONE = {"mode": "none"}
 RECHECK = {"mode": "recheck", "probability": "1", "rechecked": True}
 QUORUM = {
@@ -96,7 +97,7 @@ def receipt(number: int, verification: Json, nodes: int = 1, **members: Any) -> 
 
 
 def writing(number: int, verification: Json, nodes: int = 1, **members: Any) -> Json:
-    limits = {**LIMITS, "files_bytes": 1000}
+    limits = {**LIMITS, "files_bytes": 2**30 if "clock_ns" in members else 1000}
     written = summary(WRITTEN)
     return receipt(number, verification, nodes, limits=limits, output_files=written, **members)
 
@@ -104,7 +105,7 @@ def writing(number: int, verification: Json, nodes: int = 1, **members: Any) -> 
 def case(head: Json, weakest: str, asked: Json, received: Json, *linked: Json) -> Json:
     """Returns a case in which everything is compared, and matches."""
     copied = ("task_id", "module_id", "function", "argv", "env", "size")
-    request = {"args": "", "input": content(""), "files": [], "limits": {}, "seed": None}
+    request = {"args": "", "input": content(""), "files": [], "limits": LEFT_OUT, "seed": None}
     written = WRITTEN if "output_files" in head else []
     result = {"output": head["output"], "exit_code": head["exit_code"]}
     return {
@@ -136,7 +137,7 @@ def quorum() -> Json:
         "task_type": "wasm_execution",
         "owner": "physics",
         "files": GIVEN,
-        "limits": head["limits"],
+        "limits": {**head["limits"], "scratch_bytes": 0},
         "verification": {
             "mode": "quorum",
             "agree": 2,
@@ -244,13 +245,16 @@ def chain() -> Json:
 
 def scratch() -> Json:
     head = receipt(21, NONE, limits={**LIMITS, "scratch_bytes": 2000}, version=4)
-    return case(head, "unchecked", {"verification": NONE, "limits": {"scratch_bytes": 2000}}, {})
+    asked = {"verification": NONE, "limits": {**LEFT_OUT, "scratch_bytes": 2000}}
+    return case(head, "unchecked", asked, {})
 
 
 def release_0_1_0() -> Json:
     limits = {"gas": 10**10, "memory_mb": 256, "output_bytes": 1048576}
     head = receipt(18, NONE, limits=limits, version=1)
-    return case(head, "unchecked", {"verification": NONE}, {})
+    made = case(head, "unchecked", {"verification": NONE}, {})
+    made["expect"]["not_compared"] = ["limits"]
+    return made
 
 
 def release_0_2_0() -> Json:

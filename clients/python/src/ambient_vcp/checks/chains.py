@@ -104,12 +104,16 @@ def _check_link(link: Json, evidence: Json, keys: Sequence[Key]) -> Json:
     return receipt
 
 
+def seed_from(text: str) -> int:
+    """Derives the seed of a segment from a text, as the coordinator does."""
+    return int.from_bytes(sha256(text.encode()).digest()[:8], "big") % (1 << 53)
+
+
 def _check_continues(earlier: Json, later: Json) -> None:
-    hashed = sha256(str(integer(earlier["seed"])).encode()).digest()
     require(
         same(earlier["exit_code"], NEXT_SEGMENT)
         and all(same(earlier.get(name), later.get(name)) for name in SAME_IN_A_RUN)
         and integer(earlier["clock_ns"]) <= integer(later["clock_ns"])
-        and same(later["seed"], int.from_bytes(hashed[:8], "big") % 2**53),
+        and same(later["seed"], seed_from(str(integer(earlier["seed"])))),
         f"segment {later['task_id']} does not continue segment {earlier['task_id']}",
     )

@@ -11,6 +11,7 @@ from .basics import Json, require, step
 from .chains import MAX_LINKS, Chain
 from .comparisons import REQUEST, RESULT, compare_request, compare_result
 from .evidence import Key, Witnesses, check_evidence
+from .limits import advice_on_limits
 from .methods import check_consistent, level_of
 
 # These fields are reported as not compared even if no claim mentions them.
@@ -18,6 +19,9 @@ EXPECTED = (
     "task_id module_id function args argv env input files limits seed size verification output "
     "exit_code output_files file_contents"
 ).split()
+
+# A receipt that has one of these members makes another field expected.
+EXPECTED_WITH = {"commitment": "commitment", "clock_ns": "segments", "reused": "reuse"}
 
 
 @dataclass(frozen=True)
@@ -98,6 +102,7 @@ def check_receipt(
 
 def _compare(claims: Claims, chain: Chain) -> tuple[str, ...]:
     """Runs all comparisons and returns the names of the fields that were not compared."""
+    receipt = chain.segments[0]
 
     def matches(
         name: str, side: Json, compare: Callable[[str, Json, Chain], bool | None], what: str
@@ -106,12 +111,13 @@ def _compare(claims: Claims, chain: Chain) -> tuple[str, ...]:
             return False
         with step(name):
             outcome = compare(name, side, chain)
+            if outcome is False and name == "limits":
+                what += advice_on_limits(side[name], receipt)
             require(outcome is None or outcome, f"the receipt differs in {name} from {what}")
         return outcome is not None
 
     left = {*EXPECTED, *claims.asked, *claims.reported, *claims.received}
-    if "commitment" in chain.segments[0]:
-        left.add("commitment")
+    left.update(name for member, name in EXPECTED_WITH.items() if member in receipt)
     for name in REQUEST:
         if matches(name, claims.asked, compare_request, "what was asked for"):
             left.remove(name)

@@ -10,6 +10,7 @@ import re
 
 from .basics import Json, canonical, digest, entry, same, summary
 from .chains import Chain
+from .limits import compare_limits
 from .methods import accepted, is_verified_as
 
 # The fields, in comparison order.
@@ -45,10 +46,12 @@ def compare_request(name: str, request: Json, chain: Chain) -> bool | None:
         case "files":
             return _are_files(value, receipt.get("files"))
         case "limits":
-            return all(same(limit, receipt["limits"].get(key, 0)) for key, limit in value.items())
+            return compare_limits(value, receipt)
+        case "seed" if value is None and request.get("segments") is True:
+            return None  # It is derived from the id of the run's set, which no receipt has.
         case "seed" if value is None:
             by_default = same(receipt.get("seed"), 0) and request.get("reuse") is True
-            return "seed" not in receipt or by_default or request.get("segments") is True
+            return "seed" not in receipt or by_default
         case "verification":
             return is_verified_as(value, receipt)
         case "reuse":
