@@ -11,11 +11,13 @@ import sys
 from hashlib import sha256
 from pathlib import Path
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
 import ambient_vcp
-from ambient_vcp import MeshError, MeshWarning, TaskFailed, model_files
+from ambient_vcp import MeshError, MeshWarning, ReceiptError, TaskFailed, model_files
+from ambient_vcp.transport import Api
 from harness.tools.packages import succeed
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -144,6 +146,38 @@ def test_a_receipt_is_compared_with_the_texts_and_the_model(mesh, model):
     for each in mesh.models.embed(["one", "three"], model=model, per_task=1):
         left_out = each.answer.receipt.check().not_compared
         assert {"input", "files", "argv", "output"}.isdisjoint(left_out)
+
+
+def answers_of_each_call(mesh: Any, **options: Any) -> list[Any]:
+    return [mesh.models.generate("Hi", **options), mesh.models.embed(["one"], **options)[0].answer,
+            mesh.models.classify([b"1234"], **options)[0].answer]
+
+
+def test_a_receipt_vouches_for_a_program_that_is_given_by_its_id(mesh: Any, model: Path) -> None:
+    for answer in answers_of_each_call(mesh, model=model):
+        with pytest.warns(MeshWarning, match="not compared on: module_id; .* by an id"):
+            answer.receipt.verify()
+    program = answer.receipt.record["module_id"]
+    for answer in answers_of_each_call(mesh, model=model, program=program):
+        assert {"module_id", "limits", "seed"}.isdisjoint(answer.receipt.check().not_compared)
+
+
+def test_another_program_than_the_named_one_is_noticed(
+        mesh: Any, model: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    own = mesh.request("GET", "/modules/infer").json()["module_id"]
+    custom_section = b"\0\2\1x"
+    other = mesh.upload(mesh.request("GET", f"/modules/{own}/content").content + custom_section)
+    real = Api.open
+
+    async def swapping(api: Api, method: str, path: str, **options: Any) -> Any:
+        if "/tasks/batch" in path:
+            options["content"] = options["content"].replace(own.encode(), other.encode())
+        return await real(api, method, path, **options)
+
+    monkeypatch.setattr(Api, "open", swapping)
+    for answer in answers_of_each_call(mesh, model=model):
+        with pytest.raises(ReceiptError, match="differs in module_id"):
+            answer.receipt.check()
 
 
 def test_python_warns_of_texts_that_were_cut(mesh, model):

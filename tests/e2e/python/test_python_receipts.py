@@ -195,6 +195,15 @@ def test_the_default_seed_of_a_run_is_compared(mesh: Any, alter: Any, is_in_a_se
         check()
 
 
+def test_a_module_given_as_text_is_compared_with_its_id(mesh: Any, alter: Any) -> None:
+    other = mesh.upload(modules.printing("other").encode())
+    assert type(other) is str
+    assert mesh.run(mesh.upload(ECHO)).receipt.check().not_compared == UNKNOWABLE
+    alter("/tasks/batch", request=adding(module_id=other))
+    with pytest.raises(ReceiptError, match="differs in module_id from what was submitted"):
+        mesh.run(modules.printing("own").encode()).receipt.check()
+
+
 def test_an_upload_that_was_changed_is_noticed(mesh, alter):
     alter("/blobs", request=replacing((b"x", b"y")))
     with pytest.raises(ambient_vcp.MeshError, match="not its hash"):

@@ -169,7 +169,7 @@ class AsyncMesh:
     ) -> AsyncTask[Answer]:
         """Like `run`, but returns without waiting for the result."""
         options = await self._work.with_files(options)
-        body = submission(await self.upload(program), function, args, time_limit, options)
+        body = submission(await self._work.upload(program), function, args, time_limit, options)
         [task] = await self._work.submit([(body, input)], self._answer)
         return task
 
@@ -189,7 +189,7 @@ class AsyncMesh:
         the others is copied to idle nodes."""
         options = await self._work.with_files(with_copy_group(options))
         bodies = self._bodies(
-            await self.upload(program), args, inputs, function, time_limit, options
+            await self._work.upload(program), args, inputs, function, time_limit, options
         )
         tasks: list[AsyncTask[Answer]] = []
         try:
@@ -229,7 +229,7 @@ class AsyncMesh:
                 yield (each,) if inputs is None else (each, input)
 
         async def preparer() -> Prepare:
-            module = await self.upload(program)
+            module = await self._work.upload(program)
             ready = await self._work.with_files(with_copy_group(options))
 
             def prepare(each: Sequence[Any], input: Input = None) -> Prepared:
@@ -269,7 +269,7 @@ class AsyncMesh:
 
     async def upload(self, /, program: Program) -> str:
         """Uploads a module, once per client, and returns its id."""
-        return await self._work.upload(program)
+        return await self._work.upload_for_user(program)
 
     # --- Inspecting the mesh
 

@@ -64,8 +64,10 @@ class AsyncModels:
     """The models that a mesh can run, as `mesh.models`.
 
     `model` is a name on huggingface.co or a folder. `program` is the inference program, which
-    `clients/inference/publish` puts on the mesh. `options` are as for `Mesh.run`, such as `verify`
-    and `seed`. The calls raise TaskFailed if a task fails, and interrupting them cancels the tasks.
+    `clients/inference/publish` puts on the mesh. A receipt vouches for it only if it is given by
+    its id or as a file, because the server decides what a name stands for. `options` are as for
+    `Mesh.run`, such as `verify` and `seed`. The calls raise TaskFailed if a task fails, and
+    interrupting them cancels the tasks.
     """
 
     def __init__(self, mesh: AsyncMesh) -> None:
@@ -163,7 +165,7 @@ class AsyncModels:
             raise TypeError("the task's files are those of model=, so files= cannot be given")
         # Look for the program first, because a download may take minutes.
         try:
-            module = await self._mesh.upload(program)
+            module = await self._mesh._work.upload(program)
         except FileNotFoundError as error:
             advice = "build and publish it with clients/inference/publish"
             raise FileNotFoundError(f"{error}; {advice}") from None

@@ -58,14 +58,23 @@ class ReceiptSource:
         linked = await self._linked(evidence)
         first_id = task._first_id or task.id
         asked: Json = {"task_id": first_id}
+        module_from_server = None
         if task._request is not None:
+            if not task._request.knows_module:
+                module_from_server = str(task._request.body["module_id"])
             asked.update(await self._asked(task._request, linked, task.data.get("after", [])))
             if asked["segments"] and asked["seed"] is None:
                 asked["seed"] = default_seed_of_run(task.data)
         elif first_id != task.id:
             asked["segments"] = True
         context = Context(
-            asked, task.data, answer._files_read, linked, self._witnesses, self._key_from_server
+            asked,
+            task.data,
+            answer._files_read,
+            linked,
+            self._witnesses,
+            self._key_from_server,
+            module_from_server,
         )
         return Receipt(evidence, task.id, answer.bytes, self._log_key, context)
 

@@ -20,6 +20,11 @@ from .tables import Row
 # Verifier keys, one per line, or a file with them, or a list of either.
 Keys: TypeAlias = str | os.PathLike[str] | Iterable[str | os.PathLike[str]]
 
+ADVICE_ON_PROGRAM = (
+    "; the server chose the program's id, so give the program as a .wasm file or by an id that you "
+    "trust"
+)
+
 
 def key_text(keys: Keys) -> str:
     """Returns the keys as text, and reads the files among them."""
@@ -40,6 +45,7 @@ class Context:
     linked: Mapping[str, Json] = field(default_factory=dict)  # evidence by task id
     witnesses: Witnesses = Witnesses()
     key_from_server: bool = False
+    module_from_server: str | None = None  # the submitted id, if only the server vouches for it
 
 
 @dataclass(frozen=True)
@@ -66,7 +72,9 @@ class Receipt(Row):
         # A file that has not been read yet is compared with the checked list when it is read.
         missing = {*EXPECTED, "commitment"}.intersection(found.not_compared) - {"file_contents"}
         if missing:
-            warn(f"a receipt is valid, but was not compared on: {', '.join(sorted(missing))}")
+            names = ", ".join(sorted(missing))
+            advice = ADVICE_ON_PROGRAM if self._context.module_from_server else ""
+            warn(f"a receipt is valid, but was not compared on: {names}{advice}")
         if found.weakest != found.level:
             warn(
                 f"the result of task {self.task_id} is {found.level}, but its weakest link is "
@@ -92,6 +100,9 @@ class Receipt(Row):
             keys = read_keys(text, LOG)
             known = self._claims()
         found = check_receipt(self.data, keys, context.witnesses, context.linked, known)
+        with step("module_id"):
+            is_submitted = context.module_from_server in (None, self.record.get("module_id"))
+            require(is_submitted, "the receipt differs in module_id from what was submitted")
         if context.task is not None:
             self._check_response(context.task)
         return replace(found, key_from_server=context.key_from_server and key is None)

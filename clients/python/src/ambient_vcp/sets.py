@@ -107,7 +107,7 @@ class AsyncSets:
         """Submits a task for each pair of `args` and `inputs`, as one set. With
         `on_failure="cancel"`, the first failure cancels the other tasks. With `copies`, a task that
         takes much longer than the others is copied to idle nodes."""
-        module = await self._mesh.upload(program)
+        module = await self._work.upload(program)
         options = await self._work.with_files(options)
         tasks = list(rows(args, inputs))
         bodies = (
@@ -140,7 +140,7 @@ class AsyncSets:
         """
         is_named = isinstance(program, str) and NAME.fullmatch(program) is not None
         sweep = Sweep(parameters, args, input, options, is_named and not os.path.isfile(program))
-        module = await self._mesh.upload(program)
+        module = await self._work.upload(program)
         shared = await self._work.with_files({**options, "files": sweep.shared or None})
 
         async def prepare(task: SweepTask) -> Prepared:

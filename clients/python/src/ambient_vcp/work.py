@@ -50,6 +50,11 @@ Submitted = tuple[dict[str, Any], Input | Content]  # like Prepared; the input m
 Ready = tuple[dict[str, Any], Request]  # the body to send, and the client's record of it
 
 
+class _IdFromServer(str):
+    """The id of a module that was given by name or as text, so that only the server vouches for it.
+    Another call may give the same id as the user's own, so the id's value cannot tell."""
+
+
 class Stream(AsyncIterator[T], Generic[T]):
     """An iterator over items as they arrive. `groups` yields those that arrived together."""
 
@@ -81,12 +86,20 @@ class Work:
         self._uploader = Uploader(api)
         self._shared_files = SharedFiles(self._uploader)
         self._modules: dict[bytes, asyncio.Future[str]] = {}
-        self._named_by_server: set[str] = set()  # ids of modules whose bytes were not hashed here
+        self._passed_on: set[str] = set()  # ids that the user got from the server through `upload`
+
+    async def upload_for_user(self, program: Program) -> str:
+        """Like `upload`, but returns a plain string, and remembers if only the server vouches for
+        it."""
+        id = await self.upload(program)
+        if isinstance(id, _IdFromServer):
+            self._passed_on.add(id)
+        return str(id)
 
     async def upload(self, program: Program) -> str:
         """Returns the id of a module given by id, name or content. Uploads it once per client."""
         if isinstance(program, str) and program.startswith("sha256:"):
-            return program
+            return _IdFromServer(program) if program in self._passed_on else program
         if isinstance(program, str) and NAME.fullmatch(program) and not Path(program).is_file():
             return await self._find(program)
         media_type, content = read_program(program)
@@ -95,8 +108,8 @@ class Work:
             module = Content.of(content)
             id = str((await self._uploader.post("/modules", module, media_type))["module_id"])
             if media_type != "application/wasm":
-                self._named_by_server.add(id)
-            elif id != module.id:
+                return _IdFromServer(id)
+            if id != module.id:
                 raise module.mismatch(id)
             return id
 
@@ -110,9 +123,7 @@ class Work:
                 raise
             missing = f"there is neither a file nor a module called {name!r}"
             raise FileNotFoundError(missing) from error
-        id = str(module.json()["module_id"])
-        self._named_by_server.add(id)
-        return id
+        return _IdFromServer(module.json()["module_id"])
 
     async def interpreter(self, wanted: Interpreter = PLAIN) -> str:
         """Returns the module that runs functions. Uploads it if the coordinator does not have
@@ -220,7 +231,7 @@ class Work:
         return await for_each(range(len(batch)), ready)
 
     def _request(self, body: dict[str, Any], input: Content | None) -> Request:
-        knows_module = body["module_id"] not in self._named_by_server
+        knows_module = not isinstance(body["module_id"], _IdFromServer)
         return Request(body, input.described() if input and input.size else None, knows_module)
 
     async def _create(
