@@ -7,6 +7,9 @@ import shutil
 import socket
 import subprocess
 import threading
+import time
+from email.utils import formatdate
+from typing import Any, BinaryIO
 
 import pytest
 
@@ -250,6 +253,50 @@ def test_a_witness_that_keeps_changing_its_size_counts_as_failing(start_daemon, 
     witnessed_receipt(daemon, complete(daemon, 2), witness.key)
     witness.behaviour = changes_its_size()
     logged(daemon, "a different tree size after every request")
+
+
+@pytest.mark.parametrize("code", [429, 503])
+@pytest.mark.parametrize("is_date", [False, True])
+def test_a_busy_witness_is_not_asked_before_its_retry_after(
+        start_daemon: Any, make_witness: Any, code: int, is_date: bool) -> None:
+    times: list[float] = []
+
+    def busy_once(witness: Witness, request: bytes, out: BinaryIO) -> None:
+        times.append(time.time())
+        witness.behaviour = honest_again
+        value = formatdate(times[0] + 3, usegmt=True) if is_date else "2"
+        respond(out, code, "", f"Retry-After: {value}")
+
+    def honest_again(witness: Witness, request: bytes, out: BinaryIO) -> None:
+        times.append(time.time())
+        honest(witness, request, out)
+
+    witness = make_witness(busy_once)
+    daemon = start_daemon(args=witness_args(witness.setting))
+    witnessed_receipt(daemon, complete(daemon), witness.key)
+    assert times[1] - times[0] >= 1.9
+
+
+@pytest.mark.parametrize("value", ["86400", str(2**63 - 1), "Fri, 31 Dec 2100 23:59:59 GMT"])
+def test_a_long_retry_after_is_cut_and_holds_up_nothing(
+        start_daemon: Any, make_witness: Any, value: str) -> None:
+    good, busy = make_witness(), make_witness(answers(429, "", f"Retry-After: {value}"))
+    daemon = start_daemon(args=witness_args(good.setting, busy.setting))
+    assert "the next attempt is in 600 s" in logged(daemon, "is not cosigning")
+    witnessed_receipt(daemon, complete(daemon, 2), good.key)
+    eventually(lambda: size_of(checkpoint(daemon)) == 2, "the checkpoint goes on")
+    assert busy.requests == 1
+    assert daemon.terminate() == 0
+
+
+@pytest.mark.parametrize(("code", "value"), [
+    (500, "600"), (429, "soon"), (429, "-5"), (503, "Thu, 01 Jan 2015 00:00:00 GMT")])
+def test_a_retry_after_that_does_not_apply_is_ignored(
+        start_daemon: Any, make_witness: Any, code: int, value: str) -> None:
+    witness = make_witness(answers(code, "", f"Retry-After: {value}"))
+    daemon = start_daemon(args=witness_args(witness.setting))
+    assert "Retry-After" not in logged(daemon, "is not cosigning")
+    wait_for_requests(witness, 2)
 
 
 def test_a_request_has_a_time_limit(start_daemon, make_witness):

@@ -36,6 +36,13 @@ std::optional<std::uint64_t> parse_witness_size(std::string_view body) {
   return size;
 }
 
+/// Returns the wait that a response asks for. The HTTP client has converted a date to seconds.
+std::chrono::seconds witness_pause(const client::Response& response) {
+  const bool is_busy = response.status == 429 || response.status == 503;
+  if (!is_busy || !response.retry_after) return std::chrono::seconds(0);
+  return std::min(*response.retry_after, kLongestWitnessPause);
+}
+
 /// Returns the error for a response that has neither a cosignature nor a new size to retry with.
 std::unexpected<Error> witness_refusal(const WitnessClient::Request& request,
                                        const client::Response& response) {
@@ -51,6 +58,10 @@ std::unexpected<Error> witness_refusal(const WitnessClient::Request& request,
   const std::string quoted =
       response.body.substr(0, std::min(response.body.find('\n'), kMaxQuotedBytes));
   if (!quoted.empty()) message += " \"" + quoted + '"';
+  if (const std::chrono::seconds pause = witness_pause(response); pause.count() > 0) {
+    message += "; because of its Retry-After, the next attempt is in " +
+               std::to_string(pause.count()) + " s";
+  }
   if (response.status != 403 && response.status != 404) return fail(Code::unavailable, message);
   return fail(Code::forbidden, message +
                                    "; check the URL, and that the witness has been given "
@@ -91,7 +102,9 @@ Result<std::unique_ptr<WitnessClient>> WitnessClient::open(const WitnessAddress&
 
 Result<WitnessClient::Response> WitnessClient::add_checkpoint(const Request& request,
                                                               const std::stop_token& stop) {
+  retry_after_ = std::chrono::seconds(0);
   VCP_TRY_ASSIGN(const client::Response response, post(add_checkpoint_body(request), stop));
+  retry_after_ = witness_pause(response);
   if (response.status == 200) {
     VCP_TRY_ASSIGN(std::string line,
                    log::extract_cosignature(request.checkpoint, response.body, key_));

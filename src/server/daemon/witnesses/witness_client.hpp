@@ -17,6 +17,10 @@
 
 namespace vcp::daemon {
 
+/// The bound on a witness's `Retry-After`. Users who require the witness cannot verify new receipts
+/// while it is not asked.
+inline constexpr std::chrono::seconds kLongestWitnessPause{600};
+
 /// A witness as configured by the operator.
 struct WitnessAddress {
   client::Url url;  ///< the prefix of /add-checkpoint
@@ -51,6 +55,9 @@ class WitnessClient {
   [[nodiscard]] Result<Response> add_checkpoint(const Request& request,
                                                 const std::stop_token& stop);
 
+  /// Returns how long the witness's last response asked to wait, up to kLongestWitnessPause.
+  [[nodiscard]] std::chrono::seconds retry_after() const { return retry_after_; }
+
  private:
   WitnessClient(log::WitnessKey key, std::chrono::milliseconds timeout);
   [[nodiscard]] Result<client::Response> post(std::string_view body, const std::stop_token& stop);
@@ -59,6 +66,7 @@ class WitnessClient {
   const std::chrono::milliseconds timeout_;
   asio::io_context io_{1};
   std::unique_ptr<client::Http> http_;
+  std::chrono::seconds retry_after_{0};
 };
 
 }  // namespace vcp::daemon

@@ -107,7 +107,8 @@ void Witnesses::run(std::size_t index, const std::stop_token& stop) {
         response ? record_old_size(index, *response->old_size) : std::unexpected(response.error());
     if (corrected) continue;
     record_failure(index, corrected.error());
-    sleep_.wait_for(lock, stop, backoff.next(), [] { return false; });
+    const std::chrono::seconds retry_after = witnesses_[index].client->retry_after();
+    sleep_.wait_for(lock, stop, backoff.next(retry_after), [] { return false; });
   }
 }
 

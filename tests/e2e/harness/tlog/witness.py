@@ -63,17 +63,18 @@ def is_consistent(old: tuple[int, bytes], new: tuple[int, bytes], proof: list[by
     return (fr, sr, sn) == (old[1], new[1], 0)
 
 
-def respond(out: BinaryIO, status: int, body: str) -> None:
+def respond(out: BinaryIO, status: int, body: str, *headers: str) -> None:
     content = body.encode()
-    out.write(b"HTTP/1.0 %d X\r\nContent-Length: %d\r\n\r\n%s" % (status, len(content), content))
+    lines = [f"HTTP/1.0 {status} X", f"Content-Length: {len(content)}", *headers, "", ""]
+    out.write("\r\n".join(lines).encode() + content)
 
 
 def honest(witness: "Witness", request: bytes, out: BinaryIO) -> None:
     respond(out, *witness.add_checkpoint(request))
 
 
-def answers(status: int, body: str) -> Behaviour:
-    return lambda witness, request, out: respond(out, status, body)
+def answers(status: int, body: str, *headers: str) -> Behaviour:
+    return lambda witness, request, out: respond(out, status, body, *headers)
 
 
 class Witness:
