@@ -46,11 +46,12 @@ std::string summary(const server::Statistics& now) {
          " completed";
 }
 
-/// Returns the start of the status line: the names of witnesses that have raised an alarm.
+/// Returns the start of the status line: the witnesses that raised an alarm or forgot the log.
 std::string alarm_summary(const Witnesses& witnesses) {
   std::string text;
   for (const rest::WitnessStatus& witness : witnesses.status()) {
     if (witness.alarm) text += "ALARM from witness " + witness.name + "; ";
+    if (witness.forgot) text += "witness " + witness.name + " forgot the log; ";
   }
   return text;
 }

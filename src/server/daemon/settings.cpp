@@ -490,7 +490,9 @@ Result<WitnessOptions> witness_options(const Settings& settings) {
   WitnessOptions options{.addresses = {},
                          .ca_file = settings.ca_file,
                          .interval = std::chrono::milliseconds(settings.witness_interval_ms),
-                         .timeout = std::chrono::milliseconds(settings.witness_timeout_ms)};
+                         .timeout = std::chrono::milliseconds(settings.witness_timeout_ms),
+                         .data_dir = settings.data_dir,
+                         .is_shared = is_shared(settings)};
   std::vector<log::WitnessKey> keys;
   for (const std::string& text : settings.witnesses) {
     Result<WitnessAddress> address = WitnessAddress::parse(text);

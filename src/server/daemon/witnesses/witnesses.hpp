@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -27,8 +28,10 @@ inline constexpr std::size_t kMaxWitnesses = 32;
 struct WitnessOptions {
   std::vector<WitnessAddress> addresses;
   std::string ca_file;
-  std::chrono::milliseconds interval;                        ///< time between checkpoints
-  std::chrono::milliseconds timeout;                         ///< time limit for one request
+  std::chrono::milliseconds interval;  ///< time between checkpoints
+  std::chrono::milliseconds timeout;   ///< time limit for one request
+  std::filesystem::path data_dir;
+  bool is_shared = false;  ///< whether other coordinators may have led
   std::vector<std::shared_ptr<WitnessClient>> clients = {};  ///< one for each address
 };
 

@@ -17,6 +17,7 @@ struct WitnessStatus {
   bool up = false;     ///< whether it cosigned the last checkpoint that it was sent
   bool alarm = false;  ///< whether it has reported a larger or different tree since startup
   std::uint64_t cosigned_leaves = 0;  ///< the size of the last tree that it cosigned
+  bool forgot = false;  ///< whether it has reported less than it had cosigned, since startup
 };
 
 /// Callbacks through which routes query the witnesses. All of them are thread-safe.

@@ -133,6 +133,11 @@ struct Metrics::State {
           .Name("vcp_witness_alarm")
           .Help("Whether the witness has reported a larger or different tree since startup")
           .Register(registry);
+  Family<Gauge>& witness_forgot =
+      BuildGauge()
+          .Name("vcp_witness_forgot")
+          .Help("Whether the witness has reported a smaller tree than it cosigned, since startup")
+          .Register(registry);
   Family<Gauge>& witness_leaves =
       BuildGauge()
           .Name("vcp_witness_cosigned_leaves")
@@ -279,6 +284,7 @@ std::string Metrics::render(server::Coordinator& coordinator, const server::FlJo
   for (const WitnessStatus& witness : witnesses) {
     set(state_->witness_up, "witness", witness.name, witness.up ? 1 : 0);
     set(state_->witness_alarm, "witness", witness.name, witness.alarm ? 1 : 0);
+    set(state_->witness_forgot, "witness", witness.name, witness.forgot ? 1 : 0);
     set(state_->witness_leaves, "witness", witness.name,
         static_cast<double>(witness.cosigned_leaves));
   }

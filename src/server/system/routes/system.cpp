@@ -28,6 +28,9 @@ void describe(Visitor& visit, const WitnessStatus& r) {
          .help = "Whether it has reported a larger or different tree since the server started."});
   visit(r.cosigned_leaves,
         {.name = "cosigned_leaves", .help = "The size of the last tree that it cosigned."});
+  visit(r.forgot, {.name = "forgot",
+                   .help = "Whether it has reported a smaller tree than it had cosigned, since "
+                           "the server started."});
 }
 
 namespace {
