@@ -2,8 +2,10 @@
 """The sandbox in a real browser gives the same outcomes, bytes and gas as a node."""
 
 import hashlib
+import io
+import itertools
 import struct
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
@@ -11,6 +13,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import ok
 from harness.modules import command, write
+from harness.tools import products
 from harness.tools.interpreters import python_interpreter
 from harness.tools.pair import Pair, file
 from harness.tools.tab import WEB, WORKER_POLICY, Tab, TabError, invocation_of, open_tab
@@ -224,6 +227,22 @@ def test_the_matrix_product_has_the_same_bits(pair: Pair, bits: int) -> None:
     pair.agree(product(bits, "9 1 5", "8192 -10 2", "16384 0 0", "40000 -3 1"))
     pair.agree(product(bits, "2 2 2", "1024 2 1", "2048 2 1", "1032 2 1"), "trap")
     pair.agree(product(bits, "2 2 2", "1024 2000000000 1", "2048 2 1", "4096 2 1"), "trap")
+
+
+@pytest.mark.parametrize("bits", [32, 64])
+@pytest.mark.parametrize(
+    "cases", [products.edge_products, products.near_ties, products.just_below_ties]
+)
+def test_the_matrix_product_is_rounded_exactly(
+    pair: Pair, bits: int, cases: Callable[[products.Format], Iterator[products.Product]]
+) -> None:
+    remaining = cases(products.FORMATS[bits])
+    while batch := list(itertools.islice(remaining, 500)):  # A task's input has a limited size.
+        encoded = b"".join(each.encode() for each in batch)
+        output = io.BytesIO(pair.agree(products.PROGRAM, input=encoded)["output"])
+        for each in batch:
+            expected = each.exact()
+            assert output.read(len(expected)) == expected, each
 
 
 CATCHING = "(block $caught (try_table (catch_all $caught) {}))"

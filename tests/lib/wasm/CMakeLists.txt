@@ -25,6 +25,7 @@ vcp_test(
   matrix/arguments_test.cpp
   matrix/import_test.cpp
   matrix/product_test.cpp
+  matrix/rounding_test.cpp
   wasi/own_files_test.cpp
   run/scalar_test.cpp
   wasi/scratch_test.cpp
@@ -36,7 +37,7 @@ target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 if(NOT VCP_SANITIZED)
   add_test(NAME unit.wasm_compact
            COMMAND sh -c "ulimit -v 8000000 && exec \"$@\"" sh $<TARGET_FILE:test_wasm> --gtest_brief=1
-                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*:MatrixProduct*)
+                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*:MatrixProduct*:MatrixRounding*)
   set_tests_properties(unit.wasm_compact PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
 endif()
 

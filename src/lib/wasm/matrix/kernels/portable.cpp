@@ -2,8 +2,8 @@
 // The kernels for processors without a fused multiply-add. The C library's emulation of it changes
 // the rounding mode for each element, which is many times slower than the method used here: Boldo
 // and Melquiond's "Emulation of a FMA and correctly rounded sums", which rounds to odd.
-#include <cmath>
-
+// Operands that could make it overflow or underflow are multiplied as integers instead.
+#include "integer_fma.hpp"
 #include "kernels_for.hpp"
 
 namespace vcp::wasm::matrix {
@@ -78,7 +78,7 @@ struct Portable {
     const Bits is_right = has_zero | (is_large_enough(product.high) &
                                       (is_large_enough(c) | (c == 0)) & (result * 0 == 0));
     if ((is_right[0] & is_right[1]) != 0) return result;
-    return Doubles{std::fma(a[0], b[0], c[0]), std::fma(a[1], b[1], c[1])};
+    return Doubles{integer_fma(a[0], b[0], c[0]), integer_fma(a[1], b[1], c[1])};
   }
 };
 
@@ -87,3 +87,21 @@ struct Portable {
 constinit const InstructionSet kPortable = instruction_set<Portable>("portable");
 
 }  // namespace vcp::wasm::matrix
+
+#if defined(__x86_64__)
+
+// Wasmtime calls these for `relaxed_madd` on processors without the instruction. They replace the
+// weak definitions in Rust's runtime, whose fmaf rounds subnormal results twice. They are in this
+// file because it is linked into every program that runs modules.
+
+extern "C" float fmaf(float a, float b, float c) noexcept {
+  using namespace vcp::wasm::matrix;
+  return Portable::fma(Floats{a}, Floats{b}, Floats{c})[0];
+}
+
+extern "C" double fma(double a, double b, double c) noexcept {
+  using namespace vcp::wasm::matrix;
+  return Portable::fma(Doubles{a}, Doubles{b}, Doubles{c})[0];
+}
+
+#endif
