@@ -6,6 +6,7 @@ vcp_test(
   command.cpp
   data_directory.cpp
   run/assembly_script_test.cpp
+  files/ancestry_test.cpp
   files/beneath_test.cpp
   compile/cache_test.cpp
   compile/compiler_test.cpp

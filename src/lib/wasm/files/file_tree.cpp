@@ -43,10 +43,7 @@ Errno may_change(const FileTree::Place& place) {
 }
 
 bool is_within(const TreeNodePtr& node, const TreeNodePtr& directory) {
-  for (TreeNodePtr at = node; at != nullptr; at = at->parent.lock()) {
-    if (at == directory) return true;
-  }
-  return false;
+  return node != nullptr && directory != nullptr && node->ancestry.is_within(directory->ancestry);
 }
 
 /// Calls `visit` with each regular file under a directory and its relative path. A program can
@@ -247,7 +244,7 @@ FileTree::Found<FileTree::Place> FileTree::find(const TreeNodePtr& from, std::st
 
 TreeNodePtr FileTree::add(const TreeNodePtr& directory, std::string_view name, FileType type) {
   TreeNodePtr node = make_node(type, ++inodes_, now_);
-  if (type == FileType::directory) node->parent = directory;
+  if (type == FileType::directory) set_parent(*node, directory);
   directory->entries.emplace(name, node);
   ++names_;
   touch(*directory);
@@ -317,7 +314,7 @@ Errno FileTree::rename(const Place& from, const Place& to) {
   const TreeNodePtr node = from.node;
   from.directory->entries.erase(from.name);
   to.directory->entries.emplace(to.name, node);
-  if (directory) node->parent = to.directory;
+  if (directory) set_parent(*node, to.directory);
   node->changed = now_;
   touch(*from.directory);
   touch(*to.directory);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/files.hpp"
@@ -75,11 +76,11 @@ Result<std::size_t> StoredFile::read(std::uint64_t offset, std::span<char> out) 
     const std::uint64_t within = (offset + done) % Storage::kBlockBytes;
     const auto part = out.subspan(
         done, std::min<std::uint64_t>(out.size() - done, Storage::kBlockBytes - within));
-    const std::uint32_t block = index < blocks_.size() ? blocks_[index] : kHole;
-    if (block == kHole) {
+    const auto block = blocks_.find(index);
+    if (block == blocks_.end()) {
       std::ranges::fill(part, '\0');
     } else {
-      VCP_TRY(storage_->read(block * Storage::kBlockBytes + within, part));
+      VCP_TRY(storage_->read(block->second * Storage::kBlockBytes + within, part));
     }
     done += part.size();
   }
@@ -93,8 +94,7 @@ Result<> StoredFile::write(std::uint64_t offset, std::string_view bytes) {
     const std::uint64_t index = offset / Storage::kBlockBytes;
     const std::uint64_t within = offset % Storage::kBlockBytes;
     const std::string_view part = bytes.substr(0, Storage::kBlockBytes - within);
-    if (index >= blocks_.size()) blocks_.resize(index + 1, kHole);
-    if (blocks_[index] == kHole) {
+    if (!blocks_.contains(index)) {
       VCP_TRY_ASSIGN(const auto block, storage_->take_block());
       blocks_[index] = block;
     }
@@ -111,8 +111,8 @@ Result<> StoredFile::resize(std::uint64_t size) {
   free_blocks_from(kept);
   // Zero the truncated part of the last block, or it would reappear if the file grew again.
   const std::uint64_t within = size % Storage::kBlockBytes;
-  if (size < size_ && within != 0 && blocks_.size() == kept && blocks_.back() != kHole) {
-    VCP_TRY(storage_->clear(blocks_.back() * Storage::kBlockBytes + within,
+  if (size < size_ && within != 0 && blocks_.contains(kept - 1)) {
+    VCP_TRY(storage_->clear(blocks_[kept - 1] * Storage::kBlockBytes + within,
                             Storage::kBlockBytes - within));
   }
   size_ = size;
@@ -120,9 +120,8 @@ Result<> StoredFile::resize(std::uint64_t size) {
 }
 
 void StoredFile::free_blocks_from(std::uint64_t index) {
-  while (blocks_.size() > index) {
-    if (blocks_.back() != kHole) storage_->free_.push_back(blocks_.back());
-    blocks_.pop_back();
+  while (!blocks_.empty() && blocks_.rbegin()->first >= index) {
+    storage_->free_.push_back(blocks_.extract(std::prev(blocks_.end())).mapped());
   }
 }
 

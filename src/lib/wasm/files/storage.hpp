@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -86,13 +87,13 @@ class StoredFile {
   [[nodiscard]] Result<> resize(std::uint64_t size);
 
  private:
-  static constexpr std::uint32_t kHole = UINT32_MAX;
-
   void free_blocks_from(std::uint64_t index);
 
   std::shared_ptr<Storage> storage_;
   std::uint64_t size_ = 0;
-  std::vector<std::uint32_t> blocks_;  // blocks beyond the end of the vector are holes
+  /// Maps the index of each written block to its block in the storage. Holes have no entry, because
+  /// a program can make gigabytes of them without paying gas.
+  std::map<std::uint64_t, std::uint32_t> blocks_;
 };
 
 }  // namespace vcp::wasm

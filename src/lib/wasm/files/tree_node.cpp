@@ -26,6 +26,11 @@ std::span<InputLeaf> files_with_prefix(const InputSubtree& below, std::string_vi
   return std::ranges::equal_range(below.files, prefix, {}, beginning);
 }
 
+/// Returns the files within the subdirectory `name`, or none if there is no such subdirectory.
+std::span<InputLeaf> files_in(const InputSubtree& below, std::string_view name) {
+  return files_with_prefix(below, std::string(name) + '/');
+}
+
 /// Creates the node for the subdirectory that contains `files`.
 TreeNodePtr make_subdirectory(const TreeNode& directory, std::string_view name,
                               std::span<InputLeaf> files) {
@@ -38,22 +43,30 @@ TreeNodePtr make_subdirectory(const TreeNode& directory, std::string_view name,
   return node;
 }
 
-/// Calls `visit` with the name and node of each entry in `directory.below`.
+/// Calls `visit` with the name and node of each entry in `directory.below`, in the order of the
+/// names, until it returns false.
 template <class Visit>
 void for_each_input_entry(const TreeNode& directory, const Visit& visit) {
+  std::string_view visited;
+  const auto visit_subdirectory = [&](std::string_view name, std::span<InputLeaf> files) {
+    if (name <= visited || files.empty()) return true;
+    visited = name;
+    TreeNodePtr node = make_subdirectory(directory, name, files);
+    return visit(name, node);
+  };
   for (InputSubtree rest = directory.below; !rest.files.empty();) {
     InputLeaf& first = rest.files.front();
     const std::string_view name = first_component(first, rest);
-    std::size_t count = 1;
-    if (rest.offset + name.size() == first.path.size()) {
-      visit(name, first.node);
-    } else {
-      const auto files = files_with_prefix(rest, first.path.substr(rest.offset, name.size() + 1));
-      TreeNodePtr node = make_subdirectory(directory, name, files);
-      visit(name, node);
-      count = files.size();
+    // The directory `a` comes before `a.txt`, although the paths within it come after.
+    for (std::size_t size = 1; size < name.size(); ++size) {
+      if (static_cast<unsigned char>(name[size]) > '/') continue;
+      const std::string_view shorter = name.substr(0, size);
+      if (!visit_subdirectory(shorter, files_in(rest, shorter))) return;
     }
-    rest.files = rest.files.subspan(count);
+    const bool is_file = rest.offset + name.size() == first.path.size();
+    const std::span<InputLeaf> files = is_file ? rest.files.first(1) : files_in(rest, name);
+    if (!(is_file ? visit(name, first.node) : visit_subdirectory(name, files))) return;
+    rest.files = rest.files.subspan(files.size());
   }
 }
 
@@ -94,15 +107,21 @@ TreeNodePtr make_node(FileType type, std::uint64_t inode, std::uint64_t now) {
   return node;
 }
 
+void set_parent(TreeNode& directory, const TreeNodePtr& parent) {
+  directory.parent = parent;
+  directory.ancestry.move_below(parent->ancestry);
+}
+
 void expand(const TreeNodePtr& directory) {
   for_each_input_entry(*directory, [&directory](std::string_view name, TreeNodePtr& node) {
     if (node->is(FileType::directory)) {
       node->writable = directory->writable;
-      node->parent = directory;
+      set_parent(*node, directory);
       node->parent_inode = 0;
     }
     // Move the node: a deleted file's space is freed only when its last reference is dropped.
     directory->entries.emplace(name, std::move(node));
+    return true;
   });
   directory->below = {};
 }
@@ -117,16 +136,16 @@ TreeNodePtr find_entry(const TreeNodePtr& directory, std::string_view name) {
   const std::span<InputLeaf> alike = files_with_prefix(below, name);
   if (alike.empty()) return nullptr;
   if (alike.front().path.size() == below.offset + name.size()) return alike.front().node;
-  const std::span<InputLeaf> inside = files_with_prefix(below, std::string(name) + '/');
+  const std::span<InputLeaf> inside = files_in(below, name);
   return inside.empty() ? nullptr : make_subdirectory(*directory, name, inside);
 }
 
-TreeEntries list_entries(const TreeNode& directory) {
-  TreeEntries entries = directory.entries;
-  for_each_input_entry(directory, [&entries](std::string_view name, const TreeNodePtr& node) {
-    entries.emplace(name, node);
-  });
-  return entries;
+void for_each_entry(const TreeNode& directory,
+                    const std::function<bool(std::string_view, const TreeNodePtr&)>& visit) {
+  for (const auto& [name, node] : directory.entries) {
+    if (!visit(name, node)) return;
+  }
+  for_each_input_entry(directory, visit);
 }
 
 }  // namespace vcp::wasm

@@ -3,12 +3,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "ancestry.hpp"
 #include "wasi/types.hpp"
 #include "writable_file.hpp"
 
@@ -50,7 +52,8 @@ struct TreeNode {
   // Directories only. A directory uses either `entries` or `below`.
   TreeEntries entries = {};
   InputSubtree below = {};
-  std::weak_ptr<TreeNode> parent = {};
+  std::weak_ptr<TreeNode> parent = {};  ///< set by set_parent(), which keeps `ancestry` in step
+  Ancestry ancestry = {};
   std::uint64_t parent_inode = 0;  ///< replaces `parent` if the parent does not own this node
 
   std::string target = {};                    ///< the target of a symlink
@@ -73,6 +76,9 @@ struct TreeNode {
 /// Creates a node that is not in any directory, with all its times set to `now`.
 [[nodiscard]] TreeNodePtr make_node(wasi::FileType type, std::uint64_t inode, std::uint64_t now);
 
+/// Makes `parent` the parent of a directory. Leaves the entries of both unchanged.
+void set_parent(TreeNode& directory, const TreeNodePtr& parent);
+
 /// Moves a directory's immediate children from `below` to `entries`, where they can be modified.
 /// The directory's parent must already have been expanded.
 void expand(const TreeNodePtr& directory);
@@ -80,7 +86,9 @@ void expand(const TreeNodePtr& directory);
 /// Returns the entry called `name`, or null. Expands the directory if it is writable.
 [[nodiscard]] TreeNodePtr find_entry(const TreeNodePtr& directory, std::string_view name);
 
-/// Returns all entries of a directory without expanding it.
-[[nodiscard]] TreeEntries list_entries(const TreeNode& directory);
+/// Calls `visit` with the name and node of each entry, in the order of the names, until it returns
+/// false. Does no work for the remaining entries, and does not expand the directory.
+void for_each_entry(const TreeNode& directory,
+                    const std::function<bool(std::string_view, const TreeNodePtr&)>& visit);
 
 }  // namespace vcp::wasm

@@ -68,10 +68,11 @@ Errno read_entries(Call& call, const TreeNodePtr& directory, Entries& entries) {
   if (error == Errno::success) {
     error = entries.add({"..", directory->dotdot_inode(), FileType::directory});
   }
-  for (const auto& [name, node] : list_entries(*directory)) {
-    if (error != Errno::success || call.stopped()) break;
-    error = entries.add({name, node->inode, node->type});
-  }
+  for_each_entry(*directory, [&](std::string_view name, const TreeNodePtr& node) {
+    if (error != Errno::success || call.stopped()) return false;
+    error = entries.add({std::string(name), node->inode, node->type});
+    return true;
+  });
   return error;
 }
 

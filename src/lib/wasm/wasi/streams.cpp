@@ -50,6 +50,7 @@ Errno write_output(Call& call, int stream, uint32_t pointer, uint32_t count, uin
   for (const IoVector& vector : vectors) {
     if (vector.size > std::numeric_limits<uint32_t>::max() - written) return Errno::invalid;
     if (!call.charge(vector.size)) return Errno::success;
+    if (vector.size == 0) continue;  // An empty buffer does not pay for reading the clock.
     append(call, stream, vector);
     call.check_time();
     if (call.stopped()) return Errno::success;

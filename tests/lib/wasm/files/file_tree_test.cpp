@@ -125,7 +125,12 @@ std::map<std::string, std::uint64_t> expected_inodes(const std::set<std::string>
 void list_inodes(const TreeNodePtr& directory, const std::string& path,
                  std::map<std::string, std::uint64_t>& inodes) {
   inodes[path] = directory->inode;
-  for (const auto& [name, listed] : list_entries(*directory)) {
+  TreeEntries entries;
+  for_each_entry(*directory, [&entries](std::string_view name, const TreeNodePtr& node) {
+    EXPECT_TRUE(entries.empty() || entries.rbegin()->first < name) << name << " is out of order";
+    return entries.emplace(name, node).second;
+  });
+  for (const auto& [name, listed] : entries) {
     const TreeNodePtr node = find_entry(directory, name);
     ASSERT_NE(node, nullptr);
     EXPECT_EQ(node->inode, listed->inode);
