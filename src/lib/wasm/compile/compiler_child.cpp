@@ -132,6 +132,9 @@ void compile(const ChildOptions& options, std::string_view binary) {
 
   ConfigPtr config = make_configuration(options.layout);
   allow_rewritten_modules(*config);
+  if (!rewritten->may_be_optimized) {
+    wasmtime_config_cranelift_opt_level_set(config.get(), WASMTIME_OPT_LEVEL_NONE);
+  }
   wasmtime_module_t* module = nullptr;
   check_compiled(wasmtime_module_new(start_engine(options, std::move(config)),
                                      as_bytes(rewritten->binary), rewritten->binary.size(),

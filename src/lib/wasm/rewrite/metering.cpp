@@ -47,8 +47,10 @@ Metering::Metering(const DecodedFunction& function, std::uint64_t max_memory_byt
     : function_(function),
       max_memory_bytes_(max_memory_bytes),
       counters_(counters),
-      uses_(function.code.size()) {
+      uses_(function.code.size()),
+      leads_to_loop_(function.code.size() + 1) {
   find_label_uses();
+  find_free_paths_to_loops();
 }
 
 void Metering::find_label_uses() {
@@ -62,6 +64,16 @@ void Metering::find_label_uses() {
     if (is_call(instruction.opcode) || instruction.opcode == op::try_table) is_leaf_ = false;
     if (opens_block(instruction.opcode)) blocks.push_back(i);
     if (instruction.opcode == op::end) blocks.pop_back();
+  }
+}
+
+void Metering::find_free_paths_to_loops() {
+  for (std::size_t i = function_.code.size(); i-- > 0;) {
+    const Instruction& instruction = function_.code[i];
+    const std::uint16_t opcode = instruction.opcode;
+    const std::size_t next = opcode == op::if_else ? instruction.end : i + 1;
+    const bool passes_freely = is_free(opcode) && !never_continues(opcode);
+    leads_to_loop_[i] = opcode == op::loop || (passes_freely && leads_to_loop_[next]);
   }
 }
 
@@ -134,7 +146,8 @@ void Metering::after(std::size_t index) {
     is_reachable_ = false;
   } else if (opcode == op::loop) {
     if (labels_.back().catches) counters_.recover_from_exception();
-    counters_.check_gas(0);
+    // Loops are free, so a row of them gets one check. All its checks would see the same count.
+    if (!leads_to_loop_[index + 1]) counters_.check_gas(0);
   } else if (is_call(opcode)) {
     counters_.load_gas();
     pending_ = 0;

@@ -46,6 +46,7 @@ class Metering {
   };
 
   void find_label_uses();
+  void find_free_paths_to_loops();
   void open(std::size_t index);
   void close();
   void arrive_at(Label& label);
@@ -60,6 +61,8 @@ class Metering {
   EngineCode& counters_;
   /// Indexed by the instruction that opens a block. The function's own label uses the last entry.
   std::vector<LabelUse> uses_;
+  /// Whether control goes from an instruction straight to a loop, with no gas charged on the way.
+  std::vector<bool> leads_to_loop_;
   bool is_leaf_ = true;  ///< A function that neither calls nor catches need not raise the depth.
   std::vector<Label> labels_;
   std::uint64_t pending_ = 0;

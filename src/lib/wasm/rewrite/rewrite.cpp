@@ -5,7 +5,8 @@
 #include <utility>
 
 #include "counters.hpp"
-#include "loop_invariants.hpp"
+#include "placement/delayed_work.hpp"
+#include "placement/loop_invariants.hpp"
 #include "rewriter.hpp"
 #include "vcp/base/try.hpp"
 #include "wasmtime_code.hpp"
@@ -18,7 +19,8 @@ bool follows_memories(Section id) { return id > Section::memories; }
 
 class WasmtimeRewriter final : Rewriter {
  public:
-  explicit WasmtimeRewriter(const DecodedModule& module) : Rewriter(module) {}
+  WasmtimeRewriter(const DecodedModule& module, bool adds_anchors)
+      : Rewriter(module), adds_anchors_(adds_anchors) {}
 
   RewrittenModule run() {
     for_each_section(module_.binary, [this](Section id, Reader content, std::string_view encoding) {
@@ -32,7 +34,8 @@ class WasmtimeRewriter final : Rewriter {
     return {.binary = std::move(out_),
             .instantiation_gas = instantiation_gas(module_),
             .initial_memory = std::move(initial_memory_),
-            .offsets = std::move(offsets_)};
+            .offsets = std::move(offsets_),
+            .may_be_optimized = adds_anchors_};
   }
 
  private:
@@ -72,8 +75,22 @@ class WasmtimeRewriter final : Rewriter {
     WasmtimeCode counters(code, module_.memory ? 1 : 0);
     const std::vector<LoopInvariants> loops = find_loop_invariants(function);
     auto next_loop = loops.begin();
-    write_body(function, code, counters, [&](const CanonicalNans& nans) {
-      use_invariants(*next_loop++, code, counters, nans);
+    const auto anchors = adds_anchors_ ? find_anchors(module_, function) : std::vector<Anchor>();
+    auto next_anchor = anchors.begin();
+    for (const Anchor& anchor : anchors) {
+      if (!anchor.local) counters.add_temporary(anchor.type);
+    }
+    write_body(function, code, counters, [&](std::size_t index, const CanonicalNans& nans) {
+      for (; next_anchor != anchors.end() && next_anchor->before == index; ++next_anchor) {
+        if (next_anchor->local) {
+          counters.anchor_local(nans.read_by_arithmetic(*next_anchor->local));
+        } else {
+          counters.anchor_top_of_stack(next_anchor->type);
+        }
+      }
+      if (function.code[index].opcode == op::loop) {
+        use_invariants(*next_loop++, code, counters, nans);
+      }
     });
   }
 
@@ -87,19 +104,26 @@ class WasmtimeRewriter final : Rewriter {
     if (invariants.uses_memory && module_.memory_min_bytes() > 0) code.copy(kLoadAndDropFirstByte);
   }
 
+  bool adds_anchors_;
   std::vector<MemoryPiece> initial_memory_;
   bool has_memories_ = false;
 };
+
+Result<RewrittenModule> rewrite_decoded(const DecodedModule& module, bool adds_anchors) {
+  try {
+    return WasmtimeRewriter(module, adds_anchors).run();
+  } catch (Refusal& refusal) {
+    return std::unexpected(std::move(refusal.error));
+  }
+}
 
 }  // namespace
 
 Result<RewrittenModule> rewrite(std::string_view binary) {
   VCP_TRY_ASSIGN(const DecodedModule module, decode(binary, any_shape()));
-  try {
-    return WasmtimeRewriter(module).run();
-  } catch (Refusal& refusal) {
-    return std::unexpected(std::move(refusal.error));
-  }
+  auto anchored = rewrite_decoded(module, true);
+  if (anchored || anchored.error().code != Code::too_large) return anchored;
+  return rewrite_decoded(module, false);
 }
 
 }  // namespace vcp::wasm

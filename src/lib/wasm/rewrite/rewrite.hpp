@@ -25,6 +25,9 @@ struct RewrittenModule {
   std::uint64_t instantiation_gas = 0;
   std::vector<MemoryPiece> initial_memory;  ///< points into the original binary
   OffsetMap offsets;
+  /// False if the module has no room for its anchors. Gas then bounds its work only if the engine
+  /// leaves every operation where it is.
+  bool may_be_optimized = true;
 };
 
 /// Rewrites a module that has passed `inspect` and validation. Validation is what keeps the program

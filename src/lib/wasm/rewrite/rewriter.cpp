@@ -93,7 +93,7 @@ void Rewriter::write_code() {
 }
 
 void Rewriter::write_body(const DecodedFunction& function, CodeWriter& code, EngineCode& engine,
-                          const std::function<void(const CanonicalNans&)>& before_loop) {
+                          const std::function<void(std::size_t, const CanonicalNans&)>& before) {
   Metering metering(function, max_memory_pages(module_) * kPageBytes, engine);
   CanonicalNans nans(function, code);
   code.begin();
@@ -101,7 +101,7 @@ void Rewriter::write_body(const DecodedFunction& function, CodeWriter& code, Eng
   nans.at_entry();
   open_block(code, function.type->results);  // The function's own `end` closes it.
   for (std::size_t i = 0; i < function.code.size(); ++i) {
-    if (function.code[i].opcode == op::loop && before_loop) before_loop(nans);
+    if (before) before(i, nans);
     metering.before(i);
     offsets_.add(out_.size(), function.code[i].offset);
     nans.write(i, engine);

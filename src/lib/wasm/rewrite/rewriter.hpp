@@ -30,9 +30,10 @@ class Rewriter {
   /// Chooses the EngineCode for a function, and calls write_body.
   virtual void write_function(const DecodedFunction& function) = 0;
 
-  /// Writes the locals and the instructions. Calls `before_loop`, if set, ahead of each loop.
+  /// Writes the locals and the instructions. Calls `before`, if set, with the index of each
+  /// instruction ahead of it.
   void write_body(const DecodedFunction& function, CodeWriter& code, EngineCode& engine,
-                  const std::function<void(const CanonicalNans&)>& before_loop = {});
+                  const std::function<void(std::size_t, const CanonicalNans&)>& before = {});
 
   const DecodedModule& module_;
   std::string out_;

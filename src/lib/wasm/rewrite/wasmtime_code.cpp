@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "wasmtime_code.hpp"
 
-#include <array>
 #include <utility>
 
 #include "counters.hpp"
@@ -14,6 +13,16 @@ constexpr std::size_t kGasLimit = offsetof(Counters, gas_limit);
 constexpr std::size_t kDepth = offsetof(Counters, depth);
 constexpr std::size_t kProgramTrapped = offsetof(Counters, program_trapped);
 constexpr std::size_t kDiscarded = offsetof(Counters, discarded);
+
+bool is_reference(ValueType type) {
+  return type == ValueType::funcref || type == ValueType::exnref;
+}
+
+/// Returns how far the opcode that loads or stores a scalar is from that for an i32. A reference is
+/// stored as an i32 that tells whether it is null.
+unsigned distance_from_i32(ValueType type) {
+  return is_reference(type) ? 0 : std::to_underlying(type);
+}
 
 }  // namespace
 
@@ -103,15 +112,42 @@ void WasmtimeCode::mark_program_trap(const Instruction&) {
 void WasmtimeCode::write(const Instruction&, std::string_view encoding) { code_.copy(encoding); }
 
 void WasmtimeCode::use(std::uint32_t local, std::size_t slot) {
+  if (!is_reference(code_.local_type(local))) store_discarded(local, slot);
+}
+
+// Cranelift drops a store that is overwritten before anything reads it. It decides that before it
+// replaces this load with the stored value, so the load protects the store and then costs nothing.
+void WasmtimeCode::anchor_local(std::uint32_t local) {
+  store_discarded(local, 0);
+  push_address();
   const ValueType type = code_.local_type(local);
-  if (type == ValueType::funcref || type == ValueType::exnref) return;
+  if (type == ValueType::v128) {
+    code_.vector(op::v128_load);
+  } else {
+    code_.byte(op::i32_load + distance_from_i32(type));
+  }
+  name_member(kDiscarded);
+  code_.byte(op::drop);
+}
+
+void WasmtimeCode::anchor_top_of_stack(ValueType type) {
+  code_.tee(temporaries_.at(type));
+  anchor_local(temporaries_.at(type));
+}
+
+void WasmtimeCode::add_temporary(ValueType type) {
+  if (!temporaries_.contains(type)) temporaries_[type] = code_.add_local(type);
+}
+
+void WasmtimeCode::store_discarded(std::uint32_t local, std::size_t slot) {
+  const ValueType type = code_.local_type(local);
   push_address();
   code_.get(local);
+  if (is_reference(type)) code_.byte(op::ref_is_null);
   if (type == ValueType::v128) {
     code_.vector(op::v128_store);
   } else {
-    constexpr std::array kStores{op::i32_store, op::i64_store, op::f32_store, op::f64_store};
-    code_.byte(kStores[std::to_underlying(type)]);
+    code_.byte(op::i32_store + distance_from_i32(type));
   }
   name_member(kDiscarded + slot * sizeof(Counters::discarded[0]));
 }

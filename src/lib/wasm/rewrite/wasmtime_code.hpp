@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 
 #include "engine_code.hpp"
 
@@ -32,7 +33,17 @@ class WasmtimeCode final : public EngineCode {
   /// together need different slots, below kMaxLoopInvariants.
   void use(std::uint32_t local, std::size_t slot);
 
+  /// Makes the engine compute the value of a local here. Unlike `use`, this holds whatever follows.
+  void anchor_local(std::uint32_t local);
+
+  /// Does the same for the value at the top of the stack, which needs a temporary of its type.
+  void anchor_top_of_stack(ValueType type);
+
+  /// Adds the temporary for a type, unless it exists. The body must not have begun.
+  void add_temporary(ValueType type);
+
  private:
+  void store_discarded(std::uint32_t local, std::size_t slot);
   void push_address();
   void access(unsigned opcode, std::size_t member);
   void name_member(std::size_t member);
@@ -40,6 +51,7 @@ class WasmtimeCode final : public EngineCode {
   void trap_if(unsigned comparison);
 
   std::uint32_t memory_;
+  std::map<ValueType, std::uint32_t> temporaries_;
 };
 
 }  // namespace vcp::wasm

@@ -8,8 +8,8 @@ target_link_libraries(wasm_oracle PUBLIC vcp::wasm Wasmtime::Wasmtime vcp_test_m
 target_include_directories(wasm_oracle PUBLIC "${CMAKE_SOURCE_DIR}/src/lib/wasm")
 
 vcp_test_program(wasm_rewrite LINKS wasm_oracle
-                 SOURCES browser_test.cpp floats_test.cpp instantiation_test.cpp isolation_test.cpp
-                         metering_test.cpp)
+                 SOURCES anchors_test.cpp browser_test.cpp floats_test.cpp instantiation_test.cpp
+                         isolation_test.cpp metering_test.cpp)
 # Without the examples, the entry wasm.examples fails.
 if(TARGET examples)
   target_sources(test_wasm_rewrite PRIVATE examples_test.cpp)

@@ -30,6 +30,27 @@ void expect_agreement(std::string_view wat) {
   }
 }
 
+TEST(Metering, AgreesOnRowsOfLoopsThatShareACheck) {
+  expect_agreement(R"((module (memory 1) (tag $e)
+    (func (export "one after another") (param i32)
+      (drop (local.get 0)) (loop) nop (block (loop)) (loop)
+      (drop (i32.div_u (i32.const 1) (local.get 0))))
+    (func (export "nested") (param i32)
+      (loop $outer (block (loop $inner
+        (br_if 1 (i32.eqz (local.get 0)))
+        (local.set 0 (i32.sub (local.get 0) (i32.const 1)))
+        (br_table $outer $inner (local.get 0))))))
+    (func (export "from both arms") (param i32)
+      (if (local.get 0) (then (loop)) (else (loop) (drop (i32.div_u (i32.const 1) (local.get 0)))))
+      (loop))
+    (func (export "before a trap") (param i32) (drop (local.get 0)) (loop) unreachable (loop))
+    (func (export "catching") (param i32)
+      (loop $again (loop
+        (local.set 0 (i32.sub (local.get 0) (i32.const 1)))
+        (try_table (catch_all $again)
+          (if (i32.gt_s (local.get 0) (i32.const 0)) (then (throw $e)))))))))");
+}
+
 TEST(Metering, AgreesOnBlocksAndBranches) {
   expect_agreement(R"((module
     (type $f (func (param i32) (result i32)))

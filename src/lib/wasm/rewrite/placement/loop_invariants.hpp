@@ -12,7 +12,8 @@ namespace vcp::wasm {
 ///
 /// Cranelift places a computation where its result is first used, which may be inside a loop. Its
 /// own remedy is turned off, because it also hoists code out of branches that are never taken, and
-/// such work would be free. The pass instead uses these values once before the loop.
+/// such work would be free. The pass instead uses some of these values once before the loop. This
+/// only makes ordinary loops faster; find_anchors is what bounds the work.
 struct LoopInvariants {
   std::uint32_t loop = 0;  ///< the index of the loop instruction
   std::vector<std::uint32_t> locals = {};

@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "opcodes.hpp"
+#include "rewrite/opcodes.hpp"
 
 namespace vcp::wasm {
 namespace {
