@@ -34,11 +34,17 @@ vcp_test(
   wasi/wasi_test.cpp)
 target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 
+# These count machine instructions by single steps, which sanitizers do not survive.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND NOT VCP_SANITIZED)
+  target_sources(test_wasm PRIVATE instruction_count.cpp files/counted_work_test.cpp
+                                   run/counted_work_test.cpp)
+endif()
+
 # Under a limit on the address space, memories have the compact layout. Sanitizers cannot run there.
 if(NOT VCP_SANITIZED)
   add_test(NAME unit.wasm_compact
            COMMAND sh -c "ulimit -v 8000000 && exec \"$@\"" sh $<TARGET_FILE:test_wasm> --gtest_brief=1
-                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*:MatrixProduct*:MatrixRounding*)
+                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*:MatrixProduct*:MatrixRounding*:Counted*)
   set_tests_properties(unit.wasm_compact PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
 endif()
 
