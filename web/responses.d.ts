@@ -69,6 +69,7 @@ declare namespace Api {
     name: string;
     up: boolean;
     alarm: boolean;
+    forgot: boolean;
     cosigned_leaves: number;
   }
 

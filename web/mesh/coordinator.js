@@ -19,8 +19,9 @@ async function readRefusal() {
 }
 
 /** @param {Api.Witness} witness */
-function stateOf({ alarm, up }) {
+function stateOf({ alarm, forgot, up }) {
   if (alarm) return state("failed", "alarm");
+  if (forgot && up) return state("failing", "forgot the log");
   return up ? state("online", "cosigning") : state("failing", "not cosigning");
 }
 

@@ -79,8 +79,9 @@ def test_witnesses_cosign_the_empty_log_and_every_receipt(start_daemon, make_wit
     for query in ("", "?witnessed=true"):
         note = checkpoint(daemon, query)
         assert size_of(note) == 7 and len(cosigners(note, one.key, two.key)) == 2
-    assert states(daemon) == [{"name": each.name, "up": True, "alarm": False, "cosigned_leaves": 7}
-                              for each in (one, two)]
+    assert states(daemon) == [
+        {"name": each.name, "up": True, "alarm": False, "cosigned_leaves": 7, "forgot": False}
+        for each in (one, two)]
     assert metric(daemon, "vcp_witness_cosigned_leaves", one) == 7
     assert metric(daemon, "vcp_witness_up", one) == 1
     assert metric(daemon, "vcp_witness_alarm", one) == 0
@@ -112,6 +113,7 @@ def test_receipts_are_witnessed_again_after_a_restart_with_a_new_key(start_daemo
     daemon.start()
     assert witnessed_receipt(daemon, task, witness.key)["checkpoint"].count("\n— ") == 3
     assert not log_lines(daemon, "is not cosigning") and not log_lines(daemon, "ALARM")
+    assert not states(daemon)[0]["forgot"]
 
 
 def test_a_witness_with_a_private_authority_is_trusted_by_ca_file(start_daemon, make_witness,
@@ -387,6 +389,89 @@ def test_a_restored_server_raises_no_alarm(start_daemon, make_witness, tmp_path)
     restored = start_daemon(data_dir=tmp_path / "restored", args=witness_args(witness.setting))
     witnessed_receipt(restored, task, witness.key)
     assert not states(restored)[0]["alarm"]
+
+
+# --- Witnesses that forget ------------------------------------------------------------------------
+
+FORGOTTEN = "has forgotten the log"
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize("kept", [0, 1])
+def test_a_witness_whose_size_went_back_is_reported(
+        start_daemon: Any, make_witness: Any, is_restarted: bool, kept: int) -> None:
+    witness, good = make_witness(), make_witness()
+    daemon = start_daemon(args=witness_args(witness.setting, good.setting))
+    witnessed_receipt(daemon, complete(daemon), witness.key)
+    backup = dict(witness.trees) if kept else {}
+    witnessed_receipt(daemon, complete(daemon, 2), witness.key, good.key)
+    assert metric(daemon, "vcp_witness_forgot", witness) == 0
+    if is_restarted:
+        daemon.kill()
+    witness.trees = backup
+    if is_restarted:
+        daemon.start()
+
+    line = logged(daemon, f"witness {witness.name} {FORGOTTEN}")
+    assert " warn" in line and f"cosigned 3 leaves, but its size went back to {kept}." in line
+    eventually(lambda: [size for size, _ in witness.trees.values()] == [3], "the log again", 60)
+    witnessed_receipt(daemon, complete(daemon), witness.key, good.key)
+    assert [(state["up"], state["alarm"], state["forgot"]) for state in states(daemon)] == [
+        (True, False, True), (True, False, False)]
+    assert metric(daemon, "vcp_witness_forgot", witness) == 1
+    assert len(log_lines(daemon, FORGOTTEN)) == 1
+
+    witness.trees = {}
+    logged(daemon, "cosigned 4 leaves, but its size went back to 0.")
+
+
+def test_a_witness_without_any_memory_is_reported_once(
+        start_daemon: Any, make_witness: Any) -> None:
+    def forgetful(witness: Witness, request: bytes, out: BinaryIO) -> None:
+        witness.trees = {}
+        honest(witness, request, out)
+
+    witness = make_witness(forgetful)
+    daemon = start_daemon(args=witness_args(witness.setting))
+    for _ in range(4):
+        witnessed_receipt(daemon, complete(daemon), witness.key)
+    assert len(log_lines(daemon, FORGOTTEN)) == 1
+
+
+def test_a_new_witness_and_a_new_log_are_not_taken_for_forgetting(
+        start_daemon: Any, make_witness: Any) -> None:
+    old, new = make_witness(), make_witness()
+    daemon = start_daemon(args=witness_args(old.setting))
+    task = complete(daemon, 2)
+    witnessed_receipt(daemon, task, old.key)
+    daemon.args = witness_args(new.setting, old.setting)
+    witnessed_receipt(daemon.restart(), task, old.key, new.key)
+    [line] = log_lines(daemon, f"witness {new.name} starts to follow the log at 2 leaves")
+    assert " info " in line and not any(state["forgot"] for state in states(daemon))
+
+    other = start_daemon(args=witness_args(old.setting))
+    other.terminate()
+    shutil.copy(daemon.data_dir / "witnessed", other.data_dir)
+    witnessed_receipt(other, complete(other.start()), old.key)
+    assert not states(other)[0]["forgot"]
+
+
+@pytest.mark.parametrize("content", ["", "log\nkey\n", "log\nkey -1\n", None])
+def test_witnesses_cosign_although_their_sizes_cannot_be_read(
+        start_daemon: Any, make_witness: Any, content: str | None) -> None:
+    witness = make_witness()
+    daemon = start_daemon(args=witness_args(witness.setting))
+    daemon.terminate()
+    file = daemon.data_dir / "witnessed"
+    if content is None:
+        file.mkdir()
+    else:
+        file.write_text(content)
+    daemon.start()
+    for _ in range(2):
+        witnessed_receipt(daemon, complete(daemon), witness.key)
+    assert len(log_lines(daemon, "cannot tell whether a witness forgot the log")) == 1
+    assert len(log_lines(daemon, "cannot record what the witnesses")) == (content is None)
 
 
 # --- The setting ----------------------------------------------------------------------------------

@@ -47,6 +47,8 @@ Witnesses::Witnesses(const WitnessOptions& options, const server::ReceiptLog& lo
     : log_(log),
       leads_(std::move(leads)),
       interval_(options.interval),
+      is_shared_(options.is_shared),
+      sizes_(options.data_dir / "witnessed", log.name(), options.addresses),
       checkpoints_(options.addresses.size(), log.published()) {}
 
 Result<std::unique_ptr<Witnesses>> Witnesses::start(const WitnessOptions& options,
@@ -55,8 +57,14 @@ Result<std::unique_ptr<Witnesses>> Witnesses::start(const WitnessOptions& option
   std::unique_ptr<Witnesses> started(new Witnesses(options, log, std::move(leads)));
   VCP_CHECK(options.clients.size() == options.addresses.size());
   for (std::size_t index = 0; index < options.addresses.size(); ++index) {
-    started->witnesses_.push_back(
-        {.client = options.clients[index], .status = {.name = options.addresses[index].key.name}});
+    const std::uint64_t must_know = started->sizes_.get(index);
+    started->witnesses_.push_back({.client = options.clients[index],
+                                   .status = {.name = options.addresses[index].key.name},
+                                   .must_know = must_know});
+    // A larger size cannot be sent. The witness will report it, and so raise the alarm.
+    if (must_know <= log.published()->tree.size()) {
+      started->checkpoints_.set_old_size(index, must_know);
+    }
   }
   for (std::size_t index = 0; index < options.addresses.size(); ++index) {
     started->threads_.emplace_back(
@@ -97,8 +105,10 @@ void Witnesses::run(std::size_t index, const std::stop_token& stop) {
     Result<WitnessClient::Response> response = send(index, *entry, stop);
     if (stop.stop_requested() || !leads_()) continue;
 
+    const bool is_cosigned = response && !response->old_size;
+    if (is_cosigned) sizes_.set(index, entry->size());
     std::unique_lock lock(mutex_);
-    if (response && !response->old_size) {
+    if (is_cosigned) {
       record_cosignature(index, entry, std::move(response->cosignature));
       backoff.reset();
       continue;
@@ -145,7 +155,7 @@ Result<WitnessClient::Response> Witnesses::send(std::size_t index, const Entry& 
                                                   stop);
 }
 
-// --- The following three functions require the mutex to be held.
+// --- The following functions require the mutex to be held.
 
 Result<> Witnesses::record_old_size(std::size_t index, std::uint64_t size) {
   // Use the published size, not the one sent: a third party may have sent a newer checkpoint.
@@ -154,6 +164,7 @@ Result<> Witnesses::record_old_size(std::size_t index, std::uint64_t size) {
     return fail(Code::conflict, "it has cosigned a larger tree, of " + std::to_string(size) +
                                     " leaves, but this log has only " + std::to_string(published));
   }
+  record_memory(index, size);
   checkpoints_.set_old_size(index, size);
   if (++witnesses_[index].conflicts <= kMaxWitnessConflicts) return {};
   return fail(Code::unavailable, "it reports a different tree size after every request");
@@ -162,6 +173,18 @@ Result<> Witnesses::record_old_size(std::size_t index, std::uint64_t size) {
 void Witnesses::record_cosignature(std::size_t index, const std::shared_ptr<Entry>& entry,
                                    std::string line) {
   Witness& witness = witnesses_[index];
+  // A witness cosigns only if the request named the size that it has.
+  const std::uint64_t old_size = checkpoints_.old_size(index);
+  record_memory(index, old_size);
+  if (old_size == 0 && witness.must_know == 0 && !witness.status.up && entry->size() > 0) {
+    // With several coordinators, only the one that led before may know what the witness cosigned.
+    spdlog::log(is_shared_ ? spdlog::level::warn : spdlog::level::info,
+                "witness {} starts to follow the log at {} leaves. That is expected only if the "
+                "witness or the log is new; otherwise ask its operator whether it lost its data",
+                witness.status.name, entry->size());
+  }
+  if (old_size > 0 && old_size >= witness.must_know) witness.is_forgetting = false;
+  witness.must_know = entry->size();
   checkpoints_.add(index, entry, std::move(line));
   if (!witness.status.up) spdlog::info("witness {} is cosigning the log", witness.status.name);
   witness.status.up = true;
@@ -169,6 +192,20 @@ void Witnesses::record_cosignature(std::size_t index, const std::shared_ptr<Entr
   witness.failure.reset();
   witness.refresh_at = Clock::now() + interval_ * kRefreshIntervals;
   witness.conflicts = 0;
+}
+
+/// Warns if the size that a witness has is below one that it cosigned. A witness that forgets after
+/// every request is reported only once, so that it cannot flood the server's log.
+void Witnesses::record_memory(std::size_t index, std::uint64_t size) {
+  Witness& witness = witnesses_[index];
+  if (size >= witness.must_know || std::exchange(witness.is_forgetting, true)) return;
+  witness.status.forgot = true;
+  spdlog::warn(
+      "witness {} has forgotten the log: it cosigned {} leaves, but its size went back to {}. It "
+      "is "
+      "sent the log again, but may have cosigned another history meanwhile. Ask its operator what "
+      "happened; see witnesses.md",
+      witness.status.name, witness.must_know, size);
 }
 
 void Witnesses::record_failure(std::size_t index, const Error& error) {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "cosigned_checkpoints.hpp"
+#include "cosigned_sizes.hpp"
 #include "receipts/receipt_log.hpp"
 #include "receipts/routes/witnessing.hpp"
 #include "vcp/base/result.hpp"
@@ -68,7 +70,9 @@ class Witnesses {
     rest::WitnessStatus status;
     std::optional<Code> failure = {};  ///< error of the last request; changes are logged
     Clock::time_point refresh_at = {};
-    unsigned conflicts = 0;  ///< size corrections since the last cosignature
+    unsigned conflicts = 0;       ///< size corrections since the last cosignature
+    std::uint64_t must_know = 0;  ///< size of its last cosignature, also from before a restart
+    bool is_forgetting = false;   ///< it forgot the log, and has not remembered a tree since
   };
 
   Witnesses(const WitnessOptions& options, const server::ReceiptLog& log,
@@ -81,11 +85,14 @@ class Witnesses {
                                                      const std::stop_token& stop);
   [[nodiscard]] Result<> record_old_size(std::size_t index, std::uint64_t size);
   void record_cosignature(std::size_t index, const std::shared_ptr<Entry>& entry, std::string line);
+  void record_memory(std::size_t index, std::uint64_t size);
   void record_failure(std::size_t index, const Error& error);
 
   const server::ReceiptLog& log_;
   const std::function<bool()> leads_;
   const std::chrono::milliseconds interval_;
+  const bool is_shared_;
+  CosignedSizes sizes_;  ///< waits for the disk, so it is not used with `mutex_` held
 
   mutable std::mutex mutex_;
   std::condition_variable_any sleep_;  ///< never notified; only a stop ends a wait early
