@@ -6,6 +6,7 @@
 #include "content/on_commit.hpp"
 #include "events/on_commit.hpp"
 #include "idempotency_store.hpp"
+#include "nodes/offences.hpp"
 #include "nodes/on_commit.hpp"
 #include "receipts/on_commit.hpp"
 #include "records/on_commit.hpp"
@@ -34,6 +35,7 @@ struct Consumers {
         receipts(services.receipts, services.clock),
         history(services.views.history),
         webhooks(services, writer.queue(), options),
+        offences(services.views.offenders, services.clock),
         events(services.views.events, backend),
         views(services, writer.scheduler(), writer.gate()),
         statistics(services.views, writer.scheduler()),
@@ -50,6 +52,7 @@ struct Consumers {
   TaskIndexer indexes;
   HistoryRecorder history;
   WebhookDispatcher webhooks;
+  OffenceReporter offences;
   EventRecorder events;
   ViewPublisher views;
   TaskStatistics statistics;
@@ -62,7 +65,7 @@ struct Consumers {
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 16> in_order = {
+  const std::array<Consumer*, 17> in_order = {
       &responses,
       &silent_nodes,
       // Before the records and the views, because it completes the tasks: a task names its receipt,
@@ -75,6 +78,8 @@ struct Consumers {
       // Before the events, which take what was announced. Before the views, from which it learns
       // whether a set had already ended.
       &webhooks,
+      // Before the events, which take what it announces.
+      &offences,
       // Before polls and watches, so that an event is visible before its task's waiters resume.
       &events,
       // Before all consumers that read the views, on the writer or on a pool.

@@ -12,6 +12,7 @@
 #include "events/history.hpp"
 #include "invitations/invitation_registry.hpp"
 #include "nodes/node_registry.hpp"
+#include "nodes/offenders.hpp"
 #include "pool.hpp"
 #include "proofs/proofs.hpp"
 #include "receipts/receipt_log.hpp"
@@ -42,6 +43,7 @@ struct Views {
   const store::Backend& store;
   const scheduler::Settings settings;
   NodeRegistry nodes;
+  Offenders offenders = {};
   TaskStore tasks;
   SetRegistry sets = {};
   EventLog events;

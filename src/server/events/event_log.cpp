@@ -33,7 +33,7 @@ bool EventFilter::admits(const Event& event) const {
   if (const auto* round = std::get_if<Event::OfRound>(&event.subject)) {
     return rounds && is_owned(round->owner);
   }
-  return nodes;
+  return std::holds_alternative<Event::OfProbation>(event.subject) ? probations : nodes;
 }
 
 EventLog::EventLog(std::size_t keep) : keep_(std::max<std::size_t>(keep, 1)) {}

@@ -28,6 +28,7 @@ struct EventFilter {
   bool tasks = true;
   bool nodes = true;
   bool rounds = true;
+  bool probations = false;  ///< only on request, because older clients do not know the type
   std::span<const TaskId> task_ids = {};  ///< sorted; empty for all tasks
 
   [[nodiscard]] bool admits(const Event& event) const;

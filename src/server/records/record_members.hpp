@@ -157,6 +157,11 @@ void describe(Visitor& visit, Is<Event::OfRound> auto& r) {
 }
 
 template <class Visitor>
+void describe(Visitor& visit, Is<Event::OfProbation> auto& r) {
+  visit(r.node, r.offences, r.probation_left, r.shared_with);
+}
+
+template <class Visitor>
 void describe(Visitor& visit, Is<Event> auto& r) {
   visit(r.at, r.subject);
 }

@@ -236,9 +236,18 @@ struct Event {
 
     friend bool operator==(const OfRound&, const OfRound&) = default;
   };
+  /// A node was caught. The task is left out, because every owner may see the event.
+  struct OfProbation {
+    NodeId node;
+    std::uint64_t offences;
+    std::uint32_t probation_left;
+    std::uint64_t shared_with;
+
+    friend bool operator==(const OfProbation&, const OfProbation&) = default;
+  };
 
   Time at;
-  std::variant<OfTask, OfNode, OfRound> subject;
+  std::variant<OfTask, OfNode, OfRound, OfProbation> subject;
 
   friend bool operator==(const Event&, const Event&) = default;
 };

@@ -104,7 +104,8 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   batch.erase(Table::dead, owned);
   for (const std::string& key : task.tags) batch.erase(Table::by_tag, key);
   if (task.place) erase_place(transaction, *task.place, task.id);
-  if (task.may_have_retry) forget_retry(batch, task.id);
+  // The retries of suspect tasks are recorded too.
+  if (task.may_have_retry || !transaction.views.offenders.empty()) forget_retry(batch, task.id);
   erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
   if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));

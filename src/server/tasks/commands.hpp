@@ -27,7 +27,7 @@ struct SubmitTask {
 /// Submits an ended task again, outside any set.
 struct RetryTask {
   SubmitTask submit;
-  std::optional<TaskId> replaced = {};  ///< the ended task, if the new one takes its place
+  std::optional<TaskId> replaced = {};  ///< the ended task, if its retry is to be recorded
 
   [[nodiscard]] Result<model::TaskPtr> run(Transaction& transaction);
 };

@@ -47,6 +47,14 @@ void forget_retry(store::Batch& batch, const TaskId& task) {
   batch.erase(store::Table::meta, retry_key(task));
 }
 
+Result<std::optional<TaskId>> find_retry(const Views& views, const model::Task& task) {
+  if (task.spec->set && is_unsuccessful(task)) {
+    VCP_TRY_ASSIGN(const TaskPtr member, views.tasks.find_in_set(*task.spec->set));
+    if (member && member->id != task.id) return std::optional(member->id);
+  }
+  return noted_retry(views, task.id);
+}
+
 Result<TaskPtr> latest_attempt(const Views& views, TaskPtr task) {
   if (task->spec->set && is_unsuccessful(*task)) {
     VCP_TRY_ASSIGN(const TaskPtr member, views.tasks.find_in_set(*task->spec->set));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <unordered_map>
 #include <vector>
@@ -19,7 +20,8 @@ namespace vcp::server {
   return task.status == model::TaskStatus::failed || task.status == model::TaskStatus::cancelled;
 }
 
-/// Returns whether a retry of the task is recorded with `note_retry`. A set has its own index.
+/// Returns whether a retry takes the task's place in a pipeline, and is therefore recorded with
+/// `note_retry`. A set has its own index.
 [[nodiscard]] inline bool is_retry_noted(const model::Task& task) {
   return !task.spec->set && is_unsuccessful(task);
 }
@@ -27,6 +29,9 @@ namespace vcp::server {
 /// Records that `retry` runs `task` again. `forget_retry` erases that record.
 void note_retry(store::Batch& batch, const TaskId& task, const TaskId& retry);
 void forget_retry(store::Batch& batch, const TaskId& task);
+
+/// Returns the task that runs an unsuccessful or suspect task again, if there is one.
+[[nodiscard]] Result<std::optional<TaskId>> find_retry(const Views& views, const model::Task& task);
 
 /// Returns the latest task that has taken the place of `task`, or `task` itself.
 [[nodiscard]] Result<model::TaskPtr> latest_attempt(const Views& views, model::TaskPtr task);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The live stream of task, node and round events.
+// The live stream of task, node, round and probation events.
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -62,8 +62,11 @@ struct EventTypes {
         filter.nodes = true;
       } else if (type == "round") {
         filter.rounds = true;
+      } else if (type == "probation") {
+        filter.probations = true;
       } else {
-        return std::unexpected("must be one or more of task, node and round, separated by commas");
+        return std::unexpected(
+            "must be one or more of task, node, round and probation, separated by commas");
       }
       if (comma == std::string_view::npos) return filter;
       types.remove_prefix(comma + 1);
@@ -73,10 +76,10 @@ struct EventTypes {
   static Schema schema() { return Schema::string().example(R"("task,node")"); }
 };
 
-constexpr Parameter kEventTypes{
-    "types", EventTypes{},
-    "Only events of these types, separated by commas: `task`, `node`, `round`. By default all, or "
-    "only `task` if another parameter selects tasks."};
+constexpr Parameter kEventTypes{"types", EventTypes{},
+                                "Only events of these types, separated by commas: `task`, `node`, "
+                                "`round`, `probation`. By default the first three, or "
+                                "only `task` if another parameter selects tasks."};
 constexpr Parameter kEventTasks{"task_id", TaskIdList{},
                                 "Only these tasks: up to 200 ids, separated by commas."};
 constexpr Parameter kEventSet{"set_id", param::Id<model::SetId>{}, "Only tasks of this set."};
@@ -133,6 +136,14 @@ std::string_view write_members(json::Writer& writer, const Event::OfRound& round
   writer.member("job_id", round.job).member("round", round.round).member("state", round.state);
   if (!round.metrics.empty()) writer.key("metrics").raw(round.metrics);
   return "round";
+}
+
+std::string_view write_members(json::Writer& writer, const Event::OfProbation& probation) {
+  writer.member("node_id", probation.node.value)
+      .member("offences", probation.offences)
+      .member("probation_left", std::uint64_t{probation.probation_left})
+      .member("shared_with", probation.shared_with);
+  return "probation";
 }
 
 void append_event(std::string& out, std::uint64_t id, const Event& event) {
@@ -320,6 +331,7 @@ void add_event_endpoints(Endpoints& endpoints) {
        .summary = "Follow changes as server-sent events",
        .detail =
            "Sends a `task`, `node` or `round` event for each change of state, once it is on disk. "
+           "If `types` asks for it, `probation` says that a node was caught with a wrong result. "
            "Submitters and readers see the tasks and rounds of their own owner, and all nodes. The "
            "stream starts with the next event or after `Last-Event-ID`, even across a restart. "
            "`gap` comes first if events after that id are no longer stored. `dropped` comes last "

@@ -129,6 +129,8 @@ std::span<const std::string_view> names_of(NodeOrder) {
 constexpr Parameter kNodeStatus{"status", param::Choice<model::NodeStatus>{"NodeStatus"},
                                 "Only nodes in this state."};
 constexpr Parameter kNodeRegion{"region", param::String{}, "Only nodes in this region."};
+constexpr Parameter kOnProbation{"probation", param::Flag{},
+                                 "Whether to list only the nodes that are on probation."};
 constexpr Parameter kNodeType{"type", param::Choice<model::NodeType>{"NodeType"},
                               "Only nodes of this type."};
 constexpr Parameter kNodeOrder{"sort", param::ChoiceOr<NodeOrder>{NodeOrder::id},
@@ -167,6 +169,7 @@ Async<Handled> list_nodes(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto status, query.get(kNodeStatus));
   VCP_CO_TRY_ASSIGN(const auto type, query.get(kNodeType));
   VCP_CO_TRY_ASSIGN(const auto region, query.get(kNodeRegion));
+  VCP_CO_TRY_ASSIGN(const bool on_probation, query.get(kOnProbation));
   VCP_CO_TRY_ASSIGN(const NodeOrder order, query.get(kNodeOrder));
   std::optional<Position> after;
   if (asked.cursor) {
@@ -179,7 +182,8 @@ Async<Handled> list_nodes(State& api, Request& request, Query query) {
   std::erase_if(nodes, [&](const NodePtr& node) {
     return (after && position_of(*node, order) <= *after) ||
            (status && node->status() != *status) || (type && node->registration.type != *type) ||
-           (region && node->registration.region != *region);
+           (region && node->registration.region != *region) ||
+           (on_probation && !node->is_on_probation());
   });
   bool more = nodes.size() > asked.limit;
   const std::size_t shown = std::min(nodes.size(), asked.limit);
@@ -278,7 +282,8 @@ void add_node_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/nodes",
                  .roles = kReaders,
                  .summary = "List nodes",
-                 .parameters = {kNodeStatus, kNodeRegion, kNodeType, kNodeOrder, kLimit, kCursor},
+                 .parameters = {kNodeStatus, kNodeRegion, kNodeType, kNodeOrder, kLimit, kCursor,
+                                kOnProbation},
                  .success = {.schema = "NodeList", .paged = true},
                  .handler = list_nodes});
   endpoints.add({.method = Method::get,

@@ -62,6 +62,20 @@ void describe(Visitor& visit, const NodeResponse& r) {
         {.name = "confirmed_in_a_row",
          .help = "Consecutive results that other nodes or the coordinator have confirmed. This and "
                  "the four counts above are 0 in responses to the node itself."});
+  visit(node.offences(), {.name = "offences",
+                          .help = "Its contradicted results, and those that it shares with nodes "
+                                  "of the same token or invitation."});
+  visit(node.probation_left(), {.name = "probation_left",
+                                .help = "How many more confirmed results it needs before its word "
+                                        "counts again; 0 unless it is on probation."});
+  visit(node.caught_at != Time() ? std::optional(node.caught_at) : std::nullopt,
+        {.name = "caught_at",
+         .help = "When a check last contradicted it; null if none has, or only under a release up "
+                 "to 0.3.0."});
+  visit(node.share(),
+        {.name = "share",
+         .help = "Its weight in the draws for quorums; 1 for a newcomer. In responses to the node "
+                 "itself, this and the three members above are those of a newcomer."});
   visit(r.token,
         {.name = "node_token",
          .help = "The node's own token. Only the response to its first registration has it.",

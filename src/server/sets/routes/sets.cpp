@@ -251,7 +251,7 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
     if (with_outputs) {
       shown = co_await render_with_output(api, task);
     } else {
-      shown = render_task(*task, nullptr);
+      shown = render_task(api.views(), *task, nullptr);
     }
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     VCP_CO_TRY(shown);

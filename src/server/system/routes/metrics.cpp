@@ -97,6 +97,11 @@ struct Metrics::State {
   Copies task_copies = copies("tasks");
   Family<Gauge>& tasks = BuildGauge().Name("vcp_tasks").Help("Tasks by state").Register(registry);
   Family<Gauge>& nodes = BuildGauge().Name("vcp_nodes").Help("Nodes by status").Register(registry);
+  Gauge& on_probation = BuildGauge()
+                            .Name("vcp_nodes_on_probation")
+                            .Help("Nodes whose results count only if they are confirmed")
+                            .Register(registry)
+                            .Add({});
   Family<Gauge>& queued =
       BuildGauge().Name("vcp_queue_depth").Help("Queue lengths").Register(registry);
   Family<Gauge>& fl_jobs =
@@ -267,6 +272,7 @@ std::string Metrics::render(server::Coordinator& coordinator, const server::FlJo
     set(state_->nodes, "status", to_string(status),
         static_cast<double>(now.active.nodes[static_cast<std::size_t>(status)]));
   }
+  state_->on_probation.Set(static_cast<double>(now.active.on_probation));
   set(state_->queued, "queue", "commands", static_cast<double>(coordinator.queued_commands()));
   set(state_->queued, "queue", "commits", static_cast<double>(coordinator.queued_commits()));
   set(state_->queued, "queue", "pool", static_cast<double>(coordinator.pools().quick.load()));

@@ -118,6 +118,7 @@ void describe(Visitor& visit, const StatisticsResponse& r) {
   visit(active.average_health(), {.name = "avg_health_score", .greatest = 100});
   visit(active.cores,
         {.name = "total_compute_capacity", .help = "Cores of all nodes that are not offline."});
+  visit(active.on_probation, {.name = "nodes_on_probation"});
 }
 
 template <class Record>

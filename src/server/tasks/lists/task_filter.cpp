@@ -30,6 +30,7 @@ bool TaskFilter::admits(const model::Task& task) const {
          (!node || shows_node(task, *node)) && (!owner || spec.owner == *owner) &&
          (!type || spec.type == *type) && (!module || spec.module == *module) &&
          (!first_of_sets || is_first_or_alone(spec)) &&
+         (suspect == nullptr || suspect->is_suspect(task)) &&
          (!name_contains ||
           !std::ranges::search(*spec.name, *name_contains, {}, to_lower, to_lower).empty()) &&
          std::ranges::all_of(tags, [&spec](const Tag& tag) { return has_tag(spec, tag); });
@@ -37,6 +38,7 @@ bool TaskFilter::admits(const model::Task& task) const {
 
 bool TaskFilter::admits_ended() const {
   using model::TaskStatus;
+  if (suspect != nullptr && suspect->empty()) return false;
   return !status || status->contains(TaskStatus::completed) ||
          status->contains(TaskStatus::failed) || status->contains(TaskStatus::cancelled);
 }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/offenders.hpp"
 #include "records/keys.hpp"
 #include "vcp/model/task.hpp"
 
@@ -48,10 +49,11 @@ struct TaskFilter {
   std::optional<std::string> node = {};           ///< holds a lease, or has returned a result
   std::optional<std::string> name_contains = {};  ///< not empty; ignores the case of ASCII letters
   bool first_of_sets = false;                     ///< see `is_first_or_alone`
+  const Offenders* suspect = nullptr;  ///< if set, only the tasks that these nodes make suspect
 
   [[nodiscard]] bool admits(const model::Task& task) const;
 
-  /// Returns whether `status` allows tasks that have ended.
+  /// Returns whether the filter allows any tasks that have ended.
   [[nodiscard]] bool admits_ended() const;
 };
 

@@ -43,13 +43,15 @@ void TaskSummary::add(const TaskSummary& other) {
 }
 
 bool TaskSummary::may_match(const TaskFilter& filter) const {
+  const auto may_have_node = [this](const NodeId& node) { return may_have_key(node.value); };
   return (!filter.status || statuses_.intersects(*filter.status)) &&
          (!filter.type || types_.contains(*filter.type)) &&
          created_.overlaps(filter.created_after, filter.created_before) &&
          updated_.overlaps(filter.updated_after, filter.updated_before) &&
          (!filter.name_contains || has_named_) && (!filter.first_of_sets || has_first_or_alone_) &&
          (!filter.module || may_have_key(filter.module->view())) &&
-         (!filter.node || may_have_key(*filter.node));
+         (!filter.node || may_have_key(*filter.node)) &&
+         (filter.suspect == nullptr || filter.suspect->any_of(may_have_node));
 }
 
 void TaskSummary::Period::add(Period other) {

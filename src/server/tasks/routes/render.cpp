@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "rest/openapi/member_schemas.hpp"
+#include "tasks/retries.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 #include "vcp/model/replication.hpp"
@@ -157,6 +158,8 @@ void describe(Visitor& visit, const FailureResponse& r) {
 struct TaskResponse {
   const Task& task;
   const Outputs* outputs = nullptr;
+  bool is_suspect = false;
+  std::optional<TaskId> retry = {};
 };
 
 /// Returns the nodes that are running the task or whose results have not been rejected.
@@ -248,6 +251,16 @@ void describe(Visitor& visit, const TaskResponse& r) {
          .help = "The tasks and sets that must end before this task runs.",
          .empty = Empty::left_out});
   visit(after ? &after->on_failure : nullptr, {.name = "after_failure", .empty = Empty::left_out});
+  visit(r.is_suspect ? &r.is_suspect : nullptr,
+        {.name = "suspect",
+         .help = "True if the result rests on the word of a node that was caught later; otherwise "
+                 "left out.",
+         .empty = Empty::left_out});
+  visit(r.retry ? &*r.retry : nullptr,
+        {.name = "retry_id",
+         .help = "Only with `suspect`: the task that runs this one again, if there is one.",
+         .empty = Empty::left_out,
+         .schema = "TaskId"});
 }
 
 struct AwaitedFileResponse {
@@ -281,6 +294,14 @@ void describe(Visitor& visit, const TaskSettingsResponse& r) {
         {.name = "input_size", .help = "In bytes; absent if the task has private arguments."});
   visit(awaited, {.name = "awaited_files",
                   .help = "The files of other tasks that this one has not received yet."});
+}
+
+std::string render_visible(const TaskResponse& response) {
+  if (!model::replication_of(response.task).anonymous)
+    return protocol::to_json(response, Empty::written);
+  const Task shown = visible(response.task);
+  return protocol::to_json(TaskResponse{.task = shown, .outputs = response.outputs},
+                           Empty::written);
 }
 
 }  // namespace
@@ -321,11 +342,12 @@ Task visible(Task task) {
   return task;
 }
 
-std::string render_task(const Task& task, const Outputs* outputs) {
-  const auto to_text = [outputs](const Task& shown) {
-    return protocol::to_json(TaskResponse{.task = shown, .outputs = outputs}, Empty::written);
-  };
-  return model::replication_of(task).anonymous ? to_text(visible(task)) : to_text(task);
+std::string render_task(const server::Views& views, const Task& task, const Outputs* outputs) {
+  TaskResponse response{
+      .task = task, .outputs = outputs, .is_suspect = views.offenders.is_suspect(task)};
+  // If the store cannot be read, the worst outcome is that the task is retried once more.
+  if (response.is_suspect) response.retry = server::find_retry(views, task).value_or(std::nullopt);
+  return render_visible(response);
 }
 
 std::string render_task_settings(const TaskSpec& spec) {
@@ -334,7 +356,9 @@ std::string render_task_settings(const TaskSpec& spec) {
 
 server::StoredResponse render_new_task(const model::TaskPtr& task) {
   const Outputs no_output;
-  return {.status = 201, .body = render_task(*task, &no_output), .subject = task->id.to_string()};
+  return {.status = 201,
+          .body = render_visible({.task = *task, .outputs = &no_output}),
+          .subject = task->id.to_string()};
 }
 
 bool has_output(const Task& task) {

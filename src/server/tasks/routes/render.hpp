@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/services.hpp"
 #include "rest/endpoint.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
@@ -19,7 +20,8 @@ struct Outputs {
 };
 
 /// Renders a task. If `outputs` is null, as it is for lists, the output and the log are omitted.
-[[nodiscard]] std::string render_task(const model::Task& task, const Outputs* outputs);
+[[nodiscard]] std::string render_task(const server::Views& views, const model::Task& task,
+                                      const Outputs* outputs);
 
 /// Renders the members of a submission that `render_task` leaves out.
 [[nodiscard]] std::string render_task_settings(const model::TaskSpec& spec);

@@ -40,6 +40,21 @@ void drop_deleted_predecessors(const server::Views& views, model::TaskSpec& spec
   spec.after = std::move(after);
 }
 
+/// Makes sure that the retry of a suspect task really runs, and does not rest on a caught node
+/// again.
+void distrust_earlier_answers(model::TaskSpec& spec) {
+  // With any probability above 0, the coordinator checks every result of a node on probation.
+  constexpr double kLeastRecheckProbability = 0.001;
+  spec.seed = spec.randomness();  // `reuse` implies a seed, which the retry must keep.
+  spec.reuse = false;
+  model::Verification& asked = spec.verification;
+  if (asked.mode == model::VerificationMode::none ||
+      (asked.mode == model::VerificationMode::recheck && asked.probability == 0)) {
+    asked.mode = model::VerificationMode::recheck;
+    asked.probability = kLeastRecheckProbability;
+  }
+}
+
 Async<Result<server::RetryTask>> prepare_named_retry(State& api, const Request& request) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   co_return co_await prepare_retry(api, request.principal, task, /*follows_retries=*/false);
@@ -86,13 +101,15 @@ Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who, 
   }
   VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
   submission.spec.set.reset();  // the original task keeps its place in the set
+  const bool is_suspect = api.views().offenders.is_suspect(*task);
+  if (is_suspect) distrust_earlier_answers(submission.spec);
   if (follows_retries) {
     VCP_CO_TRY(server::follow_retries(api.views(), submission.spec));
   }
   who.owner = task->spec->owner;
   VCP_CO_TRY_ASSIGN(auto submit, co_await prepare(api, who, std::move(submission)));
   server::RetryTask retry{.submit = std::move(submit)};
-  if (server::is_retry_noted(*task)) retry.replaced = task->id;
+  if (is_suspect || server::is_retry_noted(*task)) retry.replaced = task->id;
   co_return retry;
 }
 
@@ -103,7 +120,9 @@ void add_retry_endpoints(Endpoints& endpoints) {
        .path = "/api/v1/tasks/{id}/retry",
        .roles = kSubmitters,
        .summary = "Submit an ended task again; 409 if it has not ended",
-       .detail = "Creates a new task with the same owner, outside any set. 409 also for a "
+       .detail = "Creates a new task with the same owner, outside any set. The retry of a "
+                 "`suspect` task reuses no result, and the coordinator checks it if a node on "
+                 "probation runs it. 409 also for a "
                  "federated learning task, which only its job can repeat. 422 if something that it "
                  "needs has been deleted, or a predecessor did not complete.",
        .parameters = {kTaskId},

@@ -35,6 +35,9 @@ namespace {
 constexpr Parameter kTaskOwner{
     "owner", param::String{.named_schema = "Owner", .may_be_empty = false},
     "Only tasks of this owner. Only administrators can name another owner."};
+constexpr Parameter kOnlySuspect{"suspect", param::Flag{},
+                                 "Whether to list only the tasks whose results rest on the word of "
+                                 "a node that was caught later."};
 constexpr Parameter kPartialSearch{"partial", param::Flag{},
                                    "Whether to return an empty page with a cursor, instead of "
                                    "searching on, if none of the next 10,000 tasks matches."};
@@ -91,7 +94,7 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   std::optional<TaskId> next_id = page.next;
   for (const TaskPtr& task : page.tasks) {
     commit = std::max(commit, task->commit);
-    writer.raw(render_task(*task, nullptr));
+    writer.raw(render_task(api.views(), *task, nullptr));
     if (items.size() < kPageBytes || task == page.tasks.back()) continue;
     next_id = task->id;
     break;
@@ -150,6 +153,8 @@ Async<Handled> list_by_ids(State& api, Request& request) {
 Async<Handled> list_tasks(State& api, Request& request, Query query) {
   if (query.find(kTaskIds.name)) co_return co_await list_by_ids(api, request);
   VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
+  VCP_CO_TRY_ASSIGN(const bool only_suspect, query.get(kOnlySuspect));
+  if (only_suspect) filter.suspect = &api.views().offenders;
   co_return co_await list(api, request, query, std::move(filter));
 }
 
@@ -232,22 +237,22 @@ Async<Result<std::string>> render_with_output(State& api, TaskPtr task) {
     VCP_CO_TRY_ASSIGN(auto read, co_await read_payload(api, answer->result->output));
     outputs.parts.push_back(std::move(read));
   }
-  co_return render_task(*task, &outputs);
+  co_return render_task(api.views(), *task, &outputs);
 }
 
 void add_task_endpoints(Endpoints& endpoints) {
   endpoints.use_tag(Tag::tasks);
-  endpoints.add(
-      {.method = Method::get,
-       .path = "/api/v1/tasks",
-       .roles = kReaders,
-       .summary = "List tasks, newest first",
-       .detail = "With `ids`: those tasks, in the given order and with their outputs.",
-       .parameters = {kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag, kCreatedAfter,
-                      kCreatedBefore, kTaskIds, kLimit, kCursor, kUpdatedAfter, kUpdatedBefore,
-                      kTaskOwner, kTaskNode, kNameContains, kFirstOfSets, kPartialSearch},
-       .success = {.schema = "TaskList", .paged = true},
-       .handler = list_tasks});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tasks",
+                 .roles = kReaders,
+                 .summary = "List tasks, newest first",
+                 .detail = "With `ids`: those tasks, in the given order and with their outputs.",
+                 .parameters = {kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag,
+                                kCreatedAfter, kCreatedBefore, kTaskIds, kLimit, kCursor,
+                                kUpdatedAfter, kUpdatedBefore, kTaskOwner, kTaskNode, kNameContains,
+                                kFirstOfSets, kPartialSearch, kOnlySuspect},
+                 .success = {.schema = "TaskList", .paged = true},
+                 .handler = list_tasks});
   endpoints.add({.method = Method::get,
                  .path = "/api/v1/tasks/dead",
                  .roles = kReaders,

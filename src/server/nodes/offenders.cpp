@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "offenders.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <mutex>
+#include <utility>
+
+#include "vcp/model/replication.hpp"
+
+namespace vcp::server {
+
+void Offenders::add(const model::Node& node) {
+  if (node.contradicted() == 0) return;
+  const std::unique_lock lock(mutex_);
+  Time& caught_at = caught_[node.id()][node.registered_at];
+  caught_at = std::max(caught_at, node.caught_at);
+  has_any_ = true;
+}
+
+bool Offenders::any_of(const std::function<bool(const NodeId&)>& matches) const {
+  const std::shared_lock lock(mutex_);
+  return std::ranges::any_of(caught_, [&](const auto& entry) { return matches(entry.first); });
+}
+
+bool Offenders::is_suspect(const model::Task& task) const {
+  if (empty() || task.rechecked || task.evidence() != nullptr) return false;
+  if (task.status != model::TaskStatus::completed && task.status != model::TaskStatus::failed) {
+    return false;
+  }
+  const model::Replication policy = model::replication_of(task);
+  // Nobody could repeat a training run, and an anonymous one must not reveal its nodes.
+  if (policy.pools()) return false;
+
+  const std::shared_lock lock(mutex_);
+  const auto is_accepted = [](const model::NodeResult& answer) {
+    return answer.judgement == model::Judgement::accepted;
+  };
+  const auto was_needed = [&](std::uint32_t rank) {
+    const auto is_sound = [&](const model::NodeResult& answer) {
+      return is_accepted(answer) && answer.lease.rank == rank && !answer.on_probation &&
+             !was_caught_after(answer.lease);
+    };
+    return task.coordinator_run(rank) == nullptr &&
+           std::cmp_less(std::ranges::count_if(task.node_results, is_sound), policy.replicas);
+  };
+  return std::ranges::any_of(task.node_results, [&](const model::NodeResult& answer) {
+    return is_accepted(answer) && was_caught_after(answer.lease) && was_needed(answer.lease.rank);
+  });
+}
+
+/// Returns whether the holder of the lease was caught later. The caller must hold the lock.
+bool Offenders::was_caught_after(const model::Lease& lease) const {
+  const auto named = caught_.find(lease.node);
+  if (named == caught_.end()) return false;
+  const auto later = named->second.upper_bound(lease.granted_at);
+  if (later == named->second.begin()) return false;
+  const Time caught_at = std::prev(later)->second;
+  // Releases up to 0.3.0 did not record the time, so any of their leases may have come before it.
+  return caught_at == Time() ? !lease.screened : lease.granted_at <= caught_at;
+}
+
+}  // namespace vcp::server

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <shared_mutex>
+#include <unordered_map>
+
+#include "vcp/model/node.hpp"
+#include "vcp/model/task.hpp"
+
+namespace vcp::server {
+
+/// The nodes that were ever caught with a wrong result, including removed ones. Thread-safe.
+class Offenders {
+ public:
+  /// Records the latest offence of a node. Ignores a node that was never caught.
+  void add(const model::Node& node);
+
+  [[nodiscard]] bool empty() const { return !has_any_; }
+
+  /// Returns whether `matches` is true for the name of any offender.
+  [[nodiscard]] bool any_of(const std::function<bool(const NodeId&)>& matches) const;
+
+  /// Returns whether the task has ended with a result that it would not have had without the
+  /// answers of nodes that were caught later. A task that is suspect stays so.
+  [[nodiscard]] bool is_suspect(const model::Task& task) const;
+
+ private:
+  [[nodiscard]] bool was_caught_after(const model::Lease& lease) const;
+
+  mutable std::shared_mutex mutex_;
+  /// For each name, maps the time at which a node registered to its `caught_at`. Several nodes can
+  /// have had the same name, one after the other.
+  std::unordered_map<NodeId, std::map<Time, Time>> caught_;
+  std::atomic<bool> has_any_ = false;  // Spares an honest mesh the lock.
+};
+
+}  // namespace vcp::server

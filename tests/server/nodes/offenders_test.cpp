@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "nodes/offenders.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace vcp::server {
+namespace {
+
+class SuspectResults : public testing::Test {
+ protected:
+  SuspectResults() {
+    task_.spec = spec_;
+    task_.status = model::TaskStatus::completed;
+  }
+
+  /// Records that the node "liar" was caught. A time of 0 is that of releases up to 0.3.0.
+  void catch_liar(int at_ms) {
+    model::Node node;
+    node.registration.id = {"liar"};
+    node.registered_at = Time(Duration(1));
+    node.disputed = 1;
+    node.caught_at = Time(Duration(at_ms));
+    offenders_.add(node);
+  }
+
+  /// Adds an accepted answer whose lease was granted at 10 ms.
+  model::NodeResult& add_answer(std::string node, std::uint32_t rank = 0) {
+    model::NodeResult& answer = task_.node_results.emplace_back();
+    answer.lease = {.node = {std::move(node)},
+                    .rank = rank,
+                    .granted_at = Time(Duration(10)),
+                    .screened = true};
+    answer.result = std::make_shared<const model::TaskResult>();
+    answer.judgement = model::Judgement::accepted;
+    return answer;
+  }
+
+  void require_quorum() { spec_->verification.mode = model::VerificationMode::quorum; }
+  [[nodiscard]] bool is_suspect() const { return offenders_.is_suspect(task_); }
+
+  std::shared_ptr<model::TaskSpec> spec_ = std::make_shared<model::TaskSpec>();
+  model::Task task_;
+  Offenders offenders_;
+};
+
+TEST_F(SuspectResults, OnlyALaterOffenceCounts) {
+  add_answer("liar");
+  catch_liar(5);
+  EXPECT_FALSE(is_suspect());
+  catch_liar(15);
+  EXPECT_TRUE(is_suspect());
+}
+
+TEST_F(SuspectResults, AnOffenceOfAnOlderReleaseCoversOnlyTheLeasesOfThatRelease) {
+  model::NodeResult& answer = add_answer("liar");
+  catch_liar(0);
+  EXPECT_FALSE(is_suspect());
+  answer.lease.screened = false;
+  EXPECT_TRUE(is_suspect());
+}
+
+TEST_F(SuspectResults, AQuorumStandsIfEnoughOthersAgreed) {
+  require_quorum();
+  add_answer("liar");
+  add_answer("a");
+  catch_liar(15);
+  EXPECT_TRUE(is_suspect());
+  add_answer("b");
+  EXPECT_FALSE(is_suspect());
+}
+
+TEST_F(SuspectResults, ANodeOnProbationCannotStandInForTheCaughtOne) {
+  require_quorum();
+  add_answer("liar");
+  add_answer("a");
+  add_answer("b").on_probation = true;
+  catch_liar(15);
+  EXPECT_TRUE(is_suspect());
+}
+
+TEST_F(SuspectResults, EachRankOfAGangNeedsItsOwnAnswer) {
+  spec_->requirements.min_nodes = 2;
+  add_answer("a", 0);
+  add_answer("liar", 1);
+  catch_liar(15);
+  EXPECT_TRUE(is_suspect());
+}
+
+TEST_F(SuspectResults, AProvedResultNeedsNobodysWord) {
+  model::TaskResult proved;
+  proved.proof.emplace();
+  add_answer("liar").result = std::make_shared<const model::TaskResult>(std::move(proved));
+  catch_liar(15);
+  EXPECT_FALSE(is_suspect());
+}
+
+}  // namespace
+}  // namespace vcp::server
