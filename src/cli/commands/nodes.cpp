@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <memory>
+#include <vector>
 
 #include "command.hpp"
 #include "invitations.hpp"
@@ -16,6 +17,7 @@ struct NodeArguments {
   std::string region;
   std::string sort;
   ListArguments list;
+  bool probation = false;
   bool json = false;
 };
 
@@ -28,8 +30,13 @@ Result<Exit> list(Session& session, const NodeArguments& arguments) {
   if (!arguments.status.empty()) query += "&status=" + client::percent_encode(arguments.status);
   if (!arguments.region.empty()) query += "&region=" + client::percent_encode(arguments.region);
   if (!arguments.sort.empty()) query += "&sort=" + arguments.sort;
+  if (arguments.probation) query += "&probation=true";
   if (!query.empty()) query.front() = '?';
-  return print_list(session, "/nodes" + query, arguments.list, node_columns());
+  std::vector<Column> columns(node_columns().begin(), node_columns().end());
+  columns.push_back({"SHARE", "/share", as_rounded});
+  columns.push_back({"PROBATION", "/probation_left"});
+  if (arguments.probation) columns.push_back({"CAUGHT", "/caught_at", as_age});
+  return print_list(session, "/nodes" + query, arguments.list, columns);
 }
 
 }  // namespace
@@ -69,6 +76,8 @@ void add_nodes(CLI::App& app, Commands& commands) {
     verb.add_option("--status", arguments->status, "only nodes in this state")
         ->check(CLI::IsMember({"online", "safe_mode", "draining", "offline"}));
     verb.add_option("--region", arguments->region, "only nodes in this region");
+    verb.add_flag("--probation", arguments->probation,
+                  "only nodes on probation, with the time since each was caught");
     verb.add_option("--sort", arguments->sort, "show the least healthy or the busiest first")
         ->check(CLI::IsMember({"health", "load"}));
     declare_list(verb, arguments->list);

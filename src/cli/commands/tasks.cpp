@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
 #include <memory>
+#include <vector>
 
 #include "command.hpp"
 #include "files/result_files.hpp"
@@ -29,6 +30,7 @@ struct TaskArguments {
   ListArguments list;
   bool json = false;
   bool follow = false;
+  bool suspect = false;
 };
 
 std::string path_of(const TaskArguments& arguments) {
@@ -64,7 +66,12 @@ Result<Exit> list(Session& session, const TaskArguments& arguments) {
   filter("node_id", arguments.node);
   filter("name", arguments.name);
   for (const std::string& tag : arguments.tags) filter("tag", tag);
-  return print_list(session, target, arguments.list, kTaskColumns);
+  std::vector<Column> columns(kTaskColumns.begin(), kTaskColumns.end());
+  if (arguments.suspect) {
+    filter("suspect", "true");
+    columns.push_back({"RETRY", "/retry_id"});
+  }
+  return print_list(session, target, arguments.list, columns);
 }
 
 Result<Exit> explain(Session& session, const TaskArguments& arguments) {
@@ -186,6 +193,8 @@ void add_tasks(CLI::App& app, Commands& commands) {
     verb.add_option("--name", arguments->name, "only tasks with this name");
     verb.add_option("--tag", arguments->tags, "only tasks with this tag, as K=V; can be repeated")
         ->allow_extra_args(false);
+    verb.add_flag("--suspect", arguments->suspect,
+                  "only tasks whose results rest on a node that was caught later");
     declare_list(verb, arguments->list);
   };
   add_list(*tasks, "List tasks, newest first", commands, declare_filter,

@@ -81,7 +81,7 @@ void from_json(const Json& object, TaskInfo& r) {
                r.set_id, "run_progress", r.run_progress, "next_segment", r.next_segment,
                "set_index", r.set_index, "segments", r.segments, "segment_index", r.segment_index,
                "parameters", r.parameters, "assigned_nodes", r.assigned_nodes, "answers", r.answers,
-               "result", r.result, "failure", r.failure);
+               "result", r.result, "failure", r.failure, "retry_id", r.retry_id);
 }
 
 void from_json(const Json& object, TaskPage& r) {
@@ -110,9 +110,10 @@ void from_json(const Json& object, ProblemInfo& r) {
 void from_json(const Json& object, BatchLine& r) { read_members(object, "problem", r.problem); }
 
 void from_json(const Json& object, SetInfo& r) {
-  read_members(object, "status", r.status, "tasks", r.tasks, "completed", r.completed, "failed",
-               r.failed, "cancelled", r.cancelled, "seconds_left", r.seconds_left, "given_up",
-               r.given_up, "copies_started", r.copies_started, "copies_won", r.copies_won);
+  read_members(object, "status", r.status, "tasks", r.tasks, "pending", r.pending, "completed",
+               r.completed, "failed", r.failed, "cancelled", r.cancelled, "seconds_left",
+               r.seconds_left, "given_up", r.given_up, "copies_started", r.copies_started,
+               "copies_won", r.copies_won);
 }
 
 void from_json(const Json& object, RetriedStages::Stage& r) {

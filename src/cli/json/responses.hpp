@@ -57,6 +57,7 @@ struct TaskInfo {
   std::string set_id;
   std::string run_progress;
   std::string next_segment;
+  std::string retry_id;  ///< only if the task is suspect
   std::uint64_t set_index = 0;
   std::optional<std::uint64_t> segments;
   std::optional<std::uint64_t> segment_index;  ///< only if the task's set is not the run itself
@@ -122,6 +123,7 @@ struct BatchLine {
 struct SetInfo {
   std::string status;
   std::uint64_t tasks = 0;
+  std::uint64_t pending = 0;
   std::uint64_t completed = 0;
   std::uint64_t failed = 0;
   std::uint64_t cancelled = 0;

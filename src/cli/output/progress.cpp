@@ -54,10 +54,16 @@ void Progress::show(std::string_view status, std::optional<double> done,
     const std::size_t width = terminal::terminal_width(STDERR_FILENO);
     const std::string line = progress_line(status, done, elapsed, text);
     std::cerr << kClearLine << terminal::cut(line, width > 0 ? width - 1 : 0) << std::flush;
-  } else if (elapsed >= kLogDelay && !text.empty() && text != last_reason_) {
+  } else if ((elapsed >= kLogDelay || has_met_obstacle_) && !text.empty() && text != last_reason_) {
     std::cerr << "vcp: " << status << ": " << text << std::endl;
     last_reason_ = text;
   }
+}
+
+void Progress::show_obstacle(std::string_view status, std::optional<double> done,
+                             const std::string& reason) {
+  has_met_obstacle_ = true;
+  show(status, done, reason);
 }
 
 }  // namespace vcp::cli

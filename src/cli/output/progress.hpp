@@ -24,10 +24,16 @@ class Progress {
   /// what the operation is waiting for.
   void show(std::string_view status, std::optional<double> done, const std::string& reason);
 
+  /// Like `show`, for an operation that cannot go on. Without a terminal, `show` stays silent at
+  /// first, but this does not.
+  void show_obstacle(std::string_view status, std::optional<double> done,
+                     const std::string& reason);
+
  private:
   using Clock = std::chrono::steady_clock;
 
   bool visible_;
+  bool has_met_obstacle_ = false;
   Clock::time_point start_ = Clock::now();
   std::string last_reason_ = {};  ///< the last reason printed, when not on a terminal
 };

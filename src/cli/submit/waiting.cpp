@@ -3,10 +3,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "output/progress.hpp"
@@ -20,9 +22,6 @@ namespace vcp::cli {
 namespace {
 
 using std::chrono::seconds;
-
-/// How long each long poll waits for a task to end.
-constexpr seconds kTaskWait{10};
 
 /// Returns the fraction of a task's nodes that have finished, or nullopt unless it has several.
 std::optional<double> share_done(const TaskInfo& task) {
@@ -43,12 +42,28 @@ std::string stage_of(const TaskInfo& task) {
                                    : stage + ", " + terminal::strip_controls(task.run_progress);
 }
 
-/// Asks what a task is waiting for. Without a terminal, returns "" for a task that is just running.
-std::string ask_for_reason(Session& session, const std::string& id, bool interactive) {
-  const auto explanation = fetch<TaskExplanation>(session, "/tasks/" + id + "/explain");
-  if (!explanation) return {};
-  const bool runs = explanation->waiting_for == "result" && !explanation->is_preparing;
-  return interactive || !runs ? reason_of(*explanation) : std::string();
+/// Returns a reason such as "12 tasks come before it" without the number.
+std::string_view without_position(std::string_view reason) {
+  return reason.substr(std::min(reason.find_first_not_of("0123456789"), reason.size()));
+}
+
+/// Asks what a task is waiting for, and shows it. Without a terminal, nothing is said if the task
+/// is just running, or has only moved up in the queue since `last_reason`.
+void show_reason(Session& session, const TaskInfo& task, Progress& progress,
+                 std::string& last_reason) {
+  const TaskExplanation explanation =
+      fetch<TaskExplanation>(session, "/tasks/" + task.task_id + "/explain")
+          .value_or(TaskExplanation());
+  const std::string reason = reason_of(explanation);
+  if (progress.visible() || without_position(reason) != without_position(last_reason))
+    last_reason = reason;
+  if (lacks_nodes(explanation)) {
+    progress.show_obstacle(stage_of(task), share_done(task), reason);
+    return;
+  }
+  const bool runs = explanation.waiting_for == "result" && !explanation.is_preparing;
+  progress.show(stage_of(task), share_done(task),
+                progress.visible() || !runs ? last_reason : std::string());
 }
 
 /// Prints the new complete lines of a log above the progress line.
@@ -86,9 +101,10 @@ Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLo
   progress.show(stage_of(task.info), share_done(task.info), {});
   wait_when_unreachable(session, "task " + id + " continues, and vcp keeps waiting for its result");
   TaskLog log(session, id);
+  std::string last_reason;
   bool follows = printed != nullptr && progress.visible();
   while (true) {
-    seconds wait = progress.visible() ? kInteractiveWait : kTaskWait;
+    seconds wait = progress.visible() ? kInteractiveWait : kUnattendedWait;
     if (follows) {
       const auto followed =
           log.follow(kInteractiveWait, [printed](const std::string& text) -> Result<> {
@@ -104,8 +120,7 @@ Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLo
     if (!answer) return fail(answer.error().code, answer.error().message + "\n" + detach_hint);
     VCP_TRY_ASSIGN(task, receive(*std::move(answer)));
     if (task.info.has_ended()) return task;
-    progress.show(stage_of(task.info), share_done(task.info),
-                  ask_for_reason(session, id, progress.visible()));
+    show_reason(session, task.info, progress, last_reason);
   }
 }
 
@@ -121,6 +136,14 @@ Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog
     }
     VCP_TRY_ASSIGN(task, session.get("/tasks/" + ended.info.next_segment));
   }
+}
+
+bool lacks_nodes(const TaskExplanation& explanation) {
+  if (explanation.waiting_for == "eligible_nodes") return true;
+  // For a running task, only the sentence says whether it needs another node.
+  return explanation.waiting_for == "result" &&
+         (explanation.explanation.contains(" can run it: ") ||
+          explanation.explanation.contains(" can confirm its quorum: "));
 }
 
 std::string reason_of(const TaskExplanation& explanation) {

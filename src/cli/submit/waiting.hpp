@@ -13,6 +13,9 @@ namespace vcp::cli {
 /// How long each long poll waits for a task or set to end while progress is shown on a terminal.
 inline constexpr std::chrono::seconds kInteractiveWait{1};
 
+/// How long each long poll waits otherwise. The reason for a wait is asked for between polls.
+inline constexpr std::chrono::seconds kUnattendedWait{3};
+
 /// The time added to a long poll's wait to get its request timeout.
 inline constexpr std::chrono::seconds kWaitMargin{30};
 
@@ -28,6 +31,9 @@ struct ReceivedTask {
 /// `printed`, the log is streamed to the terminal while the program writes it.
 [[nodiscard]] Result<ReceivedTask> wait_for_end(Session& session, std::string task,
                                                 PrintedLog* printed = nullptr);
+
+/// Returns whether the task needs a further node that the mesh does not have.
+[[nodiscard]] bool lacks_nodes(const TaskExplanation& explanation);
 
 /// Returns a sentence that says what a task is waiting for, or "" if the server does not say.
 [[nodiscard]] std::string reason_of(const TaskExplanation& explanation);

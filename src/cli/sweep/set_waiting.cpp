@@ -26,9 +26,6 @@ namespace {
 
 using std::chrono::seconds;
 
-/// How long each long poll waits for a set to end.
-constexpr seconds kSetWait{10};
-
 /// The maximum number of failed tasks to list, and of cancelled ones.
 constexpr std::size_t kMaxListedFailures = 10;
 
@@ -50,14 +47,17 @@ std::string state_of_set(const SetInfo& set, double done, bool interactive) {
   return text;
 }
 
-/// Asks why no node can run the set's first pending task. Returns "" if one can, or on an error.
-std::string ask_for_obstacle(Session& session, const std::string& set) {
+/// Asks why no node can run the set's first pending task or, if there is none, its first running
+/// one. Returns "" if one can, or on an error.
+std::string ask_for_obstacle(Session& session, const std::string& set, const SetInfo& counts) {
+  const bool has_pending = counts.pending > 0;
   const auto page = fetch<TaskPage>(
-      session, "/sets/" + client::percent_encode(set) + "/tasks?status=pending&limit=1");
+      session, "/sets/" + client::percent_encode(set) +
+                   "/tasks?limit=1&status=" + (has_pending ? "pending" : "running"));
   if (!page || !page->items || page->items->empty()) return {};
   const std::string task = client::percent_encode(page->items->front().task_id);
   const auto explanation = fetch<TaskExplanation>(session, "/tasks/" + task + "/explain");
-  if (!explanation || explanation->waiting_for != "eligible_nodes") return {};
+  if (!explanation || !lacks_nodes(*explanation)) return {};
   return reason_of(*explanation);
 }
 
@@ -113,7 +113,7 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
       (void)!::write(STDERR_FILENO, text.data(), text.size());
     });
     Progress progress;
-    const seconds wait = progress.visible() ? kInteractiveWait : kSetWait;
+    const seconds wait = progress.visible() ? kInteractiveWait : kUnattendedWait;
     wait_when_unreachable(session, "set " + id + " continues, and vcp keeps waiting for it");
     double done_before = 0;
     while (true) {
@@ -126,10 +126,13 @@ Result<Exit> wait_for_set(Session& session, const std::string& id) {
       const double done = static_cast<double>(set.completed + set.failed + set.cancelled) /
                           static_cast<double>(std::max<std::uint64_t>(set.tasks, 1));
       const bool is_stuck = std::exchange(done_before, done) == done;
-      const std::string obstacle = is_stuck ? ask_for_obstacle(session, id) : "";
-      progress.show(
-          set.status, done,
-          state_of_set(set, done, progress.visible()) + (obstacle.empty() ? "" : "; " + obstacle));
+      const std::string obstacle = is_stuck ? ask_for_obstacle(session, id, set) : "";
+      std::string state = state_of_set(set, done, progress.visible());
+      if (obstacle.empty()) {
+        progress.show(set.status, done, state);
+      } else {
+        progress.show_obstacle(set.status, done, state.append("; ").append(obstacle));
+      }
     }
   }
   if (set.copies_started == 0U) {
