@@ -54,6 +54,11 @@ class TaskInfo(Row):
         return tags
 
     @property
+    def suspect(self) -> bool:
+        """Whether the result rests on the word of a node that was caught later."""
+        return bool(self.data.get("suspect"))
+
+    @property
     def reason(self) -> str | None:
         """The failure reason, as one word such as "trap"."""
         return (self.data.get("failure") or {}).get("reason")
@@ -204,8 +209,8 @@ class NodeInfo(Row):
 
 @dataclass(frozen=True)
 class Event:
-    """An event. `kind` is "task", "node" or "round", or "gap" if earlier events are no longer
-    stored."""
+    """An event. `kind` is "task", "node", "round" or "probation", or "gap" if earlier events are no
+    longer stored."""
 
     number: int
     kind: str

@@ -330,6 +330,7 @@ class Mesh:
     task = _submitting(AsyncMesh.task)
     retry = _submitting(AsyncMesh.retry)
     retry_with_dependents = _blocking(AsyncMesh.retry_with_dependents)
+    retry_suspect = _blocking(AsyncMesh.retry_suspect)
     tasks = _blocking(AsyncMesh.tasks)
     delete_task = _blocking(AsyncMesh.delete_task)
     delete_tasks = _blocking(AsyncMesh.delete_tasks)

@@ -29,7 +29,7 @@ import httpx
 from .answers import Answer, Event, NodeInfo, TaskInfo
 from .arguments import rows, warn_of_replicates
 from .checks.basics import described
-from .errors import ApiError
+from .errors import ApiError, warn
 from .functions import AsyncFunction
 from .logs import LiveLog
 from .many.copies import with_copy_group
@@ -289,15 +289,39 @@ class AsyncMesh:
         it. Maps the id of each stage to the id to follow, which for a set is the same."""
         return await retry_stages(self, f"/tasks/{task_id}")
 
+    async def retry_suspect(self, /) -> dict[str, str]:
+        """Runs the tasks again whose results rest on a node that was caught later, unless that has
+        been done already. Maps the id of each to the id of its retry, and warns about refusals."""
+        retried = {}
+        for task in reversed(await self.tasks(None, suspect=True)):
+            if "retry_id" in task.data:
+                continue
+            try:
+                answer = await self.request("POST", f"/tasks/{task.id}/retry")
+            except ApiError as refused:
+                if refused.status not in (404, 409, 422):
+                    raise
+                warn(f"task {task.id} cannot be retried: {refused}")
+            else:
+                retried[task.id] = answer.json()["task_id"]
+        return retried
+
     def _answer(self, task: TaskInfo) -> Answer:
         return Answer.read(task, self.receipt_of, self.file_of)
 
     async def tasks(
-        self, /, limit: int | None = 100, *, tags: Mapping[str, str] | None = None, **filters: str
+        self,
+        /,
+        limit: int | None = 100,
+        *,
+        tags: Mapping[str, str] | None = None,
+        suspect: bool = False,
+        **filters: str,
     ) -> Table[TaskInfo]:
         """Returns this owner's tasks, newest first, such as `tasks(status="failed")` or
-        `tasks(tags={"team": "vision"})`. With `limit=None`, returns all of them."""
-        query = _task_filters(tags, filters)
+        `tasks(tags={"team": "vision"})`. With `limit=None`, returns all of them. With `suspect`,
+        returns only those whose results rest on the word of a node that was caught later."""
+        query = _task_filters(tags, {**filters, "suspect": "true"} if suspect else filters)
         return Table([TaskInfo.read(item) async for item in self._items("/tasks", query, limit)])
 
     async def delete_task(self, /, task_id: str) -> None:
@@ -418,9 +442,9 @@ class AsyncMesh:
         tags: Mapping[str, str] | None = None,
         **filters: str,
     ) -> Stream[Event]:
-        """Yields events as they happen, indefinitely. `kinds` are "task", "node" and "round".
-        `after` resumes after the event with that id. `tags`, `task_id` and `set_id` select
-        tasks."""
+        """Yields events as they happen, indefinitely. `kinds` are "task", "node" and "round" by
+        default, and may include "probation". `after` resumes after the event with that id. `tags`,
+        `task_id` and `set_id` select tasks."""
         query = _task_filters(tags, filters)
         if kinds:
             query["types"] = ",".join(kinds)

@@ -16,6 +16,7 @@ from .answers import TaskInfo
 from .arguments import rows, warn_of_replicates
 from .claims import Request
 from .errors import ApiError, MeshError
+from .many.obstacles import CHECK_SECONDS, Obstacles
 from .storage import before, delete_many, delete_one
 from .submission import Input, Prepared, Program, submission
 from .sweeps.parameters import Parameters
@@ -29,8 +30,6 @@ from .work import BATCH, NAME, Stream, Work
 
 if TYPE_CHECKING:
     from .mesh import AsyncMesh
-
-WAIT = 60  # seconds that one request waits for the end of a set
 
 Rows = list[dict[str, Any]]  # An alias, because AsyncSets has a method named `list`.
 
@@ -195,13 +194,18 @@ class AsyncSets:
         return SetInfo.read((await self._mesh.request("GET", f"/sets/{id}")).json())
 
     async def wait(self, /, id: str) -> SetInfo:
-        """Waits until a set has ended."""
+        """Waits until a set has ended. Logs a warning if it stands still for lack of nodes."""
+        obstacles = Obstacles(self._work.waiting.api)
+        ended_before = 0
         while True:
             answer = await self._mesh.request(
-                "GET", f"/sets/{id}", params={"wait": WAIT}, timeout=WAIT + 30
+                "GET", f"/sets/{id}", params={"wait": CHECK_SECONDS}, timeout=CHECK_SECONDS + 30
             )
             if (info := SetInfo.read(answer.json())).ended:
                 return info
+            if info.completed + info.failed == ended_before:
+                await obstacles.check_set(info.id, "pending" if info.data["pending"] else "running")
+            ended_before = info.completed + info.failed
 
     async def cancel(self, /, id: str) -> SetInfo:
         """Cancels all tasks of a set."""

@@ -19,6 +19,7 @@ import httpx
 from .answers import Event, TaskInfo
 from .claims import Request
 from .errors import CLOSED, FORKED, ApiError, MeshError, TaskFailed
+from .many.obstacles import CHECK_SECONDS, Obstacles
 from .transport import Api
 
 TOGETHER = 200  # tasks that are read or cancelled with one request
@@ -257,7 +258,8 @@ class Waiting:
             task.fail(error)
 
     async def _run(self) -> None:
-        parts = [asyncio.ensure_future(part) for part in (self._follow(), self._read())]
+        jobs = (self._follow(), self._read(), self._explain())
+        parts = [asyncio.ensure_future(job) for job in jobs]
         try:
             await asyncio.wait(parts, return_when=asyncio.FIRST_COMPLETED)
             for part in parts:
@@ -299,6 +301,15 @@ class Waiting:
                 self._connected = False
                 await answer.aclose()
             await asyncio.sleep(0.1)
+
+    async def _explain(self) -> None:
+        """Reports why tasks cannot go on. The oldest and the newest task stand for all of them,
+        because each question costs the coordinator a look at every node."""
+        obstacles = Obstacles(self.api)
+        while True:
+            sample = dict.fromkeys([*islice(self._tasks, 1), *islice(reversed(self._tasks), 1)])
+            await asyncio.sleep(CHECK_SECONDS)
+            await obstacles.check_tasks([id for id in sample if id in self._tasks])
 
     def _read_soon(self, *ids: str) -> None:
         self._to_read.update(dict.fromkeys(ids))
