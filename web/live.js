@@ -54,8 +54,9 @@ function whenVisible() {
  * limit the connections per server across all tabs.
  * @param {(event: LiveEvent) => void} tell
  * @param {AbortSignal} signal
+ * @param {string} target
  */
-export async function follow(tell, signal, target = "events") {
+export async function follow(tell, signal, target) {
   let wait = 500;
   while (!signal.aborted) {
     if (document.hidden) {

@@ -46,7 +46,7 @@ function changeSession(next) {
   if (!session) return;
   byId("who").textContent = `${session.role} of ${session.owner}`;
   drawMenu(session);
-  follow(hear, listening.signal);
+  follow(hear, listening.signal, "events?types=task,node,round,probation");
   openView(session);
 }
 

@@ -29,6 +29,7 @@ declare namespace Api {
     completed_tasks: number;
     failed_tasks: number;
     total_compute_capacity: number;
+    nodes_on_probation: number;
   }
 
   interface History {
@@ -204,6 +205,8 @@ declare namespace Api {
 
   interface TaskInfo {
     task_id: string;
+    suspect?: boolean;
+    retry_id?: string;
     task_type: string;
     status: string;
     owner: string;
@@ -274,6 +277,7 @@ declare namespace Api {
   }
 
   interface Explanation {
+    waiting_for: string;
     explanation: string;
     nodes_total: number;
     nodes_eligible: number;
@@ -338,6 +342,10 @@ declare namespace Api {
     disputed: number;
     doubted: number;
     confirmed_in_a_row: number;
+    offences: number;
+    probation_left: number;
+    caught_at: string | null;
+    share: number;
   }
 
   interface Telemetry {

@@ -33,6 +33,10 @@ export const kRoutes = {
     label: "Dead letters",
     list: async () => (await import("./tasks/list.js")).openDeadLetters,
   },
+  suspect: {
+    label: "Suspect results",
+    list: async () => (await import("./tasks/list.js")).openSuspectResults,
+  },
   learning: {
     label: "Learning",
     list: async () => (await import("./learning/jobs.js")).openJobs,

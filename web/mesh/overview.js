@@ -39,6 +39,15 @@ function tiles(stats) {
   ];
 }
 
+/** @param {number} nodes */
+const probationWarning = (nodes) => [
+  viewLink("nodes", { probation: "true" }, plural(nodes, "node")),
+  nodes === 1 ? " is" : " are",
+  " on probation after a wrong result. See the ",
+  viewLink("suspect", {}, "suspect results"),
+  ".",
+];
+
 /** @type {(history: Api.History, hours: number) => number} */
 const slotsOf = (history, hours) => (hours * 3_600_000) / history.interval_ms;
 
@@ -113,6 +122,7 @@ export function openOverview({ session, query }) {
     viewLink("coordinator", {}, "an alarm"),
     ".",
   );
+  const caught = make("p", { class: "warning", hidden: true });
   const steps = make("div", { class: "steps" });
   const numbers = make("div", { class: "tiles" });
   const activity = make("div", { class: "charts" });
@@ -121,8 +131,16 @@ export function openOverview({ session, query }) {
   return {
     title: "Overview",
     actions: ranges,
-    content: [alarm, steps, numbers, activity, covered, section("Newest tasks", newest.element)],
-    follows: ["task", "node"],
+    content: [
+      alarm,
+      caught,
+      steps,
+      numbers,
+      activity,
+      covered,
+      section("Newest tasks", newest.element),
+    ],
+    follows: ["task", "node", "probation"],
     async refresh() {
       /** @type {[Api.Statistics, Api.History, Api.Health, Api.List<Work>]} */
       const [stats, history, health, work] = await Promise.all([
@@ -132,6 +150,8 @@ export function openOverview({ session, query }) {
         readWork({}, kNewest),
       ]);
       alarm.hidden = !health.witnesses?.some((witness) => witness.alarm);
+      caught.hidden = stats.nodes_on_probation === 0;
+      show(caught, stats.nodes_on_probation, probationWarning);
       ranges.hidden = activity.hidden = covered.hidden = stats.total_tasks === 0;
       show(numbers, stats, tiles);
       show(activity, history, () => charts(history, hours));

@@ -10,6 +10,7 @@ import {
   make,
   makeButton,
   makeTable,
+  plural,
   section,
   show,
   state,
@@ -32,8 +33,10 @@ const kNewestTasks = 10;
 const telemetryOf = (node) => (node.status === "offline" ? null : node.telemetry);
 
 /** @param {Api.Node} node */
-const stateOf = (node) =>
-  state(node.status === "online" && node.telemetry?.paused ? "paused" : node.status);
+const stateOf = (node) => [
+  state(node.status === "online" && node.telemetry?.paused ? "paused" : node.status),
+  node.probation_left > 0 && [" ", state("probation", "on probation")],
+];
 
 /** @param {Api.Node} node */
 const health = ({ status, health_score: score }) =>
@@ -72,6 +75,7 @@ export function openNodes(place) {
     status: { label: "State", options: kStatuses },
     type: { label: "Type", options: kTypes },
     region: { label: "Region" },
+    probation: { label: "On probation", options: ["true"] },
     sort: { label: "Sort by", options: ["health", "load"], placeholder: "name" },
     id: { label: "Open by name" },
   });
@@ -87,6 +91,7 @@ export function openNodes(place) {
       cell: (node) => percent(telemetryOf(node)?.cpu_usage_percent),
     },
     { name: "Region", aside: true, cell: (node) => node.region },
+    { name: "Share", aside: true, cell: (node) => node.share.toFixed(2) },
     { name: "Last seen", aside: true, cell: (node) => ago(node.last_seen) },
   ];
   if (place.session.isAdmin) columns.push(actionColumn(drainButton));
@@ -104,7 +109,7 @@ export function openNodes(place) {
     title: "Nodes",
     actions: inviteButtons(place.session),
     content: [filters, list.content],
-    follows: ["node", "task"],
+    follows: ["node", "task", "probation"],
   };
 }
 
@@ -134,6 +139,12 @@ function describe(node) {
         ["Disputed", count(node.disputed)],
         ["Doubted", count(node.doubted)],
         ["Confirmed in a row", count(node.confirmed_in_a_row)],
+        ["Last caught", node.caught_at && ago(node.caught_at)],
+        [
+          "Probation ends after",
+          node.probation_left > 0 && plural(node.probation_left, "more confirmed result"),
+        ],
+        ["Share in draws", node.share.toFixed(2)],
         ["Reputation", node.reputation.toFixed(2)],
       ]),
     ),
@@ -191,7 +202,7 @@ export function openNode({ id, session }) {
     title: `Node ${id}`,
     actions,
     content: [about, section("Newest tasks", tasks.element, more)],
-    follows: ["node", "task"],
+    follows: ["node", "task", "probation"],
     refresh,
   };
 }

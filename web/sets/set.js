@@ -16,7 +16,14 @@ import {
   show,
   state,
 } from "../dom.js";
-import { kCancelsLaterStages, kStatuses, nodesOf, outcomeOf } from "../tasks/table.js";
+import {
+  kCancelsLaterStages,
+  kStatuses,
+  lacksNodes,
+  nodesOf,
+  outcomeOf,
+  taskState,
+} from "../tasks/table.js";
 import { dangerButton } from "../ui/dialogs.js";
 import { goTo, itemLink, viewLink } from "../ui/links.js";
 import { filterForm, pagedList } from "../ui/lists.js";
@@ -72,21 +79,22 @@ function changes(set) {
 }
 
 /**
- * Returns why the first waiting task of a set waits, if none of its tasks runs.
+ * Returns why the first unfinished task of a set waits, if it lacks nodes or no task runs.
  * @param {Api.Set} set
  */
 async function readObstacle(set) {
-  if (set.running > 0 || set.pending === 0) return null;
+  if (set.running + set.pending === 0) return null;
   /** @type {Api.List<Api.TaskInfo>} */
   const { items } = await get(path("sets", set.set_id, "tasks"), {
-    status: "pending",
+    status: set.pending > 0 ? "pending" : "running",
     limit: 1,
     outputs: "false",
   });
   if (items.length === 0) return null;
   /** @type {Api.Explanation | null} */
   const explained = await find(path("tasks", items[0].task_id, "explain"));
-  return explained && `Task #${items[0].set_index}: ${explained.explanation}`;
+  if (!explained || (set.running > 0 && !lacksNodes(explained))) return null;
+  return `Task #${items[0].set_index}: ${explained.explanation}`;
 }
 
 /** @type {(place: Place) => View} */
@@ -99,7 +107,7 @@ export function openSet(place) {
   /** @type {Column<Api.TaskInfo>[]} */
   const columns = [
     { name: "Task", cell: (task) => itemLink("tasks", task.task_id, `#${task.set_index}`) },
-    { name: "State", cell: (task) => state(task.status) },
+    { name: "State", cell: taskState },
     { name: "Parameters", kind: "wraps", cell: (task) => pairsOf(task.parameters).join(", ") },
     { name: "Result", cell: outcomeOf },
     { name: "Node", aside: true, cell: nodesOf },

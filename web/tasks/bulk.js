@@ -153,8 +153,34 @@ async function deleteMatching(filter) {
   ].map((line) => line && make("p", {}, line));
 }
 
+/** @type {(filter: Record<string, string>, progress: Progress) => Promise<Content>} */
+async function retrySuspect(filter, progress) {
+  /** @type {Api.TaskInfo[]} */
+  const tasks = [];
+  let cursor = null;
+  do {
+    const page = await readTasks({ ...filter, cursor }, kIdsPerRequest);
+    progress.signal.throwIfAborted();
+    tasks.push(...page.items.filter((task) => !task.retry_id));
+    cursor = page.next_cursor;
+  } while (cursor);
+  return applyToEach(tasks.reverse(), (target) => post(`${target}/retry`), "Retried", progress);
+}
+
+/** @param {Record<string, string>} filter */
+const retrySuspectButton = (filter) =>
+  makeButton("Run all again", () =>
+    ask({
+      title: "Run the suspect tasks again",
+      text: "This covers every page of this list, except the tasks that were run again already. Each runs as a new task outside its set. The old results and their receipts stay as they are.",
+      verb: "Run the tasks",
+      act: (_, progress) => retrySuspect(filter, progress),
+    }),
+  );
+
 /** @type {(filter: Record<string, string>, session: Session) => Content} */
 export function matchingActions(filter, session) {
+  if (filter.suspect === "true") return retrySuspectButton(filter);
   const scope = () => make("p", {}, "Filters: ", withCommas(pairsOf(filter).map(code)) || "none");
   const isOfAllOwners = session.isAdmin && !filter.owner;
   return [

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The lists of tasks and of dead letters, with filters and actions on many rows.
 
-import { make, makeTable, note, show, unseen } from "../dom.js";
+import { make, makeTable, note, shortId, show, unseen } from "../dom.js";
 import { resolveProgram } from "../programs/catalog.js";
+import { itemLink } from "../ui/links.js";
 import { filterForm, kPage, noMatch, pager } from "../ui/lists.js";
 import { matchingActions, selectionActions } from "./bulk.js";
 import { idOf, isSet, kStatuses, nameOf, readTasks, readWork, workColumns } from "./table.js";
@@ -87,7 +88,7 @@ function taskList(place, columns, fixed, none) {
   return {
     actions,
     content: [table.element, pages.element],
-    follows: cursor ? [] : ["task"],
+    follows: cursor ? [] : ["task", "probation"],
     async refresh() {
       if (filter.module_id) {
         const id = await resolveProgram(filter.module_id);
@@ -149,6 +150,31 @@ export function openDeadLetters(place) {
   return {
     ...list,
     title: "Dead letters",
+    content: [about, filterForm(place, commonFilters(place.session)), list.content],
+  };
+}
+
+/** @type {(place: Place) => View} */
+export function openSuspectResults(place) {
+  const [name, status, result, ...others] = workColumns(place.session);
+  /** @type {Column<Work>} */
+  const retry = {
+    name: "Run again as",
+    cell: (work) =>
+      !isSet(work) && work.retry_id && itemLink("tasks", work.retry_id, shortId(work.retry_id)),
+  };
+  const list = taskList(
+    place,
+    [name, status, retry, { ...result, aside: true }, ...others],
+    { suspect: "true" },
+    "No result rests on a node that was caught.",
+  );
+  const about = note(
+    "These results rest on the word of a node that was later caught with a wrong result. They may be right, but too few others have confirmed them.",
+  );
+  return {
+    ...list,
+    title: "Suspect results",
     content: [about, filterForm(place, commonFilters(place.session)), list.content],
   };
 }

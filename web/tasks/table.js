@@ -32,6 +32,18 @@ export function nameOf(work) {
 }
 
 /** @param {Api.TaskInfo} task */
+export const taskState = (task) => [state(task.status), task.suspect && [" ", state("suspect")]];
+
+/**
+ * Returns whether the task needs a further node that the mesh does not have.
+ * @param {Api.Explanation} explained
+ */
+export const lacksNodes = ({ waiting_for: reason, explanation }) =>
+  reason === "eligible_nodes" ||
+  // For a running task, only the sentence says whether it needs another node.
+  (reason === "result" && / can (run it|confirm its quorum): /.test(explanation));
+
+/** @param {Api.TaskInfo} task */
 export function nodesOf(task) {
   const [first, ...others] = new Set(task.assigned_nodes);
   return first && [itemLink("nodes", first), others.length > 0 && ` and ${others.length} more`];
@@ -73,7 +85,7 @@ export const workColumns = (session) => [
       ),
     ],
   },
-  { name: "State", cell: (work) => state(work.status) },
+  { name: "State", cell: (work) => (isSet(work) ? state(work.status) : taskState(work)) },
   { name: "Result", cell: outcomeOf },
   { name: "Program", aside: true, cell: (work) => !isSet(work) && programOf(work) },
   { name: "Node", aside: true, cell: (work) => !isSet(work) && nodesOf(work) },

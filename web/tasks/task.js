@@ -30,7 +30,7 @@ import { dangerButton, inform } from "../ui/dialogs.js";
 import { address, goTo, itemLink, programName, viewLink, withCommas } from "../ui/links.js";
 import { readRequest } from "./request.js";
 import { growingLog, resultSections } from "./result.js";
-import { hasEnded, nameOf, outcomeOf, programOf } from "./table.js";
+import { hasEnded, lacksNodes, nameOf, outcomeOf, programOf, taskState } from "./table.js";
 
 /** @param {string} id */
 const nodeLink = (id) => itemLink("nodes", id);
@@ -41,7 +41,7 @@ function summary(task) {
   const segment = task.segment_index ?? task.set_index ?? 0;
   const hasExited = task.status === "completed" || task.failure?.reason === "exit_code";
   return facts([
-    ["State", state(task.status)],
+    ["State", taskState(task)],
     [
       "Progress",
       !hasEnded(task) && task.progress != null && level(task.progress, 1, outcomeOf(task)),
@@ -87,6 +87,26 @@ function waiting(explained, session) {
     ]),
     explained.nodes_total === 0 && make("p", { class: "actions" }, inviteButtons(session)),
   );
+}
+
+/** @param {Api.TaskInfo} task */
+const suspicion = ({ retry_id: retryId }) =>
+  make(
+    "p",
+    { class: "warning" },
+    "This result rests on the word of a node that was later caught with a wrong result.",
+    retryId && [" It was run again as ", itemLink("tasks", retryId, shortId(retryId)), "."],
+  );
+
+/**
+ * Returns why a task is waiting, or null if it is running on all the nodes that it needs.
+ * @param {Api.TaskInfo} task
+ */
+async function readExplanation({ task_id: id, status }) {
+  if (status !== "pending" && status !== "running") return null;
+  /** @type {Api.Explanation} */
+  const explained = await get(path("tasks", id, "explain"));
+  return status === "pending" || lacksNodes(explained) ? explained : null;
 }
 
 /** @param {Api.TaskAnswer} answer */
@@ -227,6 +247,7 @@ export function openTask({ id, session, rename }) {
     const shown = { ...task, result: null, ran: task.result?.execution_time_ms };
     show(about, shown, () => summary(task));
     show(outcome, [shown, explained], () => [
+      task.suspect && suspicion(task),
       explained && waiting(explained, session),
       task.failure && failure(task.failure),
       task.result && resultSections(task, task.result),
@@ -257,7 +278,7 @@ export function openTask({ id, session, rename }) {
     if (!task) return;
     if (hasEnded(task)) ended = task;
     rename(task.name ? nameOf(task) : `${await programName(task.module_id)} ${nameOf(task)}`);
-    draw(task, task.status === "pending" ? await get(path("tasks", id, "explain")) : null);
+    draw(task, await readExplanation(task));
     await drawDetails(task);
   }
   return {
@@ -273,7 +294,7 @@ export function openTask({ id, session, rename }) {
       request,
       evidence,
     ],
-    follows: ["task"],
+    follows: ["task", "node"],
     refresh,
     close: () => stop.abort(),
   };
