@@ -35,9 +35,15 @@ vcp_test(
 target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 
 # These count machine instructions by single steps, which sanitizers do not survive.
-if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND NOT VCP_SANITIZED)
-  target_sources(test_wasm PRIVATE instruction_count.cpp files/counted_work_test.cpp
-                                   run/counted_work_test.cpp)
+# They are a target in every preset, so that clang-tidy sees them.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_library(wasm_counted_tests OBJECT EXCLUDE_FROM_ALL instruction_count.cpp files/counted_work_test.cpp
+                                                         run/counted_work_test.cpp)
+  target_link_libraries(wasm_counted_tests PRIVATE vcp::wasm vcp_test_main)
+  target_include_directories(wasm_counted_tests PRIVATE "$<TARGET_PROPERTY:test_wasm,INCLUDE_DIRECTORIES>")
+  if(NOT VCP_SANITIZED)
+    target_link_libraries(test_wasm PRIVATE wasm_counted_tests)
+  endif()
 endif()
 
 # Under a limit on the address space, memories have the compact layout. Sanitizers cannot run there.
