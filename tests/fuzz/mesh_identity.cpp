@@ -13,6 +13,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto label = parse_label(text)) VCP_CHECK(parse_label(to_text(*label)) == *label);
   if (const auto progress = parse_progress(text)) VCP_CHECK(to_text(*progress) == text);
   if (const auto file = parse_key_file(text)) VCP_CHECK(!file->keys.empty());
+  if (const auto sizes = parse_witnessed(text)) {
+    VCP_CHECK(parse_witnessed(to_text(*sizes)) == *sizes);
+  }
   const SharedNote note = parse_shared_note(text);
   VCP_CHECK(parse_shared_note(to_text(note)) == note);
   return 0;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <span>
 #include <system_error>
 #include <utility>
 
@@ -31,13 +32,13 @@ std::optional<MeshId> mesh_after(std::string_view prefix, std::string_view line)
   return is_id ? std::optional<MeshId>(line) : std::nullopt;
 }
 
-/// Returns the number if the line consists of the word `commit` and a number.
-std::optional<std::uint64_t> commit_in(std::string_view line) {
-  if (!line.starts_with(kCommitWord)) return std::nullopt;
-  line.remove_prefix(kCommitWord.size());
-  std::uint64_t commit = 0;
-  const auto [end, error] = std::from_chars(line.begin(), line.end(), commit);
-  return error == std::errc() && end == line.end() ? std::optional(commit) : std::nullopt;
+/// Returns the number if the line consists of `prefix` and a number.
+std::optional<std::uint64_t> number_after(std::string_view prefix, std::string_view line) {
+  if (!line.starts_with(prefix)) return std::nullopt;
+  line.remove_prefix(prefix.size());
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(line.begin(), line.end(), number);
+  return error == std::errc() && end == line.end() ? std::optional(number) : std::nullopt;
 }
 
 std::string end_lines(const std::vector<std::string>& logs) {
@@ -127,7 +128,7 @@ SharedNote parse_shared_note(std::string_view text) {
   for (const std::string_view line : nonempty_lines(text)) {
     if (auto mesh = mesh_after(kMeshWord, line)) {
       note.mesh = std::move(*mesh);
-    } else if (const auto commit = commit_in(line)) {
+    } else if (const auto commit = number_after(kCommitWord, line)) {
       note.commit = *commit;
     } else if (line.starts_with(kEndWord)) {
       note.logs_to_end.emplace_back(line.substr(kEndWord.size()));
@@ -155,12 +156,31 @@ Result<Progress> parse_progress(std::string_view text) {
   VCP_TRY_ASSIGN(auto checkpoint, log::parse_checkpoint(text));
   Progress progress{.checkpoint = std::move(checkpoint)};
   for (const std::string_view line : nonempty_lines(text)) {
-    progress.commit = commit_in(line).value_or(progress.commit);
+    progress.commit = number_after(kCommitWord, line).value_or(progress.commit);
     if (line.starts_with(kEndWord))
       progress.earlier_logs.emplace_back(line.substr(kEndWord.size()));
   }
   if (to_text(progress) != text) return fail(Code::malformed, "its last lines cannot be read");
   return progress;
+}
+
+std::string to_text(const Witnessed& witnessed) {
+  std::string text = witnessed.log_name + '\n';
+  for (const auto& [key, size] : witnessed.lines) text += fmt::format("{} {}\n", key, size);
+  return text;
+}
+
+Result<Witnessed> parse_witnessed(std::string_view text) {
+  const std::vector<std::string_view> lines = nonempty_lines(text);
+  if (lines.size() < 2) return fail(Code::malformed, "it names no witness");
+  Witnessed witnessed{.log_name = std::string(lines.front())};
+  for (const std::string_view line : std::span(lines).subspan(1)) {
+    const std::string_view key = line.substr(0, line.find(' '));
+    const std::optional<std::uint64_t> size = number_after(line.substr(0, key.size() + 1), line);
+    if (!size) return fail(Code::malformed, "a line lacks the size");
+    witnessed.lines.push_back({.key = std::string(key), .size = *size});
+  }
+  return witnessed;
 }
 
 }  // namespace vcp::daemon

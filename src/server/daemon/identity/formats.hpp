@@ -83,4 +83,22 @@ struct Progress {
 [[nodiscard]] std::string to_text(const Progress& progress);
 [[nodiscard]] Result<Progress> parse_progress(std::string_view text);
 
+/// The contents of the file `witnessed`: the size of the last tree that each witness cosigned.
+struct Witnessed {
+  struct Line {
+    std::string key;
+    std::uint64_t size = 0;
+
+    friend bool operator==(const Line&, const Line&) = default;
+  };
+
+  std::string log_name;
+  std::vector<Line> lines = {};
+
+  friend bool operator==(const Witnessed&, const Witnessed&) = default;
+};
+
+[[nodiscard]] std::string to_text(const Witnessed& witnessed);
+[[nodiscard]] Result<Witnessed> parse_witnessed(std::string_view text);
+
 }  // namespace vcp::daemon

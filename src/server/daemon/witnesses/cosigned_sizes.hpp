@@ -7,8 +7,8 @@
 #include <mutex>
 #include <span>
 #include <string>
-#include <vector>
 
+#include "daemon/identity/formats.hpp"
 #include "vcp/base/result.hpp"
 #include "witness_client.hpp"
 
@@ -31,18 +31,12 @@ class CosignedSizes {
   void set(std::size_t witness, std::uint64_t size);
 
  private:
-  struct Line {
-    std::string key;
-    std::uint64_t size = 0;
-  };
-
   [[nodiscard]] Result<> load();
 
   const std::filesystem::path path_;
-  const std::string log_name_;
 
   mutable std::mutex mutex_;
-  std::vector<Line> lines_;
+  Witnessed known_;
   bool has_write_failed_ = false;
 };
 

@@ -26,6 +26,16 @@ std::string add_checkpoint_body(const WitnessClient::Request& request) {
   return body.append(1, '\n').append(request.checkpoint);
 }
 
+/// Parses the body of a 409 response: a decimal number and a newline.
+std::optional<std::uint64_t> parse_witness_size(std::string_view body) {
+  if (body.ends_with('\n')) body.remove_suffix(1);
+  std::uint64_t size = 0;
+  const char* const last = body.data() + body.size();
+  const auto [end, error] = std::from_chars(body.data(), last, size);
+  if (error != std::errc{} || end != last) return std::nullopt;
+  return size;
+}
+
 /// Returns the wait that a response asks for. The HTTP client has converted a date to seconds.
 std::chrono::seconds witness_pause(const client::Response& response) {
   const bool is_busy = response.status == 429 || response.status == 503;
@@ -59,15 +69,6 @@ std::unexpected<Error> witness_refusal(const WitnessClient::Request& request,
 }
 
 }  // namespace
-
-std::optional<std::uint64_t> parse_tree_size(std::string_view text) {
-  if (text.ends_with('\n')) text.remove_suffix(1);
-  std::uint64_t size = 0;
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, size);
-  if (error != std::errc{} || end != last) return std::nullopt;
-  return size;
-}
 
 Result<WitnessAddress> WitnessAddress::parse(std::string_view text) {
   std::istringstream words{std::string(text)};
@@ -110,7 +111,7 @@ Result<WitnessClient::Response> WitnessClient::add_checkpoint(const Request& req
     return Response{.cosignature = std::move(line)};
   }
   if (response.status == 409) {
-    const std::optional<std::uint64_t> size = parse_tree_size(response.body);
+    const std::optional<std::uint64_t> size = parse_witness_size(response.body);
     if (size && *size != request.old_size) return Response{.old_size = size};
   }
   return witness_refusal(request, response);

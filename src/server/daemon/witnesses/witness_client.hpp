@@ -21,9 +21,6 @@ namespace vcp::daemon {
 /// while it is not asked.
 inline constexpr std::chrono::seconds kLongestWitnessPause{600};
 
-/// Parses a decimal number and an optional newline, such as the body of a 409 response.
-[[nodiscard]] std::optional<std::uint64_t> parse_tree_size(std::string_view text);
-
 /// A witness as configured by the operator.
 struct WitnessAddress {
   client::Url url;  ///< the prefix of /add-checkpoint

@@ -201,10 +201,9 @@ void Witnesses::record_memory(std::size_t index, std::uint64_t size) {
   if (size >= witness.must_know || std::exchange(witness.is_forgetting, true)) return;
   witness.status.forgot = true;
   spdlog::warn(
-      "witness {} has forgotten the log: it cosigned {} leaves, but its size went back to {}. It "
-      "is "
-      "sent the log again, but may have cosigned another history meanwhile. Ask its operator what "
-      "happened; see witnesses.md",
+      "witness {} has forgotten the log: it cosigned {} leaves, but its size went back to {}. "
+      "It is sent the log again, but may have cosigned another history meanwhile. Ask its operator "
+      "what happened; see witnesses.md",
       witness.status.name, witness.must_know, size);
 }
 
