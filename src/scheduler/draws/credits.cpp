@@ -51,7 +51,7 @@ void Credits::note_results(const TaskEntry& entry) {
   }
 }
 
-/// What a node earns in a class for a minority of the nodes counts only there. Otherwise a few
+/// Credit earned in a class for a minority of the nodes counts only there. Otherwise a few
 /// nodes with a label of their own could confirm each other into the draws of all classes.
 void Credits::earn(Handle node, Quorums& quorums) {
   const Counts& counts = nodes_.counts();

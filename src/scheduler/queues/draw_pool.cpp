@@ -70,7 +70,7 @@ void DrawPool::make_room(Handle handle) {
   if (handle < by_handle_.size()) return;
   const std::size_t size = std::bit_ceil(std::size_t{handle} + 1);
   sums_.resize(size + 1);
-  // Of the new sums, only those at powers of two cover any of the old nodes, and they cover all.
+  // The new sums at powers of two cover all old nodes, and the other new sums cover none.
   for (std::size_t i = size; i > by_handle_.size(); i /= 2) sums_[i] = total_.all;
   by_handle_.resize(size);
 }

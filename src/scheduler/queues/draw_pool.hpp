@@ -41,11 +41,11 @@ class DrawPool {
   [[nodiscard]] bool contains(Handle handle) const { return share(handle) > 0; }
   [[nodiscard]] const std::vector<Handle>& members() const { return members_; }
 
-  /// Returns whether one owner answers for all nodes. An invitation may be passed on to anybody,
+  /// Returns whether one owner controls all nodes. An invitation may be passed on to anybody,
   /// so the nodes that came with one do not count as one party.
   [[nodiscard]] bool is_one_party() const { return owners_.size() <= 1 && invited_ == 0; }
 
-  /// Returns whether so many nodes are ready that being ready is no advantage.
+  /// Returns whether two thirds of the shares are ready, so that being ready gains little.
   [[nodiscard]] bool is_mostly_ready() const { return 3 * total_.ready >= 2 * total_.all; }
 
   /// Returns the node's part of all shares, from 0 to 1.

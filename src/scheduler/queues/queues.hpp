@@ -43,7 +43,7 @@ struct QueueOrder {
          spec.verification.mode == VerificationMode::automatic;
 }
 
-/// What a class keeps in addition if its tasks may need quorums. A task is open from its first
+/// The state that a class keeps if its tasks may need quorums. A task is open from its first
 /// lease until it ends.
 struct Quorums {
   DrawPool pool;                         ///< Valid while the class is indexed.

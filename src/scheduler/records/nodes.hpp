@@ -184,7 +184,7 @@ class Nodes {
   std::vector<NodeId> removed_;
   std::vector<NodePtr> removed_offenders_;
   std::vector<Offence> offences_;
-  std::map<TokenId, std::uint64_t> unserved_offences_;  // Of removed nodes, by credential.
+  std::map<TokenId, std::uint64_t> unserved_offences_;  // Removed nodes left them.
   std::uint64_t last_version_ = 0;
   std::uint64_t grants_ = 0;
 };
