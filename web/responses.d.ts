@@ -281,6 +281,7 @@ declare namespace Api {
     explanation: string;
     nodes_total: number;
     nodes_eligible: number;
+    nodes_missing?: number;
     constraints: { constraint: string; nodes_removed: number }[];
     preparing?: string[];
     position: number | null;

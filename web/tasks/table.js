@@ -38,10 +38,8 @@ export const taskState = (task) => [state(task.status), task.suspect && [" ", st
  * Returns whether the task needs a further node that the mesh does not have.
  * @param {Api.Explanation} explained
  */
-export const lacksNodes = ({ waiting_for: reason, explanation }) =>
-  reason === "eligible_nodes" ||
-  // For a running task, only the sentence says whether it needs another node.
-  (reason === "result" && / can (run it|confirm its quorum): /.test(explanation));
+export const lacksNodes = ({ waiting_for: reason, nodes_missing: missing }) =>
+  reason === "eligible_nodes" || (reason === "result" && missing !== undefined);
 
 /** @param {Api.TaskInfo} task */
 export function nodesOf(task) {

@@ -96,6 +96,7 @@ void from_json(const Json& object, TaskExplanation& r) {
   read_members(object, "waiting_for", r.waiting_for, "explanation", r.explanation, "nodes_total",
                r.nodes_total, "constraints", r.constraints);
   r.is_preparing = find_member(object, "preparing") != nullptr;
+  r.has_missing_nodes = find_member(object, "nodes_missing") != nullptr;
 }
 
 void from_json(const Json& object, TaskEvent& r) {

@@ -99,6 +99,7 @@ struct TaskExplanation {
   std::uint64_t nodes_total = 0;
   std::optional<std::vector<Constraint>> constraints;
   bool is_preparing = false;
+  bool has_missing_nodes = false;
 };
 
 /// One event of a task's stream: a part of its log, or its end.

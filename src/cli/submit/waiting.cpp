@@ -139,11 +139,8 @@ Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog
 }
 
 bool lacks_nodes(const TaskExplanation& explanation) {
-  if (explanation.waiting_for == "eligible_nodes") return true;
-  // For a running task, only the sentence says whether it needs another node.
-  return explanation.waiting_for == "result" &&
-         (explanation.explanation.contains(" can run it: ") ||
-          explanation.explanation.contains(" can confirm its quorum: "));
+  return explanation.waiting_for == "eligible_nodes" ||
+         (explanation.waiting_for == "result" && explanation.has_missing_nodes);
 }
 
 std::string reason_of(const TaskExplanation& explanation) {

@@ -84,6 +84,15 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
   visit(wait_status.eligible(),
         {.name = "nodes_eligible",
          .help = "How many nodes could get the task's next run, now or when they are free."});
+  const std::uint64_t missing =
+      wait_status.nodes_needed -
+      std::min<std::uint64_t>(wait_status.nodes_needed, wait_status.eligible());
+  visit(
+      missing > 0 ? &missing : nullptr,
+      {.name = "nodes_missing",
+       .help = "How many more eligible nodes the task needs to go on, even if it is running. Left "
+               "out if there are enough.",
+       .empty = Empty::left_out});
   visit(removals(r.nodes, *r.task.spec), {.name = "constraints"});
   visit(wait_status.position,
         {.name = "position",

@@ -16,11 +16,8 @@ logger = logging.getLogger("ambient_vcp")
 
 
 def _lacks_nodes(explained: dict[str, Any]) -> bool:
-    if explained.get("waiting_for") != "result":
-        return explained.get("waiting_for") == "eligible_nodes"
-    # For a running task, only the sentence says whether it needs another node.
-    sentence = explained.get("explanation", "")
-    return " can run it: " in sentence or " can confirm its quorum: " in sentence
+    reason = explained.get("waiting_for")
+    return reason == "eligible_nodes" or (reason == "result" and "nodes_missing" in explained)
 
 
 class Obstacles:
