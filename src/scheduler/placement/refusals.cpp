@@ -15,6 +15,9 @@ namespace {
 /// How long a task that no current node can run waits for a suitable node to appear.
 constexpr Duration kUnschedulableTimeout{60'000};
 
+/// How often a quorum that can do without a further node checks whether it will get one.
+constexpr Duration kConfirmationCheckInterval{6'000};
+
 bool refuses(const Task& task, const NodeId& node) {
   return task.refusals &&
          std::ranges::find(*task.refusals, node, &Attempt::node) != task.refusals->end();
@@ -72,7 +75,9 @@ bool Refusals::needs_watching(const Task& task) {
 
 void Refusals::watch(const TaskId& id) {
   watched_.insert(id);
-  timeouts_.set(clock_.now() + kUnschedulableTimeout, id);
+  const bool can_do_without = seeks_confirmation(*tasks_.at(id).record);
+  timeouts_.set(
+      clock_.now() + (can_do_without ? kConfirmationCheckInterval : kUnschedulableTimeout), id);
 }
 
 void Refusals::forget(const TaskId& id) {
@@ -104,13 +109,20 @@ std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
     TaskEntry& entry = tasks_.at(*id);
     const Task& task = *entry.record;
     if (!needs_watching(task)) continue;  // Later results resolved the disagreement.
-    const bool stalled = is_stalled(task);
-    const bool has_hope = task.status != TaskStatus::pending ||
-                          (stalled ? backlog_.has_other_nodes(entry) : has_willing_nodes(task));
-    if (!has_hope) return explain_unschedulable(entry);
+    if (!has_hope(entry)) return explain_unschedulable(entry);
     watch(*id);
   }
   return std::nullopt;
+}
+
+bool Refusals::has_hope(const TaskEntry& entry) const {
+  const Task& task = *entry.record;
+  if (task.status != TaskStatus::pending) return true;
+  if (!is_stalled(task)) return has_willing_nodes(task);
+  // The other nodes may be busy for hours. Only the wait for a drawn node has a limit of its own.
+  const bool has_waited_enough = entry.queue != nullptr && seeks_confirmation(task) &&
+                                 clock_.wall_clock() - task.updated_at >= kUnschedulableTimeout;
+  return !has_waited_enough && backlog_.has_other_nodes(entry);
 }
 
 /// Returns whether enough eligible nodes have not refused the task. Unlike a stalled task, a

@@ -58,6 +58,7 @@ class Refusals {
   [[nodiscard]] std::optional<Time> next_event() const { return timeouts_.next(); }
 
  private:
+  [[nodiscard]] bool has_hope(const TaskEntry& entry) const;
   [[nodiscard]] bool has_willing_nodes(const Task& task) const;
 
   const StepClock& clock_;

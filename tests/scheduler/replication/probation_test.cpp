@@ -109,10 +109,27 @@ TEST_F(Probation, TheCoordinatorStepsInIfTheOtherNodeGoesAway) {
   const TaskPtr task = submit(kVoted);
   answer("a", "truth");
   answer("b", "truth");
-  mesh_.pass(Duration(60'000));
+  mesh_.pass(Duration(6'000));
   mesh_.run_again(task, RunStatus::ok, "truth");
   EXPECT_EQ(status(task), TaskStatus::completed);
   EXPECT_TRUE(mesh_.task(task)->rechecked);
+}
+
+TEST_F(Probation, TheCoordinatorStepsInIfTheOtherNodeStaysBusy) {
+  refute("a");
+  TaskSpec long_task;
+  long_task.requirements.max_execution_time_sec = 3'600;
+  mesh_.submit(std::move(long_task));
+  const Offer work = mesh_.lease("c").at(0);
+  const TaskPtr task = submit(kVoted);
+  answer("a", "truth");
+  answer("b", "truth");
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(status(task), TaskStatus::pending);
+    EXPECT_TRUE(mesh_.beat("c", {}, {{work.task->id, work.lease.epoch}}).has_value());
+    mesh_.pass(Duration(6'000));
+  }
+  EXPECT_EQ(status(task), TaskStatus::verifying);
 }
 
 TEST_F(Probation, AResultThatNobodyCanConfirmIsNotAccepted) {
