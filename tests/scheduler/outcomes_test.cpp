@@ -182,7 +182,7 @@ enum class Misdeed : std::uint8_t { reports, refuses, reloads, leaves, stalls, v
 /// for a while.
 class FaultyNode {
  public:
-  FaultyNode(TaskSpec spec, bool are_tabs) {
+  FaultyNode(TaskSpec spec, bool are_tabs) : mesh_(with_audits()) {
     for (std::size_t i = 0; i < kNodes; ++i) {
       Registration node;
       node.id.value = name(i);
@@ -193,7 +193,6 @@ class FaultyNode {
       if (are_tabs) node.features.emplace_back(kTransientFeature);
       mesh_.add_node(std::move(node));
     }
-    spec.max_retries = 0;
     spec.requirements.max_execution_time_sec = 10;
     task_ = mesh_.submit(std::move(spec));
   }
@@ -229,6 +228,12 @@ class FaultyNode {
   static constexpr int kBusyRounds = 110;  // More than a task has placements.
   static constexpr int kRounds = 200;
 
+  static Settings with_audits() {
+    Settings settings;
+    settings.audit_budget = 1;
+    return settings;
+  }
+
   static std::string name(std::size_t node) {
     return node == 0 ? "liar" : "sound" + std::to_string(node);
   }
@@ -250,7 +255,9 @@ class FaultyNode {
   TaskPtr task_;
 };
 
-void expect_completion(const TaskSpec& spec, Misdeed misdeed, RunStatus claim = RunStatus::ok) {
+void expect_completion(TaskSpec spec, Misdeed misdeed, RunStatus claim = RunStatus::ok) {
+  // A task without retries asks to fail at the first result that is refuted.
+  spec.max_retries = misdeed == Misdeed::reports && is_deterministic(claim) ? 1 : 0;
   for (const bool are_tabs : {false, true}) {
     SCOPED_TRACE(testing::Message()
                  << to_string(spec.verification.mode) << ": misdeed " << static_cast<int>(misdeed)

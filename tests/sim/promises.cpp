@@ -226,11 +226,17 @@ void Promises::check_nodes() {
 
 void Promises::check_quotas() {
   running_.clear();
+  // The coordinator confirms a quorum that no node can, without waiting for a place in the quota.
+  std::map<std::string, std::uint64_t> stepped_in;
   for (const auto& [id, task] : now_.tasks) {
     if (task->status != TaskStatus::pending) ++running_[task->spec->owner];
+    if (task->status == TaskStatus::verifying && task->referee_called) {
+      ++stepped_in[task->spec->owner];
+    }
   }
   for (const auto& [owner, policy] : settings_.owners) {
-    require(running_[owner] <= policy.max_running, "more tasks of ", owner, " run than may");
+    require(running_[owner] - stepped_in[owner] <= policy.max_running, "more tasks of ", owner,
+            " run than may");
   }
 }
 
@@ -576,8 +582,9 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   const bool verified = task.spec->verification.mode != VerificationMode::none;
   const auto drop = std::ranges::find(*task.drops, id, &model::Drop::node);
   if (drop != task.drops->end() && drop->count >= 3) return false;
-  if (compared && node.is_on_probation() && task.node_results.size() >= task.verification().agree) {
-    return false;  // It cannot confirm the quorum.
+  const bool may_have_quorum = compared && task.node_results.size() >= task.verification().agree;
+  if (may_have_quorum && (node.is_on_probation() || failed_it || drop != task.drops->end())) {
+    return false;  // It is not asked to confirm the quorum.
   }
   if (failed_it && verified && task.failures.size() > task.spec->max_retries) return false;
   if (schedule_.now() > task.not_before + settings_.prefer_other_node) return true;

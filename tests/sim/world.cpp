@@ -57,6 +57,7 @@ scheduler::Settings make_settings(bool fair) {
   settings.heartbeat_interval = Duration(3'000);
   settings.max_retry_backoff = Duration(4'000);
   settings.trusted_after = 3;
+  settings.audit_budget = 0.3;
   settings.owners["ada"] = {.weight = 1};
   settings.owners["bob"] = {.weight = 2};
   settings.owners["eve"] = {.weight = 3};

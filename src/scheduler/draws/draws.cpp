@@ -21,6 +21,9 @@ constexpr std::uint32_t kMaxRedraws = 3;
 /// share of a node grow to what it can do.
 constexpr double kOpenTasksPerShare = 1.5;
 
+/// However short the tasks are, a busy node may need this long to ask for the next one.
+constexpr Duration kShortestUsualWait{100};
+
 /// The longest time between two looks at a line.
 constexpr Duration kMaxReviewInterval{5'000};
 
@@ -231,8 +234,10 @@ bool Draws::is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progr
   if (clock_.now() - last_progress >= time_limit(*entry.record->spec)) return true;
   // The fewer nodes are ready, the more a new draw would favour those that always are.
   const double ready = quorums.pool.weight(wait.excluded_owners).ready_part();
-  return waited * (ready * ready * ready) >=
-         std::max(settings_.min_draw_wait, 2 * quorums.typical_run);
+  const Duration usual_wait = quorums.closed == 0
+                                  ? settings_.min_draw_wait
+                                  : std::max(2 * quorums.typical_run, kShortestUsualWait);
+  return waited * (ready * ready * ready) >= usual_wait;
 }
 
 void Draws::advance() {

@@ -290,16 +290,18 @@ std::vector<NodeId> barred_nodes(const Task& task) {
   if (policy.needs_distinct_nodes()) {
     for (const Lease& lease : task.leases) nodes.push_back(lease.node);
   }
+  // A quorum that can do without a further node gives none of them a second try.
+  const bool has_one_try = seeks_confirmation(task);
   for (const Attempt& attempt : task.failures) {
     // A node that failed on its own data would fail in the same way again.
     const bool would_repeat = policy.pools() && is_deterministic(attempt.outcome);
-    if (would_repeat || is_past_retries(task)) nodes.push_back(attempt.node);
+    if (would_repeat || has_one_try || is_past_retries(task)) nodes.push_back(attempt.node);
   }
   if (task.refusals) {
     for (const Attempt& refusal : *task.refusals) nodes.push_back(refusal.node);
   }
   for (const Drop& drop : *task.drops) {
-    if (drop.losses >= kMaxTransientLosses) nodes.push_back(drop.node);
+    if (has_one_try || drop.losses >= kMaxTransientLosses) nodes.push_back(drop.node);
   }
   sort_unique(nodes);
   return nodes;

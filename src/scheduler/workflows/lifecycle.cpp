@@ -50,8 +50,13 @@ void Lifecycle::fail(TaskEntry& entry, RunStatus reason, std::string detail) {
 }
 
 void Lifecycle::give_up(TaskEntry& entry, RunStatus reason, std::string detail) {
+  if (!has_its_quorum(*entry.record)) return fail(entry, reason, std::move(detail));
+  spare(entry);
+}
+
+/// Stops looking for nodes for a task that has its quorum.
+void Lifecycle::spare(TaskEntry& entry) {
   const Task& task = tasks_.edit(entry);
-  if (!has_its_quorum(task)) return fail(entry, reason, std::move(detail));
   tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
   to_settle_.push_back(task.id);
 }
@@ -109,7 +114,11 @@ bool Lifecycle::retries_exhausted(const TaskEntry& entry) const {
   if (lost_on.size() >= settings_.poison_nodes) return true;
   if (task.failures.size() <= *max_retries) return false;
   // A single node must not be able to fail a verified task while other nodes could still try it.
-  return !is_past_retries(task) || failed_on.size() > std::max(*max_retries, 1U) ||
+  // That holds even without retries, if the task would otherwise end on the node's mere word.
+  const RunStatus last = task.failures.back().outcome;
+  const bool was_checked = last == RunStatus::refuted || last == RunStatus::proof_invalid;
+  const std::uint32_t spared_nodes = was_checked ? *max_retries : std::max(*max_retries, 1U);
+  return !is_past_retries(task) || failed_on.size() > spared_nodes ||
          !backlog_.has_other_nodes(entry);
 }
 
@@ -177,6 +186,7 @@ void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
     return give_up(entry, RunStatus::node_lost,
                    "it was assigned " + std::to_string(task.started) + " times without a result");
   }
+  if (seeks_confirmation(task) && !backlog_.has_other_nodes(entry)) return spare(entry);
   backlog_.back_off(entry, clock_.now() + delay);
   task.progress.reset();
   tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);

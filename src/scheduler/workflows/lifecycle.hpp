@@ -51,7 +51,7 @@ class Lifecycle {
   /// Stops running a task. It fails, unless it has its quorum already.
   void give_up(TaskEntry& entry, RunStatus reason, std::string detail);
 
-  /// Returns the tasks that `give_up` has spared, which must be settled with the results they have.
+  /// Returns the tasks that get no more runs, and must be settled with the results they have.
   [[nodiscard]] std::vector<TaskId> take_to_settle() { return std::exchange(to_settle_, {}); }
   [[nodiscard]] bool has_to_settle() const { return !to_settle_.empty(); }
 
@@ -84,6 +84,7 @@ class Lifecycle {
 
  private:
   void end(TaskEntry& entry, TaskStatus status);
+  void spare(TaskEntry& entry);
   void requeue(TaskEntry& entry, Duration delay);
   void restart_gang(TaskEntry& entry);
   [[nodiscard]] bool is_on_transient_node(const Lease& lease) const;

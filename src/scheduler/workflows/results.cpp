@@ -130,12 +130,14 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
     return lifecycle_.fail_attempt(entry, lease, report.outcome, report.detail);
   }
   const Duration took = leases_.age_of(lease);
+  const bool on_probation = lease.screened && nodes_[node].is_on_probation();
   lease.trusted = planner_.still_trusts(lease, nodes_[node]);
   task.node_results.push_back({.lease = std::move(lease),
                                .outcome = report.outcome,
                                .detail = report.detail,
                                .result = std::make_shared<const TaskResult>(report.result),
                                .rules = rules_of(nodes_[node].registration.engine),
+                               .on_probation = on_probation,
                                .took = took});
   files_.track(entry);
   settle(entry, report.rank);
@@ -174,10 +176,12 @@ void Results::settle_without_more_runs() {
     for (std::uint32_t rank = 0; TaskEntry* const entry = tasks_.find_active(id); ++rank) {
       if (entry->record->status == TaskStatus::verifying) break;
       if (rank == replication_of(*entry->record).ranks) break;
-      planner_.mark_probation(tasks_.edit(*entry));
-      Tally current = tally(*entry->record, rank);
+      Task& task = tasks_.edit(*entry);
+      Tally current = tally(task, rank);
+      if (!current.fallback) continue;
       current.winner = current.fallback;
-      if (current.winner) accept_rank(*entry, rank, current);
+      planner_.mark_probation(task);
+      accept_rank(*entry, rank, current);
     }
   }
 }
@@ -186,6 +190,7 @@ void Results::settle_without_more_runs() {
 void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current) {
   Task& task = tasks_.edit(entry);
   if (replication_of(task).votes() && rests_on_probation(task, rank)) task.referee_called = true;
+  if (current.fallback && task.audit == Audit::node) task.audit = Audit::nobody;
   const Replication policy = replication_of(task);
   const bool fails = current.winner->outcome != RunStatus::ok && !current.contested;
   // A rank that the coordinator will not check does not have to wait for the other ranks.
@@ -306,6 +311,7 @@ void Results::finish(TaskEntry& entry) {
       if (full_stack) nodes_.note_error(attempt.node);
       if (full_stack || attempt.outcome == RunStatus::timeout) nodes_.note_failure(attempt.node);
     }
+    VCP_CHECK(task.accepted(0) != nullptr);
     segments_.note_completion(task);
     if (task.rechecked) task.coordinator_runs = {};  // They duplicate the accepted results.
     return lifecycle_.complete(entry);

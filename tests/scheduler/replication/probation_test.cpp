@@ -30,14 +30,14 @@ class Probation : public testing::Test {
     return mesh_.submit(std::move(spec));
   }
 
-  void answer(const std::string& node, const std::string& output) {
-    ASSERT_TRUE(mesh_.report(mesh_.lease(node).at(0), RunStatus::ok, output).has_value());
+  void answer(const std::string& node, const std::string& text) {
+    ASSERT_TRUE(mesh_.report(mesh_.lease(node).at(0), RunStatus::ok, text).has_value());
   }
 
   /// Lets the coordinator's run judge one result of the node.
-  void recheck(const std::string& node, const std::string& output) {
+  void recheck(const std::string& node, const std::string& text) {
     const TaskPtr task = submit({.mode = VerificationMode::recheck});
-    answer(node, output);
+    answer(node, text);
     mesh_.run_again(task, RunStatus::ok, "truth");
     static_cast<void>(mesh_.scheduler().cancel(mesh_.now(), task->id));
     mesh_.turn();
@@ -56,6 +56,11 @@ class Probation : public testing::Test {
   }
 
   [[nodiscard]] TaskStatus status(const TaskPtr& task) const { return mesh_.task(task)->status; }
+
+  [[nodiscard]] std::string output(const TaskPtr& task) const {
+    const TaskPtr now = mesh_.task(task);
+    return now->status == TaskStatus::completed ? now->result()->output.bytes : "not completed";
+  }
 
   Mesh mesh_;
 };
@@ -85,7 +90,7 @@ TEST_F(Probation, AFullQuorumOfOthersConfirmsTheResult) {
     answer("b", "truth");
     EXPECT_TRUE(mesh_.wait_status(task).only_to_confirm);
     answer("c", "truth");
-    EXPECT_EQ(status(task), TaskStatus::completed);
+    EXPECT_EQ(output(task), "truth");
     EXPECT_FALSE(mesh_.task(task)->rechecked);
   }
   EXPECT_EQ(mesh_.node("a")->valid_in_a_row, 2U);
@@ -99,8 +104,7 @@ TEST_F(Probation, OthersOutvoteAsManyNodesOnProbation) {
   const TaskPtr task = submit(kVoted);
   for (const char* const node : {"a", "b"}) answer(node, "lie");
   for (const char* const node : {"c", "d"}) answer(node, "truth");
-  ASSERT_EQ(status(task), TaskStatus::completed);
-  EXPECT_EQ(mesh_.task(task)->result()->output.bytes, "truth");
+  EXPECT_EQ(output(task), "truth");
 }
 
 TEST_F(Probation, TheCoordinatorStepsInIfTheOtherNodeGoesAway) {
@@ -111,7 +115,7 @@ TEST_F(Probation, TheCoordinatorStepsInIfTheOtherNodeGoesAway) {
   answer("b", "truth");
   mesh_.pass(Duration(6'000));
   mesh_.run_again(task, RunStatus::ok, "truth");
-  EXPECT_EQ(status(task), TaskStatus::completed);
+  EXPECT_EQ(output(task), "truth");
   EXPECT_TRUE(mesh_.task(task)->rechecked);
 }
 
@@ -167,7 +171,7 @@ TEST_F(Probation, EndsByItselfAndGrowsWithEachOffence) {
   const TaskPtr task = submit(kWithReferee);
   answer("a", "truth");
   answer("b", "truth");
-  EXPECT_EQ(status(task), TaskStatus::completed);
+  EXPECT_EQ(output(task), "truth");
 }
 
 TEST_F(Probation, IsSharedByTheNodesOfTheTokenThatHaveNoRecord) {
@@ -228,18 +232,18 @@ class Audited : public Probation {
     return settings;
   }
 
-  TaskPtr agree_on(const std::string& output) {
+  TaskPtr agree_on(const std::string& text) {
     const TaskPtr task = submit(kWithReferee);
-    answer("a", output);
-    answer("b", output);
+    answer("a", text);
+    answer("b", text);
     return task;
   }
 
   /// Returns a quorum that agrees while the coordinator is auditing another.
-  TaskPtr agree_while_busy(const std::string& output) {
+  TaskPtr agree_while_busy(const std::string& text) {
     agree_on("truth");
     appear("c");
-    return agree_on(output);
+    return agree_on(text);
   }
 };
 
@@ -247,7 +251,7 @@ TEST_F(Audited, TheCoordinatorConfirmsAnHonestQuorum) {
   const TaskPtr task = agree_on("truth");
   EXPECT_EQ(purpose_of_rerun(*mesh_.task(task)), RerunPurpose::audit);
   mesh_.run_again(task, RunStatus::ok, "truth");
-  EXPECT_EQ(status(task), TaskStatus::completed);
+  EXPECT_EQ(output(task), "truth");
   EXPECT_TRUE(mesh_.task(task)->rechecked);
 }
 
@@ -258,13 +262,13 @@ TEST_F(Audited, NodesThatLieTogetherAreCaught) {
   mesh_.pass(Duration(3'000));
   answer("c", "truth");
   mesh_.run_again(task, RunStatus::ok, "truth");
-  EXPECT_EQ(mesh_.task(task)->result()->output.bytes, "truth");
+  EXPECT_EQ(output(task), "truth");
 }
 
 TEST_F(Audited, AFurtherNodeAuditsWhileTheCoordinatorIsBusy) {
   const TaskPtr task = agree_while_busy("truth");
   answer("c", "truth");
-  EXPECT_EQ(status(task), TaskStatus::completed);
+  EXPECT_EQ(output(task), "truth");
   EXPECT_FALSE(mesh_.task(task)->rechecked);
   EXPECT_EQ(mesh_.task(task)->node_results.size(), 3U);
 }
@@ -282,7 +286,7 @@ TEST_F(Audited, AnAuditorThatLiesOnlyCallsTheReferee) {
   answer("c", "lie");
   EXPECT_TRUE(mesh_.offences().empty());
   mesh_.run_again(task, RunStatus::ok, "truth");
-  EXPECT_EQ(mesh_.task(task)->result()->output.bytes, "truth");
+  EXPECT_EQ(output(task), "truth");
   ASSERT_EQ(mesh_.offences().size(), 1U);
   EXPECT_EQ(mesh_.offences()[0].node.value, "c");
 }
@@ -290,7 +294,7 @@ TEST_F(Audited, AnAuditorThatLiesOnlyCallsTheReferee) {
 TEST_F(Audited, AQuorumStandsIfNobodyCanAuditIt) {
   const TaskPtr task = agree_on("truth");
   fail_to_run(task);
-  EXPECT_EQ(status(task), TaskStatus::completed);
+  EXPECT_EQ(output(task), "truth");
   EXPECT_FALSE(mesh_.task(task)->rechecked);
 }
 
@@ -298,15 +302,25 @@ TEST_F(Audited, AQuorumStandsIfItsAuditorVanishes) {
   const TaskPtr task = agree_while_busy("truth");
   ASSERT_EQ(mesh_.lease("c").size(), 1U);
   mesh_.pass(Duration(30'000));
-  mesh_.pass(Duration(60'000));
-  EXPECT_EQ(status(task), TaskStatus::completed);
+  EXPECT_EQ(output(task), "truth");
+}
+
+TEST_F(Audited, AQuorumStandsAtOnceIfItsOnlyAuditorFails) {
+  for (const RunStatus outcome : {RunStatus::handed_back, RunStatus::timeout}) {
+    const TaskPtr task = agree_while_busy("truth");
+    ASSERT_TRUE(mesh_.report(mesh_.lease("c").at(0), outcome).has_value());
+    EXPECT_EQ(output(task), "truth");
+    mesh_.pass(Duration(6'000));  // The node no longer counts as present.
+    mesh_.turn();
+    mesh_.pass(Duration(6'000));
+  }
 }
 
 TEST_F(Audited, AQuorumWithoutARefereeIsNot) {
   const TaskPtr task = submit(kVoted);
   answer("a", "truth");
   answer("b", "truth");
-  EXPECT_EQ(status(task), TaskStatus::completed);
+  EXPECT_EQ(output(task), "truth");
 }
 
 TEST(AuditBudget, IsKeptEvenIfAllNodesAreNewcomers) {
