@@ -98,7 +98,7 @@ Result<Exit> wait(Session& session, const TaskArguments& arguments) {
 
 Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) {
   Result<Exit> saved = save(session, path_of(arguments) + "/output", arguments.file);
-  if (saved) print_segment_note(session, arguments.id);
+  if (saved) print_task_notes(session, arguments.id);
   return saved;
 }
 
@@ -166,7 +166,7 @@ void add_tasks(CLI::App& app, Commands& commands) {
   declare_list(*files_app, arguments->list);
   commands.push_back({files_app, [arguments](Session& s) {
                         Result<Exit> exit = files(s, *arguments);
-                        if (exit) print_segment_note(s, arguments->id);
+                        if (exit) print_task_notes(s, arguments->id);
                         return exit;
                       }});
 

@@ -82,6 +82,7 @@ void from_json(const Json& object, TaskInfo& r) {
                "set_index", r.set_index, "segments", r.segments, "segment_index", r.segment_index,
                "parameters", r.parameters, "assigned_nodes", r.assigned_nodes, "answers", r.answers,
                "result", r.result, "failure", r.failure, "retry_id", r.retry_id);
+  r.is_suspect = find_member(object, "suspect") != nullptr;
 }
 
 void from_json(const Json& object, TaskPage& r) {

@@ -58,6 +58,7 @@ struct TaskInfo {
   std::string run_progress;
   std::string next_segment;
   std::string retry_id;  ///< only if the task is suspect
+  bool is_suspect = false;
   std::uint64_t set_index = 0;
   std::optional<std::uint64_t> segments;
   std::optional<std::uint64_t> segment_index;  ///< only if the task's set is not the run itself

@@ -99,7 +99,7 @@ class Replayer {
     VCP_TRY_ASSIGN(const auto own, check_with_chain(arguments_.task));
     const CheckedReceipt& checked = *own;
     if (checked.receipt().find("clock_ns")) {
-      print_segment_note(session_, checked.task(), /*or_last=*/true);
+      print_task_notes(session_, checked.task(), /*or_last=*/true);
     }
     Result<std::optional<RunSegment>> after = std::nullopt;
     if (receipt_wants_next(checked.receipt())) after = find_next_segment(session_, checked.task());

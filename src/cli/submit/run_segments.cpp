@@ -11,6 +11,7 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/terminal.hpp"
+#include "waiting.hpp"
 
 namespace vcp::cli {
 
@@ -81,8 +82,9 @@ Result<> require_run_result(const std::vector<RunSegment>& segments) {
                                                        last.task_id + ", " + state));
 }
 
-void print_segment_note(Session& session, const std::string& task, bool or_last) {
+void print_task_notes(Session& session, const std::string& task, bool or_last) {
   const auto info = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
+  if (info) warn_if_suspect(*info);
   if (!info || !info->segments) return;
   const std::uint64_t number = info->segment_number();
   const bool continues = task_wants_next(*info);

@@ -39,8 +39,8 @@ struct RunSegment {
 /// Fails unless the last of `segments`, which must not be empty, completed the run.
 [[nodiscard]] Result<> require_run_result(const std::vector<RunSegment>& segments);
 
-/// Prints a note to standard error if the task is a segment that did not end its run. With
-/// `or_last`, also prints it for the last of several segments.
-void print_segment_note(Session& session, const std::string& task, bool or_last = false);
+/// Prints a note to standard error if the task is suspect, or is a segment that did not end its
+/// run. With `or_last`, also prints it for the last of several segments.
+void print_task_notes(Session& session, const std::string& task, bool or_last = false);
 
 }  // namespace vcp::cli

@@ -155,6 +155,8 @@ Json::object_t verification_of(const Submission& submission) {
   if (!submission.proved_under.empty())
     return {{"mode", "proof"}, {"circuit_id", submission.proved_under}};
   if (submission.verify == "refereed") return {{"mode", "quorum"}, {"referee", true}};
+  const Json settings = Json::parse(submission.verify, nullptr, /*allow_exceptions=*/false);
+  if (settings.is_object()) return settings.get_ref<const Json::object_t&>();
   Json::object_t verification;
   add_if_set(verification, "mode", submission.verify);
   return verification;
@@ -195,7 +197,7 @@ void declare_options(CLI::App& app, Submission& task) {
     app.add_option(name, list, help)->check(check_utf8)->allow_extra_args(false);
   };
   add_list("--env", task.env, "an environment variable for the program, as K=V; can be repeated");
-  app.add_option("--verify", task.verify, "how the result is verified")
+  app.add_option("--verify", task.verify, "how the result is verified, as a mode or a JSON object")
       ->type_name("{none,quorum,refereed,recheck,auto}");
   add_count(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
   add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "output/progress.hpp"
+#include "output/warning.hpp"
 #include "signal_callback.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
@@ -129,6 +130,7 @@ Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLo
 Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog* printed) {
   while (true) {
     VCP_TRY_ASSIGN(ReceivedTask ended, wait_for_one(session, std::move(task), printed));
+    warn_if_suspect(ended.info);
     if (ended.info.next_segment.empty()) return ended;
     if (printed != nullptr) {
       std::cerr << printed->next(shown_log(ended.info)) << std::flush;
@@ -136,6 +138,14 @@ Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog
     }
     VCP_TRY_ASSIGN(task, session.get("/tasks/" + ended.info.next_segment));
   }
+}
+
+void warn_if_suspect(const TaskInfo& task) {
+  if (!task.is_suspect) return;
+  const std::string remedy = task.retry_id.empty() ? "`vcp tasks retry --suspect` runs it again"
+                                                   : "task " + task.retry_id + " runs it again";
+  print_warning("the result of task " + task.task_id +
+                " is suspect, because its node was caught with a wrong one; " + remedy);
 }
 
 bool lacks_nodes(const TaskExplanation& explanation) {

@@ -32,6 +32,9 @@ struct ReceivedTask {
 [[nodiscard]] Result<ReceivedTask> wait_for_end(Session& session, std::string task,
                                                 PrintedLog* printed = nullptr);
 
+/// Warns if the task's result rests on the word of a node that was caught.
+void warn_if_suspect(const TaskInfo& task);
+
 /// Returns whether the task needs a further node that the mesh does not have.
 [[nodiscard]] bool lacks_nodes(const TaskExplanation& explanation);
 

@@ -61,7 +61,8 @@ void OffenceReporter::on_commit(scheduler::Changes& changes, CommitCycle& cycle)
     if (may_log(offence.node)) {
       spdlog::warn(
           "node {} of owner {} was caught: a check contradicted its result for task {}{}. It is on "
-          "probation until {} of its results have been confirmed; {}",
+          "probation until {} of its results have been confirmed, or more if it is caught again; "
+          "{}",
           offence.node.value, node->registration.owner, offence.task.to_string(),
           offence.is_doubt ? ", which a difference in rules may explain" : "",
           node->probation_left(), describe_sharers(changes, *node, offence.shared_with));

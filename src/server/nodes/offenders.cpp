@@ -46,7 +46,10 @@ bool Offenders::is_suspect(const model::Task& task) const {
            std::cmp_less(std::ranges::count_if(task.node_results, is_sound), policy.replicas);
   };
   return std::ranges::any_of(task.node_results, [&](const model::NodeResult& answer) {
-    return is_accepted(answer) && was_caught_after(answer.lease) && was_needed(answer.lease.rank);
+    // A task without verification takes the word even of a node that is on probation.
+    const bool was_known = answer.on_probation && caught_.contains(answer.lease.node);
+    return is_accepted(answer) && (was_known || was_caught_after(answer.lease)) &&
+           was_needed(answer.lease.rank);
   });
 }
 

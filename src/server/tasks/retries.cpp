@@ -52,7 +52,9 @@ Result<std::optional<TaskId>> find_retry(const Views& views, const model::Task& 
     VCP_TRY_ASSIGN(const TaskPtr member, views.tasks.find_in_set(*task.spec->set));
     if (member && member->id != task.id) return std::optional(member->id);
   }
-  return noted_retry(views, task.id);
+  VCP_TRY_ASSIGN(const auto id, noted_retry(views, task.id));
+  VCP_TRY_ASSIGN(const TaskPtr retry, id ? views.tasks.find(*id) : Result<TaskPtr>());
+  return retry && retry->status == model::TaskStatus::cancelled ? std::nullopt : id;
 }
 
 Result<TaskPtr> latest_attempt(const Views& views, TaskPtr task) {

@@ -8,6 +8,8 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import pytest
+
 from harness import modules, tasks
 from harness.expect import ok, output_of
 from harness.node import FakeNode
@@ -109,6 +111,34 @@ def test_probation_outlasts_a_restart_and_the_removal_of_the_node(
 
     assert output_of(ended(client, task)) == TRUTH
     assert ok(client.get(f"tasks/{task}/receipt"))["receipt"]["verification"]["rechecked"]
+
+
+@pytest.mark.parametrize("status", ["handed_back", "node_error"])
+def test_a_quorum_stands_if_its_auditor_fails(start_daemon: StartDaemon, status: str) -> None:
+    daemon = start_daemon(args=["--audit-percent", "100", "--pool-threads", "2"])
+    client = daemon.submitter()
+    ann, ben, auditor = (node_of(daemon, owner) for owner in ("ann", "ben", "auditor"))
+    keeps_the_coordinator_busy = {"verification": {"mode": "recheck"}, "limits": {"gas": 10**15}}
+    submit(client, modules.endless(), **keeps_the_coordinator_busy)
+    answer(ann, b"")
+    task = submit(client)
+    leases = {node: node.lease_one() for node in (ann, ben)}
+    with ThreadPoolExecutor(1) as pool:
+        assert auditor.lease() == []
+        audit = pool.submit(auditor.lease_one, 60)
+        for node, lease in leases.items():
+            ok(node.result(lease, TRUTH))
+        ok(auditor.result(audit.result(), b"", status))
+
+    assert output_of(ended(client, task)) == TRUTH
+    assert not ok(client.get(f"tasks/{task}/receipt"))["receipt"]["verification"]["rechecked"]
+
+
+def test_vcp_submit_takes_the_settings_of_a_quorum(vcp: Any, wat: Any) -> None:
+    settings = {**REFEREED, "distinct_owners": True}
+    run = vcp("submit", wat(modules.echo()), "--verify", json.dumps(settings), "--no-wait")
+    task = json.loads(vcp("tasks", "show", run.stdout.decode().strip(), "--json").stdout)
+    assert settings.items() <= task["verification"].items()
 
 
 def test_the_referee_gets_longer_than_the_time_limit(start_daemon: StartDaemon) -> None:

@@ -27,8 +27,8 @@ def warnings_of(daemon: Any) -> list[str]:
 def test_the_log_names_the_node_its_owner_the_task_and_who_shares_the_probation(
     daemon: Any,
 ) -> None:
-    liar = FakeNode(daemon, "liar")
-    FakeNode(daemon, "sibling")
+    liar = FakeNode(daemon, "liar", daemon.token("join"))
+    FakeNode(daemon, "sibling", daemon.token("join"))
     task = catch(liar)
     [line] = eventually(lambda: warnings_of(daemon), "the warning")
     assert "node liar of owner default was caught" in line
@@ -39,7 +39,7 @@ def test_the_log_names_the_node_its_owner_the_task_and_who_shares_the_probation(
 
 @pytest.mark.clock
 def test_a_node_that_is_caught_again_within_a_minute_is_logged_once(daemon: Any) -> None:
-    liar = FakeNode(daemon, "liar")
+    liar = FakeNode(daemon, "liar", daemon.token("join"))
     with Stream(daemon.admin, "events?types=probation") as stream:
         catch(liar)
         catch(liar)
@@ -48,8 +48,8 @@ def test_a_node_that_is_caught_again_within_a_minute_is_logged_once(daemon: Any)
 
 
 def test_the_gauge_and_the_statistics_count_the_nodes_on_probation(daemon: Any) -> None:
-    liar = FakeNode(daemon, "liar")
-    FakeNode(daemon, "sibling")
+    liar = FakeNode(daemon, "liar", daemon.token("join"))
+    FakeNode(daemon, "sibling", daemon.token("join"))
     assert b"\nvcp_nodes_on_probation 0\n" in daemon.admin.get("/metrics").body
     catch(liar)
     assert b"\nvcp_nodes_on_probation 2\n" in daemon.admin.get("/metrics").body
@@ -57,7 +57,7 @@ def test_the_gauge_and_the_statistics_count_the_nodes_on_probation(daemon: Any) 
 
 
 def test_the_event_is_stored_and_does_not_name_the_task(daemon: Any) -> None:
-    catch(FakeNode(daemon, "liar"))
+    catch(FakeNode(daemon, "liar", daemon.token("join")))
     daemon.restart()
     with Stream(daemon.submitter("other"), "events?types=probation", after=0) as stream:
         [event] = stream.take(1)
@@ -68,7 +68,7 @@ def test_the_event_is_stored_and_does_not_name_the_task(daemon: Any) -> None:
 
 @pytest.mark.parametrize("path", ["events", "events?types=task,node"])
 def test_a_stream_that_does_not_ask_for_the_event_does_not_get_it(daemon: Any, path: str) -> None:
-    catch(FakeNode(daemon, "liar"))
+    catch(FakeNode(daemon, "liar", daemon.token("join")))
     last = tasks.park(daemon.admin)["task_id"]
     with Stream(daemon.admin, path, after=0) as stream:
         events = stream.until(lambda event: event.data.get("task_id") == last)
@@ -76,13 +76,13 @@ def test_a_stream_that_does_not_ask_for_the_event_does_not_get_it(daemon: Any, p
 
 
 def test_the_operator_sees_the_standing_of_a_node_but_the_node_does_not(daemon: Any) -> None:
-    liar = FakeNode(daemon, "liar")
+    liar = FakeNode(daemon, "liar", daemon.token("join"))
     catch(liar)
     shown = ok(daemon.admin.get("nodes/liar"))
     assert (shown["offences"], shown["probation_left"]) == (1, 20)
     assert shown["caught_at"] >= shown["registered_at"]
     assert shown["share"] < 1
-    for told in (ok(liar.register()), FakeNode(daemon, "new-name").info):
+    for told in (ok(liar.register()), FakeNode(daemon, "new-name", daemon.token("join")).info):
         assert [told[name] for name in STANDING] == [0, 0, None, 1]
 
 
@@ -93,7 +93,7 @@ def test_vcp_lists_the_nodes_on_probation(daemon: Any, programs: Any) -> None:
         assert done.returncode == 0, done.stderr
         return [line.split() for line in done.stdout.decode().splitlines()]
 
-    liar = FakeNode(daemon, "liar")
+    liar = FakeNode(daemon, "liar", daemon.token("join"))
     stranger = daemon.role("join", "stranger")
     ok(stranger.post("nodes", json={**liar.body, "node_id": "honest", "labels": {}}), 201)
     catch(liar)

@@ -63,6 +63,32 @@ def test_unchecked_results_become_suspect_when_their_node_is_caught(
     assert "suspect" not in shown(ann, of_another_node)
 
 
+def test_an_unchecked_result_of_a_node_on_probation_is_suspect(ann: Any, liar: FakeNode) -> None:
+    catch(liar)
+    task = believe(liar, ann)
+    assert suspects(ann) == {task}
+
+
+def test_a_cancelled_retry_does_not_count(ann: Any, liar: FakeNode) -> None:
+    task = believe(liar, ann)
+    catch(liar)
+    retry = ok(ann.post(f"tasks/{task}/retry"), 201)["task_id"]
+    assert shown(ann, task)["retry_id"] == retry
+    ok(ann.post(f"tasks/{retry}/cancel"))
+    assert "retry_id" not in shown(ann, task)
+
+
+@pytest.mark.parametrize("verb", ["wait", "output"])
+def test_vcp_warns_when_it_prints_a_suspect_result(
+    ann: Any, liar: FakeNode, vcp_tasks: Any, verb: str
+) -> None:
+    task = believe(liar, ann)
+    catch(liar)
+    run = vcp_tasks(verb, task)
+    assert (run.returncode, run.stdout) == (0, b"unchecked")
+    assert b"is suspect" in run.stderr
+
+
 def test_a_result_that_the_coordinator_repeated_is_not_suspect(ann: Any, liar: FakeNode) -> None:
     lease = liar.leased(ann, verification={"mode": "recheck", "probability": 1})
     ok(liar.result(lease, b""))
