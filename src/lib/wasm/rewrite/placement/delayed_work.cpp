@@ -174,7 +174,7 @@ class AnchorFinder {
     Block& block = blocks_.back();
     if (block.opcode != op::loop && block.at_end) {
       if (is_reachable_) branch_to(block);
-      continue_from(std::move(block.at_end), block.height, block.type.results);
+      continue_from(block.at_end, block.height, block.type.results);
     }
     handlers_.resize(block.outer_handlers);
     blocks_.pop_back();
