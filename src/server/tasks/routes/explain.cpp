@@ -20,6 +20,12 @@ using model::Task;
 
 namespace {
 
+std::uint64_t count_suitable(const std::vector<NodePtr>& nodes, const Task& task) {
+  return static_cast<std::uint64_t>(std::ranges::count_if(nodes, [&task](const NodePtr& node) {
+    return is_suitable(*node, *task.spec) && !scheduler::is_unfit(*node, task);
+  }));
+}
+
 /// A constraint and the number of nodes that it rules out on its own.
 struct Removal {
   std::string_view constraint = {};
@@ -81,18 +87,17 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
   visit(explain(r.task, wait_status, r.nodes),
         {.name = "explanation", .help = "The reason in a sentence."});
   visit(r.nodes.size(), {.name = "nodes_total"});
-  visit(wait_status.eligible(),
+  visit(count_suitable(r.nodes, r.task),
         {.name = "nodes_eligible",
-         .help = "How many nodes could get the task's next run, now or when they are free."});
+         .help = "How many nodes suit the task, including those that have taken part already."});
   const std::uint64_t missing =
       wait_status.nodes_needed -
       std::min<std::uint64_t>(wait_status.nodes_needed, wait_status.eligible());
-  visit(
-      missing > 0 ? &missing : nullptr,
-      {.name = "nodes_missing",
-       .help = "How many more eligible nodes the task needs to go on, even if it is running. Left "
-               "out if there are enough.",
-       .empty = Empty::left_out});
+  visit(missing > 0 ? &missing : nullptr,
+        {.name = "nodes_missing",
+         .help = "How many more nodes the task needs to go on, even if it is running. Left "
+                 "out if there are enough.",
+         .empty = Empty::left_out});
   visit(removals(r.nodes, *r.task.spec), {.name = "constraints"});
   visit(wait_status.position,
         {.name = "position",

@@ -98,6 +98,16 @@ constexpr std::array<Exclusion, 8> kExclusions{{
     {Obstacle::excluded, "is excluded from it", "are excluded from it"},
 }};
 
+std::vector<std::string> exclusions(const scheduler::WaitStatus& wait_status, std::size_t nodes) {
+  std::vector<std::string> phrases;
+  for (const auto& [obstacle, one, several] : kExclusions) {
+    const std::uint64_t excluded = wait_status.nodes_with(obstacle);
+    if (excluded == 0) continue;
+    phrases.push_back(fmt::format("{} of {} {}", excluded, nodes, excluded == 1 ? one : several));
+  }
+  return phrases;
+}
+
 /// Says what the next node is needed for.
 std::string lacking(const Task& task, const scheduler::WaitStatus& wait_status) {
   if (wait_status.nodes_needed > 1) {
@@ -117,12 +127,6 @@ std::string unsuitable(const Task& task, const scheduler::WaitStatus& wait_statu
   const TaskSpec& spec = *task.spec;
   if (nodes.empty()) return "no node has joined yet";
   std::vector<std::string> reasons;
-  for (const auto& [obstacle, one, several] : kExclusions) {
-    const std::uint64_t excluded = wait_status.nodes_with(obstacle);
-    if (excluded == 0) continue;
-    reasons.push_back(
-        fmt::format("{} of {} {}", excluded, nodes.size(), excluded == 1 ? one : several));
-  }
   const auto count = [&](const auto& passes, const std::string& otherwise) {
     const auto removed =
         std::ranges::count_if(nodes, [&](const NodePtr& node) { return !passes(*node); });
@@ -140,12 +144,14 @@ std::string unsuitable(const Task& task, const scheduler::WaitStatus& wait_statu
         "getting no work for a while, after handing back tasks or returning a wrong result");
   count([&](const Node& node) { return scheduler::has_memory(node, spec); },
         "below the " + std::to_string(spec.memory_mb()) + " MiB of memory that it needs");
+  // Releases up to 0.3.0 give this sentence for a task that was only refused, and `refused_by`
+  // names the nodes that did.
+  const bool is_only_refused = task.refusals && task.node_results.empty() && task.leases.empty();
+  if (reasons.empty() || !is_only_refused) {
+    const std::vector<std::string> first = exclusions(wait_status, nodes.size());
+    reasons.insert(reasons.begin(), first.begin(), first.end());
+  }
   return lacking(task, wait_status) + ": " + list(reasons);
-}
-
-bool is_suitable(const Node& node, const TaskSpec& spec) {
-  return scheduler::accepts_work(node) && scheduler::has_memory(node, spec) &&
-         scheduler::meets(node, spec.requirements.constraints);
 }
 
 /// Returns why a suitable node cannot start the task now, or an empty string if it can.
@@ -232,6 +238,11 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
 }
 
 }  // namespace
+
+bool is_suitable(const Node& node, const TaskSpec& spec) {
+  return scheduler::accepts_work(node) && scheduler::has_memory(node, spec) &&
+         scheduler::meets(node, spec.requirements.constraints);
+}
 
 bool is_preparing(const scheduler::WaitStatus& wait_status, const model::Lease& lease) {
   return std::ranges::find(wait_status.preparing, lease.epoch) != wait_status.preparing.end();

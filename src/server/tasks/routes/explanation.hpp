@@ -16,4 +16,7 @@ namespace vcp::rest {
 [[nodiscard]] bool is_preparing(const scheduler::WaitStatus& wait_status,
                                 const model::Lease& lease);
 
+/// Returns whether the node could run the task, now or later.
+[[nodiscard]] bool is_suitable(const model::Node& node, const model::TaskSpec& spec);
+
 }  // namespace vcp::rest
