@@ -51,27 +51,34 @@ void Credits::note_results(const TaskEntry& entry) {
   }
 }
 
-/// Credit earned in a class for a minority of the nodes counts only there. Otherwise a few
-/// nodes with a label of their own could confirm each other into the draws of all classes.
+/// Credit is paid once half of the nodes have earned some. Otherwise colluders could raise their
+/// shares by confirming each other at once, over and over, before any honest run has ended.
 void Credits::earn(Handle node, Quorums& quorums) {
-  const Counts& counts = nodes_.counts();
-  const std::uint64_t online = counts.nodes[std::to_underlying(NodeStatus::online)];
-  const auto is_time_to_halve = [&quorums](std::uint64_t& earned, std::uint64_t nodes) {
-    if (++earned < std::max(kHalveAfterPerNode * nodes, kHalveAfterPerOpenTask * quorums.open)) {
-      return false;
-    }
-    earned = 0;
-    return true;
-  };
+  ++quorums.unpaid[node];
+  if (2 * quorums.unpaid.size() > quorums.pool.members().size()) pay(quorums);
+}
+
+/// Credit earned in a class for a minority of the nodes counts only there. Otherwise a few nodes
+/// with a label of their own could confirm each other into the draws of all classes.
+void Credits::pay(Quorums& quorums) {
   DrawPool& pool = quorums.pool;
-  if (2 * pool.members().size() > online) {
-    nodes_.add_credit(node, 1);
-    if (is_time_to_halve(earned_, online)) nodes_.halve_credit(/*only_debts=*/false);
-    return;
+  const std::uint64_t online = nodes_.counts().nodes[std::to_underlying(NodeStatus::online)];
+  const bool is_local = 2 * pool.members().size() <= online;
+  std::uint64_t& earned = is_local ? quorums.earned : earned_;
+  for (const auto& [node, credit] : std::exchange(quorums.unpaid, {})) {
+    if (!pool.contains(node) || nodes_[node].is_on_probation()) continue;
+    earned += credit;
+    if (is_local) {
+      pool.local_credit(node) += credit;
+      nodes_.mark_stale(node);
+    } else {
+      nodes_.add_credit(node, static_cast<std::int32_t>(credit));
+    }
   }
-  ++pool.local_credit(node);
-  nodes_.mark_stale(node);
-  if (!is_time_to_halve(quorums.earned, pool.members().size())) return;
+  const std::uint64_t nodes = is_local ? pool.members().size() : online;
+  if (earned < std::max(kHalveAfterPerNode * nodes, kHalveAfterPerOpenTask * quorums.open)) return;
+  earned = 0;
+  if (!is_local) return nodes_.halve_credit(/*only_debts=*/false);
   for (const Handle member : pool.members()) {
     pool.local_credit(member) /= 2;
     nodes_.mark_stale(member);

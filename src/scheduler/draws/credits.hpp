@@ -29,6 +29,7 @@ class Credits {
 
  private:
   void earn(Handle node, Quorums& quorums);
+  void pay(Quorums& quorums);
 
   const StepClock& clock_;
   Nodes& nodes_;

@@ -50,9 +50,10 @@ struct Quorums {
   std::vector<std::uint32_t> opened_by;  ///< The open tasks, by the handle of their first node.
   std::uint64_t open = 0;
   std::uint64_t closed = 0;
-  std::uint64_t earned = 0;  ///< The pool's local credit since that was last halved.
-  Duration typical_run{0};   ///< A moving average over confirmed results.
-  bool has_backlog = false;  ///< The last placement ran out of nodes.
+  std::map<Handle, std::uint32_t> unpaid;  ///< The credit that each node has earned in this round.
+  std::uint64_t earned = 0;                ///< The pool's local credit since that was last halved.
+  Duration typical_run{0};                 ///< A moving average over confirmed results.
+  bool has_backlog = false;                ///< The last placement ran out of nodes.
 };
 
 /// Tasks with the same constraints, memory and strategy, which the same nodes can therefore run.

@@ -49,7 +49,7 @@ Tally first_result(const Task& task, std::uint32_t rank) {
 struct Plurality {
   const NodeResult* node_result = nullptr;
   std::uint32_t votes = 0;
-  std::uint32_t full_votes = 0;  ///< Those of nodes that are not on probation.
+  std::uint32_t full_votes = 0;  ///< The votes of nodes that are not on probation.
 };
 
 Plurality count_votes(const Task& task, const NodeResult& candidate) {
@@ -67,8 +67,9 @@ Plurality plurality(const Task& task, std::uint32_t rank) {
   for (const NodeResult& node_result : task.node_results) {
     if (!counts_for(node_result, rank)) continue;
     const Plurality each = count_votes(task, node_result);
-    if (std::pair(each.full_votes, each.votes) > std::pair(best.full_votes, best.votes))
+    if (std::pair(each.full_votes, each.votes) > std::pair(best.full_votes, best.votes)) {
       best = each;
+    }
   }
   return best;
 }

@@ -115,8 +115,9 @@ bool Lifecycle::retries_exhausted(const TaskEntry& entry) const {
   if (task.failures.size() <= *max_retries) return false;
   // A single node must not be able to fail a verified task while other nodes could still try it.
   // That holds even without retries, if the task would otherwise end on the node's mere word.
-  const RunStatus last = task.failures.back().outcome;
-  const bool was_checked = last == RunStatus::refuted || last == RunStatus::proof_invalid;
+  const bool was_checked = std::ranges::any_of(task.node_results, [&task](const NodeResult& each) {
+    return each.lease.epoch == task.failures.back().epoch;
+  });
   const std::uint32_t spared_nodes = was_checked ? *max_retries : std::max(*max_retries, 1U);
   return !is_past_retries(task) || failed_on.size() > spared_nodes ||
          !backlog_.has_other_nodes(entry);

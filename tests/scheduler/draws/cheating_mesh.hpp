@@ -44,6 +44,7 @@ struct Cheats {
 
 inline constexpr Cheats kStrategies[] = {
     {.name = "lie at once", .alone = Alone::lies},
+    {.name = "lie at once with 64 threads", .alone = Alone::lies, .declared_threads = 64},
     {.name = "earn trust, then lie at once", .alone = Alone::lies, .honest_first = 150},
     {.name = "lie only together"},
     {.name = "the same, after earning trust", .honest_first = 150},
