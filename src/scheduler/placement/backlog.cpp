@@ -38,7 +38,6 @@ QueueKey Backlog::key_for(const TaskEntry& entry) const {
   return key;
 }
 
-/// Returns the key that excludes only the nodes that must not get the task in any case.
 QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
   const Task& task = *entry.record;
   return {.owner = &entry.ticket.owner,

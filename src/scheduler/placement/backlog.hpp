@@ -47,6 +47,14 @@ class Backlog {
   /// Returns the key of the queue that the task belongs in now.
   [[nodiscard]] QueueKey key_for(const TaskEntry& entry) const;
 
+  /// Returns the key that excludes only the nodes that must not get the task in any case.
+  [[nodiscard]] QueueKey strict_key_for(const TaskEntry& entry) const;
+
+  /// Returns until when the task avoids further nodes, on the monotonic clock, or nullopt.
+  [[nodiscard]] std::optional<Time> avoidance_end(const TaskId& id) const {
+    return avoidances_.of(id);
+  }
+
   /// Dequeues the task, and queues it again at `until` on the monotonic clock.
   void back_off(TaskEntry& entry, Time until);
 
@@ -74,7 +82,6 @@ class Backlog {
 
  private:
   [[nodiscard]] std::optional<Time> avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const;
-  [[nodiscard]] QueueKey strict_key_for(const TaskEntry& entry) const;
   [[nodiscard]] bool has_nodes_for(const Task& task, const QueueKey& key, bool only_present) const;
 
   const Settings& settings_;

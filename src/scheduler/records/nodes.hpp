@@ -86,6 +86,12 @@ class Nodes {
   /// Extends the node's cooldown by `time`, or starts a cooldown of that length.
   void extend_cooldown(const NodeId& id, Duration time);
 
+  /// Returns when the node's cooldown ends on the monotonic clock, or nullopt if it has none.
+  [[nodiscard]] std::optional<Time> cooldown_end(Handle node) const {
+    const Entry& entry = *by_handle_[node];
+    return entry.record->in_cooldown ? std::optional(entry.cooldown_until) : std::nullopt;
+  }
+
   /// Takes silent nodes offline, and ends the cooldowns that are due.
   void advance();
   [[nodiscard]] std::optional<Time> next_event() const;

@@ -36,7 +36,18 @@ Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& 
 WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
   const Task& task = *entry.record;
   WaitStatus status;
-  count_nodes(entry, status);
+  count_nodes(entry, backlog_.key_for(entry), status);
+  std::optional<Time> back_off_end = backlog_.back_off_end(task.id);
+  if (status.eligible() < status.nodes_needed) {
+    // A node that the task avoids only for a moment is not missing.
+    count_nodes(entry, backlog_.strict_key_for(entry), status);
+    if (!back_off_end && status.eligible() >= status.nodes_needed) {
+      back_off_end = backlog_.avoidance_end(task.id);
+    }
+  }
+  if (status.eligible() < status.nodes_needed) {
+    back_off_end = std::max(back_off_end, count_resting_nodes(entry, status));
+  }
   if (task.status != TaskStatus::pending) {
     status.waiting_for =
         task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
@@ -50,7 +61,6 @@ WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
     return status;
   }
   status.position = status.drawn ? 0 : queues_.position(task);
-  const std::optional<Time> back_off_end = backlog_.back_off_end(task.id);
   if (back_off_end > clock_.to_monotonic(now)) {
     status.waiting_for = WaitReason::back_off;
     status.until = clock_.to_wall(*back_off_end);
@@ -69,9 +79,9 @@ WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
   return status;
 }
 
-void Waits::count_nodes(const TaskEntry& entry, WaitStatus& status) const {
+void Waits::count_nodes(const TaskEntry& entry, const QueueKey& key, WaitStatus& status) const {
   const Task& task = *entry.record;
-  const QueueKey key = backlog_.key_for(entry);
+  status.nodes = {};
   if (task.status != TaskStatus::verifying && next_rank_to_run(task)) {
     status.nodes_needed = key.width;
     status.only_to_confirm = key.excludes_probation;
@@ -80,6 +90,29 @@ void Waits::count_nodes(const TaskEntry& entry, WaitStatus& status) const {
   for (Handle node = 0; node < nodes_.handle_limit(); ++node) {
     if (nodes_.is_in_use(node)) ++status.nodes.at(std::to_underlying(obstacle_of(node, task, key)));
   }
+}
+
+/// Counts the nodes in a cooldown as busy if the task then has enough, and returns when the first
+/// of them gets work again. A node earns a cooldown just by compiling a large program.
+std::optional<Time> Waits::count_resting_nodes(const TaskEntry& entry, WaitStatus& status) const {
+  const QueueKey key = backlog_.strict_key_for(entry);
+  const TaskSpec& spec = *entry.record->spec;
+  std::optional<Time> first;
+  std::uint64_t resting = 0;
+  for (Handle node = 0; node < nodes_.handle_limit(); ++node) {
+    if (!nodes_.is_in_use(node) || !nodes_.cooldown_end(node)) continue;
+    const Node& record = nodes_[node];
+    if (record.status() != NodeStatus::online || key.excludes(record) ||
+        !has_memory(record, spec) || !meets(record, spec.requirements.constraints)) {
+      continue;
+    }
+    first = earlier(first, nodes_.cooldown_end(node));
+    ++resting;
+  }
+  if (status.eligible() + resting < status.nodes_needed) return std::nullopt;
+  status.nodes.at(std::to_underlying(Obstacle::unsuitable)) -= resting;
+  status.nodes.at(std::to_underlying(Obstacle::busy)) += resting;
+  return first;
 }
 
 Obstacle Waits::obstacle_of(Handle node, const Task& task, const QueueKey& key) const {

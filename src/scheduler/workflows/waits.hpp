@@ -35,7 +35,9 @@ class Waits {
   [[nodiscard]] WaitStatus status_of(Time now, const TaskEntry& entry) const;
 
  private:
-  void count_nodes(const TaskEntry& entry, WaitStatus& status) const;
+  void count_nodes(const TaskEntry& entry, const QueueKey& key, WaitStatus& status) const;
+  [[nodiscard]] std::optional<Time> count_resting_nodes(const TaskEntry& entry,
+                                                        WaitStatus& status) const;
   [[nodiscard]] Obstacle obstacle_of(Handle node, const Task& task, const QueueKey& key) const;
 
   const StepClock& clock_;

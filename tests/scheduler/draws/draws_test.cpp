@@ -244,6 +244,28 @@ TEST_F(BusyMeshWithQuota, ATaskKeepsItsPlaceInTheQuotaWhileItAwaitsItsNode) {
   EXPECT_EQ(mesh_.task(next)->status, TaskStatus::running);
 }
 
+TEST(WaitStatus, ANodeThatHasJustHandedTheTaskBackIsNotMissing) {
+  Mesh mesh;
+  mesh.add_node("only");
+  const TaskPtr task = mesh.submit();
+  ASSERT_TRUE(mesh.report(mesh.lease("only").at(0), RunStatus::handed_back).has_value());
+  mesh.pass(Duration(1'000));
+  EXPECT_EQ(mesh.wait_status(task).waiting_for, WaitReason::back_off);
+  EXPECT_EQ(mesh.wait_status(task).eligible(), 1U);
+}
+
+TEST(WaitStatus, ANodeInACooldownIsNotMissing) {
+  Mesh mesh;
+  mesh.add_node("only", 16);
+  for (int i = 0; i < 12; ++i) mesh.submit();
+  for (const Offer& offer : mesh.lease("only", 16)) {
+    ASSERT_TRUE(mesh.report(offer, RunStatus::handed_back).has_value());
+  }
+  const WaitStatus status = mesh.wait_status(mesh.submit());
+  EXPECT_EQ(status.waiting_for, WaitReason::back_off);
+  EXPECT_EQ(status.until, mesh.now() + Duration(8'000));
+}
+
 TEST(Share, FallsWithEachDroppedReplicaPassesToANewNameAndReturnsWithTime) {
   Mesh mesh;
   mesh.add_node_of("ann", "old", 1);
