@@ -59,7 +59,7 @@ struct Scheduler::Parts {
   // clang-format off
   Placement placement{queues, nodes, tasks, leases, planner, draws, candidates, gangs, backlog,
                       dependencies};
-  Waits waits{clock, queues, nodes, polls, leases, draws, gangs, backlog, dependencies};
+  Waits waits{clock, queues, nodes, polls, leases, presence, draws, gangs, backlog, dependencies};
   Lifecycle lifecycle{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
                       refusals, dependencies};
   Segments segments{sets, tasks, backlog};

@@ -124,7 +124,8 @@ Obstacle Waits::obstacle_of(Handle node, const Task& task, const QueueKey& key) 
   if (!accepts_work(record)) return Obstacle::unsuitable;
   const bool is_paused = record.telemetry && !record.telemetry->paused.empty();
   if (is_paused || !has_room(record, *task.spec)) return Obstacle::busy;
-  return polls_.is_polling(node) ? Obstacle::none : Obstacle::not_asking;
+  const bool will_ask = polls_.is_polling(node) || presence_.is_present(node);
+  return will_ask ? Obstacle::none : Obstacle::not_asking;
 }
 
 }  // namespace vcp::scheduler

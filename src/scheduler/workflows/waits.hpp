@@ -3,6 +3,7 @@
 
 #include "clock.hpp"
 #include "draws/draws.hpp"
+#include "draws/presence.hpp"
 #include "placement/backlog.hpp"
 #include "placement/dependencies.hpp"
 #include "placement/gangs.hpp"
@@ -19,13 +20,14 @@ namespace vcp::scheduler {
 class Waits {
  public:
   Waits(const StepClock& clock, const Queues& queues, const Nodes& nodes, const Polls& polls,
-        const Leases& leases, const Draws& draws, const Gangs& gangs, const Backlog& backlog,
-        const Dependencies& dependencies)
+        const Leases& leases, const Presence& presence, const Draws& draws, const Gangs& gangs,
+        const Backlog& backlog, const Dependencies& dependencies)
       : clock_(clock),
         queues_(queues),
         nodes_(nodes),
         polls_(polls),
         leases_(leases),
+        presence_(presence),
         draws_(draws),
         gangs_(gangs),
         backlog_(backlog),
@@ -45,6 +47,7 @@ class Waits {
   const Nodes& nodes_;
   const Polls& polls_;
   const Leases& leases_;
+  const Presence& presence_;
   const Draws& draws_;
   const Gangs& gangs_;
   const Backlog& backlog_;
