@@ -84,7 +84,7 @@ bool accepts_work(const Node& node) {
 bool is_unfit(const Node& node, const Task& task) {
   if (avoids_transient_nodes(task) && node.is_transient()) return true;
   const auto keeps_losing_it = [&node](const Drop& drop) {
-    return drop.node == node.id() && drop.losses >= kMaxTransientLosses;
+    return drop.node == node.id() && has_lost_too_often(drop);
   };
   if (std::ranges::any_of(*task.drops, keeps_losing_it)) return true;
   return task.refusals && std::ranges::count(*task.refusals, node.id(), &Attempt::node) > 0;

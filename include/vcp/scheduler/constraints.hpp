@@ -25,6 +25,11 @@ struct ConstraintCheck {
 /// transient node gets the same number of tries.
 inline constexpr std::uint8_t kMaxTransientLosses = 3;
 
+/// Returns whether a transient node has used up its tries at a task.
+[[nodiscard]] inline bool has_lost_too_often(const Drop& drop) {
+  return drop.losses >= kMaxTransientLosses;
+}
+
 [[nodiscard]] inline bool avoids_transient_nodes(const Task& task) {
   return task.transient_losses >= kMaxTransientLosses;
 }

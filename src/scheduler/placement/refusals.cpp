@@ -68,9 +68,8 @@ void Refusals::note_drop(TaskEntry& entry, const NodeId& node, bool is_loss) {
 }
 
 bool Refusals::needs_watching(const Task& task) {
-  const auto is_given_up = [](const Drop& drop) { return drop.losses >= kMaxTransientLosses; };
   return task.refusals || is_stalled(task) || avoids_transient_nodes(task) ||
-         std::ranges::any_of(*task.drops, is_given_up);
+         std::ranges::any_of(*task.drops, has_lost_too_often);
 }
 
 void Refusals::watch(const TaskId& id) {

@@ -302,7 +302,7 @@ std::vector<NodeId> barred_nodes(const Task& task) {
     for (const Attempt& refusal : *task.refusals) nodes.push_back(refusal.node);
   }
   for (const Drop& drop : *task.drops) {
-    if (has_one_try || drop.losses >= kMaxTransientLosses) nodes.push_back(drop.node);
+    if (has_one_try || has_lost_too_often(drop)) nodes.push_back(drop.node);
   }
   sort_unique(nodes);
   return nodes;
