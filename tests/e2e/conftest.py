@@ -54,8 +54,9 @@ def names():
 
 @pytest.fixture(scope="module")
 def server(programs, tmp_path_factory):
-    """A vcpd that the tests of one file share."""
-    daemon = Daemon(programs, tmp_path_factory.mktemp("vcpd"))
+    """A vcpd that the tests of one file share. It makes no audits, which would repeat a refereed
+    quorum at random. A test of audits starts a vcpd with `--audit-percent 100`."""
+    daemon = Daemon(programs, tmp_path_factory.mktemp("vcpd"), args=["--audit-percent", "0"])
     daemon.start()
     yield daemon
     programs.end(daemon)

@@ -14,6 +14,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import b64, ok, problem
 from harness.fakes.relay import Relay
+from harness.node import FakeNode
 from harness.runs import completed_run
 from harness.tlog import witnessed
 from harness.tlog.witness import Witness, answers
@@ -266,6 +267,21 @@ def test_a_refereed_quorum_has_its_level(client, make_node, names, verify, secon
         ok(node.result(node.lease_one(), output))
     assert ok(client.get(f"tasks/{task}?wait=60"))["status"] == "completed"
     passes(verify(task, "--verify", "refereed", "--at-least", level), f"weakest link: {level}")
+
+
+def test_an_audited_quorum_counts_as_rechecked(start_daemon, vcp, tmp_path):
+    daemon = start_daemon(args=["--audit-percent", "100"])
+    nodes = [FakeNode(daemon, name) for name in ("first", "second")]
+    task = tasks.submit(daemon.admin, tasks.upload(daemon.admin, modules.echo()),
+                        input=b64(b"given"),
+                        verification={"mode": "quorum", "referee": True})["task_id"]
+    for node in nodes:
+        ok(node.result(node.lease_one(), b"given"))
+    assert ok(daemon.admin.get(f"tasks/{task}?wait=60"))["status"] == "completed"
+    receipt = tmp_path / "receipt.json"
+    receipt.write_bytes(vcp("receipts", "get", task, daemon=daemon).stdout)
+    passes(vcp("receipts", "verify", receipt, "--key", key_of(daemon), "--verify", "refereed",
+               "--at-least", "refereed", daemon=daemon), "weakest link: rechecked")
 
 
 def test_a_reused_result_passes_only_if_reuse_was_asked_for(client, verify):
