@@ -137,8 +137,9 @@ def test_vcp_outlasts_a_restart_while_it_waits(programs, start_daemon, start_nod
         waiting.stdin.close()
         task = eventually(lambda: ok(daemon.submitter().get("tasks"))["items"], "the task")[0]
         daemon.terminate()
-        said = waiting.stderr.readline()
-        assert task["task_id"].encode() in said, said
+        # Stopping ends the long poll, so vcp may first say what the task is waiting for.
+        said = next(line for line in waiting.stderr if not line.startswith(b"vcp: pending: "))
+        assert f"task {task['task_id']} continues".encode() in said, said
         daemon.start()
         start_node(daemon)
         assert waiting.stdout.read() == b"patience"
