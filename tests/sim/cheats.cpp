@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Prints what colluding nodes gain with each strategy, and what draws and audits cost an honest
-// mesh, as Markdown tables. docs/internals/placement.md has the figures.
+// mesh, as Markdown tables. docs/internals/performance.md has the figures.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Prints what copies gain and cost on a mesh with slow nodes, and what they do for liars, as two
-// Markdown tables. docs/internals/placement.md has the figures.
+// Markdown tables. docs/internals/performance.md has the figures.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>

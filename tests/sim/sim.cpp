@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Plays faults against the coordinator and checks its promises; docs/internals/simulation.md has
-// more.
+// Plays faults against the coordinator and checks its promises, which promises.hpp declares. A
+// seed determines each run, and is printed on failure so that `--seed` can replay it.
 #include <signal.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>

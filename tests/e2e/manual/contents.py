@@ -32,6 +32,5 @@ GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
 
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
-    aggregation architecture browser circuit-compiler contributing dependencies groth16 http json
-    performance placement python-calls sandbox secure-aggregation simulation storage
-    transparency-log verification""")
+    aggregation architecture browser contributing dependencies groth16 json performance placement
+    python-calls sandbox secure-aggregation storage verification""")
