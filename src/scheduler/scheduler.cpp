@@ -214,6 +214,8 @@ Result<> Scheduler::poll(PollId poll, const NodeId& id, std::uint32_t max, Time 
   return {};
 }
 
+void Scheduler::end_poll(PollId poll) { parts_->polls.respond_if_open(poll); }
+
 void Scheduler::end_polls(const NodeId& id) {
   if (const auto node = parts_->nodes.find(id)) parts_->polls.respond_to_node(*node);
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,6 +27,7 @@ class Request {
   std::string_view traceparent;  ///< empty if absent or malformed
   std::string_view peer;         ///< the client's address, without the port
   Principal principal;           ///< the caller; role `none` on public routes without a token
+  std::stop_token abandoned;     ///< stopped if the client of a long poll disconnects
 
   /// Returns the first header with this name (case-insensitive), or an empty view.
   [[nodiscard]] std::string_view header(std::string_view name) const;

@@ -72,6 +72,9 @@ class Scheduler {
   /// Opens a poll for up to `max` leases. The response appears in `Changes::polls` by `until`.
   [[nodiscard]] Result<> poll(PollId poll, const NodeId& id, std::uint32_t max, Time until);
 
+  /// Responds immediately to the poll, if it is still open.
+  void end_poll(PollId poll);
+
   /// Responds immediately to all open polls of the node.
   void end_polls(const NodeId& id);
 

@@ -37,6 +37,9 @@ class Polls {
   /// Discards the offer of an ended lease if it is still waiting for a poll.
   void withdraw(Handle node, Epoch epoch);
 
+  void respond_if_open(PollId id) {
+    if (open_.contains(id)) respond(id);
+  }
   void respond_to_node(Handle node);
   void respond_to_served();
   void respond_to_expired();

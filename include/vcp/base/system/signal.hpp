@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <stop_token>
 
 #include "vcp/base/async.hpp"
 
@@ -28,8 +29,9 @@ class Signal {
   std::move_only_function<void()> waiter_;
 };
 
-/// Waits for the signal, and sets it at `time` if it has not been set by then.
+/// Waits for the signal, and sets it at `time` or on a stop request if it has not been set by then.
 [[nodiscard]] Async<void> wait_until(std::shared_ptr<Signal> signal,
-                                     std::chrono::steady_clock::time_point time);
+                                     std::chrono::steady_clock::time_point time,
+                                     std::stop_token stop = {});
 
 }  // namespace vcp

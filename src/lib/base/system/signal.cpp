@@ -11,6 +11,23 @@
 
 namespace vcp {
 
+namespace {
+
+/// Sets a signal when it is destroyed. If an io_context shuts down before a timer has expired, this
+/// hands it the waiting coroutine to destroy, which the signal would otherwise keep alive.
+struct Alarm {
+  explicit Alarm(std::shared_ptr<Signal> to_set) : signal(std::move(to_set)) {}
+  Alarm(Alarm&&) noexcept = default;
+  Alarm& operator=(Alarm&&) = delete;
+  ~Alarm() {
+    if (signal) signal->set();
+  }
+
+  std::shared_ptr<Signal> signal;
+};
+
+}  // namespace
+
 void Signal::set() {
   std::move_only_function<void()> waiter;
   {
@@ -45,14 +62,16 @@ Async<void> Signal::wait() {
                                                                              use_async);
 }
 
-Async<void> wait_until(std::shared_ptr<Signal> signal, std::chrono::steady_clock::time_point time) {
+Async<void> wait_until(std::shared_ptr<Signal> signal, std::chrono::steady_clock::time_point time,
+                       std::stop_token stop) {
   using Clock = std::chrono::steady_clock;
   using Timer = asio::basic_waitable_timer<Clock, asio::wait_traits<Clock>, Executor>;
   const Executor executor = co_await asio::this_coro::executor;
   Timer timer(executor, time);
-  timer.async_wait([signal](const boost::system::error_code& cancelled) {
-    if (!cancelled) signal->set();
+  timer.async_wait([alarm = Alarm(signal)](const boost::system::error_code& cancelled) mutable {
+    if (cancelled) alarm.signal.reset();
   });
+  const std::stop_callback on_stop(std::move(stop), [&signal] { signal->set(); });
   co_await signal->wait();
 }
 

@@ -33,12 +33,13 @@ Connection::Connection(std::shared_ptr<Context> context, std::unique_ptr<Transpo
       peer_(std::move(peer)),
       over_limit_(over_limit),
       transport_(std::move(transport)),
-      watch_(descriptor),
+      watch_(descriptor, context_->options.certificate != nullptr),
       input_(*transport_, watch_, context_->options),
       output_(*transport_, watch_, context_->options),
       connection_id_(context_->request_ids.next_connection()),
       head_deadline_ms_(steady_ms() + context_->options.header_timeout.count()) {
   request_.peer = peer_.text;
+  request_.abandoned = watch_.abandoned();
   watch_.read_deadline = head_deadline_ms_;
   context_->sweeper->join(watch_);
 }

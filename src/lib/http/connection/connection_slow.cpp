@@ -53,14 +53,18 @@ Async<void> Connection::handle_slow() {
       bool sent = output_.try_flush();
       if (!sent) sent = co_await output_.flush();
       keep_alive_ = keep_alive_ && sent;
+      if (is_long_running()) watch_.begin_long_poll();
       Result<Response> handled;
       try {
         handled = co_await std::get<Call>(route.handler)(request_);
       } catch (const std::exception& error) {
         handled = handler_threw(error.what());
       }
-      // The token may have expired or been revoked during a long poll.
-      if (is_long_running()) refusal = check_principal(*context_, peer_, route, request_);
+      if (is_long_running()) {
+        output_.skip(watch_.end_long_poll());
+        // The token may have expired or been revoked meanwhile.
+        refusal = check_principal(*context_, peer_, route, request_);
+      }
       respond(refusal ? std::move(*refusal) : to_response(std::move(handled)));
     }
   }

@@ -25,6 +25,9 @@ class Output {
   /// Appends a body. A large body is moved instead of copied.
   void append_body(std::string&& body);
 
+  /// Marks the next `bytes` to be appended as already sent. The buffer must be empty.
+  void skip(std::size_t bytes) { sent_ = bytes; }
+
   [[nodiscard]] std::size_t size() const { return buffer_.size() + large_.size(); }
 
   /// Writes as much as possible without blocking. Returns true if everything was written.

@@ -14,12 +14,6 @@ std::int64_t wall_seconds_now() {
   return std::chrono::duration_cast<std::chrono::seconds>(now).count();
 }
 
-/// Returns true if the client has closed its side or the connection is broken.
-bool is_disconnected(int descriptor) {
-  pollfd poll_one{.fd = descriptor, .events = POLLRDHUP, .revents = 0};
-  return ::poll(&poll_one, 1, 0) > 0;
-}
-
 /// Shuts down only the read side, so that the connection can still send a timeout response.
 void expire(Watch& watch, int descriptor) {
   watch.read_deadline = Watch::kNever;
@@ -28,6 +22,32 @@ void expire(Watch& watch, int descriptor) {
 }
 
 }  // namespace
+
+std::size_t Watch::end_long_poll() {
+  const std::scoped_lock lock(probing_);
+  return long_poll_.exchange(LongPoll::none) == LongPoll::probed ? kProbe.size() : 0;
+}
+
+std::optional<short> Watch::awaited_events() const {
+  const LongPoll long_poll = long_poll_;
+  if (endless || long_poll == LongPoll::waiting) return POLLRDHUP;
+  if (long_poll == LongPoll::probed) return 0;  // poll() always reports a reset.
+  return std::nullopt;
+}
+
+/// A client that has closed only its sending side, as netcat does, looks like one that has gone,
+/// but still wants its response. The first byte of the response tells them apart, because only a
+/// client that has gone answers it with a reset.
+void Watch::on_hang_up(short events) {
+  if (endless) return closing.set();
+  const std::scoped_lock lock(probing_);
+  if (long_poll_ == LongPoll::none) return;
+  if (is_encrypted_ || (events & (POLLERR | POLLHUP)) != 0) {
+    abandoned_.request_stop();
+  } else if (::send(descriptor_, kProbe.data(), kProbe.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0) {
+    long_poll_ = LongPoll::probed;
+  }
+}
 
 Sweeper::Sweeper(Executor executor, std::chrono::milliseconds period)
     : period_(period), wall_seconds_(wall_seconds_now()), timer_(executor) {}
@@ -81,7 +101,23 @@ void Sweeper::sweep() {
     } else if (watch->read_deadline <= now) {
       expire(*watch, watch->descriptor_);
     }
-    if (watch->endless && is_disconnected(watch->descriptor_)) watch->closing.set();
+  }
+  find_disconnected();
+}
+
+/// Checks the connections of all streams and long polls in one system call. Needs `mutex_`.
+void Sweeper::find_disconnected() {
+  std::vector<Watch*> waiting;
+  std::vector<pollfd> sockets;
+  for (Watch* watch : watches_) {
+    const std::optional<short> events = watch->awaited_events();
+    if (!events) continue;
+    waiting.push_back(watch);
+    sockets.push_back({.fd = watch->descriptor_, .events = *events, .revents = 0});
+  }
+  if (sockets.empty() || ::poll(sockets.data(), sockets.size(), 0) <= 0) return;
+  for (std::size_t i = 0; i < sockets.size(); ++i) {
+    if (sockets[i].revents != 0) waiting[i]->on_hang_up(sockets[i].revents);
   }
 }
 

@@ -8,6 +8,9 @@
 #include <limits>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string_view>
 #include <vector>
 
 #include "vcp/base/async.hpp"
@@ -27,7 +30,19 @@ class Watch {
  public:
   static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
-  explicit Watch(int descriptor) : descriptor_(descriptor) {}
+  /// Every response begins with these bytes.
+  static constexpr std::string_view kProbe = "H";
+
+  Watch(int descriptor, bool is_encrypted) : descriptor_(descriptor), is_encrypted_(is_encrypted) {}
+
+  /// Returns the token that is stopped if the client disconnects during a long poll.
+  [[nodiscard]] std::stop_token abandoned() const { return abandoned_.get_token(); }
+
+  /// Starts a long poll. All earlier output must have been sent.
+  void begin_long_poll() { long_poll_ = LongPoll::waiting; }
+
+  /// Ends a long poll, and returns how many bytes of its response have already been sent.
+  [[nodiscard]] std::size_t end_long_poll();
 
   std::atomic<std::int64_t> read_deadline = kNever;   ///< in steady_ms() time
   std::atomic<std::int64_t> write_deadline = kNever;  ///< in steady_ms() time
@@ -38,7 +53,17 @@ class Watch {
 
  private:
   friend class Sweeper;
+  enum class LongPoll : std::uint8_t { none, waiting, probed };
+
+  /// Returns the poll() events that concern a waiting stream or long poll, or nothing without one.
+  [[nodiscard]] std::optional<short> awaited_events() const;
+  void on_hang_up(short events);
+
   const int descriptor_;
+  const bool is_encrypted_;
+  std::mutex probing_;  ///< keeps the probe and the response apart
+  std::atomic<LongPoll> long_poll_ = LongPoll::none;
+  std::stop_source abandoned_;
   std::size_t index_ = 0;
 };
 
@@ -75,6 +100,7 @@ class Sweeper : public std::enable_shared_from_this<Sweeper> {
 
   void arm();
   void sweep();
+  void find_disconnected();
 
   const std::chrono::milliseconds period_;
   std::atomic<std::int64_t> wall_seconds_;
