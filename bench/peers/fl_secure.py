@@ -35,10 +35,11 @@ os.environ.update(FLWR_TELEMETRY_ENABLED="0")
 
 from ambient_vcp.fl import tensors  # noqa: E402
 from ambient_vcp.fl.learner import Learner, Update  # noqa: E402
-from ambient_vcp.secure import Charter, encoding, primitives  # noqa: E402
-from ambient_vcp.secure.attempt import Attempt  # noqa: E402
-from ambient_vcp.secure.messages import STEPS, Prompt  # noqa: E402
-from ambient_vcp.secure.site import Journal  # noqa: E402
+from ambient_vcp.fl.secure import encoding, primitives  # noqa: E402
+from ambient_vcp.fl.secure.attempt import Attempt  # noqa: E402
+from ambient_vcp.fl.secure.messages import STEPS, Prompt  # noqa: E402
+from ambient_vcp.fl.secure.site import Journal  # noqa: E402
+from ambient_vcp.secure import Charter  # noqa: E402
 from harness.fakes.secure import MockCoordinator  # noqa: E402
 
 NAMES = "abcdefghij"

@@ -80,8 +80,8 @@ def empty() -> None:
 def empty_call() -> tuple[list[str], str, list[str]]:
     """Returns the arguments, input and files with which the Python package calls `empty`."""
     sys.path.insert(0, str(PACKAGE.parent))
-    from ambient_vcp.calls.definition import Definition
     from ambient_vcp.calls.runtime import arguments
+    from ambient_vcp.functions.definition import Definition
 
     definition = Definition(empty, False, (), ())
     for name, content in definition.files.items():

@@ -41,7 +41,7 @@ OTHER_FINGERPRINT = "sha256:" + "ab" * 32
 DAY = 24 * 3600
 PYTHON_CLIENT = """
 import ambient_vcp
-ambient_vcp.transport.SOON = ()  # Fail at the first attempt.
+ambient_vcp.net.transport.SOON = ()  # Fail at the first attempt.
 with ambient_vcp.Mesh() as mesh:
     mesh.request("GET", "/whoami")
 """

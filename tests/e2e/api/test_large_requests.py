@@ -16,9 +16,9 @@ from typing import Any
 import pytest
 
 import ambient_vcp
-from ambient_vcp import submission
-from ambient_vcp.files import listed
-from ambient_vcp.result_folder import ResultFolder
+from ambient_vcp.tasks import submission
+from ambient_vcp.tasks.files import listed
+from ambient_vcp.tasks.result_folder import ResultFolder
 from harness import modules, tasks
 from harness.expect import ok, output_of, problem
 from harness.models import job_body

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 import ambient_vcp
-from ambient_vcp.connection import Connection, find_connection
+from ambient_vcp.net.connection import Connection, find_connection
 from harness.authority import carrying, fingerprint_of, with_auto_tls
 from harness.programs import Daemon, Programs
 

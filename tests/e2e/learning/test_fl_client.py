@@ -9,7 +9,8 @@ from collections import Counter
 
 import pytest
 
-from ambient_vcp import ApiError, Mesh, MeshWarning, Unreachable, transport
+from ambient_vcp import ApiError, Mesh, MeshWarning, Unreachable
+from ambient_vcp.net import transport
 from harness.wait import eventually
 
 SECONDS = 120

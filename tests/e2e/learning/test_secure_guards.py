@@ -227,3 +227,8 @@ def test_the_widest_noise_does_not_overflow(secure):
     drawn = secure.noise.discrete_gaussian(sigma, 200_000) / sigma
     assert [drawn.mean(), drawn.std(), (drawn**4).mean() / 9] == pytest.approx(
         [0, 1, 1 / 3], abs=0.02)
+
+
+def test_the_exported_classes_are_found_in_their_old_modules(load, secure):
+    for module, name in (("charter", "Charter"), ("messages", "ProtocolError"), ("site", "Site")):
+        assert getattr(load(f"ambient_vcp.secure.{module}"), name) is getattr(secure, name)

@@ -6,7 +6,8 @@ import json
 
 import pytest
 
-from ambient_vcp import ApiError, Mesh, MeshError, MeshWarning, ReceiptError, transport
+from ambient_vcp import ApiError, Mesh, MeshError, MeshWarning, ReceiptError
+from ambient_vcp.net import transport
 from harness import models
 from harness.consortium import SAMPLES, SECONDS, STEPS, Consortium, Gone, Restart, crashing, shift
 from harness.expect import invalid, ok, problem
@@ -159,7 +160,7 @@ def test_an_update_from_a_pause_is_sent_afterwards(create):
 
 
 def test_wrong_shares_pause_the_job_and_leave_the_model(create, load, background, monkeypatch):
-    primitives = load("ambient_vcp.secure.primitives")
+    primitives = load("ambient_vcp.fl.secure.primitives")
     split = primitives.split
     monkeypatch.setattr(primitives, "split", lambda secret, *rest: split(bytes(32), *rest))
     sites = create()
@@ -185,7 +186,8 @@ def test_sites_and_coordinator_agree_on_the_budget(create, load):
     sites.run()
     z = sites.job.charter().privacy["noise_multiplier"]
     assert sites.job.info()["epsilon_spent"] == pytest.approx(3)
-    assert load("ambient_vcp.secure.noise").epsilon_after(2, z, 1e-5) == pytest.approx(3, rel=1e-12)
+    noise = load("ambient_vcp.fl.secure.noise")
+    assert noise.epsilon_after(2, z, 1e-5) == pytest.approx(3, rel=1e-12)
 
 
 @pytest.mark.parametrize("terms", [{}, {"privacy": PRIVACY | {"epsilon": 3}}])

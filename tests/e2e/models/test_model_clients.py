@@ -16,8 +16,9 @@ from typing import Any
 import pytest
 
 import ambient_vcp
-from ambient_vcp import MeshError, MeshWarning, ReceiptError, TaskFailed, model_files
-from ambient_vcp.transport import Api
+from ambient_vcp import MeshError, MeshWarning, ReceiptError, TaskFailed
+from ambient_vcp.models import model_files
+from ambient_vcp.net.transport import Api
 from harness.tools.packages import succeed
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -118,7 +119,7 @@ def test_a_given_memory_limit_replaces_the_estimate(vcp, mesh, model):
 def test_a_new_client_does_not_upload_the_weights_again(mesh, server, model):
     mesh.models.generate("Hello", model=model)
     with ambient_vcp.Mesh(server.url, server.admin_token, ca_file=server.ca_file) as other:
-        other._mesh._work._uploader.post = None  # An upload would call this.
+        other._async._work.uploader.post = None  # An upload would call this.
         assert other.models.generate("Hello", model=model).text == "Hello"
 
 

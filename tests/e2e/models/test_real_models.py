@@ -15,7 +15,8 @@ from pathlib import Path
 import pytest
 
 import ambient_vcp
-from ambient_vcp import TaskFailed, model_files
+from ambient_vcp import TaskFailed
+from ambient_vcp.models import model_files
 from harness.programs import NodeAgent
 from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
 from manual.pages import ROOT

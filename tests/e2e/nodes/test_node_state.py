@@ -179,7 +179,7 @@ def test_all_explain_a_problem_with_tls(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("ambient_vcp.transport.SOON", ())
+    monkeypatch.setattr("ambient_vcp.net.transport.SOON", ())
     good, other, early = (Identity(tmp_path / name) for name in ("good", "other", "early"))
     expired = Identity(tmp_path / "expired", days=-1)
     postdate(early)

@@ -15,8 +15,8 @@ import httpx
 import pytest
 
 import ambient_vcp
-from ambient_vcp.failover import ResumedBody
-from ambient_vcp.transport import Api
+from ambient_vcp.net.failover import ResumedBody
+from ambient_vcp.net.transport import Api
 from harness import modules, tasks
 from harness.expect import b64, ok
 from harness.fakes.freezer import Freezer
@@ -236,7 +236,7 @@ def test_a_slow_leader_is_kept_even_if_another_url_is_ready(
 def test_the_error_has_the_reason_of_each_coordinator(
     server: Daemon, stack: contextlib.ExitStack, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ambient_vcp.transport.SOON_OF_SEVERAL", (0.0,))
+    monkeypatch.setattr("ambient_vcp.net.transport.SOON_OF_SEVERAL", (0.0,))
     proxies = {
         status: stack.enter_context(contextlib.closing(Relay(server.port)))
         for status in ("502", "504")

@@ -13,8 +13,8 @@ import zoneinfo
 import pytest
 
 from ambient_vcp import MeshWarning
-from ambient_vcp.calls.definition import Definition
-from ambient_vcp.calls.results import decode_result
+from ambient_vcp.functions.definition import Definition
+from ambient_vcp.functions.results import decode_result
 from harness.calls.frames import assert_same, example_frames, native_packages
 from harness.calls.native import call_natively
 from harness.calls.values import decode_damaged, encode

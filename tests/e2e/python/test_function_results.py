@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 import pytest
 
-from ambient_vcp.calls.results import decode_result
+from ambient_vcp.functions.results import decode_result
 from harness.calls.values import decode_damaged, encode
 
 RAN = []

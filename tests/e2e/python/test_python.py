@@ -274,7 +274,7 @@ def test_a_restart_of_the_coordinator_is_waited_for(start_daemon, start_node):
 
 
 def test_a_local_vcpd_is_found_with_its_token(monkeypatch, tmp_path):
-    from ambient_vcp.connection import Connection, find_connection
+    from ambient_vcp.net.connection import Connection, find_connection
     for name in ("VCP_SERVER", "VCP_TOKEN", "VCP_TOKEN_FILE"):
         monkeypatch.delenv(name, raising=False)
     (tmp_path / "vcp-data").mkdir()

@@ -251,7 +251,7 @@ def test_submitted_tasks_and_sets_outlive_a_script_with_open_iterators(start, da
 
 def test_a_script_ends_although_its_coordinator_is_gone(start, daemon):
     script = start("""
-        ambient_vcp.waiting.CANCEL_SECONDS = 0.1
+        ambient_vcp.tasks.waiting.CANCEL_SECONDS = 0.1
         answers = Mesh().map(PROGRAM, THREE)
         print(next(answers).text)
         sys.stdin.read()

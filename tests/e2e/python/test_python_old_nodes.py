@@ -7,7 +7,7 @@ import httpx
 import pytest
 
 from ambient_vcp import AsyncMesh, Mesh, MeshWarning, interpreter
-from ambient_vcp.calls import delivery
+from ambient_vcp.functions import delivery
 from harness import modules
 from harness.expect import ok
 from harness.node import FakeNode

@@ -12,9 +12,9 @@ import pytest
 
 import ambient_vcp
 from ambient_vcp import MeshWarning, TaskFailed, TaskInfo
-from ambient_vcp.files import listed
-from ambient_vcp.logs import LiveLog
-from ambient_vcp.submission import submission
+from ambient_vcp.tasks.files import listed
+from ambient_vcp.tasks.logs import LiveLog
+from ambient_vcp.tasks.submission import submission
 from harness import modules
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -209,7 +209,7 @@ def test_nothing_is_written_or_removed_through_a_link(mesh, tmp_path):
     with pytest.warns(MeshWarning):
         mesh.save(writes(mesh, "a"), folder, remove_earlier=True)
     with pytest.warns(MeshWarning, match="linked is a link, and was renamed to linked.kept"):
-        with ambient_vcp.result_folder.ResultFolder.at(folder).writing("linked/a", "") as out:
+        with ambient_vcp.tasks.result_folder.ResultFolder.at(folder).writing("linked/a", "") as out:
             out.write(b"new")
     assert contents(outside) == {"a": "mine"}
     assert [(folder / path).read_text() for path in ("a", "linked/a")] == ["aaaaa", "new"]

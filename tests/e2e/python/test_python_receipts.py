@@ -14,10 +14,11 @@ import httpx
 import pytest
 
 import ambient_vcp
-from ambient_vcp import MeshWarning, ReceiptError, receipt_source
-from ambient_vcp.checks.check import Claims, check_receipt
-from ambient_vcp.checks.evidence import LOG, Witnesses, read_keys
-from ambient_vcp.transport import Api
+from ambient_vcp import MeshWarning, ReceiptError
+from ambient_vcp.net.transport import Api
+from ambient_vcp.receipts.checks.check import Claims, check_receipt
+from ambient_vcp.receipts.checks.evidence import LOG, Witnesses, read_keys
+from ambient_vcp.tasks import receipt_source
 from harness import modules
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")

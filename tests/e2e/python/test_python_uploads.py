@@ -12,7 +12,7 @@ import httpx
 import pytest
 
 from ambient_vcp import ApiError, Mesh, MeshError
-from ambient_vcp.uploads.content import Content
+from ambient_vcp.tasks.uploads.content import Content
 from harness import modules
 
 ECHO = modules.echo().encode()

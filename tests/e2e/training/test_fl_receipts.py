@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from ambient_vcp.checks.basics import canonical, digest
-from ambient_vcp.checks.rounds import RoundChecker, SentUpdate
 from ambient_vcp.errors import ReceiptError
+from ambient_vcp.receipts.checks.basics import canonical, digest
+from ambient_vcp.receipts.checks.rounds import RoundChecker, SentUpdate
 from harness.expect import invalid, ok, problem
 from harness.models import Job, job_body, model
 from harness.tlog.receipt_log import checked_log

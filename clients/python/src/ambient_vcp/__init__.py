@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """Run WebAssembly programs and Python functions on an Ambient VCP mesh."""
 
-from .answers import Answer, Event, NodeInfo, TaskInfo
+from . import old_paths  # noqa: F401
 from .blocking import Blobs, Function, Mesh, Models, Sets, Task
-from .checks.check import ReceiptCheck
+from .blocking.executor import Executor
 from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
 from .functions import AsyncFunction
-from .many.executor import Executor
 from .mesh import AsyncMesh
 from .models import AsyncModels, Classification, Embedding, ImageClass
 from .receipts import Receipt
+from .receipts.checks.check import ReceiptCheck
 from .sets import AsyncSets, SetInfo
 from .storage import AsyncBlobs, BlobInfo
-from .waiting import AsyncTask
+from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
+from .tasks.waiting import AsyncTask
 
 __all__ = [
     "Answer",

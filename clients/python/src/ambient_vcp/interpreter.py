@@ -13,7 +13,7 @@ from importlib import metadata
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from .errors import MeshError
+from .base.errors import MeshError
 
 PACKAGE = Path(__file__).parent
 OTHER_HASH = 3  # The build script's exit status if other tools than Debian 12's built the module.

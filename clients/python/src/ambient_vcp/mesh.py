@@ -8,7 +8,6 @@ import os
 from collections.abc import (
     AsyncGenerator,
     AsyncIterable,
-    AsyncIterator,
     Callable,
     Iterable,
     Iterator,
@@ -26,26 +25,27 @@ from urllib.parse import quote
 
 import httpx
 
-from .answers import Answer, Event, NodeInfo, TaskInfo
-from .arguments import rows, warn_of_replicates
-from .checks.basics import described
-from .errors import ApiError, warn
+from .base.errors import ApiError, warn
+from .base.tables import Table
 from .functions import AsyncFunction
-from .logs import LiveLog
+from .functions.environment import Environments
 from .many.copies import with_copy_group
 from .many.maps import Map, Plan, Prepare
 from .models import AsyncModels
-from .receipt_source import ReceiptSource, read_log_key, read_witnesses
+from .net.transport import Api
 from .receipts import Keys, Receipt
-from .result_folder import ResultFolder, saved_path
+from .receipts.checks.basics import described
 from .sets import AsyncSets
+from .sets.stages import retry_stages
 from .storage import AsyncBlobs, before, delete_many, delete_one
-from .submission import Input, Prepared, Program, submission
-from .sweeps.stages import retry_stages
-from .tables import Table
-from .transport import Api
-from .waiting import AsyncTask, events_of
-from .work import BATCH, Stream, Work
+from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
+from .tasks.arguments import rows, warn_of_replicates
+from .tasks.logs import LiveLog
+from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
+from .tasks.result_folder import ResultFolder, saved_path
+from .tasks.submission import Input, Prepared, Program, submission
+from .tasks.waiting import AsyncTask, events_of
+from .tasks.work import BATCH, Stream, Work
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -96,10 +96,11 @@ class AsyncMesh:
     ) -> None:
         trusted = read_witnesses(witnesses, required_witnesses)
         self._api = Api(server, token, ca_file, ca_fingerprint)
-        self._work = Work(self._api, python or os.environ.get("VCP_PYTHON"))
-        self.sets = AsyncSets(self, self._work)
-        self.blobs = AsyncBlobs(self)
-        self.models = AsyncModels(self)
+        self._work = Work(self._api)
+        self._environments = Environments(self._work, python or os.environ.get("VCP_PYTHON"))
+        self.sets = AsyncSets(self._work)
+        self.blobs = AsyncBlobs(self._api)
+        self.models = AsyncModels(self._work, self.run, self._answer)
         self._receipts = ReceiptSource(self._api, read_log_key(log_key), trusted)
         self.receipt_of: Callable[[Answer], Receipt] | None = None
         self.file_of: Callable[[Answer, str], bytes] | None = None
@@ -188,8 +189,10 @@ class AsyncMesh:
         list of arguments, or a single one. With `copies=True`, a task that takes much longer than
         the others is copied to idle nodes."""
         options = await self._work.with_files(with_copy_group(options))
-        bodies = self._bodies(
-            await self._work.upload(program), args, inputs, function, time_limit, options
+        module = await self._work.upload(program)
+        bodies = (
+            (submission(module, function, each, time_limit, options), input)
+            for each, input in warn_of_replicates(rows(args, inputs), options)
         )
         tasks: list[AsyncTask[Answer]] = []
         try:
@@ -252,20 +255,8 @@ class AsyncMesh:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
         `run`. With `exact=True`, results keep their tuples and dictionary keys."""
         if function is None:
-            return lambda function: AsyncFunction(self._work, function, time_limit, options)
-        return AsyncFunction(self._work, function, time_limit, options)
-
-    @staticmethod
-    def _bodies(
-        module: str,
-        args: Iterable[Sequence[Any]] | None,
-        inputs: Iterable[Input] | None,
-        function: str | None,
-        time_limit: int,
-        options: dict[str, Any],
-    ) -> Iterator[Prepared]:
-        for each, input in warn_of_replicates(rows(args, inputs), options):
-            yield submission(module, function, each, time_limit, options), input
+            return lambda function: AsyncFunction(self._environments, function, time_limit, options)
+        return AsyncFunction(self._environments, function, time_limit, options)
 
     async def upload(self, /, program: Program) -> str:
         """Uploads a module, once per client, and returns its id."""
@@ -287,7 +278,7 @@ class AsyncMesh:
     async def retry_with_dependents(self, /, task_id: str) -> dict[str, str]:
         """Retries a failed or cancelled task, and the tasks and sets that were cancelled because of
         it. Maps the id of each stage to the id to follow, which for a set is the same."""
-        return await retry_stages(self, f"/tasks/{task_id}")
+        return await retry_stages(self._api, f"/tasks/{task_id}")
 
     async def retry_suspect(self, /) -> dict[str, str]:
         """Runs the tasks again whose results rest on a node that was caught later, unless that has
@@ -322,12 +313,12 @@ class AsyncMesh:
         `tasks(tags={"team": "vision"})`. With `limit=None`, returns all of them. With `suspect`,
         returns only those whose results rest on the word of a node that was caught later."""
         query = _task_filters(tags, {**filters, "suspect": "true"} if suspect else filters)
-        return Table([TaskInfo.read(item) async for item in self._items("/tasks", query, limit)])
+        return Table([TaskInfo.read(it) async for it in self._api.items("/tasks", query, limit)])
 
     async def delete_task(self, /, task_id: str) -> None:
         """Deletes an ended task with its result and receipt. Its input files occupy space until
         `blobs.delete_orphaned()` is called."""
-        await delete_one(self, "tasks", task_id)
+        await delete_one(self._api, "tasks", task_id)
 
     async def delete_tasks(
         self,
@@ -342,11 +333,11 @@ class AsyncMesh:
         ended at least `older_than` ago. Without a filter, it needs `all=True`. Returns how many
         were `deleted`, and how many were kept as `unfinished`, `in_sets` or `needed` by others."""
         query = {"all": all, **before("ended_before", older_than), **_task_filters(tags, filters)}
-        return await delete_many(self, "tasks", query)
+        return await delete_many(self._api, "tasks", query)
 
     async def nodes(self, /, limit: int | None = None, **filters: str) -> Table[NodeInfo]:
         """Returns the mesh's nodes, such as `nodes(status="online")`."""
-        return Table([NodeInfo.read(item) async for item in self._items("/nodes", filters, limit)])
+        return Table([NodeInfo.read(it) async for it in self._api.items("/nodes", filters, limit)])
 
     async def receipt(self, /, answer: Answer | AsyncTask[Any] | TaskInfo | str) -> Receipt:
         """Returns the receipt of an answer, a task (such as a function call) or a task id. Also
@@ -482,20 +473,6 @@ class AsyncMesh:
             finally:
                 await answer.aclose()
             await asyncio.sleep(0.1)
-
-    async def _items(
-        self, path: str, filters: Mapping[str, str | list[str]], limit: int | None
-    ) -> AsyncIterator[dict[str, Any]]:
-        page: dict[str, str | list[str]] = {**filters, "limit": str(min(limit or 1000, 1000))}
-        while True:
-            answer = (await self.request("GET", path, params=page)).json()
-            for item in answer["items"]:
-                yield item
-                if limit is not None and (limit := limit - 1) == 0:
-                    return
-            if answer["next_cursor"] is None:
-                return
-            page["cursor"] = answer["next_cursor"]
 
     async def request(self, /, method: str, path: str, **options: Any) -> httpx.Response:
         """Sends a request to the API, relative to /api/v1. Options are those of httpx.

@@ -6,13 +6,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import quote
 
-from .tables import Row, Table
-
-if TYPE_CHECKING:
-    from .mesh import AsyncMesh
+from .base.tables import Row, Table
+from .net.transport import Api
 
 TIMEOUT = 3600  # seconds; deleting a million tasks takes several minutes
 
@@ -26,13 +24,13 @@ def before(name: str, age: timedelta | None) -> dict[str, str]:
     return {name: (datetime.now(timezone.utc) - age).isoformat(timespec="milliseconds")}
 
 
-async def delete_one(mesh: AsyncMesh, collection: str, id: str, **query: str) -> None:
+async def delete_one(api: Api, collection: str, id: str, **query: str) -> None:
     path = f"/{collection}/{quote(id, safe=':')}"
-    await mesh.request("DELETE", path, params=query, timeout=TIMEOUT)
+    await api.request("DELETE", path, params=query, timeout=TIMEOUT)
 
 
-async def delete_many(mesh: AsyncMesh, collection: str, query: Mapping[str, Any]) -> dict[str, int]:
-    answer = await mesh.request("POST", f"/{collection}/delete", params=query, timeout=TIMEOUT)
+async def delete_many(api: Api, collection: str, query: Mapping[str, Any]) -> dict[str, int]:
+    answer = await api.request("POST", f"/{collection}/delete", params=query, timeout=TIMEOUT)
     return dict(answer.json())
 
 
@@ -63,28 +61,28 @@ class BlobInfo(Row):
 class AsyncBlobs:
     """The files and large inputs that were uploaded for tasks, as `mesh.blobs`."""
 
-    def __init__(self, mesh: AsyncMesh) -> None:
-        self._mesh = mesh
+    def __init__(self, api: Api) -> None:
+        self._api = api
 
     async def list(self, /, limit: int | None = None) -> Table[BlobInfo]:
         """Returns this owner's blobs, up to `limit` if given."""
-        return Table([BlobInfo.read(item) async for item in self._mesh._items("/blobs", {}, limit)])
+        return Table([BlobInfo.read(item) async for item in self._api.items("/blobs", {}, limit)])
 
     async def delete(self, /, id: str, *, owner: str | None = None) -> None:
         """Deletes a blob of this owner; an administrator may name another. Raises ApiError while
         unfinished tasks need it."""
         if owner is None:
-            owner = (await self._mesh.request("GET", "/whoami")).json()["owner"]
-        await delete_one(self._mesh, "blobs", id, owner=str(owner))
+            owner = (await self._api.request("GET", "/whoami")).json()["owner"]
+        await delete_one(self._api, "blobs", id, owner=str(owner))
 
     async def delete_orphaned(self, /, *, older_than: timedelta | None = None) -> dict[str, int]:
         """Deletes the blobs whose tasks have all been deleted. Returns how many were `deleted`, and
         their `bytes`. `older_than` is the minimum time since their last upload or use."""
         query = {"which": "orphaned", **before("used_before", older_than)}
-        return await delete_many(self._mesh, "blobs", query)
+        return await delete_many(self._api, "blobs", query)
 
     async def delete_unused(self, /, *, older_than: timedelta | None = None) -> dict[str, int]:
         """Like `delete_orphaned`, but also deletes blobs that no task has used since their upload.
         A submission that is about to use one of those then fails."""
         query = {"which": "unused", **before("used_before", older_than)}
-        return await delete_many(self._mesh, "blobs", query)
+        return await delete_many(self._api, "blobs", query)

@@ -5,8 +5,8 @@ import os
 import subprocess
 import sys
 
-from ambient_vcp.calls.definition import Definition
 from ambient_vcp.calls.runtime import arguments
+from ambient_vcp.functions.definition import Definition
 
 
 def call_natively(folder, function, *args, exact=False, path=(), python=sys.executable, **keywords):

@@ -6,7 +6,7 @@ import json
 
 from ambient_vcp import guest
 from ambient_vcp.calls.encoding import Encoder
-from ambient_vcp.calls.results import decode_result
+from ambient_vcp.functions.results import decode_result
 
 NUMBERS = [0, -1, 1, 2, 255, 2**31, 2**63, 10**30, -(10**18), 0.5, float("inf"), None, True]
 

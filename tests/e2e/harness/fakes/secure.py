@@ -11,7 +11,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from ambient_vcp import fl, secure
-from ambient_vcp.secure.messages import PROTOCOL, STEPS, Message
+from ambient_vcp.fl.secure.messages import PROTOCOL, STEPS, Message
 
 SEALED_BYTES = 92
 

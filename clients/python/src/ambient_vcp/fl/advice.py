@@ -7,7 +7,7 @@ import math
 from collections.abc import Mapping
 from typing import Any
 
-from ..errors import warn
+from ..base.errors import warn
 from . import tensors
 from .tensors import Array
 

@@ -8,12 +8,12 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
-from ..checks.basics import digest
-from ..checks.rounds import RoundChecker, SentUpdate
-from ..errors import ApiError, MeshError, warn
+from ..base.errors import ApiError, MeshError, logger, warn
+from ..receipts.checks.basics import digest
+from ..receipts.checks.rounds import RoundChecker, SentUpdate
 from . import presence, tensors
 from .learner import Learner
-from .presence import Request, logger
+from .presence import Request
 from .progress import Progress
 
 QUICK, SLOW = 0.05, 5.0  # polling interval in seconds, which grows while the client is idle

@@ -8,16 +8,17 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..checks.rounds import RoundChecker
-from ..errors import ApiError
+from ..base.errors import ApiError
+from ..blocking import Mesh
+from ..receipts.checks.rounds import RoundChecker
 from . import presence, tensors
 from .client import Client
 from .learner import Evaluate, Learner, Train, Weights, read_weights
 from .tensors import Array
 
-if TYPE_CHECKING:
-    from ..blocking import Mesh
-    from ..secure import Charter, Site
+if TYPE_CHECKING:  # Secure jobs need sqlite3, which some builds of Python lack.
+    from .secure.charter import Charter
+    from .secure.site import Site
 
 Model = Mapping[str, Array] | str | os.PathLike[str]
 
@@ -92,7 +93,7 @@ class Job:
 
     def charter(self) -> Charter:
         """Returns a secure job's terms, which each site reads and confirms with the others."""
-        from ..secure import Charter
+        from .secure.charter import Charter
 
         return Charter.fetch(self._mesh.request, self.id)
 
@@ -143,9 +144,9 @@ class Job:
     def _join_securely(
         self, learner: Learner, client: str | None, site: object, fingerprint: object
     ) -> None:
-        from ..secure import Site  # That package builds on this one.
-        from ..secure import client as secure
-        from ..secure.receipts import SecureChecker
+        from .secure import client as secure
+        from .secure.receipts import SecureChecker
+        from .secure.site import Site
 
         if not isinstance(site, Site) or not isinstance(fingerprint, str):
             raise TypeError(

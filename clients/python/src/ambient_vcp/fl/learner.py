@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from ..errors import warn
+from ..base.errors import warn
 from . import advice, tensors
 from .tensors import Array
 

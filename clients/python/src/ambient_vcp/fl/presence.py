@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import logging
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -12,7 +11,7 @@ from typing import Any, TypeVar
 
 import httpx
 
-from ..errors import ApiError, MeshError, Unreachable
+from ..base.errors import ApiError, MeshError, Unreachable, logger
 
 T = TypeVar("T")
 Request = Callable[..., httpx.Response]  # like `Mesh.request`
@@ -20,8 +19,6 @@ Request = Callable[..., httpx.Response]  # like `Mesh.request`
 VALID_SECONDS = 30  # A client that has been silent for this long is replaced in its cohort.
 LEAVE_SECONDS = 2.0  # An unreachable coordinator delays Ctrl-C by at most this time.
 RETRY_SECONDS = 10.0
-
-logger = logging.getLogger("ambient_vcp")
 
 
 def outlasting(request: Callable[..., T], has_succeeded: bool = False) -> Callable[..., T]:

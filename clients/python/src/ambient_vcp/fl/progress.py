@@ -6,8 +6,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from time import monotonic
 
+from ..base.errors import logger
 from .learner import Terms
-from .presence import logger
 
 FIRST_WARNING_SECONDS = 30.0
 LONGEST_SILENCE_SECONDS = 3600.0

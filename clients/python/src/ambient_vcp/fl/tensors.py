@@ -21,7 +21,7 @@ except ModuleNotFoundError as missing:
         f'federated learning needs {missing.name}: pip install "ambient-vcp[fl]"'
     ) from missing
 
-from ..errors import MeshError
+from ..base.errors import MeshError
 
 Array = Any  # a numpy array
 MEDIA_TYPE = "application/vnd.safetensors"

@@ -13,7 +13,7 @@ from flwr.app import Array, ArrayRecord, ConfigRecord, Context, Message, Metadat
 from flwr.clientapp import ClientApp
 from flwr.common import Code
 
-from ..errors import MeshError
+from ..base.errors import MeshError
 from ..fl import Weights
 from ..fl.learner import Learner
 from .lists import are_positions, name_arrays, order_of

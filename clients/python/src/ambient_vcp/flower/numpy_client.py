@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Protocol
 
-from ..errors import warn
+from ..base.errors import warn
 from ..fl import Array, Weights
 from ..fl.learner import Learner
 from .lists import name_arrays, order_of

@@ -7,8 +7,8 @@ import uuid
 from collections.abc import Mapping
 from typing import Any
 
-from ..answers import TaskInfo
-from ..waiting import logger
+from ..base.errors import logger
+from ..tasks.answers import TaskInfo
 
 
 def with_copy_group(options: Mapping[str, Any]) -> dict[str, Any]:

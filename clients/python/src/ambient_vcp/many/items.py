@@ -9,7 +9,8 @@ import reprlib
 from collections.abc import AsyncIterable, Iterable, Iterator
 from typing import Any
 
-from ..errors import MeshError, TaskFailed
+from ..base.errors import MeshError
+from ..tasks.answers import TaskFailed
 
 SHOWN = (str, bytes, numbers.Number, os.PathLike, type(None))
 

@@ -7,19 +7,16 @@ import inspect
 import time
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Iterator, Sequence, Sized
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
-from ..answers import TaskInfo
-from ..errors import warn
-from ..progress import Progress, length
-from ..submission import Input
-from ..uploads.content import Content
-from ..work import Stream, Work
+from ..base.errors import warn
+from ..base.progress import Progress, length
+from ..tasks.answers import TaskInfo
+from ..tasks.submission import Input
+from ..tasks.uploads.content import Content
+from ..tasks.work import Stream, Work
 from .items import Prefetched, name_item, shown
 from .window import Finish, Window
-
-if TYPE_CHECKING:
-    from ..loop import Loop
 
 # An input that is not a collection may be slow or endless. It is read for this long before
 # finished results get their turn.
@@ -54,12 +51,8 @@ class Map(Stream[T]):
 
     def __init__(self, work: Work, plan: Plan[T]) -> None:
         super().__init__(_groups(work, plan))
-        self._work = work
-        self._plan = plan
-
-    def blocking(self, loop: Loop) -> Iterator[T]:
-        """Returns the results for a thread other than the event loop's, which reads the input."""
-        return _results(self._work, self._plan, loop)
+        self.work = work
+        self.plan = plan
 
 
 def take_return_exceptions(function: Any, positional: int, keywords: dict[str, Any]) -> bool:
@@ -79,7 +72,7 @@ def take_return_exceptions(function: Any, positional: int, keywords: dict[str, A
     return False
 
 
-class _Reader:
+class Reader:
     """Moves the items of a map's input into its window."""
 
     def __init__(
@@ -116,32 +109,13 @@ class _Reader:
         return self._window.add(submission, shown(row)) and self.is_lazy
 
 
-def _results(work: Work, plan: Plan[T], loop: Loop) -> Iterator[T]:
-    prepare = loop.call(plan.preparer)
-    window = plan.window(work)
-    reader = _Reader(plan, plan.columns, prepare, window)
-    try:
-        while True:
-            for _ in reader.turn():
-                if reader.read():
-                    loop.call_soon(window.send)
-                if window.needs_flush:
-                    loop.call(window.flush)
-            if not (group := loop.call(window.take)):
-                return
-            yield from group
-    finally:
-        loop.clean_up(window.close)
-        del plan, reader  # Otherwise a traceback would keep a map that feeds this one running.
-
-
 async def _groups(work: Work, plan: Plan[T]) -> AsyncGenerator[Sequence[T], None]:
     prepare = await plan.preparer()
     window = plan.window(work)
     try:
         columns = [Prefetched.if_needed(column) for column in plan.columns]
         awaited = [column for column in columns if isinstance(column, Prefetched)]
-        reader = _Reader(plan, columns, prepare, window)
+        reader = Reader(plan, columns, prepare, window)
         flush_at = 0.0
         while True:
             for _ in reader.turn():

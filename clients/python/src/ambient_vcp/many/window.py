@@ -8,13 +8,13 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Generic, TypeVar
 
-from ..answers import TaskInfo
-from ..errors import ApiError, MeshError, TaskFailed
-from ..progress import Progress
-from ..submission import Input
-from ..uploads.content import Content
-from ..waiting import AsyncTask
-from ..work import BATCH, Submitted, Work
+from ..base.errors import ApiError, MeshError
+from ..base.progress import Progress
+from ..tasks.answers import TaskFailed, TaskInfo
+from ..tasks.submission import Input
+from ..tasks.uploads.content import Content
+from ..tasks.waiting import AsyncTask
+from ..tasks.work import BATCH, Submitted, Work
 from .copies import CopyCounts
 from .items import name_item
 

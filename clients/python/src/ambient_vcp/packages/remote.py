@@ -6,18 +6,15 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from ..errors import MeshError
-from ..submission import submission
-from ..transport import Api
-from ..uploads.content import Content
+from ..base.errors import MeshError
+from ..tasks.submission import submission
+from ..tasks.uploads.content import Content
+from ..tasks.work import Work
 from . import bundle
 from .bundle import Bundle
 from .resolver import PackageError
-
-if TYPE_CHECKING:
-    from ..work import Work
 
 Requirement = str | os.PathLike[str]
 
@@ -28,9 +25,8 @@ PLACEMENT = ("labels", "regions", "node_type")
 class Packages:
     """The packages that one client's functions have asked for."""
 
-    def __init__(self, work: Work, api: Api) -> None:
+    def __init__(self, work: Work) -> None:
         self._work = work
-        self._api = api
         self._lock = asyncio.Lock()  # Concurrent calls must not all resolve and compile.
         self._bundles: dict[tuple[str | int, ...], Bundle] = {}
         self._files: dict[str, dict[str, Content]] = {}
@@ -85,7 +81,7 @@ class Packages:
         body = submission(interpreter, None, argv, seconds, terms)
         [task] = await self._work.submit([(body, None)], lambda completed: completed.id)
         path = f"/tasks/{await self._work.answer(task)}/files/{bundle.COMPILATION_OUTPUT}"
-        return (await self._api.request("GET", path)).content
+        return (await self._work.api.request("GET", path)).content
 
 
 def _prepare(requirements: tuple[str, ...]) -> Bundle:

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Exceptions, warnings and the logger. TaskFailed holds a task, so it is in `tasks.answers`."""
+
+from __future__ import annotations
+
+import logging
+import warnings
+from typing import Any
+
+CLOSED = "the mesh was closed"
+FORKED = "a mesh cannot be used after a fork: create one in the child process"
+
+# The members of `limits`, by the names under which they are mistaken for options.
+LIMITS = {
+    **{name: name for name in ("gas", "memory_mb", "output_bytes", "files_bytes", "scratch_bytes")},
+    "out_mb": "files_bytes",
+    "scratch_mb": "scratch_bytes",
+}
+
+logger = logging.getLogger("ambient_vcp")
+_WARNED: dict[Any, Any] = {}
+
+
+class MeshWarning(UserWarning):
+    """An argument or result may not have been handled as the caller intended."""
+
+
+def warn(message: str) -> None:
+    """Issues a MeshWarning, by default once per message. It has no line number, because most
+    warnings arise in the background thread, far from the user's call."""
+    warnings.warn_explicit(message, MeshWarning, "ambient_vcp", 0, "ambient_vcp", _WARNED)
+
+
+class MeshError(Exception):
+    """The base class of all errors from a mesh.
+
+    If one item of a `map` or `submit_all` caused the error, `index` is its position, from 0.
+    """
+
+    index: int | None = None
+
+
+class Unreachable(MeshError):
+    """The coordinator could not be reached."""
+
+
+def _advice_on_limits(fields: dict[str, str]) -> str:
+    if fields.get("/timeout") == "unknown member":
+        return "; use time_limit=SECONDS"
+    unknown = (pointer for pointer, detail in fields.items() if detail == "unknown member")
+    names = (pointer.removeprefix("/limits").removeprefix("/") for pointer in unknown)
+    members = ", ".join(f'"{LIMITS[name]}": ...' for name in names if name in LIMITS)
+    return f"; use limits={{{members}}}" if members else ""
+
+
+class ApiError(MeshError):
+    """The coordinator refused a request.
+
+    `kind` is one word, such as "not_found". `fields` maps JSON pointers of invalid fields to what
+    is wrong with them.
+    """
+
+    def __init__(self, problem: dict[str, Any]) -> None:
+        self.status: int = problem["status"]
+        self.kind: str = problem["error"]
+        self.fields: dict[str, str] = {
+            wrong.get("pointer", ""): wrong["detail"] for wrong in problem.get("errors", [])
+        }
+        super().__init__(problem["detail"] + _advice_on_limits(self.fields))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        problem = {"status": self.status, "error": self.kind, "detail": str(self)}
+        return type(self), (problem,), vars(self)
+
+
+class ReceiptError(MeshError):
+    """A receipt is invalid, or differs from what was asked for or received. `failed` is the name
+    of the step that failed, such as "output_files"."""
+
+    def __init__(self, message: str = "", failed: str | None = None) -> None:
+        super().__init__(message)
+        self.failed = failed
+
+
+class WrongFile(ReceiptError, OSError):
+    """A fetched file does not match the file listed in the task's result."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, "file_contents")

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The mesh as a `concurrent.futures.Executor`."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import functools
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
+from itertools import count, islice
+from typing import Any, ParamSpec, TypeVar
+
+from ..functions import Calls
+from ..many.items import name_item, shown
+from ..tasks.answers import TaskFailed
+from ..tasks.work import BATCH, Work
+from .futures import Function, Task
+from .loop import Loop
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class Executor(concurrent.futures.Executor):
+    """An executor that runs functions on nodes, from `mesh.executor()`.
+
+    Functions, arguments and results travel as with `mesh.function`. If a function raises an
+    exception, its future raises TaskFailed.
+    """
+
+    def __init__(self, loop: Loop, work: Work, remote: Callable[[Any], Function[Any, Any]]) -> None:
+        self._loop = loop
+        self._work = work
+        self._remote = remote
+        self._changed = threading.Condition()
+        self._is_shut_down = False
+        self._submitting = 0  # the number of threads that are submitting tasks
+        self._unfinished: set[Task[Any]] = set()
+
+    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Task[T]:
+        """Calls a function without waiting for its result. The coordinator has stored the call
+        when this returns."""
+        with self._submission() as tasks:
+            tasks.append(self._remote(fn).submit(*args, **kwargs))
+        return tasks[0]
+
+    def map(
+        self,
+        fn: Callable[..., T],
+        *iterables: Iterable[Any],
+        timeout: float | None = None,
+        chunksize: int = 1,
+        buffersize: int | None = None,
+    ) -> Iterator[T]:
+        """Submits a call for each item immediately, or only `buffersize` ahead, and returns the
+        results in order. `chunksize` has no effect, because calls are always sent in batches."""
+        if buffersize is not None and buffersize < 1:
+            raise ValueError("buffersize must be None or > 0")
+        deadline = None if timeout is None else time.monotonic() + timeout
+        rows = zip(*iterables, strict=False)
+        function = self._remote(fn)
+        submit = functools.partial(self._submit_rows, function, function._start_calls(), rows)
+        return self._results(deque(submit(buffersize)), submit if buffersize else None, deadline)
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        """Refuses further calls, and by default waits for the unfinished ones. `cancel_futures`
+        cancels those that no node has started. The mesh stays open."""
+        with self._changed:
+            self._is_shut_down = True
+            self._changed.wait_for(lambda: self._submitting == 0)
+            unfinished = list(self._unfinished)
+        if cancel_futures and unfinished:
+            self._cancel_pending(unfinished)
+        if wait:
+            for task in unfinished:
+                with suppress(concurrent.futures.CancelledError):
+                    task.exception()
+            self._loop.callbacks.catch_up()
+
+    def __exit__(self, *error: Any) -> None:
+        if isinstance(error[1], KeyboardInterrupt):
+            self._cancel(list(self._unfinished))
+        self.shutdown()
+
+    @contextmanager
+    def _submission(self) -> Iterator[list[Task[Any]]]:
+        """Yields a list for new tasks, which a concurrent `shutdown` will not miss."""
+        tasks: list[Task[Any]] = []
+        with self._changed:
+            if self._is_shut_down:
+                raise RuntimeError("cannot schedule new futures after shutdown")
+            self._submitting += 1
+        try:
+            yield tasks
+        finally:
+            with self._changed:
+                self._unfinished.update(tasks)
+                self._submitting -= 1
+                self._changed.notify_all()
+            for task in tasks:
+                # This is quick enough for the event loop, and needs no thread for callbacks.
+                concurrent.futures.Future.add_done_callback(task, self._forget)
+
+    def _forget(self, task: Any) -> None:
+        self._unfinished.discard(task)
+
+    def _submit_rows(
+        self,
+        function: Function[Any, T],
+        shared: Calls,
+        rows: Iterator[tuple[Any, ...]],
+        limit: int | None,
+    ) -> list[tuple[Task[T], str]]:
+        """Submits up to `limit` calls, and returns them with descriptions of their arguments."""
+        # Each item is encoded as soon as it is read, because a generator may reuse the object.
+        items = ((shared.prepare(row), shown(row)) for row in islice(rows, limit))
+        calls: list[tuple[Task[T], str]] = []
+        try:
+            while batch := list(islice(items, BATCH)):
+                prepared, descriptions = zip(*batch, strict=True)
+                with self._submission() as tasks:
+                    tasks += function._submit_all(shared, prepared)
+                calls += zip(tasks, descriptions, strict=True)
+        except BaseException:
+            self._cancel([task for task, _ in calls])
+            raise
+        return calls
+
+    def _results(
+        self,
+        calls: deque[tuple[Task[T], str]],
+        submit_more: Callable[[int], list[tuple[Task[T], str]]] | None,
+        deadline: float | None,
+    ) -> Iterator[T]:
+        try:
+            for index in count():
+                if not calls:
+                    return
+                task, values = calls[0]
+                try:
+                    result = task.result(None if deadline is None else deadline - time.monotonic())
+                except TaskFailed as error:
+                    name_item(error, index, values)
+                    raise
+                calls.popleft()
+                if submit_more is not None:
+                    calls += submit_more(1)
+                yield result
+        finally:
+            self._cancel([task for task, _ in calls])
+
+    def _cancel(self, tasks: list[Task[Any]]) -> None:
+        if tasks:
+            self._loop.clean_up(lambda: self._work.cancel(task._task for task in tasks))
+
+    def _cancel_pending(self, tasks: list[Task[Any]]) -> None:
+        async def cancel() -> None:
+            pending = await self._work.waiting.not_started([task._task for task in tasks])
+            await self._work.cancel(pending)
+
+        self._loop.call(cancel)
+        for task in tasks:
+            if task._task.cancelled():
+                task._settle()

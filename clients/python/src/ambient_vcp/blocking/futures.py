@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tasks as blocking futures, and the functions that return them."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import functools
+import threading
+from collections.abc import Callable, Coroutine, Iterable, Iterator
+from typing import Any, Generic, ParamSpec, TypeVar
+
+from ..functions import AsyncFunction, Calls
+from ..functions.definition import Call
+from ..tasks.answers import TaskInfo
+from ..tasks.waiting import AsyncTask
+from .loop import Loop, pass_on
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class Task(concurrent.futures.Future[T]):
+    """A submitted task, as a future that works with `concurrent.futures.wait` and `as_completed`.
+
+    `result()` raises TaskFailed if the task fails. Callbacks run one after another in a thread of
+    the mesh, and may use the mesh.
+    """
+
+    def __init__(self, loop: Loop, task: AsyncTask[T]) -> None:
+        super().__init__()
+        self.id = task.id
+        self._loop = loop
+        self._task = task
+        self._has_callbacks = False
+        self._cancellers: list[None] = []  # an entry for each call of `cancel` in progress
+        self._settling = threading.Lock()  # The thread that settles this future never releases it.
+        task.add_done_callback(self._ended)
+
+    def _ended(self, task: asyncio.Future[T]) -> None:
+        """Chooses the thread that settles this future, and thereby runs its callbacks."""
+        if task.cancelled() and self._cancellers:
+            return  # As with any future, the callbacks have run when `cancel` returns.
+        if self._has_callbacks:
+            self._loop.callbacks.add(self._settle)
+        else:
+            self._settle()
+
+    def _settle(self) -> None:
+        if self._task.cancelled():
+            super().cancel()
+        if self._settling.acquire(blocking=False):
+            pass_on(self._task, self)
+
+    def add_done_callback(self, fn: Callable[[concurrent.futures.Future[T]], object]) -> None:
+        def call(task: concurrent.futures.Future[T]) -> None:
+            if self._loop.is_current:  # The task ended while this callback was being added.
+                self._loop.callbacks.add(lambda: fn(task))
+            else:
+                fn(task)
+
+        if not self.done():
+            self._loop.callbacks.start()
+            self._has_callbacks = True
+        super().add_done_callback(call)
+
+    def result(self, timeout: float | None = None) -> T:
+        return super().result(self._prepare_to_wait(timeout))
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        return super().exception(self._prepare_to_wait(timeout))
+
+    def _prepare_to_wait(self, timeout: float | None) -> float | None:
+        """Makes sure that a wait can end, and returns how much of the timeout is left."""
+        if self.done():
+            return timeout
+        self._loop.check_can_wait()
+        if not self._loop.callbacks.is_current:
+            return timeout
+        # This is the thread that may have to settle the future.
+        if not self._loop.call(lambda: asyncio.wait({self._task}, timeout=timeout))[0]:
+            return 0
+        self._settle()
+        return None
+
+    def info(self) -> TaskInfo:
+        """Returns the task's current state."""
+        return self._loop.run(self._task.info())
+
+    def cancel(self) -> bool:
+        """Cancels the task, even if it is running. Returns whether it is cancelled now, which is
+        False if it had already completed or failed."""
+        if self.done():
+            return self.cancelled()
+        self._cancellers.append(None)
+        try:
+            self._loop.call(self._task.stop)
+        finally:
+            self._cancellers.pop()
+            if self._task.cancelled():
+                self._settle()
+        return self.cancelled()
+
+    def __repr__(self) -> str:
+        return f"<task {self.id}>"
+
+    def _repr_html_(self) -> str:
+        return self.info()._repr_html_()
+
+
+def submit_one(loop: Loop, submit: Callable[[], Coroutine[Any, Any, AsyncTask[T]]]) -> Task[T]:
+    """Submits a task and returns a future for it."""
+
+    async def made() -> Task[T]:
+        return Task(loop, await submit())
+
+    return loop.run(made())
+
+
+def submit_many(
+    loop: Loop, submit: Callable[[], Coroutine[Any, Any, list[AsyncTask[T]]]]
+) -> list[Task[T]]:
+    async def made() -> list[Task[T]]:
+        return [Task(loop, task) for task in await submit()]
+
+    return loop.run(made())
+
+
+class Function(Generic[P, T]):
+    """A function whose calls run on nodes, in CPython for WASI.
+
+    The function is sent as source code, with the helpers, classes and constants that it uses.
+    Printed output goes to the log, and exceptions become TaskFailed. `__wrapped__` is the original
+    function.
+    """
+
+    def __init__(self, loop: Loop, function: AsyncFunction[P, T]) -> None:
+        functools.update_wrapper(self, function._function)  # It copies attributes, so it is first.
+        self._loop = loop
+        self._function = function
+
+    def __call__(self, *args: P.args, **options: P.kwargs) -> T:
+        return self._loop.run(self._function(*args, **options))
+
+    def submit(self, *args: P.args, **options: P.kwargs) -> Task[T]:
+        """Calls the function without waiting for its result."""
+        return submit_one(self._loop, lambda: self._function.submit(*args, **options))
+
+    def _start_calls(self) -> Calls:
+        calls = Calls(self._function, {}, is_shared=True)
+        self._loop.call(calls.start)
+        return calls
+
+    def _submit_all(self, calls: Calls, batch: Iterable[tuple[Call, bytes]]) -> list[Task[T]]:
+        return submit_many(self._loop, lambda: calls.submit(batch))
+
+    def map(self, *each: Iterable[Any], progress: bool | None = None, **same: Any) -> Iterator[T]:
+        """Calls the function for each item, like the built-in `map`. `same` are keyword
+        arguments for all calls. `progress` and `return_exceptions` are as for `Mesh.map`."""
+        return self._loop.iterate_map(self._function.map(*each, progress=progress, **same))

@@ -1,0 +1,198 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Splits calls into the parts that they share, which are input files, and their own input."""
+
+from __future__ import annotations
+
+import decimal
+import inspect
+import json
+import os
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from .. import guest
+from ..base.errors import warn
+from ..calls.encoding import PLAIN
+from ..calls.runtime import FILE, runtime
+from .layer import Context, Layer, Unsendable, describe
+from .origins import Origin, Origins, top_level
+from .random_generators import SentGenerators
+from .results import decode_result
+from .sender import Sender
+
+SHARED_BYTES = 4096  # Larger keyword arguments are stored once, in a file.
+PROJECT = re.compile(r"\w+(-[A-Za-z]\w*)*")  # the start of a requirement or of a wheel's name
+LINKED = ("numpy", "pandas")  # These come with an interpreter, not with `packages`.
+
+
+@dataclass(frozen=True)
+class Call:
+    """The input of one call, and the top-level modules that it needs beyond the standard ones."""
+
+    input: bytes
+    imports: frozenset[str]
+    required: Mapping[str, Sequence[str]]  # each with the names through which it is used
+    optional: Mapping[str, Sequence[str]]
+
+
+@dataclass
+class _Snapshot:
+    """The small keyword arguments of a map that can change, encoded when the map was created."""
+
+    values: dict[str, Any]
+    layer: Layer
+    content: bytes
+    is_needed: bool = False  # whether the values have changed since
+
+
+class Definition:
+    """A function and everything that it uses, as they are now. Raises TypeError if a part cannot
+    be sent. `modules` are the top-level modules that the caller sends as files, and `generators`
+    are those of its earlier calls."""
+
+    def __init__(
+        self,
+        function: Any,
+        exact: bool,
+        packages: Sequence[Any],
+        modules: Collection[str],
+        generators: SentGenerators | None = None,
+    ) -> None:
+        self.name: str = getattr(function, "__name__", type(function).__name__)
+        self._context = Context(function, _origins(function, packages), bool(packages), modules)
+        self._layer: Layer = Sender(self._context)
+        self._keywords: dict[str, Any] = {}
+        self._snapshot: _Snapshot | None = None
+        self._sent_generators = generators or SentGenerators()
+        self._bound_generators: dict[int, object] = {}  # those in the keyword arguments, by id
+        try:
+            if _suspends(function):
+                raise Unsendable((), "it is a generator or a coroutine")
+            content = self._layer.write((function, exact))
+        except Unsendable as error:
+            raise TypeError(f"{self.name} cannot be sent: {error}") from error.__cause__
+        self.files = {FILE: runtime(), guest.DEFINITION: content}
+        self._warn(self._layer, "a variable", is_shared=True)
+        if b"decimal" in content.lower() and _decimal_is_adjusted():
+            warn(f"{self.name} runs with the default decimal context, not with yours")
+
+    def bind(self, keywords: Mapping[str, Any], *, is_shared: bool) -> None:
+        """Sets the keyword arguments of all calls, and moves the large ones into a file."""
+        large: dict[str, Any] = {}
+        small: dict[str, Any] = {}
+        for name, value in keywords.items():
+            if isinstance(value, str) or type(value) not in (*PLAIN, int):
+                layer, content = self._arguments(value, name)
+                self._warn(layer, "an argument", is_shared=is_shared)
+                self._bound_generators.update((id(it), it) for it, _ in layer.random_generators)
+                if len(content) > SHARED_BYTES:
+                    large[name] = value
+                elif type(value) not in (str, bytes):
+                    small[name] = value
+        self._keywords = {name: None if name in large else it for name, it in keywords.items()}
+        if large:
+            self._layer, self.files[guest.KEYWORDS] = self._arguments(large)
+        if not is_shared:
+            self._warn_of_repeats(self._bound_generators.values())
+        elif small:
+            self._snapshot = _Snapshot(small, *self._arguments(small))
+
+    def call(self, args: Sequence[Any]) -> Call:
+        """Encodes a call. Small keyword arguments are encoded with the positional ones, because
+        they may refer to the same objects. Once they have changed, their snapshot replaces them."""
+        keywords, below, captured = self._keywords, self._layer, []
+        if self._snapshot and self._has_changed(self._snapshot):
+            keywords = {**keywords, **dict.fromkeys(self._snapshot.values)}
+            below, captured = self._snapshot.layer, [json.loads(self._snapshot.content)]
+        layer, content = self._arguments(
+            [[*args], keywords], below=below, keywords=self._has_keywords(), captured=captured
+        )
+        self._warn(layer, "an argument", is_shared=False)
+        self._warn_of_repeats(
+            it for it, _ in layer.random_generators if id(it) not in self._bound_generators
+        )
+        imports = frozenset({*layer.required, *layer.wanted})
+        return Call(content, imports, layer.required, layer.optional)
+
+    def check(self, call: Call, provided: Collection[str]) -> None:
+        """Raises TypeError unless nodes will have the modules that a call needs."""
+        for module, trail in call.required.items():
+            if module not in provided:
+                advice = (
+                    "the interpreter in use does not have it"
+                    if module in LINKED
+                    else "name the package that provides it in @mesh.function(packages=[...])"
+                )
+                user = f"it uses {describe(trail)}, which" if trail else "an argument"
+                raise TypeError(f"{self.name} cannot be sent: {user} needs {module}; {advice}")
+        for module in call.optional.keys() - provided:
+            warn(f"{self.name} runs without {module} on nodes, so its results may differ")
+
+    def result(self, output: bytes) -> Any:
+        return decode_result(output, self._context.returnable)
+
+    def _has_keywords(self) -> bool:
+        return guest.KEYWORDS in self.files
+
+    def _has_changed(self, snapshot: _Snapshot) -> bool:
+        if not snapshot.is_needed:
+            try:
+                snapshot.is_needed = self._arguments(snapshot.values)[1] != snapshot.content
+            except TypeError:  # They now contain something that cannot be sent.
+                snapshot.is_needed = True
+        return snapshot.is_needed
+
+    def _arguments(
+        self, value: Any, name: str | None = None, below: Layer | None = None, **more: Any
+    ) -> tuple[Layer, bytes]:
+        layer = Sender(self._context, below or self._layer)
+        try:
+            return layer, layer.write(value, **more)
+        except Unsendable as error:
+            which = f"the argument {name}" if name else "an argument"
+            raise TypeError(f"{which} of {self.name} cannot be sent: {error}") from error.__cause__
+
+    def _warn(self, layer: Layer, holder: str, *, is_shared: bool) -> None:
+        for message in layer.warnings:
+            warn(message)
+        for change in layer.changes:
+            warn(f"{holder} of {self.name} contains {change}")
+        for _, trail in layer.random_generators if is_shared else ():
+            warn(
+                f"every call of {self.name} gets a copy of the random generator in "
+                f"{trail[-1] if trail else holder}, and draws the same numbers; "
+                "create it inside the function"
+            )
+
+    def _warn_of_repeats(self, generators: Iterable[object]) -> None:
+        for generator in generators:
+            if self._sent_generators.repeats(generator):
+                warn(
+                    f"{self.name} gets a copy of the same random generator as an earlier call, and "
+                    "draws the same numbers; give each call its own generator or seed"
+                )
+
+
+def _origins(function: Any, packages: Sequence[Any]) -> Origins:
+    """Settles the doubtful cases. A package that the caller names is imported, even from an
+    editable installation. Otherwise the function's own package is sent, even if it is installed."""
+    known: dict[str, Origin] = {}
+    home = top_level(getattr(function, "__globals__", {}).get("__name__", "__main__"))
+    if home not in LINKED and Origins({}).of(home) is Origin.PACKAGE:
+        known[home] = Origin.LOCAL
+    for package in [packages] if isinstance(packages, (str, os.PathLike)) else packages:
+        if name := PROJECT.match(os.path.basename(str(package))):
+            known[name[0].replace("-", "_")] = Origin.PACKAGE
+    return Origins(known)
+
+
+def _suspends(function: Any) -> bool:
+    tests = (inspect.isgeneratorfunction, inspect.iscoroutinefunction, inspect.isasyncgenfunction)
+    return any(test(function) for test in tests)
+
+
+def _decimal_is_adjusted() -> bool:
+    context = decimal.getcontext()
+    return (context.prec, context.rounding) != (28, decimal.ROUND_HALF_EVEN)

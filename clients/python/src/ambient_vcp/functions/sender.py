@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Encodes a value for a node, together with all code that it refers to."""
+
+from __future__ import annotations
+
+import math
+import re
+import sys
+from collections.abc import Callable, Iterable
+from types import FunctionType, ModuleType
+from typing import Any
+
+from ..calls.encoding import PLAIN, type_name
+from . import sending_classes, sending_functions
+from .layer import Layer
+from .origins import Origin, is_ours, top_level
+from .reducing import Result, has_own_recipe, reduced
+
+STREAMS = ("stdin", "stdout", "stderr")
+EXTENSION_PACKAGES = {"__arrays__": ("numpy",), "__frames__": ("numpy", "pandas")}
+RANDOM_GENERATORS = re.compile(r"random\.Random|numpy\.random\.[\w.]*(Generator|RandomState)")
+
+
+def _numpys_nan() -> float:
+    return getattr(sys.modules.get("numpy"), "nan", math.nan)
+
+
+def _float_tree(value: float) -> Any:
+    """Keeps the identity of `math.nan` and `numpy.nan`, on which `is`, `in` and sets depend."""
+    if value is math.nan:
+        return {"__nan__": "math"}
+    return {"__nan__": "numpy"} if value is _numpys_nan() else value
+
+
+class Sender(Layer):
+    def encode(self, value: Any) -> Any:
+        kind = type(value)
+        if kind is float:
+            return _float_tree(value)
+        if kind in PLAIN or kind is int:
+            return super().encode(value)
+        if kind is Result:
+            return self.reduce(*value.recipe)
+        if is_ours(value):
+            if not hasattr(value, "__wrapped__"):
+                raise TypeError(f"a {kind.__name__} belongs to the caller; nodes have no mesh")
+            return self.encode(value.__wrapped__)  # On a node, it is a plain function.
+        if kind is FunctionType or issubclass(kind, (type, ModuleType)) or kind is object:
+            return self._code(value)
+        return super().encode(value)
+
+    def items(self, values: Iterable[Any], encode: Callable[[Any], Any] | None = None) -> list[Any]:
+        trees = super().items(values, encode)
+        if math.nan in trees or _numpys_nan() in trees:  # `in` finds a NaN by its identity.
+            return [_float_tree(tree) if type(tree) is float else tree for tree in trees]
+        return trees
+
+    def _code(self, value: Any) -> Any:
+        if isinstance(value, ModuleType):
+            return sending_functions.send_module(self, value)
+        is_function = type(value) is FunctionType
+        home = value.__globals__.get("__name__") if is_function else None
+        if not (home and self.origins.of(home) is Origin.LOCAL):
+            if id(value) not in self.keys and (tree := self._imported(value)):
+                return tree
+        if is_function:
+            return sending_functions.send_function(self, value)
+        if id(value) not in self.keys:
+            key = self.keys[id(value)] = self.context.key_of(value)
+            if type(value) is object:
+                self.step("create", "sentinel", key)
+            else:
+                sending_classes.send_class(self, key, value)
+        return {"__sent__": self.keys[id(value)]}
+
+    def _imported(self, value: Any) -> dict[str, Any] | None:
+        streams = (["sys", name] for name in STREAMS if value is getattr(sys, name))
+        if (path := next(streams, None) or self.origins.import_path(value)) is None:
+            return None
+        self.require(path[0])
+        return {"__import__": path}
+
+    def _other(self, value: Any) -> Any:
+        kind = type(value)
+        package = top_level(kind.__module__)
+        if callable(value) and (tree := self._imported(value)):
+            return tree
+        if not self.origins.is_imported(package):
+            self.encode(kind)
+        if id(kind) not in self.keys or not has_own_recipe(kind):
+            if tree := self._extended(value):
+                return self._with_packages(tree, value)
+        if tree := self._imported(value):
+            return tree
+        is_installed = self.origins.of(package) is Origin.PACKAGE
+        is_unavailable = is_installed and not self.context.has_packages
+        if (is_unavailable or kind is memoryview) and (tree := self._as_base(value)) is not None:
+            return tree
+        if RANDOM_GENERATORS.fullmatch(type_name(kind)):
+            self.random_generators.append((value, self.trail))
+        return self.reduce(*reduced(value))
+
+    def _with_packages(self, tree: dict[str, Any], value: Any) -> Any:
+        packages = EXTENSION_PACKAGES.get(next(iter(tree)), ())
+        if packages and isinstance(value, (float, str)):  # Release 0.2.0 sent these without numpy.
+            self.optional.setdefault("numpy", self.trail)
+            self.wanted.add("numpy")
+            return {"__either__": [tree, value]}
+        for package in packages:
+            self.required.setdefault(package, self.trail)
+        return tree

@@ -1,0 +1,252 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sets: groups of tasks that keep running after this program has ended."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from datetime import timedelta
+from itertools import islice
+from typing import Any
+
+from ..base.errors import ApiError, MeshError, logger
+from ..base.tables import Row, Table
+from ..net.transport import once
+from ..receipts.claims import Request
+from ..storage import before, delete_many, delete_one
+from ..tasks import waiting
+from ..tasks.answers import TaskInfo
+from ..tasks.arguments import rows, warn_of_replicates
+from ..tasks.obstacles import CHECK_SECONDS, Obstacles
+from ..tasks.submission import Input, Prepared, Program, submission
+from ..tasks.uploads.uploader import for_each
+from ..tasks.work import BATCH, NAME, Stream, Work
+from .parameters import Parameters
+from .results import result_rows
+from .stages import RETRY_SECONDS, retry_stages
+from .tasks import Sweep, SweepTask
+
+Rows = list[dict[str, Any]]  # An alias, because AsyncSets has a method named `list`.
+
+
+@dataclass(frozen=True)
+class SetInfo(Row):
+    """A snapshot of a set. `data` has the API's complete response."""
+
+    id: str
+    status: str
+    tasks: int
+    completed: int
+    failed: int
+    data: dict[str, Any] = field(repr=False)
+
+    @staticmethod
+    def read(data: dict[str, Any]) -> SetInfo:
+        return SetInfo(
+            data["set_id"], data["status"], data["tasks"], data["completed"], data["failed"], data
+        )
+
+    @property
+    def ended(self) -> bool:
+        return self.status != "running"
+
+    @property
+    def copies_started(self) -> int:
+        """How many copies of slow tasks were started."""
+        return int(self.data.get("copies_started", 0))
+
+    @property
+    def copies_won(self) -> int:
+        """How many tasks got their result from their copies."""
+        return int(self.data.get("copies_won", 0))
+
+    def cells(self) -> dict[str, object]:
+        return {
+            "set": self.id,
+            "name": self.data["name"],
+            "status": self.status,
+            "completed": f"{self.completed} of {self.tasks}",
+            "failed": self.failed,
+            "seconds left": self.data["seconds_left"],
+        }
+
+
+def _terms(name: str | None, tasks: int, on_failure: str, copies: bool) -> dict[str, Any]:
+    """Returns the request for a set. Older coordinators do not know `copies`."""
+    terms = {"name": name or "", "tasks": tasks, "on_failure": on_failure}
+    return {**terms, "copies": True} if copies else terms
+
+
+class AsyncSets:
+    """A mesh's sets, as `mesh.sets`. Sets are identified by their ids."""
+
+    def __init__(self, work: Work) -> None:
+        self._api = work.api
+        self._work = work
+
+    async def submit(
+        self,
+        /,
+        program: Program,
+        args: Iterable[Sequence[Any]] | None = None,
+        *,
+        inputs: Iterable[Input] | None = None,
+        name: str | None = "",
+        on_failure: str = "continue",
+        copies: bool = False,
+        function: str | None = None,
+        time_limit: int = 3600,
+        **options: Any,
+    ) -> SetInfo:
+        """Submits a task for each pair of `args` and `inputs`, as one set. With
+        `on_failure="cancel"`, the first failure cancels the other tasks. With `copies`, a task that
+        takes much longer than the others is copied to idle nodes."""
+        module = await self._work.upload(program)
+        options = await self._work.with_files(options)
+        tasks = list(rows(args, inputs))
+        bodies = (
+            (submission(module, function, each, time_limit, options), input)
+            for each, input in warn_of_replicates(tasks, options)
+        )
+        terms = _terms(name, len(tasks), on_failure, copies)
+        return await self.get(await self._create(terms, bodies))
+
+    async def sweep(
+        self,
+        /,
+        program: Program,
+        *args: Any,
+        parameters: Parameters,
+        input: Input = None,
+        name: str | None = "",
+        on_failure: str = "continue",
+        copies: bool = False,
+        function: str | None = None,
+        time_limit: int = 3600,
+        **options: Any,
+    ) -> SetInfo:
+        """Submits a task for each combination of `parameters`, as one set.
+
+        `parameters` maps names to lists of values, or is a data frame or a list of mappings with a
+        row for each task. `{name}` and `{index}` are replaced in `args`, `input`, `env` and the
+        paths in `files`. If `program` is a module's name and the first argument is a local file,
+        that script is sent too. `on_failure` and `copies` are as for `submit`.
+        """
+        is_named = isinstance(program, str) and NAME.fullmatch(program) is not None
+        sweep = Sweep(parameters, args, input, options, is_named and not os.path.isfile(program))
+        module = await self._work.upload(program)
+        shared = await self._work.with_files({**options, "files": sweep.shared or None})
+
+        async def prepare(task: SweepTask) -> Prepared:
+            members = {**shared, **task.options}
+            if task.files:
+                own = await self._work.with_files({"files": task.files})
+                members["files"] = [*shared.get("files", ()), *own["files"]]
+            return submission(module, function, task.args, time_limit, members), task.input
+
+        bodies = await for_each(sweep.tasks, prepare)
+        terms = _terms(name, len(bodies), on_failure, copies)
+        return await self.get(await self._create(terms, warn_of_replicates(bodies, options)))
+
+    async def _create(
+        self,
+        terms: dict[str, Any],
+        bodies: Iterator[Prepared],
+        on_sent: Callable[[Request], None] = lambda request: None,
+    ) -> str:
+        """Creates a set with all of its tasks, and returns its id. Cancels it after an error."""
+        answer = await self._api.request("POST", "/sets", json=terms, headers=once())
+        id: str = answer.json()["set_id"]
+        try:
+            first = 0
+            while batch := list(islice(bodies, BATCH)):
+                places = ({"set_id": id, "set_index": first + i} for i in range(len(batch)))
+                ready = await self._work.with_inputs(batch)
+                outcomes = await self._work.post(
+                    [{**body, **place} for (body, _), place in zip(ready, places, strict=True)]
+                )
+                for outcome in outcomes:
+                    if "problem" in outcome:
+                        raise ApiError(outcome["problem"])
+                for _, request in ready:
+                    on_sent(request)
+                first += len(batch)
+        except BaseException:
+            try:
+                await asyncio.wait_for(self.cancel(id), waiting.CANCEL_SECONDS)
+            except (asyncio.TimeoutError, MeshError):
+                logger.warning("could not cancel the incomplete set %s", id)
+            raise
+        return id
+
+    async def list(self, /, limit: int | None = 100) -> Table[SetInfo]:
+        """Returns this owner's sets, newest first. With `limit=None`, returns all of them."""
+        items = self._api.items("/sets", {}, limit)
+        return Table([SetInfo.read(item) async for item in items])
+
+    async def get(self, /, id: str) -> SetInfo:
+        """Returns a set's current state."""
+        return SetInfo.read((await self._api.request("GET", f"/sets/{id}")).json())
+
+    async def wait(self, /, id: str) -> SetInfo:
+        """Waits until a set has ended. Logs a warning if it stands still for lack of nodes."""
+        obstacles = Obstacles(self._api)
+        ended_before = 0
+        while True:
+            answer = await self._api.request(
+                "GET", f"/sets/{id}", params={"wait": CHECK_SECONDS}, timeout=CHECK_SECONDS + 30
+            )
+            if (info := SetInfo.read(answer.json())).ended:
+                return info
+            if info.completed + info.failed == ended_before:
+                await obstacles.check_set(info.id, "pending" if info.data["pending"] else "running")
+            ended_before = info.completed + info.failed
+
+    async def cancel(self, /, id: str) -> SetInfo:
+        """Cancels all tasks of a set."""
+        return SetInfo.read((await self._api.request("POST", f"/sets/{id}/cancel")).json())
+
+    async def retry(self, /, id: str) -> SetInfo:
+        """Runs a set's failed and cancelled tasks again. The new tasks take their places."""
+        answer = await self._api.request(
+            "POST", f"/sets/{id}/retry", headers=once(), timeout=RETRY_SECONDS
+        )
+        return SetInfo.read(answer.json())
+
+    async def retry_with_dependents(self, /, id: str) -> dict[str, str]:
+        """Like `retry`, but also retries the tasks and sets that were cancelled because of this
+        set. Maps the id of each stage to the id to follow, which for a set is the same."""
+        return await retry_stages(self._api, f"/sets/{id}")
+
+    async def table(self, /, id: str) -> Rows:
+        """Waits for a set, and returns a row for each task, as `pandas.DataFrame` accepts them: the
+        index, the parameters as text, the status, the failure, the output and, if that is a JSON
+        object, its members."""
+        info = await self.wait(id)
+        return result_rows([task async for task in self.tasks(info.id)])
+
+    async def delete(self, /, id: str) -> None:
+        """Deletes an ended set with its tasks. Their input files occupy space until
+        `mesh.blobs.delete_orphaned()` is called."""
+        await delete_one(self._api, "sets", id)
+
+    async def delete_many(
+        self, /, *, all: bool = False, older_than: timedelta | None = None, **filters: str
+    ) -> dict[str, int]:
+        """Like `delete` for all of this owner's sets that have a `name` or ended at least
+        `older_than` ago. Without a filter, it needs `all=True`. Returns how many were `deleted`,
+        and how many were kept as `unfinished` or `needed` by other tasks."""
+        query = {"all": all, **before("ended_before", older_than), **filters}
+        return await delete_many(self._api, "sets", query)
+
+    def tasks(self, /, id: str, status: str | None = None) -> Stream[TaskInfo]:
+        """Yields a set's tasks and their results in order, optionally filtered by status."""
+
+        async def groups() -> AsyncGenerator[Sequence[TaskInfo], None]:
+            filters = {} if status is None else {"status": status}
+            async for item in self._api.items(f"/sets/{id}/tasks", filters, None):
+                yield [TaskInfo.read(item)]
+
+        return Stream(groups())

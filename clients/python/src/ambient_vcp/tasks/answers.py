@@ -1,0 +1,269 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Python objects for the coordinator's responses."""
+
+from __future__ import annotations
+
+import json
+import re
+from base64 import b64decode
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, ClassVar
+
+from ..base.errors import MeshError, WrongFile, warn
+from ..base.tables import Row
+from ..receipts import Receipt
+from ..receipts.checks.basics import entry
+from ..receipts.claims import Request
+from .logs import with_cut_shown
+
+Content = bytes  # An alias, because Answer has a field named `bytes`.
+
+MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
+# What to do, by the start of the last line of Python's traceback.
+ADVICE = {
+    r"[\w.]*MemoryError\b": MORE_MEMORY,
+    r"FileNotFoundError: ": "A task does not see this machine's files. Send them with files=[...].",
+    r"OSError: .*Read-only file system": (
+        'To get files back, write them below /out and use limits={"files_bytes": ...}. '
+        'For temporary files, use limits={"scratch_bytes": ...}.'
+    ),
+    r"ModuleNotFoundError: ": "A function gets pure-Python packages with packages=[...].",
+}
+
+
+@dataclass(frozen=True)
+class TaskInfo(Row):
+    """A snapshot of a task. `data` has the API's complete response."""
+
+    ENDED: ClassVar = ("completed", "failed", "cancelled")
+
+    id: str
+    status: str
+    nodes: tuple[str, ...]
+    data: dict[str, Any] = field(repr=False)
+    # The request that this client sent, and the task id that it first waited for.
+    _request: Request | None = field(default=None, repr=False, compare=False)
+    _first_id: str | None = field(default=None, repr=False, compare=False)
+
+    @staticmethod
+    def read(data: dict[str, Any]) -> TaskInfo:
+        return TaskInfo(data["task_id"], data["status"], tuple(data["assigned_nodes"]), data)
+
+    @property
+    def ended(self) -> bool:
+        return self.status in self.ENDED
+
+    @property
+    def name(self) -> str | None:
+        """The task's name."""
+        return self.data.get("name")
+
+    @property
+    def tags(self) -> dict[str, str]:
+        """The task's tags."""
+        tags: dict[str, str] = self.data.get("tags", {})
+        return tags
+
+    @property
+    def suspect(self) -> bool:
+        """Whether the result rests on the word of a node that was caught later."""
+        return bool(self.data.get("suspect"))
+
+    @property
+    def reason(self) -> str | None:
+        """The failure reason, as one word such as "trap"."""
+        return (self.data.get("failure") or {}).get("reason")
+
+    @property
+    def detail(self) -> str | None:
+        """The failure reason, as a sentence."""
+        return (self.data.get("failure") or {}).get("detail")
+
+    @property
+    def log(self) -> str:
+        """The program's standard error. Only the start and the end of a long log are kept."""
+        result = self.data.get("result") or {}
+        if result.get("log") and result.get("log_truncated"):
+            warn("a log was too long and is incomplete; `shown_log` shows where it was cut")
+        return result.get("log") or ""
+
+    @property
+    def shown_log(self) -> str:
+        """The log for display, with a line that marks any omitted part."""
+        return with_cut_shown(self.data.get("result") or {})
+
+    def cells(self) -> dict[str, object]:
+        return {
+            "task": self.id,
+            "name": self.name,
+            "status": self.status,
+            "nodes": ", ".join(self.nodes),
+            "created": self.data["created_at"],
+            "failure": self.detail,
+        }
+
+
+class TaskFailed(MeshError):
+    """A task failed.
+
+    `reason` is one word, such as "trap". `nodes` are the nodes that ran the task, `log` is the
+    program's standard error, and `task` is the task's final state. The message includes the log,
+    and shows where a long log was cut.
+    """
+
+    def __init__(self, task: TaskInfo) -> None:
+        self.task = task
+        self.reason = task.reason
+        tried = (task.data.get("failure") or {}).get("attempts") or []
+        self.nodes = task.nodes or tuple(dict.fromkeys(attempt["node_id"] for attempt in tried))
+        self.log: str = (task.data.get("result") or {}).get("log") or ""
+        super().__init__(self._message(""))
+
+    def _mention(self, item: str) -> None:
+        """Adds the failed item of a map to the message."""
+        self.args = (self._message(f" ({item})"),)
+
+    def _message(self, item: str) -> str:
+        task = self.task
+        where = f" on {', '.join(self.nodes)}" if self.nodes else ""
+        said = f"\n{task.shown_log.rstrip()}" if self.log else ""
+        why = f": {task.detail or task.reason}"
+        if task.reason == "cancelled":
+            why = why.removeprefix(": cancelled")  # The status has said so.
+        return f"task {task.id} {task.status}{where}{why}{item}{said}{self._advice()}"
+
+    def _advice(self) -> str:
+        if self.reason == "out_of_memory":
+            return f"\n{MORE_MEMORY}"
+        last_line = self.log.rstrip().rpartition("\n")[2]
+        return "".join(f"\n{text}" for start, text in ADVICE.items() if re.match(start, last_line))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.task,), {"args": self.args, "index": self.index}
+
+
+@dataclass(frozen=True)
+class Answer(Row):
+    """A completed task's result."""
+
+    bytes: bytes = field(repr=False)
+    task: TaskInfo
+    _fetch: Callable[[Answer], Receipt] | None = field(default=None, repr=False, compare=False)
+    _file: Callable[[Answer, str], Content] | None = field(default=None, repr=False, compare=False)
+    _files_read: dict[str, Any] = field(default_factory=dict, repr=False, compare=False)
+
+    @staticmethod
+    def read(
+        task: TaskInfo,
+        fetch: Callable[[Answer], Receipt] | None = None,
+        file: Callable[[Answer, str], Content] | None = None,
+    ) -> Answer:
+        return Answer(b64decode(task.data["result"]["output"]), task, fetch, file)
+
+    @property
+    def text(self) -> str:
+        return self.bytes.decode()
+
+    def json(self) -> Any:
+        return json.loads(self.bytes)
+
+    @property
+    def log(self) -> str:
+        """The program's standard error."""
+        return self.task.log
+
+    @property
+    def shown_log(self) -> str:
+        """The log for display, with a line that marks any omitted part."""
+        return self.task.shown_log
+
+    @property
+    def listed_files(self) -> list[dict[str, Any]]:
+        """The `path`, `size` and `sha256` of each file that the program left below `/out`."""
+        files: list[dict[str, Any]] = self.task.data["result"].get("files", [])
+        return files
+
+    @cached_property
+    def _listed_by_path(self) -> dict[str, dict[str, Any]]:
+        return {file["path"]: file for file in self.listed_files}
+
+    @property
+    def files(self) -> Mapping[str, Content]:
+        """The output files by path. Each is fetched and checked against its hash when it is read.
+        With an AsyncMesh, use `await mesh.file(answer, path)`."""
+        if self._file is None:
+            raise TypeError("with an AsyncMesh, use await mesh.file(answer, path)")
+        return _Files(self, self._file)
+
+    @property
+    def receipt(self) -> Receipt:
+        """The task's receipt in the public log. With an AsyncMesh, use `await
+        mesh.receipt(answer)`."""
+        if self._fetch is None:
+            raise TypeError("with an AsyncMesh, use await mesh.receipt(answer)")
+        return self._fetch(self)
+
+    def _check_file(self, listed: dict[str, Any] | None, found: dict[str, Any]) -> None:
+        """Raises WrongFile unless a fetched file matches its listing. Records the file for the
+        receipt check."""
+        if listed is None or entry(listed) != found:
+            raise WrongFile(f"{found['path']} differs from the file that the program wrote")
+        self._files_read[found["path"]] = found
+
+    def cells(self) -> dict[str, object]:
+        return {**self.task.cells(), "answer": self.bytes[:2000].decode(errors="replace")}
+
+
+class _Files(Mapping[str, bytes]):
+    def __init__(self, answer: Answer, fetch: Callable[[Answer, str], bytes]) -> None:
+        self._answer = answer
+        self._fetch = fetch
+        self._paths = answer._listed_by_path
+
+    def __getitem__(self, path: str) -> bytes:
+        if path not in self._paths:
+            raise KeyError(path)
+        return self._fetch(self._answer, path)
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._paths)
+
+    def __len__(self) -> int:
+        return len(self._paths)
+
+    def __repr__(self) -> str:
+        return f"<files {', '.join(self._paths)}>"
+
+
+@dataclass(frozen=True)
+class NodeInfo(Row):
+    """A snapshot of a node. `data` has the API's complete response."""
+
+    id: str
+    status: str
+    data: dict[str, Any] = field(repr=False)
+
+    @staticmethod
+    def read(data: dict[str, Any]) -> NodeInfo:
+        return NodeInfo(data["node_id"], data["status"], data)
+
+    def cells(self) -> dict[str, object]:
+        return {
+            "node": self.id,
+            "status": self.status,
+            "region": self.data["region"],
+            "health": round(self.data["health_score"], 1),
+            "free slots": f"{self.data['slots_free']} of {self.data['slots']}",
+        }
+
+
+@dataclass(frozen=True)
+class Event:
+    """An event. `kind` is "task", "node", "round" or "probation", or "gap" if earlier events are no
+    longer stored."""
+
+    number: int
+    kind: str
+    data: dict[str, Any]

@@ -1,0 +1,390 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Waits for any number of tasks over a single connection."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+import time
+from collections.abc import AsyncGenerator, Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from itertools import chain, islice
+from typing import Any, TypeVar
+
+import httpx
+
+from ..base.errors import CLOSED, FORKED, ApiError, MeshError, logger
+from ..net.transport import Api
+from ..receipts.claims import Request
+from .answers import Event, TaskFailed, TaskInfo
+from .obstacles import CHECK_SECONDS, Obstacles
+
+TOGETHER = 200  # tasks that are read or cancelled with one request
+IDLE_SECONDS = 10  # how long the connection stays open without pending tasks
+SILENCE_SECONDS = 40  # read timeout; the coordinator sends a keep-alive every 15 seconds
+CANCEL_SECONDS = 20  # how long a caller waits for a cancellation to be confirmed
+PAUSE_SECONDS = 0.0002  # between two requests for results, per pending task
+LONGEST_PAUSE_SECONDS = 0.1
+
+# Most events do not report a final status. Filtering them out is faster than parsing them.
+ENDS = re.compile("|".join(f'"{status}"' for status in TaskInfo.ENDED).encode())
+
+T = TypeVar("T")
+
+
+class AsyncTask(asyncio.Future[T]):
+    """A submitted task. `await` it to get its answer, or TaskFailed.
+
+    Cancelling this future also cancels the task, as `asyncio.wait_for` does after its timeout.
+    """
+
+    def __init__(self, id: str, waiting: Waiting, read: Callable[[TaskInfo], T]) -> None:
+        super().__init__()
+        self.id = id
+        self._waiting = waiting
+        self._read = read
+        self.made_here = False
+        self._first_id = id
+        self._request: Request | None = None
+        self._completed: TaskInfo | None = None
+        self._stops = 0  # the number of calls of `stop` in progress
+
+    async def info(self) -> TaskInfo:
+        """Returns the task's current state."""
+        return TaskInfo.read((await self._waiting.api.request("GET", f"/tasks/{self.id}")).json())
+
+    def cancel(self, msg: Any = None) -> bool:
+        """Cancels the task unless it has ended. `stop` also waits until the coordinator has done
+        so."""
+        if self.done():
+            return False
+        self._waiting.cancel(self.id)
+        return super().cancel(msg)
+
+    async def stop(self) -> bool:
+        """Cancels the task. Returns False if it had already ended."""
+        if self.done():
+            return False
+        self._stops += 1
+        try:
+            if await self._waiting.stop(self.id):
+                super().cancel()
+        finally:
+            self._stops -= 1
+        return self.cancelled()
+
+    def settle(self, info: TaskInfo) -> None:
+        """Completes this future with the task's outcome."""
+        if info.status == "cancelled" and self._stops:  # The event overtook the response.
+            super().cancel()
+        elif info.status != "completed":
+            self.fail(TaskFailed(info))
+        elif not self.done():
+            self._completed = replace(info, _request=self._request, _first_id=self._first_id)
+            try:
+                self.set_result(self._read(self._completed))
+            except Exception as error:  # Nodes can return arbitrary output.
+                self.fail(error)
+
+    def fail(self, error: Exception) -> None:
+        if not self.done():
+            self.set_exception(error)
+            self.exception()  # Keeps asyncio from logging an exception that is never retrieved.
+
+    def __repr__(self) -> str:
+        return f"<task {self.id}>"
+
+
+class Waiting:
+    """The pending tasks of one client.
+
+    While tasks are pending, one connection follows the mesh's events, and ended tasks are fetched
+    in batches. Each new connection first polls all pending tasks, so nothing is missed while a
+    laptop sleeps or the coordinator restarts.
+    """
+
+    def __init__(self, api: Api) -> None:
+        self.api = api
+        self._tasks: dict[str, list[AsyncTask[Any]]] = {}
+        self._to_read: dict[str, None] = {}
+        self._news = asyncio.Event()
+        self._connected = False
+        self._connection = 0  # the number of connections opened so far
+        self._making = 0  # the number of task-creating requests in flight
+        self._early: set[str] = set()  # tasks that ended before their ids were known
+        self._asked_at = 0.0
+        self._work: asyncio.Future[None] | None = None
+        self._to_cancel: list[str] = []
+        self._cancelling: asyncio.Future[None] | None = None
+        self._cancellation_overdue = False
+        self.open_maps: set[Callable[[], None]] = set()  # each cancels the tasks of one `map`
+
+    @contextmanager
+    def making(self) -> Iterator[int]:
+        """Wraps a request that creates tasks and the `add` calls for those tasks. Yields the value
+        to pass as `made_on`."""
+        self._start()
+        self._making += 1
+        try:
+            yield self._connection if self._connected else 0
+        finally:
+            self._making -= 1
+            if self._making == 0:
+                self._early.clear()
+
+    def add(
+        self, id: str, read: Callable[[TaskInfo], T], made_on: int | None = None
+    ) -> AsyncTask[T]:
+        """Starts waiting for a task. `read` turns its final state into an answer. `made_on` is
+        the result of `making`, if this client created the task."""
+        task = AsyncTask(id, self, read)
+        task.made_here = made_on is not None
+        self._tasks.setdefault(id, []).append(task)
+        if made_on != self._connection or id in self._early:  # It may have ended already.
+            self._read_soon(id)
+        self._start()
+        return task
+
+    def cancel(self, id: str) -> None:
+        """Requests the cancellation of a task. `cancelled` waits until the coordinator has
+        confirmed it."""
+        self._to_cancel.append(id)
+        self._start_cancelling()
+
+    def cancel_all(self) -> None:
+        """Cancels all tasks that this client created."""
+        for task in list(chain.from_iterable(self._tasks.values())):
+            if task.made_here:
+                task.cancel()
+
+    @property
+    def needs_cleanup(self) -> bool:
+        """Returns whether `cancel_maps` has anything to do."""
+        return bool(self.open_maps or self._to_cancel)
+
+    async def cancel_maps(self) -> None:
+        """Cancels the tasks of all unfinished maps, because their answers will never be read. Logs
+        a warning and abandons any cancellation that the coordinator does not confirm."""
+        while self.open_maps:
+            self.open_maps.pop()()
+        await self.cancelled()
+        if self._to_cancel and self._cancelling is not None:
+            _warn_of(self._to_cancel, f"no answer from {self.api.server}")
+            self._to_cancel.clear()
+            self._cancelling.cancel()
+
+    async def cancelled(self) -> None:
+        """Waits until the coordinator has confirmed all cancellations. If it is silent for
+        CANCEL_SECONDS, they continue in the background, so that a program can still end."""
+        while self._to_cancel:
+            cancelling, oldest = self._start_cancelling(), self._to_cancel[0]
+            if self._cancellation_overdue:
+                return
+            done, _ = await asyncio.wait({cancelling}, timeout=CANCEL_SECONDS)
+            self._cancellation_overdue = not done and self._to_cancel[:1] == [oldest]
+
+    def _start_cancelling(self) -> asyncio.Future[None]:
+        if self._cancelling is None or self._cancelling.done():
+            self._cancellation_overdue = False
+            self._cancelling = asyncio.ensure_future(self._cancel())
+        return self._cancelling
+
+    async def _cancel(self) -> None:
+        """Cancels the queued tasks in batches. They stay queued until the response arrives, in case
+        this coroutine is itself cancelled."""
+        while ids := self._to_cancel[:TOGETHER]:
+            try:
+                await self.api.request("POST", "/tasks/cancel", params={"ids": ",".join(ids)})
+            except Exception as error:  # There may be no caller to raise it to.
+                _warn_of(ids, str(error))
+            del self._to_cancel[: len(ids)]
+            self._cancellation_overdue = False
+
+    async def stop(self, id: str) -> bool:
+        """Cancels a task. Returns False if it had already ended."""
+        try:
+            await self.api.request("POST", f"/tasks/{id}/cancel")
+        except ApiError as refused:
+            if refused.status not in (404, 409):
+                raise
+            return False
+        return True
+
+    async def not_started(self, tasks: list[AsyncTask[T]]) -> list[AsyncTask[T]]:
+        """Returns the tasks that are still waiting for a node."""
+        pending: set[str] = set()
+        ids = [task.id for task in tasks if not task.done()]
+        while ids:
+            asked, ids = ids[:TOGETHER], ids[TOGETHER:]
+            page = (await self.api.request("GET", "/tasks", params={"ids": ",".join(asked)})).json()
+            statuses = {item["task_id"]: item["status"] for item in page["items"]}
+            pending.update(id for id, status in statuses.items() if status == "pending")
+            if page["next_cursor"] is not None:
+                ids += (id for id in asked if id not in statuses)
+        return [task for task in tasks if task.id in pending]
+
+    async def close(self) -> None:
+        await self.cancel_maps()
+        if self._work is not None:
+            self._work.cancel()
+            await asyncio.wait({self._work})
+        self._fail_all(MeshError(CLOSED))
+
+    # --- Background work while tasks are pending
+
+    def _start(self) -> asyncio.Future[None]:
+        if self.api.is_forked:
+            raise MeshError(FORKED)
+        self._asked_at = time.monotonic()
+        if self._work is None or self._work.done():
+            self._work = asyncio.ensure_future(self._run())
+            self._work.add_done_callback(self._ended)
+        return self._work
+
+    def _ended(self, work: asyncio.Future[None]) -> None:
+        self._connected = False
+        error = None if work.cancelled() else work.exception()
+        if isinstance(error, Exception):
+            self._fail_all(error)
+
+    def _fail_all(self, error: Exception) -> None:
+        tasks, self._tasks = self._tasks, {}
+        for task in chain.from_iterable(tasks.values()):
+            task.fail(error)
+
+    async def _run(self) -> None:
+        jobs = (self._follow(), self._read(), self._explain())
+        parts = [asyncio.ensure_future(job) for job in jobs]
+        try:
+            await asyncio.wait(parts, return_when=asyncio.FIRST_COMPLETED)
+            for part in parts:
+                if part.done():
+                    part.result()
+        except asyncio.CancelledError:
+            # `asyncio.run` cancels this coroutine and waits for it before it returns. If the mesh
+            # is never closed, that is the only sign that the program is exiting.
+            await self.cancel_maps()
+            raise
+        finally:
+            for part in parts:
+                part.cancel()
+
+    async def _follow(self) -> None:
+        """Follows the event stream until the client has been idle for IDLE_SECONDS."""
+        while True:
+            answer = await self.api.open(
+                "GET", "/events", endless=True, params={"types": "task"}, timeout=SILENCE_SECONDS
+            )
+            self._connection += 1
+            self._connected = True
+            self._read_soon(*self._tasks)
+            try:
+                async for events in events_of(answer, ENDS):
+                    for event in events:
+                        if event.data.get("status") not in TaskInfo.ENDED:
+                            continue
+                        id = event.data["task_id"]
+                        if id in self._tasks:
+                            self._read_soon(id)
+                        elif self._making:
+                            self._early.add(id)
+                    if not self._tasks and time.monotonic() > self._asked_at + IDLE_SECONDS:
+                        return
+            except httpx.TransportError:
+                pass
+            finally:
+                self._connected = False
+                await answer.aclose()
+            await asyncio.sleep(0.1)
+
+    async def _explain(self) -> None:
+        """Reports why tasks cannot go on. The oldest and the newest task stand for all of them,
+        because each question costs the coordinator a look at every node."""
+        obstacles = Obstacles(self.api)
+        while True:
+            sample = dict.fromkeys([*islice(self._tasks, 1), *islice(reversed(self._tasks), 1)])
+            await asyncio.sleep(CHECK_SECONDS)
+            await obstacles.check_tasks([id for id in sample if id in self._tasks])
+
+    def _read_soon(self, *ids: str) -> None:
+        self._to_read.update(dict.fromkeys(ids))
+        self._news.set()
+
+    async def _read(self) -> None:
+        """Fetches the queued tasks in batches."""
+        while True:
+            await self._news.wait()
+            ids = list(islice(self._to_read, TOGETHER))
+            for id in ids:
+                del self._to_read[id]
+            if not self._to_read:
+                self._news.clear()
+            if ids := [id for id in ids if id in self._tasks]:
+                await self._read_all(ids)
+                if len(ids) > 1:  # A caller that runs tasks one by one is never delayed.
+                    await self._let_results_accumulate()
+
+    async def _let_results_accumulate(self) -> None:
+        """Pauses while many tasks are pending, because a request costs as much processor time as
+        dozens of results. The pause shrinks to nothing for the last tasks."""
+        running = len(self._tasks) - len(self._to_read)
+        pause = min(running * PAUSE_SECONDS, LONGEST_PAUSE_SECONDS)
+        if pause >= 0.002 and len(self._to_read) < TOGETHER:
+            await asyncio.sleep(pause)
+
+    async def _read_all(self, ids: list[str]) -> None:
+        asked = {"ids": ",".join(ids)}
+        try:
+            page = await self.api.request("GET", "/tasks", endless=True, params=asked)
+        except ApiError as error:
+            if len(ids) > 1:  # Retry individually to find the task that caused the error.
+                for id in ids:
+                    await self._read_all([id])
+            else:
+                for task in self._tasks.pop(ids[0], []):
+                    task.fail(error)
+        else:
+            self._settle(ids, json.loads(page.content))
+
+    def _settle(self, ids: list[str], page: dict[str, Any]) -> None:
+        infos = {info.id: info for info in map(TaskInfo.read, page["items"])}
+        for id in ids:
+            if id not in infos and page["next_cursor"] is not None:
+                self._read_soon(id)
+            elif id not in infos:
+                for task in self._tasks.pop(id, []):
+                    task.fail(MeshError(f"task {id} is no longer stored"))
+            elif next := infos[id].data.get("next_segment"):
+                for task in self._tasks.pop(id, []):
+                    task.id = next  # The run continues under this id.
+                    self._tasks.setdefault(next, []).append(task)
+                self._read_soon(next)
+            elif infos[id].ended:
+                for task in self._tasks.pop(id, []):
+                    task.settle(infos[id])
+
+
+def _warn_of(ids: list[str], reason: str) -> None:
+    logger.warning("could not cancel %d tasks, such as %s: %s", len(ids), ids[0], reason)
+
+
+async def events_of(
+    answer: httpx.Response, wanted: re.Pattern[bytes] = re.compile(b"")
+) -> AsyncGenerator[list[Event], None]:
+    """Yields the stream's events that match `wanted`, in groups as they arrive. An empty group
+    shows that the connection is alive."""
+    rest = b""
+    async for part in answer.aiter_bytes():
+        *blocks, rest = (rest + part).split(b"\n\n")
+        events = [_event(block) for block in blocks if wanted.search(block)]
+        yield [event for event in events if event is not None]
+
+
+def _event(block: bytes) -> Event | None:
+    fields = dict(line.partition(b": ")[::2] for line in block.split(b"\n"))
+    if b"data" not in fields:
+        return None
+    number = int(fields.get(b"id", 0))
+    return Event(number, fields[b"event"].decode(), json.loads(fields[b"data"]))
