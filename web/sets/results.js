@@ -12,6 +12,8 @@ import { makeTar } from "./tar.js";
 const kMostEntries = 20_000;
 const kMostBytes = 1 << 30;
 
+const kNumber = /^[ \t]*[-+]?((\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?|inf|infinity|nan)[ \t]*$/i;
+
 /** @typedef {{columns: unknown[], parameters: Map<string, string>}} IndexRow */
 
 /**
@@ -20,7 +22,7 @@ const kMostBytes = 1 << 30;
  */
 function escapeFormula(cell) {
   const isFormula = /^[\p{Cc} ]*[-+=@－＋＝＠\t\r]/u.test(cell);
-  return isFormula && !Number.isFinite(Number(cell)) ? `'${cell}` : cell;
+  return isFormula && !kNumber.test(cell) ? `'${cell}` : cell;
 }
 
 /** @param {IndexRow[]} rows */

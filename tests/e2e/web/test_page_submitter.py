@@ -154,7 +154,8 @@ def test_a_set_is_one_row_and_its_results_are_saved(page, client, tmp_path):
     sweep = new_set(client, "sweep", 60)
     name = "n" * 120
     tasks.completed(client, modules.writing(name), set_id=sweep, limits={"files_bytes": 100},
-                    parameters={"title": 'a,"b"', "sum": " =1+1", "low": "-1e-3"})
+                    parameters={"title": 'a,"b"', "sum": " =1+1", "low": "-1e-3",
+                                "min": "-inf", "max": "+Infinity", "odd": "-inf+1"})
     tasks.run(client, modules.trapping(), set_id=sweep)
     echo = tasks.upload(client, modules.echo())
     tasks.batch(client, tasks.lines(*[tasks.body(echo, set_id=sweep, input=b64(b"\xff"))] * 58))
@@ -170,6 +171,7 @@ def test_a_set_is_one_row_and_its_results_are_saved(page, client, tmp_path):
     index = list(csv.DictReader(saved.pop("index.csv").decode().splitlines()))
     assert (len(index), index[0]["title"], index[1]["reason"]) == (60, 'a,"b"', "trap")
     assert (index[0]["sum"], index[0]["low"]) == ("' =1+1", "-1e-3")
+    assert [index[0][name] for name in ("min", "max", "odd")] == ["-inf", "+Infinity", "'-inf+1"]
     assert saved == {"0.stdout": b"done", f"0/{name}": b"aaaaa",
                      **{f"{i}.stdout": b"\xff" for i in range(2, 60)}}
 
