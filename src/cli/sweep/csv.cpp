@@ -206,6 +206,14 @@ bool is_empty(const Cells& cells) {
   return std::ranges::all_of(cells, [](const std::string& cell) { return cell.empty(); });
 }
 
+/// Returns whether the text is an infinity or a NaN as programs print it, such as -inf or -nan.
+bool is_non_finite_number(std::string_view text) {
+  skip_one_of(text, "+-");
+  if (text.size() > std::string_view("infinity").size()) return false;
+  const std::string word = lower_case(text);
+  return word == "inf" || word == "infinity" || word == "nan";
+}
+
 }  // namespace
 
 Result<Csv> read_csv(std::string_view bytes) {
@@ -292,7 +300,7 @@ std::string escape_formula(std::string cell) {
   // East Asian spreadsheets also accept the full-width signs.
   constexpr std::array<std::string_view, 8> kSigns{"=",      "+",      "-",      "@",
                                                    "\uFF1D", "\uFF0B", "\uFF0D", "\uFF20"};
-  if (is_plain_number(trim(cell))) return cell;
+  if (is_plain_number(trim(cell)) || is_non_finite_number(trim(cell))) return cell;
   // Spreadsheets may drop spaces and control characters before they look for a sign.
   const auto visible = std::ranges::find_if(cell, [](unsigned char c) { return c > ' '; });
   const std::string_view before(cell.begin(), visible);

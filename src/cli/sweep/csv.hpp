@@ -39,8 +39,8 @@ void append_csv(std::string& out, const std::vector<std::string>& cells);
 /// Returns whether the text is a decimal number with a comma in place of the point: 0,5 or 1,5E-05.
 [[nodiscard]] bool has_decimal_comma(std::string_view text);
 
-/// Prefixes a cell with an apostrophe if a spreadsheet would treat it as a formula. Numbers and
-/// other text are returned unchanged.
+/// Prefixes a cell with an apostrophe if a spreadsheet would treat it as a formula. Numbers, which
+/// include -inf and -nan, and other text are returned unchanged.
 [[nodiscard]] std::string escape_formula(std::string cell);
 
 }  // namespace vcp::cli

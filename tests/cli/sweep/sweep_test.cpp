@@ -72,9 +72,17 @@ TEST(AppendCsv, WritesWhatCanBeReadBack) {
 }
 
 TEST(EscapeFormula, MarksTextThatBeginsLikeAFormula) {
-  for (const std::string cell : {"=2*21", "+/-", "-", "-inf", "-1+1", "@home", "\tx", "\rx", "  =1",
-                                 "\n=1", "\x01=1", "-1\n-2", "+e5", "\uFF1D1"}) {
+  for (const std::string cell :
+       {"=2*21", "+/-", "-", "-inf+1", "-info", "--inf", "=inf", "-nan(1)", "-1+1", "@home", "\tx",
+        "\rx", "  =1", "\n=1", "\x01=1", "-1\n-2", "+e5", "\uFF1D1"}) {
     EXPECT_EQ(escape_formula(cell), "'" + cell);
+  }
+}
+
+TEST(EscapeFormula, LeavesNumbersThatAreNotFiniteAlone) {
+  for (const std::string cell :
+       {"-inf", "+inf", "-Inf", "-Infinity", "+INFINITY", " -nan", "-NaN"}) {
+    EXPECT_EQ(escape_formula(cell), cell);
   }
 }
 

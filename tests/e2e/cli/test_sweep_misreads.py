@@ -145,6 +145,14 @@ def test_tables_of_results_hold_no_formulas(
     assert [row[1] for row in index] == [mark + "@g", mark + "+/-", "-5"]
 
 
+def test_infinities_stay_numbers_in_tables(sweep: Sweep, job: Path) -> None:
+    (job / "in").write_text('{"low": -Infinity, "note": "-inf+1"}')
+    sweep('input = "in"\ncsv = "r.csv"\n[parameters]\nfloor = ["-inf"]', "--out", "out")
+    row = dict(zip(*rows(job.parent / "r.csv"), strict=True))
+    assert (row["floor"], row["low"], row["note"]) == ("-inf", "-Infinity", "'-inf+1")
+    assert rows(job.parent / "out" / "index.csv")[1][1] == "-inf"
+
+
 def test_a_missing_value_in_a_single_column_is_a_row(sweep: Sweep, job: Path) -> None:
     (job / "t.csv").write_text('a\n0.1\n""\n\n0.3\n')
     printed, told = sweep('inputs = \'"x{a}"\'\nparameters_file = "t.csv"')
