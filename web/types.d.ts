@@ -55,6 +55,14 @@ interface LiveEvent {
   data?: unknown;
 }
 
+/** One page of any list of the API. */
+interface ListPage<Item> {
+  items: Item[];
+  next_cursor: Api.NextCursor;
+}
+
+type Witness = NonNullable<Api.Health["witnesses"]>[number];
+
 /** A row of the task list, or a stage of a pipeline. */
 type Work = Api.TaskInfo | Api.Set;
 

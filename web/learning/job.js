@@ -39,7 +39,7 @@ const summary = (job) => [
     ["Secure aggregation", job.secure && "yes"],
     [
       "Noise",
-      job.privacy && `${job.privacy.mechanism}, × ${job.privacy.noise_multiplier.toPrecision(3)}`,
+      job.privacy && `${job.privacy.mechanism}, × ${job.privacy.noise_multiplier?.toPrecision(3)}`,
     ],
     ["Clipped at", job.privacy?.clip.toPrecision(3)],
     ["Owner", job.owner],
@@ -99,7 +99,7 @@ function downloads(job, target) {
   ];
 }
 
-/** @type {Column<Api.FlParticipant>[]} */
+/** @type {Column<Api.FlSite>[]} */
 const kSiteColumns = [
   {
     name: "Site",

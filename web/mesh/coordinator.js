@@ -18,7 +18,7 @@ async function readRefusal() {
   return answer.ok ? "" : String((await answer.json()).detail);
 }
 
-/** @param {Api.Witness} witness */
+/** @param {Witness} witness */
 function stateOf({ alarm, forgot, up }) {
   if (alarm) return state("failed", "alarm");
   if (forgot && up) return state("failing", "forgot the log");
@@ -29,7 +29,7 @@ function stateOf({ alarm, forgot, up }) {
 export function openCoordinator() {
   const [about, log] = [make("div", { class: "panel" }), make("div", { class: "panel" })];
   const [key, alarm] = [make("div"), make("div")];
-  /** @type {Column<Api.Witness & {size: number}>[]} */
+  /** @type {Column<Witness & {size: number}>[]} */
   const columns = [
     { name: "Witness", kind: "wraps", cell: (each) => each.name },
     { name: "State", cell: stateOf },

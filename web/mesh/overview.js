@@ -142,7 +142,7 @@ export function openOverview({ session, query }) {
     ],
     follows: ["task", "node", "probation"],
     async refresh() {
-      /** @type {[Api.Statistics, Api.History, Api.Health, Api.List<Work>]} */
+      /** @type {[Api.Statistics, Api.History, Api.Health, ListPage<Work>]} */
       const [stats, history, health, work] = await Promise.all([
         get("cluster/stats"),
         get("cluster/history", { hours }),

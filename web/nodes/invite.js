@@ -41,7 +41,7 @@ async function invite({ url, name, inviter, owner, nodes, seconds, service }) {
   return [
     addressWarning(url),
     make("p", {}, "Paste this line into a terminal on a Linux machine:"),
-    copyable("Command", invitation.command),
+    invitation.command && copyable("Command", invitation.command),
     invitation.link && [
       make("p", {}, "Or open this link in a browser, on any system:"),
       copyable("Link", invitation.link),

@@ -10,7 +10,7 @@ const kListed = 200;
 /** @param {Api.Module} module */
 export const moduleName = (module) => module.name ?? shortHash(module.module_id);
 
-/** @type {() => Promise<Api.List<Api.Module>>} */
+/** @type {() => Promise<Api.ModuleList>} */
 export const listModules = () => get("modules", { limit: kListed });
 
 /**

@@ -50,8 +50,14 @@ const kFiles = {
 
 /** @param {Api.Circuit} circuit */
 const canProve = (circuit) => Boolean(circuit.proving_key && circuit.witness_generator);
+/**
+ * Returns the function that a circuit is said to be compiled from. It has no OpenAPI schema.
+ * @param {Api.Circuit} circuit
+ */
+const sourceOf = (circuit) =>
+  /** @type {{module_id: string, name: string} | null} */ (circuit.function);
 /** @param {Api.Circuit} circuit */
-const nameOf = (circuit) => circuit.function?.name ?? shortHash(circuit.circuit_id);
+const nameOf = (circuit) => sourceOf(circuit)?.name ?? shortHash(circuit.circuit_id);
 
 /** @type {(field: HTMLInputElement, isJson: boolean) => Promise<unknown>} */
 async function contentOf(field, isJson) {
@@ -193,12 +199,13 @@ export function openCircuits(place) {
 function describe(circuit) {
   /** @param {Api.Circuit["proving_key"]} file */
   const size = (file) => circuit.format === "snarkjs" && (file ? bytes(file.size) : "not uploaded");
+  const source = sourceOf(circuit);
   return facts([
     ["Format", circuit.format],
     ["Public signals", circuit.n_public],
     ["Proving key", size(circuit.proving_key)],
     ["Witness generator", size(circuit.witness_generator)],
-    ["Declared to be compiled from", circuit.function && programLink(circuit.function.module_id)],
+    ["Declared to be compiled from", source && programLink(source.module_id)],
     ["Registered", ago(circuit.created_at)],
   ]);
 }

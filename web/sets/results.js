@@ -57,7 +57,7 @@ async function collect(id, { tell, signal }) {
   let size = 0;
   let cursor = null;
   do {
-    /** @type {Api.List<Api.TaskInfo>} */
+    /** @type {Api.TaskList} */
     const page = await get(path("sets", id, "tasks"), { cursor, limit: 200 }, { signal });
     for (const task of page.items) {
       const { set_index: index, task_id, status, failure, parameters = {} } = task;

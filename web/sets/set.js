@@ -84,7 +84,7 @@ function changes(set) {
  */
 async function readObstacle(set) {
   if (set.running + set.pending === 0) return null;
-  /** @type {Api.List<Api.TaskInfo>} */
+  /** @type {Api.TaskList} */
   const { items } = await get(path("sets", set.set_id, "tasks"), {
     status: set.pending > 0 ? "pending" : "running",
     limit: 1,

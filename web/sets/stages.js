@@ -17,7 +17,7 @@ const kNearbyMs = 60_000;
 /** @param {Work} work */
 async function predecessorsOf(work) {
   if (!isSet(work)) return work.after ?? [];
-  /** @type {Api.List<Api.TaskInfo> | null} */
+  /** @type {Api.TaskList | null} */
   const page = await find(path("sets", work.set_id, "tasks"), { limit: 1, outputs: "false" });
   return page?.items[0]?.after ?? [];
 }
@@ -49,7 +49,7 @@ async function addStage(pipeline, budget, id, known) {
   return id;
 }
 
-/** @type {(from: number, until?: number) => Promise<Api.List<Api.TaskInfo>>} */
+/** @type {(from: number, until?: number) => Promise<Api.TaskList>} */
 const stagesBetween = (from, until) =>
   get("tasks", {
     first_of_sets: "true",

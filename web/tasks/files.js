@@ -27,7 +27,7 @@ export async function readFile(task, file, { isInput, signal }) {
   return blob;
 }
 
-/** @type {(task: Api.TaskInfo, terms: object) => Promise<Api.Link>} */
+/** @type {(task: Api.TaskInfo, terms: object) => Promise<Api.DownloadLink>} */
 const makeLink = (task, terms) => post(path("tasks", task.task_id, "links"), terms);
 
 /** @type {(task: Api.TaskInfo, file: Api.TaskFile, isInput: boolean) => Promise<void>} */

@@ -101,7 +101,7 @@ function terms(task, { limits, requirements: needs, max_retries, reuse }) {
 
 /** @param {Api.TaskInfo} task */
 export async function readRequest(task) {
-  /** @type {[Api.TaskSettings, Api.List<Api.TaskFile> | null]} */
+  /** @type {[Api.TaskSettings, Api.TaskFileList | null]} */
   const [settings, files] = await Promise.all([
     get(path("tasks", task.task_id, "settings")),
     find(path("tasks", task.task_id, "files"), { given: "true", limit: kMostFiles + 1 }),

@@ -97,11 +97,11 @@ export const workColumns = (session) => [
  * @param {number} limit
  */
 export async function readTasks(query, limit, calls = kCallsForAPage) {
-  /** @type {Api.List<Api.TaskInfo>} */
+  /** @type {Api.TaskList} */
   const page = { items: [], next_cursor: null };
   for (let call = 0; call < calls && page.items.length < limit; ++call) {
     const cursor = page.next_cursor ?? query.cursor;
-    /** @type {Api.List<Api.TaskInfo>} */
+    /** @type {Api.TaskList} */
     const part = await get("tasks", {
       ...query,
       cursor,
@@ -117,7 +117,7 @@ export async function readTasks(query, limit, calls = kCallsForAPage) {
 
 /**
  * Fetches a page of the newest work, with each set in place of its tasks.
- * @type {(query: import("../api.js").Query, limit: number) => Promise<Api.List<Work>>}
+ * @type {(query: import("../api.js").Query, limit: number) => Promise<ListPage<Work>>}
  */
 export async function readWork(query, limit) {
   // The first request finds a set even if its first task is beyond the reach of one scan.
@@ -129,7 +129,7 @@ export async function readWork(query, limit) {
     for (const task of rest.items) rows.set(task.set_id ?? task.task_id, task);
     cursor = rest.next_cursor;
   }
-  /** @type {Api.List<Api.Set>} */
+  /** @type {Api.SetList} */
   const newest = await get("sets", { limit });
   /** @type {(task: Api.TaskInfo) => Promise<Work>} */
   const fold = async (task) => {

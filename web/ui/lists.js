@@ -91,7 +91,7 @@ export function pagedList(place, { label, target, defaults, columns, key, none }
   return {
     content: [table.element, pages.element],
     async refresh() {
-      /** @type {Api.List<Item>} */
+      /** @type {ListPage<Item>} */
       const page = await get(target, {
         ...defaults,
         ...Object.fromEntries(place.query),

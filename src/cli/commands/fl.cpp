@@ -135,7 +135,9 @@ Result<> add_evaluation(Session& session, const JobInfo& job, std::string& line)
     const auto& [count, metrics] = round.evaluation;
     if (count == 0) continue;
     append(line, "\nevaluation of round ", Numeral(number), ": ", Numeral(count), " clients");
-    for (const auto& [name, value] : metrics) append(line, "  ", name, ' ', Numeral(value));
+    for (const auto& [name, value] : metrics) {
+      if (value) append(line, "  ", name, ' ', Numeral(*value));
+    }
     break;
   }
   return {};

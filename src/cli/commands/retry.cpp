@@ -31,7 +31,7 @@ struct RetryArguments {
 };
 
 /// Describes what has become of a stage, for standard error.
-std::string outcome_of(const RetriedStages::Stage& stage) {
+std::string outcome_of(const RetriedStage& stage) {
   const std::string name = (stage.is_set ? "set " : "task ") + stage.id;
   if (!stage.refusal.empty()) return name + " cannot be retried: " + stage.refusal;
   return name + " is retried" + (stage.is_set ? "" : " as " + stage.retry_id);
@@ -43,7 +43,7 @@ Result<Exit> retry_with_dependents(Session& session, const std::string& target, 
   VCP_TRY_ASSIGN(const auto retried, parse_response<RetriedStages>(response));
   Exit exit = Exit::success;
   std::string ids;
-  for (const RetriedStages::Stage& stage : retried.stages) {
+  for (const RetriedStage& stage : retried.stages) {
     std::cerr << "vcp: " << terminal::strip_controls(outcome_of(stage)) << '\n';
     if (stage.refusal.empty()) {
       ids += terminal::strip_controls(stage.retry_id) + '\n';

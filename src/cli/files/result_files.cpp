@@ -21,7 +21,7 @@ constexpr std::chrono::minutes kDownloadTimeout{5};
 
 Result<std::vector<ListedFile>> listed_in(const TaskResultInfo& result) {
   std::vector<ListedFile> files;
-  for (const TaskResultInfo::File& file : result.files) {
+  for (const TaskFile& file : result.files) {
     const auto hash = Digest::parse(file.sha256);
     if (!file.size || !hash) return fail(Code::malformed, "the server's list of files is damaged");
     files.push_back({.path = file.path, .size = *file.size, .sha256 = *hash});
@@ -112,7 +112,7 @@ Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFo
 
 Result<> fetch_files(Session& session, const TaskInfo& task, ResultFolder& folder,
                      const std::string& prefix) {
-  if (!task.keeps_files()) {
+  if (!keeps_files(task)) {
     return fail(Code::invalid, "task " + task.task_id + " has no files: it is " + task.status +
                                    ", and files are kept only with --out-mb or --out");
   }

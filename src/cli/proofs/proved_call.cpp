@@ -36,7 +36,7 @@ Result<TaskInfo> run_proved(Session& session, const std::string& body, const std
   VCP_TRY_ASSIGN(const auto made, session.post("/tasks", body, "application/json"));
   VCP_TRY_ASSIGN(const auto ended, wait_for_end(session, made));
   const TaskInfo& task = ended.info;
-  if (task.is_completed()) return task;
+  if (is_completed(task)) return task;
   std::string detail = task.failure.detail;
   // A compiled generator never produces a witness that its circuit rejects, so the key is wrong.
   if (detail.contains("does not satisfy the circuit")) detail += "\nvcp: " + wrong_key_advice(name);
@@ -141,7 +141,7 @@ struct CallToProve {
 
 /// Checks the proof of a completed task, saves the files, and prints the output.
 Result<Exit> deliver_proved(Session& session, const CallToProve& asked, const TaskInfo& task) {
-  VCP_TRY_ASSIGN(const std::string output, task.output());
+  VCP_TRY_ASSIGN(const std::string output, output_of(task));
   VCP_TRY_ASSIGN(const Fr salt,
                  asked.salt ? *asked.salt : fetch_salt(session, asked.function, task.task_id));
   VCP_TRY_ASSIGN(const auto expected,

@@ -64,7 +64,7 @@ Result<> upload_circuit_files(Session& session, const LocalCircuit& circuit,
   Result<> given = upload_in_order(session, {key, calculator, manifest});
   if (given || given.error().code != Code::invalid) return given;
 
-  const bool has_others = !known_generator.empty() || known.has_function;
+  const bool has_others = !known_generator.empty() || known.function.has_value();
   if (!has_others || !calculator.is_needed) {
     const bool is_mismatch = given.error().message.contains("another circuit");
     if (is_mismatch) given.error().message += "\nvcp: " + wrong_key_advice(circuit.name);

@@ -22,13 +22,13 @@ namespace {
 
 Result<Exit> write_output(Session& session, const TaskInfo& task) {
   if (!task.result->output) return save(session, "/tasks/" + task.task_id + "/output", {});
-  VCP_TRY_ASSIGN(const std::string bytes, task.output());
+  VCP_TRY_ASSIGN(const std::string bytes, output_of(task));
   return print(bytes);
 }
 
 Result<> write_results(Session& session, const TaskInfo& task, ResultFolder& folder) {
-  const bool completed = task.is_completed();
-  if (!task.keeps_files()) {
+  const bool completed = is_completed(task);
+  if (!keeps_files(task)) {
     if (completed) print_warning("--out: the task has no files: they are kept only with --out-mb");
     return folder.finish(EarlierResults::keep);
   }
@@ -49,7 +49,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
     VCP_TRY(print(ended.text + "\n"));
   } else if (task.result) {
     std::cerr << log.next(shown_log(task)) << std::flush;
-    if (task.is_completed() || reason == "exit_code") {
+    if (is_completed(task) || reason == "exit_code") {
       if (const auto written = write_output(session, task); !written) {
         return fail(written.error().code, written.error().message + "; `vcp tasks output " +
                                               task.task_id + "` writes it again");
@@ -63,8 +63,8 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
                                             task.task_id + " -o FOLDER` fetches the files again");
     }
   }
-  if (task.is_completed()) return Exit::success;
-  std::cerr << "vcp: task " << task.task_id << ' ' << task.outcome()
+  if (is_completed(task)) return Exit::success;
+  std::cerr << "vcp: task " << task.task_id << ' ' << outcome_of(task)
             << advice_for(reason, task.result ? shown_log(task) : "");
   if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";

@@ -103,7 +103,7 @@ Result<std::string> compile_on_mesh(Session& session, const Compilation& compila
       auto submitted,
       session.post("/tasks", submission_body(task, interpreter, {}, sent), "application/json"));
   VCP_TRY_ASSIGN(const auto ended, wait_for_end(session, std::move(submitted)));
-  if (ended.info.is_completed()) return ended.info.task_id;
+  if (is_completed(ended.info)) return ended.info.task_id;
   return fail(Code::invalid,
               "the packages were not compiled; see `vcp tasks show " + ended.info.task_id + "`");
 }

@@ -86,7 +86,7 @@ void print_task_notes(Session& session, const std::string& task, bool or_last) {
   const auto info = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
   if (info) warn_if_suspect(*info);
   if (!info || !info->segments) return;
-  const std::uint64_t number = info->segment_number();
+  const std::uint64_t number = segment_number(*info);
   const bool continues = task_wants_next(*info);
   if (!continues && (!or_last || number == 1)) return;
   const std::string run =

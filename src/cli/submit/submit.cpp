@@ -49,8 +49,8 @@ bool takes_standard_input(const Submission& submission) {
 /// Returns whether a program can read its input, assuming so if the server does not say. If it
 /// cannot, vcp must not consume the input of an enclosing shell loop or wait for a pipe to close.
 bool can_read(const ModuleSummary& module) {
-  return module.abi != "wasi-command" || module.may_import("fd_read") ||
-         module.may_import("fd_pread");
+  return module.abi != "wasi-command" || may_import(module, "fd_read") ||
+         may_import(module, "fd_pread");
 }
 
 struct Program {

@@ -28,7 +28,7 @@ using std::chrono::seconds;
 std::optional<double> share_done(const TaskInfo& task) {
   if (task.assigned_nodes.size() < 2) return std::nullopt;
   std::set<std::uint64_t> ranks;
-  for (const TaskInfo::Answer& answer : task.answers) {
+  for (const TaskAnswer& answer : task.answers) {
     if (answer.judgement != "disputed") ranks.insert(answer.rank);
   }
   return static_cast<double>(ranks.size()) / static_cast<double>(task.assigned_nodes.size());
@@ -37,7 +37,7 @@ std::optional<double> share_done(const TaskInfo& task) {
 /// Describes a task's stage, such as "running segment 3 of 40, epoch 12".
 std::string stage_of(const TaskInfo& task) {
   if (!task.segments) return task.status;
-  const std::string stage = task.status + " segment " + std::to_string(task.segment_number()) +
+  const std::string stage = task.status + " segment " + std::to_string(segment_number(task)) +
                             " of " + std::to_string(*task.segments);
   return task.run_progress.empty() ? stage
                                    : stage + ", " + terminal::strip_controls(task.run_progress);
@@ -62,7 +62,7 @@ void show_reason(Session& session, const TaskInfo& task, Progress& progress,
     progress.show_obstacle(stage_of(task), share_done(task), reason);
     return;
   }
-  const bool runs = explanation.waiting_for == "result" && !explanation.is_preparing;
+  const bool runs = explanation.waiting_for == "result" && !explanation.preparing;
   progress.show(stage_of(task), share_done(task),
                 progress.visible() || !runs ? last_reason : std::string());
 }
@@ -92,7 +92,7 @@ Result<ReceivedTask> receive(std::string text) {
 /// Waits for one task, or one segment of a run.
 Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLog* printed) {
   VCP_TRY_ASSIGN(ReceivedTask task, receive(std::move(known)));
-  if (task.info.has_ended()) return task;
+  if (has_ended(task.info)) return task;
   const std::string id = task.info.task_id;
   const std::string detach_hint = detach_hint_for(task.info);
   const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
@@ -120,7 +120,7 @@ Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLo
         session.get("/tasks/" + id + "?wait=" + std::to_string(wait.count()), wait + kWaitMargin);
     if (!answer) return fail(answer.error().code, answer.error().message + "\n" + detach_hint);
     VCP_TRY_ASSIGN(task, receive(*std::move(answer)));
-    if (task.info.has_ended()) return task;
+    if (has_ended(task.info)) return task;
     show_reason(session, task.info, progress, last_reason);
   }
 }
@@ -141,7 +141,7 @@ Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog
 }
 
 void warn_if_suspect(const TaskInfo& task) {
-  if (!task.is_suspect) return;
+  if (!task.suspect) return;
   const std::string remedy = task.retry_id.empty() ? "`vcp tasks retry --suspect` runs it again"
                                                    : "task " + task.retry_id + " runs it again";
   print_warning("the result of task " + task.task_id +
@@ -150,7 +150,7 @@ void warn_if_suspect(const TaskInfo& task) {
 
 bool lacks_nodes(const TaskExplanation& explanation) {
   return explanation.waiting_for == "eligible_nodes" ||
-         (explanation.waiting_for == "result" && explanation.has_missing_nodes);
+         (explanation.waiting_for == "result" && explanation.nodes_missing.has_value());
 }
 
 std::string reason_of(const TaskExplanation& explanation) {

@@ -162,11 +162,11 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
   ResultFolder folder(target.folder, target.inputs);
   TaskTable table("file", target.raw);
   const auto write = [&](const TaskInfo& task) -> Result<> {
-    std::string name = task.is_completed() ? file_name(task, digits) : "";
+    std::string name = is_completed(task) ? file_name(task, digits) : "";
     table.add(task, name);
-    if (!task.is_completed()) return {};
-    VCP_TRY_ASSIGN(const std::string output, task.output());
-    if (!task.keeps_files()) return folder.write_file(name, output);
+    if (!is_completed(task)) return {};
+    VCP_TRY_ASSIGN(const std::string output, output_of(task));
+    if (!keeps_files(task)) return folder.write_file(name, output);
     const Result<> fetched = fetch_files(session, task, folder, name + "/");
     if (!fetched || output.empty()) return fetched;
     return folder.write_file(name.append(kOutputExtension), output);
@@ -180,13 +180,13 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
 Result<> write_table(Session& session, const std::string& set, const SetTarget& target) {
   TaskTable table("output", target.raw);
   const auto add = [&table](const TaskInfo& task) -> Result<> {
-    VCP_TRY_ASSIGN(std::string text, task.is_completed() ? task.output() : std::string());
+    VCP_TRY_ASSIGN(std::string text, is_completed(task) ? output_of(task) : std::string());
     if (!is_utf8(text)) {
       return fail(Code::invalid, "the output of task " + std::to_string(task.set_index) +
                                      " is not text; write the outputs into a folder with --out");
     }
     while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
-    table.add(task, std::move(text), /*is_output=*/task.is_completed());
+    table.add(task, std::move(text), /*is_output=*/is_completed(task));
     return {};
   };
   VCP_TRY(for_each_task(session, set, "", add));
@@ -243,7 +243,7 @@ Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
 Result<> collect(Session& session, const std::string& set, const SetTarget& target) {
   if (target.folder.empty() && target.csv.empty()) {
     return for_each_task(session, set, "completed", [](const TaskInfo& task) -> Result<> {
-      VCP_TRY_ASSIGN(auto output, task.output());
+      VCP_TRY_ASSIGN(auto output, output_of(task));
       const auto printed = print(with_final_newline(std::move(output)));
       return printed ? Result<>() : std::unexpected(printed.error());
     });

@@ -74,7 +74,7 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
   std::string previous;
   const auto name = [&](const TaskInfo& task) -> Result<> {
     if (++seen > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
-    const std::string outcome = task.outcome();
+    const std::string outcome = outcome_of(task);
     if (status == "cancelled" && std::exchange(previous, outcome) == outcome) return {};
     std::cerr << "vcp: " << terminal::strip_controls(describe(task.parameters, task.set_index))
               << ' ' << terminal::strip_controls(outcome);

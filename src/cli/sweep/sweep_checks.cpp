@@ -198,7 +198,7 @@ bool ReplicateCheck::warn(const Combinations& all) const {
 void warn_about_shared_seed(const Submission& pattern, const ModuleSummary& module,
                             std::uint32_t tasks, std::uint64_t runs) {
   if (!pattern.reuse || pattern.seed || tasks == 1 || runs > 1) return;
-  if (!module.may_import("random_get")) return;
+  if (!may_import(module, "random_get")) return;
   print_warning("with reuse, all tasks draw the same random numbers, those of seed 0; " +
                 std::string(kReplicateAdvice) + ", or set seed if this is intended");
 }

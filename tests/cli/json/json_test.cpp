@@ -92,6 +92,11 @@ TEST(Responses, AbsentAndNullMembersKeepTheirDefaults) {
   EXPECT_EQ(task->parameters, (Members<std::string>{{"b", "1"}, {"a", "2"}}));
 }
 
+TEST(Responses, AMemberWithoutASchemaIsOnlyNoticed) {
+  EXPECT_TRUE(parse_response<CircuitInfo>(R"({"function":{"name":"f"}})").value().function);
+  EXPECT_FALSE(parse_response<CircuitInfo>(R"({"function":null})").value().function);
+}
+
 TEST(Responses, AMemberOfTheWrongTypeIsAnError) {
   for (const char* text : {R"({"status":5})", R"({"answers":{}})", R"({"parameters":[]})"}) {
     EXPECT_THAT(parse_response<TaskInfo>(text).error().message, HasSubstr("unexpected form"));

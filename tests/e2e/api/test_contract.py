@@ -3,12 +3,15 @@
 
 import gzip
 import json
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 from harness.contract import broken_promises, offered
 
+ROOT = Path(__file__).parents[3]
 RELEASES = sorted((Path(__file__).parents[1] / "contract").glob("*.json.gz"))
 
 # A command that became an equivalent argument, and a documented response that was never sent.
@@ -22,6 +25,15 @@ CORRECTED = {
 def test_what_a_release_offered_is_still_there(programs, server, release):
     old = json.loads(gzip.decompress(release.read_bytes()))
     assert set(broken_promises(old, offered(programs, server))) - CORRECTED == set()
+
+
+def test_the_response_types_of_vcp_and_the_page_are_up_to_date(programs, tmp_path):
+    generator = "scripts/generate-responses"
+    subprocess.run([sys.executable, "-B", ROOT / generator, programs.bin_dir, tmp_path],
+                   check=True, timeout=120)
+    for name in ("src/cli/json/response_types.hpp", "web/schemas.json"):
+        assert (ROOT / name).read_text() == (tmp_path / name).read_text(), (
+            f"{name} is out of date; run: {generator} {programs.bin_dir}")
 
 
 @pytest.mark.parametrize("verb, columns", [

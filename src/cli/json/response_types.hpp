@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+// Generated from the OpenAPI document by scripts/generate-responses. Do not edit.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+// clang-format off
+namespace vcp::cli {
+
+/// The members of a JSON object, in order.
+template <class Value>
+using Members = std::vector<std::pair<std::string, Value>>;
+
+struct TaskFile {
+  std::string path;
+  std::string sha256;
+  std::optional<std::uint64_t> size;
+  void describe(auto visit) { visit("path", path, "sha256", sha256, "size", size); }
+};
+
+struct LogCut {
+  std::uint64_t offset = 0;
+  std::uint64_t omitted_bytes = 0;
+  void describe(auto visit) { visit("offset", offset, "omitted_bytes", omitted_bytes); }
+};
+
+struct TaskResultInfo {
+  std::optional<std::string> output;
+  std::string log;
+  bool log_truncated = false;
+  LogCut log_cut;
+  std::int64_t exit_code = 0;
+  std::string files_sha256;
+  std::vector<TaskFile> files;
+  void describe(auto visit) { visit("output", output, "log", log, "log_truncated", log_truncated,
+    "log_cut", log_cut, "exit_code", exit_code, "files_sha256", files_sha256, "files", files); }
+};
+
+struct TaskAnswer {
+  std::uint64_t rank = 0;
+  std::string judgement;
+  void describe(auto visit) { visit("rank", rank, "judgement", judgement); }
+};
+
+struct TaskFailure {
+  std::string reason;
+  std::string detail;
+  void describe(auto visit) { visit("reason", reason, "detail", detail); }
+};
+
+struct TaskInfo {
+  std::string task_id;
+  std::string status;
+  std::string proof_id;
+  std::string set_id;
+  std::string run_progress;
+  std::string next_segment;
+  std::string retry_id;
+  bool suspect = false;
+  std::uint64_t set_index = 0;
+  std::optional<std::uint64_t> segments;
+  std::optional<std::uint64_t> segment_index;
+  Members<std::string> parameters;
+  std::vector<std::string> assigned_nodes;
+  std::vector<TaskAnswer> answers;
+  std::optional<TaskResultInfo> result;
+  TaskFailure failure;
+  void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
+    "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
+    retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",
+    segment_index, "parameters", parameters, "assigned_nodes", assigned_nodes, "answers", answers,
+    "result", result, "failure", failure); }
+};
+
+struct TaskPage {
+  std::optional<std::vector<TaskInfo>> items;
+  std::string next_cursor;
+  void describe(auto visit) { visit("items", items, "next_cursor", next_cursor); }
+};
+
+struct ExplainedConstraint {
+  std::string constraint;
+  std::uint64_t nodes_removed = 0;
+  void describe(auto visit) { visit("constraint", constraint, "nodes_removed", nodes_removed); }
+};
+
+struct TaskExplanation {
+  std::string waiting_for;
+  std::string explanation;
+  std::uint64_t nodes_total = 0;
+  std::optional<std::vector<ExplainedConstraint>> constraints;
+  std::optional<std::vector<std::string>> preparing;
+  std::optional<std::int64_t> nodes_missing;
+  void describe(auto visit) { visit("waiting_for", waiting_for, "explanation", explanation,
+    "nodes_total", nodes_total, "constraints", constraints, "preparing", preparing, "nodes_missing",
+    nodes_missing); }
+};
+
+struct ProblemInfo {
+  std::uint64_t status = 0;
+  std::string detail;
+  void describe(auto visit) { visit("status", status, "detail", detail); }
+};
+
+struct BatchLine {
+  std::optional<ProblemInfo> problem;
+  void describe(auto visit) { visit("problem", problem); }
+};
+
+struct SetInfo {
+  std::string status;
+  std::uint64_t tasks = 0;
+  std::uint64_t pending = 0;
+  std::uint64_t completed = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t cancelled = 0;
+  std::optional<double> seconds_left;
+  std::string given_up;
+  std::optional<std::uint64_t> copies_started;
+  std::uint64_t copies_won = 0;
+  void describe(auto visit) { visit("status", status, "tasks", tasks, "pending", pending,
+    "completed", completed, "failed", failed, "cancelled", cancelled, "seconds_left", seconds_left,
+    "given_up", given_up, "copies_started", copies_started, "copies_won", copies_won); }
+};
+
+struct RetriedStage {
+  std::string id;
+  bool is_set = false;
+  std::string retry_id;
+  std::string refusal;
+  void describe(auto visit) { visit("id", id, "is_set", is_set, "retry_id", retry_id, "refusal",
+    refusal); }
+};
+
+struct RetriedStages {
+  std::vector<RetriedStage> stages;
+  void describe(auto visit) { visit("stages", stages); }
+};
+
+struct ModuleSummary {
+  std::string module_id;
+  std::string abi;
+  std::optional<std::vector<std::string>> imports;
+  void describe(auto visit) { visit("module_id", module_id, "abi", abi, "imports", imports); }
+};
+
+struct CircuitFileInfo {
+  std::string sha256;
+  void describe(auto visit) { visit("sha256", sha256); }
+};
+
+struct CircuitInfo {
+  std::string circuit_id;
+  CircuitFileInfo proving_key;
+  CircuitFileInfo witness_generator;
+  std::optional<std::monostate> function;
+  void describe(auto visit) { visit("circuit_id", circuit_id, "proving_key", proving_key,
+    "witness_generator", witness_generator, "function", function); }
+};
+
+struct JobCohort {
+  std::uint64_t accepted = 0;
+  std::uint64_t target_clients = 0;
+  void describe(auto visit) { visit("accepted", accepted, "target_clients", target_clients); }
+};
+
+struct JobInfo {
+  std::string job_id;
+  std::string name;
+  std::string state;
+  std::string reason;
+  std::uint64_t round = 0;
+  std::uint64_t rounds = 0;
+  std::optional<std::uint64_t> affordable_rounds;
+  JobCohort cohort;
+  std::vector<std::string> waiting_for;
+  void describe(auto visit) { visit("job_id", job_id, "name", name, "state", state, "reason",
+    reason, "round", round, "rounds", rounds, "affordable_rounds", affordable_rounds, "cohort",
+    cohort, "waiting_for", waiting_for); }
+};
+
+struct RoundEvaluation {
+  std::uint64_t client_count = 0;
+  Members<std::optional<double>> metrics;
+  void describe(auto visit) { visit("client_count", client_count, "metrics", metrics); }
+};
+
+struct RoundInfo {
+  std::uint64_t round = 0;
+  std::uint64_t client_count = 0;
+  Members<std::optional<double>> metrics;
+  std::optional<double> epsilon_spent;
+  RoundEvaluation evaluation;
+  void describe(auto visit) { visit("round", round, "client_count", client_count, "metrics",
+    metrics, "epsilon_spent", epsilon_spent, "evaluation", evaluation); }
+};
+
+struct DeletionCounts {
+  std::uint64_t deleted = 0;
+  std::uint64_t unfinished = 0;
+  std::uint64_t in_sets = 0;
+  std::uint64_t needed = 0;
+  std::optional<std::uint64_t> bytes;
+  void describe(auto visit) { visit("deleted", deleted, "unfinished", unfinished, "in_sets",
+    in_sets, "needed", needed, "bytes", bytes); }
+};
+
+}  // namespace vcp::cli
