@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "receipts/receipt_log.hpp"
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "state/receipts/receipt_log.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/store/memory.hpp"
 #include "vcp/store/rocksdb.hpp"

@@ -9,7 +9,7 @@
 #include <fstream>
 #include <string>
 
-#include "training/secure/transcript.hpp"
+#include "state/training/transcript.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 
 namespace {

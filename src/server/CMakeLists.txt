@@ -20,7 +20,7 @@ vcp_embed(embedded_scripts HEADER_IN invitations/routes NAMESPACE vcp::rest TYPE
 
 # Each feature is in two libraries. `server` has its rules and cannot include HTTP; `rest` has its
 # folder routes/. The program adds daemon/.
-set(routes "/(rest|[a-z_]+/routes)/")
+set(routes "/(rest|api|[a-z_]+/routes)/")
 set(program "/(main\\.cpp$|daemon/)")
 vcp_module(
   server

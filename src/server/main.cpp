@@ -7,6 +7,7 @@
 #include <iostream>
 #include <thread>
 
+#include "api/api.hpp"
 #include "backup/backup.hpp"
 #include "daemon/authority/authority_file.hpp"
 #include "daemon/authority/auto_tls.hpp"
@@ -21,7 +22,6 @@
 #include "daemon/standby.hpp"
 #include "daemon/supervisor.hpp"
 #include "daemon/witnesses/witnesses.hpp"
-#include "rest/api.hpp"
 #include "system/routes/metrics.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/output.hpp"

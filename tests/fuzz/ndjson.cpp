@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A body of lines that comes in parts of any size is cut as one that comes at once, and that as
 // splitting it at its newlines does.
-#include "rest/ndjson.hpp"
+#include "rest/streams/ndjson.hpp"
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>

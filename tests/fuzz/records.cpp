@@ -9,11 +9,11 @@
 #include <string>
 #include <string_view>
 
-#include "invitations/invitation.hpp"
-#include "training/receipts/kept_round.hpp"
-#include "training/records.hpp"
-#include "training/secure/transcript.hpp"
-#include "webhooks/records.hpp"
+#include "records/invitation.hpp"
+#include "records/training/kept_round.hpp"
+#include "records/training/records.hpp"
+#include "records/webhooks.hpp"
+#include "state/training/transcript.hpp"
 
 namespace {
 

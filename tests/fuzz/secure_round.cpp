@@ -6,8 +6,8 @@
 #include <array>
 #include <string>
 
+#include "state/training/transcript.hpp"
 #include "training/secure/charter.hpp"
-#include "training/secure/transcript.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/signature.hpp"
 #include "vcp/base/text/encoding.hpp"

@@ -9,9 +9,9 @@
 #include <memory>
 #include <utility>
 
-#include "engine/recovery.hpp"
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/store/committer.hpp"
 #include "vcp/store/rocksdb.hpp"

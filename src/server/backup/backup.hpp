@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "content/contents.hpp"
 #include "engine/coordinator.hpp"
-#include "engine/pool.hpp"
-#include "receipts/receipt_log.hpp"
+#include "state/content/contents.hpp"
+#include "state/pool.hpp"
+#include "state/receipts/receipt_log.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"

@@ -5,8 +5,8 @@
 #include <chrono>
 #include <utility>
 
-#include "engine/recovery.hpp"
-#include "events/event_log.hpp"
+#include "state/events/event_log.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 

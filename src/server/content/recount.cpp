@@ -10,10 +10,10 @@
 
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "records/training/records.hpp"
 #include "retention/deletion.hpp"
-#include "tasks/reuse.hpp"
-#include "training/records.hpp"
-#include "usage_records.hpp"
+#include "state/content/usage_records.hpp"
+#include "state/tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 

@@ -10,8 +10,8 @@
 #include <stop_token>
 #include <thread>
 
+#include "api/api.hpp"
 #include "node_changes.hpp"
-#include "rest/api.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/try.hpp"

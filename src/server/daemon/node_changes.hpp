@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "events/event_log.hpp"
+#include "state/events/event_log.hpp"
 #include "vcp/base/async.hpp"
 
 namespace vcp::daemon {

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "api/api.hpp"
 #include "daemon/authority/auto_tls.hpp"
 #include "daemon/witnesses/witnesses.hpp"
 #include "engine/coordinator.hpp"
-#include "rest/api.hpp"
-#include "training/jobs.hpp"
+#include "state/training/jobs.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/client/guarded_http.hpp"
 #include "vcp/http/server.hpp"

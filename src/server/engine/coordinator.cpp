@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "coordinator.hpp"
 
+#include "assembly/consumers.hpp"
 #include "backup/restored.hpp"
-#include "consumers.hpp"
 #include "single_writer.hpp"
-#include "training/jobs.hpp"
+#include "state/training/jobs.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 

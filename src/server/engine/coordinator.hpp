@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
+#include "assembly/options.hpp"
 #include "command.hpp"
-#include "options.hpp"
 #include "records/records.hpp"
-#include "services.hpp"
+#include "state/services.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "recovery.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 

@@ -8,12 +8,12 @@
 #include <span>
 #include <vector>
 
+#include "assembly/options.hpp"
 #include "clock.hpp"
 #include "command_queue.hpp"
 #include "consumer.hpp"
 #include "gate.hpp"
-#include "options.hpp"
-#include "services.hpp"
+#include "state/services.hpp"
 
 namespace vcp::server {
 

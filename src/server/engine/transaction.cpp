@@ -5,9 +5,9 @@
 #include <unordered_set>
 
 #include "records/keys.hpp"
-#include "recovery.hpp"
 #include "retention/deletion.hpp"
-#include "tasks/reuse.hpp"
+#include "state/recovery.hpp"
+#include "state/tasks/reuse.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {

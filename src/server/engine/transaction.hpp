@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "command.hpp"
-#include "events/event_log.hpp"
 #include "idempotency_key.hpp"
 #include "records/records.hpp"
-#include "services.hpp"
+#include "state/events/event_log.hpp"
+#include "state/services.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "engine/consumer.hpp"
-#include "event_log.hpp"
-#include "history.hpp"
+#include "state/events/event_log.hpp"
+#include "state/events/history.hpp"
 
 namespace vcp::server {
 

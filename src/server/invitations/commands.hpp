@@ -5,8 +5,8 @@
 #include <string>
 
 #include "engine/command.hpp"
-#include "invitation.hpp"
 #include "nodes/commands.hpp"
+#include "records/invitation.hpp"
 
 namespace vcp::server {
 

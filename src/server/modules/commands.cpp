@@ -2,7 +2,7 @@
 #include "commands.hpp"
 
 #include "engine/transaction.hpp"
-#include "training/jobs.hpp"
+#include "state/training/jobs.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {

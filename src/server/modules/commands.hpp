@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "content/contents.hpp"
 #include "engine/command.hpp"
+#include "state/content/contents.hpp"
 
 namespace vcp::server {
 

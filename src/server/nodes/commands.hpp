@@ -5,8 +5,8 @@
 #include <span>
 #include <vector>
 
-#include "content/contents.hpp"
 #include "engine/command.hpp"
+#include "state/content/contents.hpp"
 #include "vcp/model/protocol/invitation.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 

@@ -10,10 +10,10 @@
 #include "commands.hpp"
 #include "engine/coordinator.hpp"
 #include "lease.hpp"
-#include "tasks/written_files.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/model/protocol/node.hpp"
 #include "vcp/scheduler/scheduler.hpp"
+#include "written_files.hpp"
 
 /// The coordinator's side of the node protocol, shared by HTTP nodes and the in-process node.
 namespace vcp::server {

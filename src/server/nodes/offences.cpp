@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/recovery.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::server {

@@ -5,7 +5,7 @@
 #include <unordered_set>
 
 #include "engine/consumer.hpp"
-#include "offenders.hpp"
+#include "state/nodes/offenders.hpp"
 
 namespace vcp::server {
 

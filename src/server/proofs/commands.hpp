@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "content/contents.hpp"
 #include "engine/command.hpp"
+#include "state/content/contents.hpp"
 
 namespace vcp::server {
 

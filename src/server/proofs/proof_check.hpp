@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "proofs.hpp"
-#include "records/catalog.hpp"
+#include "state/catalog.hpp"
+#include "state/proof_verifier.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/model/task.hpp"
 #include "vcp/store/content.hpp"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "engine/services.hpp"
+#include "state/services.hpp"
 
 namespace vcp::server {
 

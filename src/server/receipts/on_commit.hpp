@@ -2,7 +2,7 @@
 #pragma once
 
 #include "engine/consumer.hpp"
-#include "receipt_log.hpp"
+#include "state/receipts/receipt_log.hpp"
 
 namespace vcp::server {
 

@@ -3,7 +3,7 @@
 
 #include "codec.hpp"
 #include "records.hpp"
-#include "training/records.hpp"
+#include "records/training/records.hpp"
 #include "vcp/base/description.hpp"
 
 /// The members of stored records, in their order on disk. Records that also appear in the API are

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "api.hpp"
+#include "api/api.hpp"
 #include "vcp/http/message.hpp"
 #include "vcp/model/protocol/fields.hpp"
 

@@ -13,9 +13,9 @@
 #include "authorization.hpp"
 #include "endpoint.hpp"
 #include "pagination.hpp"
-#include "records/catalog.hpp"
 #include "responses.hpp"
 #include "state.hpp"
+#include "state/catalog.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "parameter.hpp"
-#include "tasks/lists/task_filter.hpp"
+#include "state/tasks/task_filter.hpp"
 
 namespace vcp::rest::param {
 

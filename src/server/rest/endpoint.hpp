@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "api.hpp"
-#include "openapi/schema.hpp"
+#include "api/api.hpp"
 #include "parameter.hpp"
+#include "rest/openapi/schema.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/http/route.hpp"
 

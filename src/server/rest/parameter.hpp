@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "openapi/schema.hpp"
+#include "rest/openapi/schema.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"

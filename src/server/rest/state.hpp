@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "api.hpp"
+#include "api/api.hpp"
 #include "idempotency.hpp"
 #include "invitations/routes/download_slots.hpp"
 #include "invitations/routes/node_programs.hpp"
-#include "modules/routes/module_info_cache.hpp"
+#include "module_info_cache.hpp"
 
 namespace vcp::rest {
 

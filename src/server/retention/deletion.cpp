@@ -6,11 +6,11 @@
 #include <string_view>
 
 #include "engine/transaction.hpp"
-#include "receipts/receipt_log.hpp"
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "state/receipts/receipt_log.hpp"
+#include "state/tasks/reuse.hpp"
 #include "tasks/retries.hpp"
-#include "tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 

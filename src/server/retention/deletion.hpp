@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "content/usage.hpp"
 #include "engine/command.hpp"
+#include "state/content/usage.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/model/set.hpp"

@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
+#include "assembly/options.hpp"
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 #include "engine/gate.hpp"
-#include "engine/options.hpp"
 
 namespace vcp::server {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "content/contents.hpp"
 #include "engine/command.hpp"
+#include "state/content/contents.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::server {

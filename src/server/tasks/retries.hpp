@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "engine/services.hpp"
+#include "state/services.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/model/task.hpp"
 #include "vcp/store/backend.hpp"

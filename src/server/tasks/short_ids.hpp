@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/services.hpp"
+#include "state/services.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/model/set.hpp"
 

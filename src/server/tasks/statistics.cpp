@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "statistics.hpp"
 
-#include "engine/recovery.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/check.hpp"
 
 namespace vcp::server {

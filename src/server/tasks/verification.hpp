@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "assembly/options.hpp"
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
-#include "engine/options.hpp"
 #include "retry_timer.hpp"
 
 namespace vcp::server {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "engine/transaction.hpp"
-#include "training/jobs.hpp"
+#include "state/training/jobs.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "engine/command.hpp"
-#include "records/catalog.hpp"
+#include "state/catalog.hpp"
 
 namespace vcp::server {
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "content/contents.hpp"
-#include "entry.hpp"
+#include "state/content/contents.hpp"
+#include "state/training/entry.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/fl/round.hpp"
 

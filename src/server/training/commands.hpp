@@ -6,8 +6,8 @@
 
 #include "aggregation.hpp"
 #include "engine/command.hpp"
-#include "jobs.hpp"
-#include "records.hpp"
+#include "records/training/records.hpp"
+#include "state/training/jobs.hpp"
 
 namespace vcp::server {
 

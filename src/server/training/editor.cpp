@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "engine/transaction.hpp"
-#include "metrics.hpp"
 #include "nodes.hpp"
-#include "training/receipts/round_receipts.hpp"
+#include "round_receipts.hpp"
+#include "state/training/metrics.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 

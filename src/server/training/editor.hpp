@@ -10,8 +10,8 @@
 
 #include "aggregation.hpp"
 #include "engine/command.hpp"
-#include "entry.hpp"
-#include "jobs.hpp"
+#include "state/training/entry.hpp"
+#include "state/training/jobs.hpp"
 
 namespace vcp::server {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "engine/command.hpp"
-#include "entry.hpp"
+#include "state/training/entry.hpp"
 
 /// Mesh nodes as FL clients. A training task requests one node for each update that a round lacks.
 namespace vcp::server {

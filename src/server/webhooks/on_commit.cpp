@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "commands.hpp"
-#include "training/jobs.hpp"
+#include "state/training/jobs.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::server {

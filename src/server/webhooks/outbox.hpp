@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/options.hpp"
+#include "assembly/options.hpp"
 #include "engine/transaction.hpp"
 #include "payloads.hpp"
 #include "registry.hpp"

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "records.hpp"
-#include "training/records.hpp"
+#include "records/training/records.hpp"
+#include "records/webhooks.hpp"
 #include "vcp/model/set.hpp"
 #include "vcp/model/task.hpp"
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "records.hpp"
+#include "records/webhooks.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::server {

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "records.hpp"
+#include "records/webhooks.hpp"
 
 namespace vcp::server {
 

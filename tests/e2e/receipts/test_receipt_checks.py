@@ -82,7 +82,7 @@ def test_the_vectors_are_what_their_generator_prints():
 @pytest.mark.parametrize("how", ["unsigned", "signed"])
 def test_a_vector_alters_every_member_that_the_server_writes(how):
     # Read the members from the source, which covers kinds of task that no test here runs.
-    files = ["src/server/receipts/receipt.cpp", "include/vcp/model/run.hpp"]
+    files = ["src/server/state/receipts/receipt.cpp", "include/vcp/model/run.hpp"]
     source = "".join((ROOT / file).read_text() for file in files)
     written = set(re.findall(r'(?:\b(?:member|key)\(|\.name =)\s*"(\w+)"', source))
     vectors = json.loads((VECTORS / "receipts.json").read_text())["vectors"]

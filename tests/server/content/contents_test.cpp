@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "content/contents.hpp"
+#include "state/content/contents.hpp"
 
 #include <gtest/gtest.h>
 

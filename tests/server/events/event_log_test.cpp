@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "events/event_log.hpp"
+#include "state/events/event_log.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "events/history.hpp"
+#include "state/events/history.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "nodes/node_registry.hpp"
+#include "state/nodes/node_registry.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

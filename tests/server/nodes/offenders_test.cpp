@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "nodes/offenders.hpp"
+#include "state/nodes/offenders.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "receipts/receipt_log.hpp"
+#include "state/receipts/receipt_log.hpp"
 
 #include <gmock/gmock.h>
 

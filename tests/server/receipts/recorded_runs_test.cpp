@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "sample_runs.hpp"
-#include "tasks/reuse.hpp"
+#include "state/tasks/reuse.hpp"
 #include "vcp/base/text/encoding.hpp"
 
 namespace vcp::server::samples {

@@ -12,7 +12,7 @@
 
 #include "records/record_members.hpp"
 #include "sample_runs.hpp"
-#include "tasks/reuse.hpp"
+#include "state/tasks/reuse.hpp"
 #include "vcp/log/canonical_json.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/run.hpp"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "nodes/lease.hpp"
-#include "receipts/receipt_log.hpp"
+#include "state/receipts/receipt_log.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 #include "vcp/model/task.hpp"
 

@@ -6,9 +6,9 @@
 #include <string_view>
 
 #include "random_records.hpp"
-#include "training/receipts/kept_round.hpp"
-#include "training/secure/transcript.hpp"
-#include "webhooks/records.hpp"
+#include "records/training/kept_round.hpp"
+#include "records/webhooks.hpp"
+#include "state/training/transcript.hpp"
 
 /// Lists every kind of stored record, with functions to generate and to read each kind.
 namespace vcp::server {

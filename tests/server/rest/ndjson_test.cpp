@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rest/ndjson.hpp"
+#include "rest/streams/ndjson.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "api/all_endpoints.hpp"
 #include "nodes/routes/results.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/openapi/document.hpp"
 #include "tasks/routes/submission.hpp"
 #include "vcp/base/json.hpp"

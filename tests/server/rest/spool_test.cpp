@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rest/spool.hpp"
+#include "rest/streams/spool.hpp"
 
 #include <gtest/gtest.h>
 

@@ -14,7 +14,7 @@
 #include "content/recount.hpp"
 #include "records/keys.hpp"
 #include "server/fixture.hpp"
-#include "tasks/reuse.hpp"
+#include "state/tasks/reuse.hpp"
 
 namespace vcp::server {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tasks/reuse.hpp"
+#include "state/tasks/reuse.hpp"
 
 #include <gtest/gtest.h>
 

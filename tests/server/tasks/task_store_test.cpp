@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tasks/task_store.hpp"
+#include "state/tasks/task_store.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
 
+#include "api/all_endpoints.hpp"
 #include "content.hpp"
 #include "content/commands.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/bulk_deletion.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
@@ -12,7 +13,6 @@
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "retention/deletion.hpp"
-#include "retention/routes/bulk.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 

@@ -2,7 +2,7 @@
 // Reports storage usage to owners and administrators.
 #include "usage.hpp"
 
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/state.hpp"

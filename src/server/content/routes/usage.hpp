@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "rest/api.hpp"
+#include "api/api.hpp"
 
 namespace vcp::rest {
 

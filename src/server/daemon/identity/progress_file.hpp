@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "formats.hpp"
-#include "receipts/receipt_log.hpp"
+#include "state/receipts/receipt_log.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/store/backend.hpp"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "formats.hpp"
-#include "receipts/stored_log.hpp"
+#include "state/receipts/stored_log.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/log/tree.hpp"

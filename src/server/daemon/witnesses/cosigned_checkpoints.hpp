@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "receipts/routes/witnessing.hpp"
+#include "rest/witnessing.hpp"
 
 namespace vcp::daemon {
 

@@ -17,8 +17,8 @@
 
 #include "cosigned_checkpoints.hpp"
 #include "cosigned_sizes.hpp"
-#include "receipts/receipt_log.hpp"
-#include "receipts/routes/witnessing.hpp"
+#include "rest/witnessing.hpp"
+#include "state/receipts/receipt_log.hpp"
 #include "vcp/base/result.hpp"
 #include "witness_client.hpp"
 

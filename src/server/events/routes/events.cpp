@@ -5,10 +5,10 @@
 #include <memory>
 #include <vector>
 
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
-#include "rest/event_stream.hpp"
 #include "rest/state.hpp"
+#include "rest/streams/event_stream.hpp"
 #include "tasks/routes/filter.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"

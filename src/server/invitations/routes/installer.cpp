@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <chrono>
 
+#include "api/all_endpoints.hpp"
 #include "invitations/addresses.hpp"
 #include "node_programs.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"

@@ -2,12 +2,12 @@
 #include <algorithm>
 #include <chrono>
 
+#include "api/all_endpoints.hpp"
 #include "installer.hpp"
 #include "invitations/commands.hpp"
 #include "join_line.hpp"
 #include "nodes/local_id.hpp"
 #include "nodes/routes/nodes.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"

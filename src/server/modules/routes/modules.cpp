@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <array>
 
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "modules/commands.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/idempotency.hpp"

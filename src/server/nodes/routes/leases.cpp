@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The two long polls of a node: for leases, and for logs that are being followed.
 
+#include "api/all_endpoints.hpp"
 #include "nodes.hpp"
 #include "nodes/node_protocol.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"

@@ -7,8 +7,8 @@
 #include <array>
 #include <charconv>
 
+#include "api/all_endpoints.hpp"
 #include "nodes/node_protocol.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"

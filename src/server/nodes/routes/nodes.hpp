@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "api/api.hpp"
 #include "nodes/commands.hpp"
-#include "rest/api.hpp"
 #include "rest/parameter.hpp"
 #include "vcp/model/node.hpp"
 #include "vcp/model/protocol/fields.hpp"

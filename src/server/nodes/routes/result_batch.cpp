@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+#include "api/all_endpoints.hpp"
 #include "nodes.hpp"
 #include "nodes/commands.hpp"
 #include "nodes/node_protocol.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
-#include "rest/ndjson.hpp"
 #include "rest/state.hpp"
+#include "rest/streams/ndjson.hpp"
 #include "results.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/append.hpp"

@@ -2,10 +2,10 @@
 // The files of a circuit: the snarkjs proving key and the circom witness generator, which nodes
 // need to prove it, and the manifest.
 
+#include "api/all_endpoints.hpp"
 #include "circuits.hpp"
 #include "content/routes/content.hpp"
 #include "proofs/commands.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/responses.hpp"

@@ -3,10 +3,9 @@
 
 #include <array>
 
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "proofs/commands.hpp"
-#include "proved_calls.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/idempotency.hpp"
@@ -14,6 +13,7 @@
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "tasks/routes/proved_calls.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"

@@ -7,8 +7,8 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <vector>
 
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
 #include "rest/responses.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Serves the transparency log in the layout of C2SP tlog-tiles.
 
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/try.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+#include "api/all_endpoints.hpp"
 #include "evidence.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "tasks/routes/tasks.hpp"

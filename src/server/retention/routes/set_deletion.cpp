@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#include "bulk.hpp"
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
+#include "rest/bulk_deletion.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "engine/coordinator.hpp"
-#include "receipts/routes/witnessing.hpp"
-#include "training/jobs.hpp"
+#include "rest/witnessing.hpp"
+#include "state/training/jobs.hpp"
 #include "vcp/http/server.hpp"
 
 namespace vcp::rest {

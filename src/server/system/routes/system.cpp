@@ -2,9 +2,9 @@
 #include <array>
 #include <vector>
 
+#include "api/all_endpoints.hpp"
 #include "content/routes/usage.hpp"
 #include "page.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"

@@ -5,11 +5,11 @@
 #include <memory>
 #include <mutex>
 
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
-#include "rest/ndjson.hpp"
 #include "rest/state.hpp"
+#include "rest/streams/ndjson.hpp"
 #include "submission.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/system/signal.hpp"

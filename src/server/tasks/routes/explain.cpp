@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include "api/all_endpoints.hpp"
 #include "explanation.hpp"
 #include "render.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"

@@ -7,7 +7,7 @@
 
 #include "rest/choices.hpp"
 #include "rest/parameter.hpp"
-#include "tasks/task_store.hpp"
+#include "state/tasks/task_store.hpp"
 
 namespace vcp::rest {
 

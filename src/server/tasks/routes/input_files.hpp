@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "content/contents.hpp"
 #include "rest/state.hpp"
+#include "state/content/contents.hpp"
 #include "submission.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/http/principal.hpp"

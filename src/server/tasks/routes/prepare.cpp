@@ -8,7 +8,7 @@
 #include "modules/routes/modules.hpp"
 #include "nodes/node_protocol.hpp"
 #include "proofs/requirement.hpp"
-#include "proofs/routes/proved_calls.hpp"
+#include "proved_calls.hpp"
 #include "rest/state.hpp"
 #include "submission.hpp"
 #include "tasks/short_ids.hpp"

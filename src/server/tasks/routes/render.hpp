@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/services.hpp"
 #include "rest/endpoint.hpp"
+#include "state/services.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::rest {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <unordered_set>
 
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
-#include "proofs/routes/proved_calls.hpp"
+#include "proved_calls.hpp"
 #include "render.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"

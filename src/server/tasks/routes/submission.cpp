@@ -3,8 +3,8 @@
 // the rules that involve several.
 #include "submission.hpp"
 
-#include "path_set.hpp"
 #include "proofs/binding.hpp"
+#include "tasks/path_set.hpp"
 #include "tasks/short_ids.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"

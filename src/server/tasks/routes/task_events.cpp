@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <memory>
 
+#include "api/all_endpoints.hpp"
 #include "render.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
-#include "rest/event_stream.hpp"
 #include "rest/state.hpp"
+#include "rest/streams/event_stream.hpp"
 #include "tasks.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"

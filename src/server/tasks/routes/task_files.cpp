@@ -2,10 +2,10 @@
 // Handlers for the input files of tasks and the output files that they leave in /out.
 #include <algorithm>
 
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "download.hpp"
 #include "records/payload.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"

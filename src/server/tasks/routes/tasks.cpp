@@ -6,11 +6,11 @@
 #include <chrono>
 #include <span>
 
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "download.hpp"
 #include "filter.hpp"
 #include "render.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"

@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"

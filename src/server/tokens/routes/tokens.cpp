@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/choices.hpp"
 #include "rest/idempotency.hpp"

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "rest/endpoint.hpp"
+#include "state/training/jobs.hpp"
 #include "terms.hpp"
-#include "training/jobs.hpp"
 
 namespace vcp::rest {
 

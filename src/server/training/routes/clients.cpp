@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes the announcements of clients, and lists the clients of a job.
 #include "access.hpp"
+#include "api/all_endpoints.hpp"
 #include "render.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"

@@ -3,13 +3,13 @@
 #include <cmath>
 
 #include "access.hpp"
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "state/training/metrics.hpp"
 #include "training/commands.hpp"
-#include "training/metrics.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 

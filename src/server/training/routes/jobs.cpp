@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "access.hpp"
+#include "api/all_endpoints.hpp"
 #include "modules/routes/modules.hpp"
 #include "render.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"

@@ -5,8 +5,8 @@
 #include <charconv>
 
 #include "access.hpp"
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "rest/api.hpp"
+#include "api/api.hpp"
 #include "vcp/fl/incoming.hpp"
 
 namespace vcp::rest {

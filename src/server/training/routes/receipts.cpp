@@ -4,14 +4,14 @@
 #include <memory>
 
 #include "access.hpp"
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "receipts/routes/evidence.hpp"
-#include "rest/all_endpoints.hpp"
+#include "records/training/kept_round.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
-#include "training/receipts/kept_round.hpp"
-#include "training/receipts/round_receipts.hpp"
+#include "training/round_receipts.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 

@@ -6,7 +6,7 @@
 #include <cmath>
 
 #include "rest/openapi/member_schemas.hpp"
-#include "training/metrics.hpp"
+#include "state/training/metrics.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {

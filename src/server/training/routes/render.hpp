@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "rest/endpoint.hpp"
-#include "training/jobs.hpp"
+#include "state/training/jobs.hpp"
 
 namespace vcp::rest {
 

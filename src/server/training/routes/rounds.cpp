@@ -3,15 +3,15 @@
 #include <cmath>
 
 #include "access.hpp"
+#include "api/all_endpoints.hpp"
 #include "models.hpp"
 #include "render.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "state/training/metrics.hpp"
 #include "training/commands.hpp"
-#include "training/metrics.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/fl/round.hpp"
 

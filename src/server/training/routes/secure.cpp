@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Relays the messages of secure aggregation.
 #include "access.hpp"
+#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
-#include "rest/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"

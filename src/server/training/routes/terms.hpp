@@ -3,8 +3,8 @@
 
 #include <optional>
 
+#include "records/training/records.hpp"
 #include "rest/state.hpp"
-#include "training/records.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/fl/privacy.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "training/records.hpp"
+#include "records/training/records.hpp"
 
 namespace vcp::server {
 

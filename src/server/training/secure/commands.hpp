@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "engine/command.hpp"
-#include "training/records.hpp"
+#include "records/training/records.hpp"
 
 namespace vcp::server {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"

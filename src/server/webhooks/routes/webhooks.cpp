@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-#include "rest/all_endpoints.hpp"
+#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"

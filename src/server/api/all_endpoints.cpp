@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "all_endpoints.hpp"
+
+#include "rest/openapi/document.hpp"
+
+namespace vcp::rest {
+
+Endpoints all_endpoints(const Limits& limits) {
+  Endpoints endpoints(limits);
+  // The API reference lists the endpoints in this order.
+  add_system_endpoints(endpoints);
+  add_usage_endpoints(endpoints);
+  add_event_endpoints(endpoints);
+  add_backup_endpoints(endpoints);
+  add_node_endpoints(endpoints);
+  add_invitation_endpoints(endpoints);
+  add_installer_endpoints(endpoints);
+  add_lease_endpoints(endpoints);
+  add_result_batch_endpoints(endpoints);
+  add_module_endpoints(endpoints);
+  add_blob_endpoints(endpoints);
+  add_submit_endpoints(endpoints);
+  add_batch_endpoints(endpoints);
+  add_task_endpoints(endpoints);
+  add_task_file_endpoints(endpoints);
+  add_link_endpoints(endpoints);
+  add_opening_endpoints(endpoints);
+  add_task_event_endpoints(endpoints);
+  add_receipt_endpoints(endpoints);
+  add_explain_endpoints(endpoints);
+  add_cancel_endpoints(endpoints);
+  add_task_deletion_endpoints(endpoints);
+  add_retry_endpoints(endpoints);
+  add_result_endpoints(endpoints);
+  add_set_endpoints(endpoints);
+  add_dependents_endpoints(endpoints);
+  add_set_deletion_endpoints(endpoints);
+  add_circuit_endpoints(endpoints);
+  add_circuit_file_endpoints(endpoints);
+  add_proof_endpoints(endpoints);
+  add_fl_job_endpoints(endpoints);
+  add_fl_model_endpoints(endpoints);
+  add_fl_round_endpoints(endpoints);
+  add_fl_receipt_endpoints(endpoints);
+  add_fl_client_endpoints(endpoints);
+  add_fl_evaluation_endpoints(endpoints);
+  add_fl_secure_endpoints(endpoints);
+  add_webhook_endpoints(endpoints);
+  add_delivery_endpoints(endpoints);
+  add_log_endpoints(endpoints);
+  add_token_endpoints(endpoints);
+  add_sign_in_endpoints(endpoints);
+  add_common_schemas(endpoints);
+  return endpoints;
+}
+
+}  // namespace vcp::rest

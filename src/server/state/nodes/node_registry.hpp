@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <shared_mutex>
+#include <span>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "state/copy_out.hpp"
+#include "vcp/scheduler/scheduler.hpp"
+
+namespace vcp::server {
+
+/// All nodes, in memory. Readers hold the lock only while they copy pointers to immutable records.
+class NodeRegistry {
+ public:
+  explicit NodeRegistry(ObserveCopy observe) : observe_(std::move(observe)) {}
+
+  [[nodiscard]] model::NodePtr find(const NodeId& id) const;
+
+  /// Returns the sandbox that a node declared, or an empty string if it declared none or is
+  /// unknown.
+  [[nodiscard]] std::string engine_of(const NodeId& id) const;
+
+  /// Returns all nodes, in no particular order.
+  [[nodiscard]] std::vector<model::NodePtr> all() const;
+
+  /// Applies a cycle's changes. Only the writer may call this.
+  void apply(std::span<const scheduler::Change<model::NodePtr>> changes,
+             std::span<const NodeId> removed);
+
+  /// Replaces all nodes. Only the writer may call this.
+  void assign(std::vector<model::NodePtr> nodes);
+
+ private:
+  ObserveCopy observe_;
+  mutable std::shared_mutex mutex_;
+  std::vector<model::NodePtr> nodes_;  // dense, so that copying is quick
+  std::unordered_map<NodeId, std::size_t> index_;
+};
+
+}  // namespace vcp::server

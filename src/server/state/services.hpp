@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <stop_token>
+#include <string>
+
+#include "catalog.hpp"
+#include "invitation_registry.hpp"
+#include "pool.hpp"
+#include "proof_verifier.hpp"
+#include "records/records.hpp"
+#include "state/content/contents.hpp"
+#include "state/content/usage.hpp"
+#include "state/events/event_log.hpp"
+#include "state/events/history.hpp"
+#include "state/nodes/node_registry.hpp"
+#include "state/nodes/offenders.hpp"
+#include "state/receipts/receipt_log.hpp"
+#include "state/tasks/live_logs.hpp"
+#include "state/tasks/set_registry.hpp"
+#include "state/tasks/task_store.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/base/result.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/scheduler/scheduler.hpp"
+#include "vcp/store/backend.hpp"
+
+/// The components shared by the writer and the readers. They depend on neither.
+namespace vcp::server {
+
+class FlJobs;
+class WebhookOutbox;
+
+struct Statistics {
+  scheduler::Counts active;
+  EndedCounts ended;
+};
+
+/// The state that readers see. Only the writer changes it.
+struct Views {
+  const store::Backend& store;
+  const scheduler::Settings settings;
+  NodeRegistry nodes;
+  Offenders offenders = {};
+  TaskStore tasks;
+  SetRegistry sets = {};
+  EventLog events;
+  History history;
+  Catalog<Module> modules = {};
+  Catalog<Blob> blobs = {};
+  Catalog<Circuit> circuits = {};
+  TokenRegistry tokens = {};
+  InvitationRegistry invitations = {};
+  Usage usage = Usage(store);
+
+  /// Returns a module's description. The catalog holds only short descriptions and long ones are
+  /// read from the store, so the module must be durable.
+  [[nodiscard]] Result<std::string> description_of(const Module& module) const;
+
+  [[nodiscard]] const scheduler::OwnerPolicy& policy(const std::string& owner) const {
+    static constexpr scheduler::OwnerPolicy kNoQuotas;
+    return owner == kPublisher ? kNoQuotas : settings.policy(owner);
+  }
+
+  /// Returns how many objects count towards the owner's quota.
+  [[nodiscard]] std::uint64_t count_objects(const std::string& owner) const;
+
+  /// Fails with `no_space` unless the owner's quota allows `bytes` more content and `objects` more
+  /// objects. Objects are modules, blobs, circuits, sets and FL client tokens.
+  [[nodiscard]] Result<> may_store(const std::string& owner, std::uint64_t bytes,
+                                   std::uint64_t objects = 0) const;
+
+  /// Checks the quota for one file. Content that the owner already has passes even above the limit.
+  [[nodiscard]] Result<> may_store(const std::string& owner, const StoredFile& content,
+                                   std::uint64_t objects = 0) const;
+
+  /// Fails with `no_space` if content of this size cannot pass `may_store`, whatever its digest
+  /// turns out to be.
+  [[nodiscard]] Result<> may_receive(const std::string& owner, std::uint64_t bytes) const;
+
+  /// Returns how many bytes `contents` would add to the owner's usage, or 0 if it has no limit.
+  [[nodiscard]] std::uint64_t added_bytes(const std::string& owner,
+                                          std::span<const StoredFile> contents) const;
+};
+
+/// Thread pools for work that must not block the writer, separated by how long the work takes.
+struct Pools {
+  Pool quick;
+  Pool slow;    ///< for jobs that take seconds, so that short jobs do not wait behind them
+  Pool reruns;  ///< for reruns, which may take as long as the task's time limit
+  std::stop_source stopping = {};
+
+  void stop();
+
+  /// Runs one queued job on the calling thread. Returns false if there is none.
+  bool step() { return quick.step() || slow.step() || reruns.step(); }
+};
+
+struct Services {
+  const Clock& clock;
+  Random& random;
+  Pools pools;
+  Views views;
+  Contents contents;
+  LiveLogs live_logs;
+  ReceiptLog receipts;
+  ProofVerifier proofs;
+  FlJobs* fl_jobs = nullptr;
+  WebhookOutbox* webhooks = nullptr;  ///< set by its consumer, before any command runs
+
+  /// Queues a pool job that removes the content if it is unused.
+  void remove_later(const Digest& digest) {
+    pools.quick.post([this, digest] { contents.remove_if_unused(digest); });
+  }
+};
+
+}  // namespace vcp::server

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "jobs.hpp"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <mutex>
+
+#include "records/read_table.hpp"
+#include "records/training/kept_round.hpp"
+#include "training/commands.hpp"
+#include "training/editor.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::server {
+
+using store::Table;
+
+namespace {
+
+/// Reads the records of Table::meta whose keys are `prefix` followed by a client's name or a round.
+template <class Record>
+Result<std::vector<Record>> read_with_prefix(const store::Backend& backend,
+                                             const std::string& prefix,
+                                             Result<Record> (*decode)(std::string_view)) {
+  std::vector<Record> records;
+  VCP_TRY(read_table(backend, Table::meta, decode, records, prefix, prefix + '\xff'));
+  return records;
+}
+
+}  // namespace
+
+// --- Recovery
+
+Result<std::unique_ptr<FlJobs>> FlJobs::open(Coordinator& coordinator,
+                                             const store::Backend& backend, asio::io_context& io,
+                                             FlOptions options) {
+  std::unique_ptr<FlJobs> jobs(new FlJobs(coordinator, backend, io, options));
+  VCP_TRY(jobs->load());
+  coordinator.attach(*jobs);
+  asio::co_spawn(io, jobs->tick(), asio::detached);
+  return jobs;
+}
+
+Result<> FlJobs::load() {
+  Result<> restored;
+  const auto visit_job = [&](std::string_view, std::string_view bytes) {
+    Result<FlJob> job = decode_fl_job(bytes);
+    restored = job ? restore(std::move(*job)) : std::unexpected(job.error());
+    return restored.has_value();
+  };
+  const auto visit_update = [&](std::string_view key, std::string_view bytes) {
+    Result<FlUpdate> update = decode_fl_update(bytes);
+    FlJobId id;
+    std::ranges::copy(key.substr(0, id.bytes.size()), id.bytes.begin());
+    restored = update ? restore(id, std::move(*update)) : std::unexpected(update.error());
+    return restored.has_value();
+  };
+  Result<> scanned = backend_.scan(Table::fl_jobs, "", "", store::Order::ascending, visit_job);
+  if (scanned && restored) {
+    scanned = backend_.scan(Table::fl_updates, "", "", store::Order::ascending, visit_update);
+  }
+  VCP_TRY(scanned);
+  VCP_TRY(restored);
+  for (auto& [id, entry] : entries_) {
+    VCP_TRY_ASSIGN(const auto stored,
+                   read_with_prefix(backend_, fl_site_key(id, ""), decode_fl_site));
+    for (const FlSite& site : stored) entry.roster.restore(site, coordinator_.clock().now());
+    VCP_TRY_ASSIGN(auto kept, read_with_prefix(backend_, fl_kept_prefix(id), decode_fl_kept_round));
+    for (FlKeptRound& inputs : kept) {
+      auto& place = entry.kept[inputs.round];
+      place = std::make_shared<const FlKeptRound>(std::move(inputs));
+    }
+    if (!entry.job->secure) continue;
+    VCP_TRY_ASSIGN(const auto messages,
+                   read_with_prefix(backend_, secure_message_prefix(id), decode_secure_message));
+    for (const SecureMessage& message : messages) entry.transcript.add(message);
+  }
+  return {};
+}
+
+Result<> FlJobs::restore(FlJob job) {
+  FlJobEntry entry;
+  if (job.terms.privacy) {
+    auto plan = fl::PrivacyPlan::make(*job.terms.privacy, job.terms.strategy, job.terms.rounds,
+                                      job.terms.noise_source());
+    if (!plan) return fail(Code::corrupt, "a stored FL job is damaged: " + plan.error().message);
+    entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
+  }
+  const FlJobId id = job.id;
+  ids_.continue_after(id);
+  // The clock may have been fast when the deadline was stored.
+  const Duration longest(job.terms.round_timeout_ms);
+  job.closes_at = std::min(job.closes_at, coordinator_.clock().now() + longest);
+  entry.roster.open_round(job.round);
+  entry.job = std::make_shared<const FlJob>(std::move(job));
+  entries_.emplace(id, std::move(entry));
+  return {};
+}
+
+Result<> FlJobs::restore(const FlJobId& id, FlUpdate update) {
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return fail(Code::corrupt, "a stored FL update has no job");
+  FlJobEntry& entry = found->second;
+  if (!entry.job->model(update.round)) return fail(Code::corrupt, "an FL update has no model");
+  if (update.counted_in == 0) ++entry.accepted;
+  entry.roster.note_sent(update);
+  FlJobEntry::UpdateKey key{update.round, update.client};
+  entry.updates.emplace(std::move(key), std::move(update));
+  return {};
+}
+
+// --- Reading
+
+std::optional<FlJobView> FlJobs::find(const FlJobId& id) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return std::nullopt;
+  return found->second.view();
+}
+
+std::vector<FlJobView> FlJobs::list(const std::optional<std::string>& owner,
+                                    std::optional<FlState> state,
+                                    const std::optional<FlJobId>& before, std::size_t limit) const {
+  std::vector<FlJobView> page;
+  const std::shared_lock lock(mutex_);
+  auto at = before ? entries_.lower_bound(*before) : entries_.end();
+  while (at != entries_.begin() && page.size() < limit) {
+    --at;
+    const FlJob& job = *at->second.job;
+    if (owner && job.owner != *owner) continue;
+    if (!state || job.state == *state) page.push_back(at->second.view());
+  }
+  return page;
+}
+
+std::uint64_t FlJobs::count(const std::string& owner) const {
+  const std::shared_lock lock(mutex_);
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+      entries_, [&](const auto& each) { return each.second.job->owner == owner; }));
+}
+
+std::optional<FlRound> FlJobs::open_round(const FlJobId& id) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return std::nullopt;
+  return summarize(*found->second.job, found->second.pending());
+}
+
+Result<std::optional<FlRound>> FlJobs::closed_round(const FlJobId& id, std::uint64_t round) const {
+  VCP_TRY_ASSIGN(const auto stored, backend_.get(Table::fl_rounds, fl_round_key(id, round)));
+  if (!stored) return std::nullopt;
+  return decode_fl_round(*stored);
+}
+
+Result<std::vector<FlEvaluation>> FlJobs::evaluations(const FlJobId& id,
+                                                      std::uint64_t round) const {
+  return read_with_prefix(backend_, fl_evaluation_key(id, round, ""), decode_fl_evaluation);
+}
+
+std::map<std::string, FlSite> FlJobs::sites(const FlJobId& id, const std::string& first,
+                                            std::size_t limit) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return {};
+  const auto& all = found->second.roster.sites();
+  const auto begin = all.lower_bound(first);
+  return {begin, std::ranges::next(begin, static_cast<std::ptrdiff_t>(limit), all.end())};
+}
+
+void FlJobs::add_awaited(FlJobView& view, const FlRoster::Names& token_holders) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(view.job->id);
+  if (found == entries_.end() || found->second.job->round != view.job->round) return;
+  view.awaited = found->second.awaited(token_holders);
+  view.commit = found->second.commit;
+}
+
+std::shared_ptr<const FlKeptRound> FlJobs::kept_round(const FlJobId& id,
+                                                      std::uint64_t round) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end() || !found->second.kept.contains(round)) return nullptr;
+  return found->second.kept.at(round);
+}
+
+Result<SecurePrompt> FlJobs::prompt(const FlJobId& id, const std::string& client) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return not_found("FL job");
+  const FlJobEntry& entry = found->second;
+  SecurePrompt wanted{.job = entry.job, .commit = entry.commit};
+  wanted.awaited = entry.job->is_collecting() && entry.transcript.awaits(*entry.job, client);
+  if (wanted.awaited) wanted.messages = entry.transcript.needed_by(*entry.job, client);
+  return wanted;
+}
+
+Result<> FlJobs::may_send(const FlJobId& id, std::uint64_t round, const std::string& client) const {
+  const std::shared_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return not_found("FL job");
+  if (found->second.updates.contains({round, client})) return {};
+  return found->second.check_accepts(round, client);
+}
+
+FlJobs::Statistics FlJobs::statistics() const {
+  const std::shared_lock lock(mutex_);
+  Statistics statistics{
+      .jobs = {}, .updates_accepted = updates_accepted_, .rounds_closed = rounds_closed_};
+  for (const auto& [id, entry] : entries_) ++statistics.jobs[entry.job->state];
+  return statistics;
+}
+
+bool FlJobs::uses_module(const Module& module) const {
+  const std::shared_lock lock(mutex_);
+  return std::ranges::any_of(entries_, [&](const auto& each) {
+    const FlJob& job = *each.second.job;
+    return (module.is_published() || job.owner == module.owner) &&
+           job.state != FlState::completed && job.terms.trainer &&
+           job.terms.trainer->module == module.digest;
+  });
+}
+
+// --- Deadlines and aggregation
+
+std::vector<FlJobId> FlJobs::due_jobs(Time now) const {
+  std::vector<FlJobId> ids;
+  for (const auto& [id, entry] : entries_) {
+    if (entry.is_due(now)) ids.push_back(id);
+  }
+  return ids;
+}
+
+void FlJobs::arm_timer(Time now) {
+  Time next = Time::max();
+  for (const auto& [id, entry] : entries_) next = std::min(next, entry.deadline());
+  timer_.cancel();
+  if (next == Time::max()) return;
+  timer_.expires_after(std::max(next - now, Duration{1}));
+  timer_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (!cancelled) asio::co_spawn(io_, tick(), asio::detached);
+  });
+}
+
+void FlJobs::follow_clock(Transaction& transaction, Duration by) {
+  for (const auto& [id, entry] : entries_) FlJobEditor::open(transaction, id)->follow_clock(by);
+}
+
+Async<void> FlJobs::tick() {
+  const AdvanceFlJobs command;
+  const auto advanced = co_await coordinator_.send_internal(command);
+  if (!advanced) spdlog::error("cannot close FL rounds: {}", advanced.error().message);
+}
+
+void FlJobs::start_aggregation(const FlJobEntry& entry) {
+  asio::co_spawn(io_, close_round(plan_aggregation(entry, coordinator_.contents())),
+                 asio::detached);
+}
+
+Async<void> FlJobs::close_round(FlAggregation aggregation) {
+  std::move_only_function<Result<FlAggregated>()> work =
+      [&aggregation, &contents = coordinator_.contents(), &random = coordinator_.random(),
+       threads = options_.threads] { return aggregate(aggregation, contents, random, threads); };
+  Result<FlAggregated> aggregated = co_await coordinator_.pools().slow.run(std::move(work));
+  FinishFlRound command{.aggregation = std::move(aggregation), .aggregated = std::move(aggregated)};
+  const auto finished = co_await coordinator_.send_internal(std::move(command));
+  if (!finished) spdlog::error("cannot close an FL round: {}", finished.error().message);
+}
+
+}  // namespace vcp::server
