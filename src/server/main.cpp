@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// vcpd is the coordinator. This file wires its components together.
+// vcpd is the coordinator. This file reads its settings and chooses what to do; daemon/term.cpp
+// serves.
 #include <CLI/CLI.hpp>
-#include <boost/asio/co_spawn.hpp>
 #include <csignal>
 #include <cstdlib>
 #include <iostream>
-#include <thread>
 
-#include "api/api.hpp"
-#include "backup/backup.hpp"
 #include "daemon/authority/authority_file.hpp"
 #include "daemon/authority/auto_tls.hpp"
 #include "daemon/identity/mesh_guard.hpp"
@@ -16,31 +13,26 @@
 #include "daemon/local_node.hpp"
 #include "daemon/migrate.hpp"
 #include "daemon/new_log.hpp"
-#include "daemon/recheck.hpp"
 #include "daemon/settings.hpp"
-#include "daemon/signing_sender.hpp"
 #include "daemon/standby.hpp"
 #include "daemon/supervisor.hpp"
+#include "daemon/term.hpp"
 #include "daemon/witnesses/witnesses.hpp"
-#include "system/routes/metrics.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/base/version.hpp"
 #include "vcp/client/authority.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/http/tls.hpp"
 #include "vcp/service/ownership.hpp"
 #include "vcp/service/systemd.hpp"
-#include "vcp/store/content.hpp"
 #include "vcp/store/shared.hpp"
 #include "vcp/wasm/process_limits.hpp"
-#include "webhooks/outbox.hpp"
 
 namespace {
 
 using vcp::Result;
-namespace asio = vcp::asio;
+using vcp::daemon::Configuration;
 namespace daemon_ = vcp::daemon;
 
 daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings,
@@ -77,142 +69,6 @@ Result<> change_authority(const daemon_::Settings& settings) {
   return vcp::finish_output(std::cout);
 }
 
-/// The configuration that this process was started with.
-struct Configuration {
-  const daemon_::Settings& settings;
-  vcp::http::ServerOptions server;
-  vcp::server::Options coordinator;
-  const daemon_::WitnessOptions& witnesses;
-  const vcp::client::GuardedHttp::Options& webhooks;
-  const vcp::wasm::CompilerProgram& compiler_program;
-  daemon_::Supervisor& supervisor;
-  daemon_::AutoTls* auto_tls;  ///< null without that setting
-
-  [[nodiscard]] std::optional<vcp::rest::Authority> authority() const {
-    return auto_tls != nullptr ? auto_tls->authority() : std::nullopt;
-  }
-};
-
-/// Loads the mesh from the store and serves it. `lead` is null unless the store is shared.
-Result<daemon_::StopReason> serve(const Configuration& configuration, daemon_::MeshGuard& guard,
-                                  vcp::store::Backend& store, const vcp::store::SharedStore* shared,
-                                  vcp::store::SharedStore::Leadership* lead) {
-  const daemon_::Settings& settings = configuration.settings;
-  const std::filesystem::path data_dir = settings.data_dir;
-  vcp::server::Options options = configuration.coordinator;
-  vcp::http::ServerOptions server_options = configuration.server;
-
-  const vcp::SystemClock clock;
-  vcp::SystemRandom random;
-  vcp::rest::Metrics metrics(vcp::kVersion);
-  const vcp::rest::Limits limits = daemon_::api_limits(settings);
-  const vcp::wasm::Compiler compiler(configuration.compiler_program,
-                                     {.cpu = std::chrono::seconds(settings.max_compile_sec)});
-
-  // This must happen before anything that could remove content or sign a checkpoint.
-  VCP_TRY_ASSIGN(auto keys, guard.claim(store, lead));
-
-  VCP_TRY_ASSIGN(auto files, vcp::store::ContentStore::open(data_dir / "content", random,
-                                                            lead ? &lead->contents() : nullptr));
-
-  VCP_TRY_ASSIGN(auto recheck, daemon_::Recheck::create(compiler, data_dir / "rechecked",
-                                                        limits.module_bytes, files));
-
-  if (lead) {
-    server_options.unavailable = [lead](std::string_view path) -> std::optional<std::string> {
-      if (lead->holds() || path == "/healthz") return std::nullopt;
-      return "this coordinator does not lead any more";
-    };
-  }
-  options.receipts.keys = std::move(keys);
-  options.receipts.engine = recheck->engine();
-  options.receipts.publisher = [&guard](auto next) { guard.progress().offer(std::move(next)); };
-
-  asio::io_context io;
-  options.rerun = [&](const auto& task, std::uint32_t rank, const std::stop_token& stop) {
-    return recheck->run(task, rank, stop);
-  };
-  VCP_TRY_ASSIGN(auto coordinator, vcp::server::Coordinator::open(io, store, files, clock, random,
-                                                                  options, metrics.observer()));
-  const std::jthread publisher = guard.progress().publish(coordinator->receipts(), store);
-
-  for (const vcp::log::SignerKey& key : options.receipts.keys) {
-    spdlog::info("the log of receipts is signed by {}", key.verifier().to_string());
-  }
-
-  VCP_TRY_ASSIGN(auto fl_jobs,
-                 vcp::server::FlJobs::open(*coordinator, store, io, daemon_::fl_options(settings)));
-
-  VCP_TRY_ASSIGN(auto backups, vcp::server::Backups::open(*coordinator, store, io, options.receipts,
-                                                          data_dir / "backup"));
-
-  VCP_TRY_ASSIGN(const auto witnesses,
-                 daemon_::Witnesses::start(configuration.witnesses, coordinator->receipts(),
-                                           [lead] { return lead == nullptr || lead->holds(); }));
-
-  std::optional<daemon_::SigningSender> webhook_sender;
-  if (!settings.webhook_hosts.empty()) {
-    coordinator->webhooks().attach(webhook_sender.emplace(configuration.webhooks, clock));
-  }
-
-  daemon_::Lifecycle lifecycle(io, *coordinator, configuration.supervisor);
-  const auto render_metrics = [&] {
-    std::string text =
-        metrics.render(*coordinator, *fl_jobs, lifecycle.connections(), witnesses->status());
-    if (shared) text += daemon_::lead_metrics(true, shared->position());
-    return text;
-  };
-  std::string url = settings.url;
-  vcp::rest::Api api(
-      {.coordinator = *coordinator,
-       .fl_jobs = *fl_jobs,
-       .backups = *backups,
-       .compiler = compiler,
-       .spool_directory = data_dir,
-       .limits = limits,
-       .metrics = render_metrics,
-       .draining = [&] { return lifecycle.draining(); },
-       .witnessing = witnesses->services(),
-       .own_node = settings.local_slots > 0 ? std::string(daemon_::LocalNode::kId) : std::string(),
-       .authority = [&] { return configuration.authority(); },
-       .url = [&] { return url; },
-       .node_programs = settings.node_programs});
-  auto authenticate = settings.insecure_no_auth
-                          ? daemon_::allow_anonymous_admin(api.authenticator())
-                          : api.authenticator();
-  VCP_TRY_ASSIGN(auto server, vcp::http::Server::listen(
-                                  io, server_options, api.routes(), std::move(authenticate),
-                                  [&metrics](const vcp::http::Observation& request) {
-                                    metrics.observe(request);
-                                  }));
-  if (url.empty()) url = server->url();
-
-  std::unique_ptr<daemon_::LocalNode> local_node;
-  if (settings.local_slots > 0) {
-    auto made = daemon_::LocalNode::create(
-        io, *coordinator, compiler,
-        {.slots = settings.local_slots,
-         .memory_mb = settings.local_memory_mb,
-         .disk_mb = settings.local_disk_mb,
-         .module_bytes = limits.module_bytes,
-         .data_dir = data_dir / "local-node",
-         .grace = lead ? std::optional(daemon_::kLeaderGrace) : std::nullopt},
-        clock, random);
-    VCP_TRY(made);
-    local_node = std::move(*made);
-  }
-
-  return lifecycle.serve({.server = *server,
-                          .local_agent = local_node ? &local_node->agent() : nullptr,
-                          .witnesses = *witnesses,
-                          .admin_token_file = data_dir / "admin.token",
-                          .authority = configuration.authority().transform(
-                              [](const auto& own) { return own.fingerprint; }),
-                          .io_threads = daemon_::io_threads(settings),
-                          .drain_timeout = std::chrono::milliseconds(settings.drain_timeout_ms),
-                          .lead = lead});
-}
-
 /// Alternates between standing by and leading until a stop is requested.
 Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
   const daemon_::Settings& settings = configuration.settings;
@@ -222,7 +78,8 @@ Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
     VCP_TRY_ASSIGN(const auto lead, daemon_::stand_by(*store, configuration.server, settings.url,
                                                       configuration.supervisor));
     if (!lead) return {};
-    const auto ended = serve(configuration, guard, lead->records(), store.get(), lead.get());
+    const auto ended =
+        daemon_::serve_term(configuration, guard, lead->records(), store.get(), lead.get());
     // If the database failed while the mesh was loading, the next term tries again.
     const bool deposed = ended ? *ended == daemon_::StopReason::lost_leadership
                                : lead->records().outage().has_value();
@@ -239,7 +96,7 @@ Result<> run(const Configuration& configuration) {
                  daemon_::MeshGuard::create(guard_options(settings, configuration.auto_tls)));
   if (daemon_::is_shared(settings)) return share(configuration, *guard);
   VCP_TRY_ASSIGN(auto store, guard->open_local());
-  VCP_TRY(serve(configuration, *guard, *store, nullptr, nullptr));
+  VCP_TRY(daemon_::serve_term(configuration, *guard, *store, nullptr, nullptr));
   return {};
 }
 

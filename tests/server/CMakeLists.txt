@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-set(routes "/(rest|[a-z_]+/routes)/")
+set(routes "/(rest|api|[a-z_]+/routes)/")
 
 vcp_sources(sources EXCLUDES "${routes}")
 vcp_test(server ${sources} "${CMAKE_SOURCE_DIR}/src/server/daemon/node_changes.cpp")

@@ -5,7 +5,6 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
-#include <boost/asio/executor_work_guard.hpp>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -14,12 +13,16 @@
 #include <utility>
 #include <vector>
 
-#include "engine/coordinator.hpp"
+#include "assembly/assembly.hpp"
+#include "content/commands.hpp"
 #include "engine/transaction.hpp"
 #include "held_backend.hpp"
 #include "lib/store/directory.hpp"
+#include "modules/commands.hpp"
 #include "nodes/commands.hpp"
 #include "tasks/commands.hpp"
+#include "tasks/submit.hpp"
+#include "tokens/commands.hpp"
 
 namespace vcp::server {
 
@@ -58,16 +61,14 @@ class CoordinatorTest : public testing::Test {
 
   /// Ends the coordinator as a restart of the process does, and opens another.
   [[nodiscard]] Result<> try_open() {
-    coordinator_.reset();
-    work_.reset();
-    io_.emplace();
-    work_.emplace(io_->get_executor());
+    parts_.reset();
     if (options_.receipts.keys.empty()) {
       options_.receipts.keys = {log::SignerKey::generate("log.example", random_).value()};
     }
-    auto opened = Coordinator::open(*io_, backend_, files_, clock_, random_, options_, {});
+    auto opened = Assembly::open(backend_, files_, clock_, random_, options_);
     if (!opened) return std::unexpected(opened.error());
-    coordinator_ = std::move(*opened);
+    parts_ = std::move(*opened);
+    parts_->io.get_executor().on_work_started();  // The loop must not stop when it runs dry.
     return {};
   }
   void open() { ASSERT_TRUE(try_open().has_value()); }
@@ -77,12 +78,12 @@ class CoordinatorTest : public testing::Test {
   template <class T>
   Pending<T> start(Async<T> operation) {
     auto outcome = std::make_shared<std::optional<T>>();
-    asio::co_spawn(io_->get_executor(), keep(std::move(operation), outcome), asio::detached);
+    asio::co_spawn(parts_->io.get_executor(), keep(std::move(operation), outcome), asio::detached);
     return outcome;
   }
 
   /// Runs all that is ready.
-  void settle() { io_->poll(); }
+  void settle() { parts_->io.poll(); }
 
   /// Runs until the condition holds; it must come to.
   template <class Condition>
@@ -91,7 +92,7 @@ class CoordinatorTest : public testing::Test {
     const auto too_late = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (!condition()) {
       if (std::chrono::steady_clock::now() > too_late) throw std::runtime_error("it never holds");
-      io_->run_one_for(std::chrono::milliseconds(10));
+      parts_->io.run_one_for(std::chrono::milliseconds(10));
     }
   }
 
@@ -128,10 +129,11 @@ class CoordinatorTest : public testing::Test {
 
   /// Runs `change` as a command.
   Async<Result<>> run(std::function<void(Transaction&)> change) {
-    return coordinator_->send(Custom<>{[change = std::move(change)](Transaction& transaction) {
-      change(transaction);
-      return Result<>();
-    }});
+    return parts_->coordinator.send(
+        Custom<>{[change = std::move(change)](Transaction& transaction) {
+          change(transaction);
+          return Result<>();
+        }});
   }
 
   /// A command that changes nothing.
@@ -142,12 +144,12 @@ class CoordinatorTest : public testing::Test {
   /// Returns a command that submits a task without checking its module, so that none is needed.
   static Custom<model::TaskPtr> submission(model::TaskSpec wanted) {
     return {[wanted = std::move(wanted)](Transaction& transaction) mutable {
-      return transaction.submit(std::move(wanted));
+      return submit_task(transaction, std::move(wanted));
     }};
   }
 
   Async<Result<model::TaskPtr>> submit(model::TaskSpec wanted) {
-    return coordinator_->send(submission(std::move(wanted)));
+    return parts_->coordinator.send(submission(std::move(wanted)));
   }
   Async<Result<model::TaskPtr>> submit(const std::string& owner = "ann") {
     return submit(spec(owner));
@@ -156,7 +158,8 @@ class CoordinatorTest : public testing::Test {
   /// Sends a command that yields a task as a creation. The response's body is the task's status.
   Async<Result<Created>> create(Result<Custom<model::TaskPtr>> command,
                                 std::optional<IdempotencyKey> idempotency_key = std::nullopt) {
-    co_return co_await coordinator_->create(command, render_status, std::nullopt, idempotency_key);
+    co_return co_await parts_->coordinator.create(command, render_status, std::nullopt,
+                                                  idempotency_key);
   }
 
   static StoredResponse render_status(const model::TaskPtr& task) {
@@ -178,12 +181,17 @@ class CoordinatorTest : public testing::Test {
 
   /// Registers a new node that has no token.
   Async<Result<model::NodePtr>> add_node(const std::string& id, std::uint32_t slots = 4) {
-    return coordinator_->send(
+    return parts_->coordinator.send(
         RegisterNode{.node = registration(id, slots), .kind = RegisterNode::Kind::local});
   }
 
   Async<Result<Offers>> lease(const std::string& node, Duration wait = Duration::zero()) {
-    return coordinator_->lease(NodeId{node}, 4, wait);
+    return parts_->consumers.polls.lease(NodeId{node}, 4, wait, client_.get_token());
+  }
+
+  template <class Id>
+  auto wait_for_end(const Id& id, Duration wait) {
+    return parts_->consumers.watches.ended(id, wait, client_.get_token());
   }
 
   Async<Result<model::TaskPtr>> report(const scheduler::Offer& offer,
@@ -193,11 +201,11 @@ class CoordinatorTest : public testing::Test {
     report.node = offer.lease.node;
     report.epoch = offer.lease.epoch;
     report.outcome = outcome;
-    return coordinator_->send(ReportResult{.report = std::move(report)});
+    return parts_->coordinator.send(ReportResult{.report = std::move(report)});
   }
 
   Async<Result<model::TaskPtr>> cancel(const TaskId& id) {
-    return coordinator_->send(CancelTask{id});
+    return parts_->coordinator.send(CancelTask{id});
   }
 
   /// A task that was submitted and ran to its end.
@@ -228,9 +236,8 @@ class CoordinatorTest : public testing::Test {
   ManualClock clock_;
   HeldBackend backend_;
   Options options_;
-  std::optional<asio::io_context> io_;
-  std::optional<asio::executor_work_guard<Executor>> work_;
-  std::unique_ptr<Coordinator> coordinator_;
+  std::stop_source client_;  ///< stopped when the client of a poll or a wait disconnects
+  std::unique_ptr<Assembly> parts_;
 
  private:
   template <class T>

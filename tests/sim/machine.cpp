@@ -12,7 +12,7 @@ using model::NodePtr;
 using model::TaskPtr;
 using scheduler::LeaseRef;
 using scheduler::Offer;
-using server::Coordinator;
+using server::Assembly;
 using server::RegisterNode;
 
 namespace {
@@ -118,15 +118,17 @@ void Machine::ask() {
   asking_ = true;
   using Offers = std::vector<Offer>;
   const auto free = static_cast<std::uint32_t>(registration_.slots - runs_.size());
-  const Network::Request<Offers> request{
-      .operation = [id = id(),
-                    free](Coordinator& server) { return server.lease(id, free, kPollWait); },
-      .arrives = [this] { stage_.promises.asked(id()); },
-      .answered =
-          [this](const Result<Offers>& offers) {
-            stage_.promises.answered(id());
-            if (offers) stage_.promises.offered(*offers);
-          }};
+  const Network::Request<Offers> request{.operation =
+                                             [id = id(), free](Assembly& server) {
+                                               return server.consumers.polls.lease(id, free,
+                                                                                   kPollWait, {});
+                                             },
+                                         .arrives = [this] { stage_.promises.asked(id()); },
+                                         .answered =
+                                             [this](const Result<Offers>& offers) {
+                                               stage_.promises.answered(id());
+                                               if (offers) stage_.promises.offered(*offers);
+                                             }};
   const std::function<void(Result<Offers>)> then = [this](const Result<Offers>& offers) {
     asking_ = false;
     if (offers) {
@@ -214,8 +216,8 @@ void Machine::forge(const Offer& offer) {
 void Machine::tell(const scheduler::Report& report, int tries) {
   const Network::Request<TaskPtr> request{
       .operation =
-          [report](Coordinator& server) {
-            return server.send(server::ReportResult{.report = report});
+          [report](Assembly& server) {
+            return server.coordinator.send(server::ReportResult{.report = report});
           },
       .answered =
           [this, report](const Result<TaskPtr>& taken) {

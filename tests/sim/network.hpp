@@ -20,7 +20,7 @@ struct Weather {
 /// Returns an operation that sends a copy of the command each time that the request arrives.
 template <server::Command C>
 auto sending(C command) {
-  return [command](server::Coordinator& server) { return server.send(command); };
+  return [command](server::Assembly& server) { return server.coordinator.send(command); };
 }
 
 /// Carries requests to the server and answers back, late, twice, in another order or not at all.
@@ -34,7 +34,7 @@ class Network {
   /// Something to be done at the server, once for each time that the request arrives.
   template <class T>
   struct Request {
-    std::function<Async<Result<T>>(server::Coordinator&)> operation;
+    std::function<Async<Result<T>>(server::Assembly&)> operation;
     std::function<void()> arrives = [] {};
     std::function<void(const Result<T>&)> answered = [](const Result<T>&) {};  ///< at the server
   };
@@ -46,7 +46,7 @@ class Network {
     const auto deliver = [this, request = std::move(request), waiting] {
       site_.deliver([this, request, waiting](Server& server) {
         request.arrives();
-        server.start<T>(request.operation(server.coordinator()),
+        server.start<T>(request.operation(server.parts()),
                         [this, request, waiting](Result<T> answer) {
                           request.answered(answer);
                           carry([waiting, answer = std::move(answer)] { end(*waiting, answer); });

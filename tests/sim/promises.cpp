@@ -86,8 +86,8 @@ void Promises::note(std::uint64_t fact) {
 
 // --- Recovery
 
-void Promises::started(server::Coordinator& coordinator, const store::Backend& stored) {
-  coordinator_ = &coordinator;
+void Promises::started(server::Assembly& parts, const store::Backend& stored) {
+  parts_ = &parts;
   disk_ = &stored;
   saw_failure_ = false;
   asking_.clear();
@@ -98,7 +98,7 @@ void Promises::started(server::Coordinator& coordinator, const store::Backend& s
   check_against_disk();
   check_log();
   for (const auto& [id, key] : acknowledged_) {
-    const auto task = coordinator.views().tasks.find(id);
+    const auto task = parts.services.views.tasks.find(id);
     const bool known = task.has_value() && *task != nullptr;
     require(known, "an acknowledged task was lost: ", key);
     const auto ended = ended_.find(id);
@@ -129,10 +129,10 @@ Promises::Snapshot Promises::take() const {
   Snapshot snapshot;
   for (const TaskStatus status :
        {TaskStatus::pending, TaskStatus::running, TaskStatus::verifying}) {
-    const auto page = coordinator_->views().tasks.list({.status = status}, std::nullopt, kAll);
+    const auto page = parts_->services.views.tasks.list({.status = status}, std::nullopt, kAll);
     for (const TaskPtr& task : page->tasks) snapshot.tasks.emplace(task->id, task);
   }
-  for (const model::NodePtr& node : coordinator_->views().nodes.all()) {
+  for (const model::NodePtr& node : parts_->services.views.nodes.all()) {
     snapshot.nodes.emplace(node->id(), node);
   }
   return snapshot;
@@ -156,8 +156,8 @@ Promises::End Promises::end_of(const Task& task) {
 
 // --- After each step
 
-void Promises::look(const server::Coordinator& coordinator, bool disk_failed) {
-  if (&coordinator != coordinator_) return;
+void Promises::look(const server::Assembly& parts, bool disk_failed) {
+  if (&parts != parts_) return;
   now_ = take();
   check_counts();
   if (disk_failed) {  // until a restart nothing else may be shown than what it has
@@ -169,14 +169,14 @@ void Promises::look(const server::Coordinator& coordinator, bool disk_failed) {
   for (const auto& [id, task] : now_.tasks) {
     const auto old = before_.tasks.find(id);
     if (old != before_.tasks.end() && old->second == task) continue;
-    require(coordinator.views().modules.find(task->spec->owner, task->spec->module) != nullptr,
+    require(parts.services.views.modules.find(task->spec->owner, task->spec->module) != nullptr,
             *task, " has lost its module");
     check_task(*task);
     check_step(old == before_.tasks.end() ? nullptr : old->second.get(), *task);
   }
   for (const auto& [id, old] : before_.tasks) {
     if (now_.tasks.contains(id)) continue;
-    const auto task = coordinator_->views().tasks.find(id);
+    const auto task = parts_->services.views.tasks.find(id);
     const bool known = task.has_value() && *task != nullptr;
     require(known, *old, " vanished");
     if (!known) continue;
@@ -196,7 +196,7 @@ void Promises::check_counts() {
     counted.running += task->status == TaskStatus::running ? 1 : 0;
     counted.verifying += task->status == TaskStatus::verifying ? 1 : 0;
   }
-  const scheduler::Counts told = coordinator_->statistics().active;
+  const scheduler::Counts told = parts_->consumers.statistics.read().active;
   require(told.pending == counted.pending && told.running == counted.running &&
               told.verifying == counted.verifying && told.all_nodes() == now_.nodes.size(),
           "the statistics do not agree with the records");
@@ -385,7 +385,7 @@ void Promises::check_log() {
   std::set<std::uint64_t> taken;
   for_each_task(*disk_, Table::finished, [&](const Task& task) {
     if (task.status != TaskStatus::completed) return;
-    const auto issued = coordinator_->receipts().find(task.id);
+    const auto issued = parts_->services.receipts.find(task.id);
     const bool found = issued.has_value() && issued->has_value();
     require(found, task, " completed without a receipt");
     if (!found) return;
@@ -405,7 +405,7 @@ void Promises::check_log() {
 
 /// A checkpoint covers what is durable, and nothing less than the one before it.
 void Promises::check_published() {
-  const log::TreeHead head = coordinator_->receipts().published()->tree.head();
+  const log::TreeHead head = parts_->services.receipts.published()->tree.head();
   if (head == published_) return;
   require(head.size >= published_.size, "the log has shrunk");
   require(head.size <= stored_leaves().size(), "a checkpoint is of leaves that are not durable");
@@ -453,7 +453,7 @@ void Promises::check_segment(const Task& task) {
   const model::TaskFile* state = task.spec->files ? task.spec->files->find("state/count") : nullptr;
   require((state ? state->size : 0) == task.spec->set->index, task, " begins with another state");
   if (!task.wants_next()) return;
-  const model::SetPtr run = coordinator_->views().sets.find(task.spec->set->set);
+  const model::SetPtr run = parts_->services.views.sets.find(task.spec->set->set);
   require(task.next || (run && !run->given_up.empty()), task, " has no next segment");
   if (!task.next) return;
   const TaskPtr next = stored(*task.next);
@@ -487,7 +487,7 @@ void Promises::check_records() {
   for (const auto& [id, key] : acknowledged_) {
     require(finished.contains(id) && keys[key] == 1, "an acknowledged task never ended");
   }
-  const server::EndedCounts told = coordinator_->statistics().ended;
+  const server::EndedCounts told = parts_->consumers.statistics.read().ended;
   require(told.completed == counted.completed && told.failed == counted.failed &&
               told.cancelled == counted.cancelled,
           "the numbers of ended tasks do not agree with the records");
@@ -605,7 +605,7 @@ bool Promises::backs_off(const Task& task) const {
 
 bool Promises::waits_for_others(const Task& task) const {
   return std::ranges::any_of(task.spec->after->work, [this](const model::WorkId& id) {
-    const model::SetPtr set = coordinator_->views().sets.find({id.bytes});
+    const model::SetPtr set = parts_->services.views.sets.find({id.bytes});
     return set ? !set->has_ended() : now_.tasks.contains({id.bytes});
   });
 }
@@ -633,7 +633,7 @@ bool Promises::waits_needlessly(const Task& task) const {
 }
 
 void Promises::check_waiting() {
-  const std::optional<Time> wakes_at = coordinator_->steps().wakes_at();
+  const std::optional<Time> wakes_at = parts_->wakes_at();
   for (const auto& [id, task] : now_.tasks) {
     const bool waits = task->status == TaskStatus::pending && !told_by_another_clock(*task) &&
                        task->not_before > schedule_.now();

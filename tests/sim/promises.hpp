@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/coordinator.hpp"
+#include "assembly/assembly.hpp"
 #include "engine/transaction.hpp"
 #include "schedule.hpp"
 #include "vcp/log/merkle.hpp"
@@ -41,11 +41,11 @@ class Promises {
   }
 
   /// The server was started on what is in `stored`, and has done nothing yet.
-  void started(server::Coordinator& coordinator, const store::Backend& stored);
+  void started(server::Assembly& parts, const store::Backend& stored);
 
   /// Its readers may see something new. Once its disk has failed, only what that has. Nothing is
   /// expected of any server but the last that was started.
-  void look(const server::Coordinator& coordinator, bool disk_failed = false);
+  void look(const server::Assembly& parts, bool disk_failed = false);
 
   /// A commit may take as long as this.
   void allow_commits(Duration slowest) { slowest_commit_ = slowest; }
@@ -137,7 +137,7 @@ class Promises {
   const Schedule& schedule_;
   const store::Backend* disk_ = nullptr;
   const scheduler::Settings& settings_;
-  server::Coordinator* coordinator_ = nullptr;
+  server::Assembly* parts_ = nullptr;
   Duration slowest_commit_;
   std::optional<std::string> broken_;
   bool saw_failure_ = false;  ///< of the disk

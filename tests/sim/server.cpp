@@ -14,10 +14,9 @@ Server::Server(Schedule& schedule, Random& random, store::ContentStore& files,
       committed_(std::move(committed)) {}
 
 Result<> Server::boot(store::Backend& store) {
-  io_ = std::make_unique<asio::io_context>();
-  auto opened = server::Coordinator::open(*io_, store, files_, schedule_, random_, options_, {});
+  auto opened = server::Assembly::open(store, files_, schedule_, random_, options_);
   if (!opened) return std::unexpected(opened.error());
-  coordinator_ = std::move(*opened);
+  parts_ = std::move(*opened);
   commit_planned_ = work_planned_ = false;
   wake_planned_.reset();
   return {};
@@ -25,17 +24,16 @@ Result<> Server::boot(store::Backend& store) {
 
 void Server::kill() {
   ++life_;
-  coordinator_.reset();
-  io_.reset();
+  parts_.reset();
 }
 
 /// Runs everything that is ready, and sees to it that the rest will come.
 void Server::settle() {
   if (!is_up()) return;
-  io_->restart();
-  if (io_->poll() == 0) return;
+  parts_->io.restart();
+  if (parts_->io.poll() == 0) return;
   watch_();
-  if (coordinator_->queued_commits() > 0) plan_commit();
+  if (parts_->coordinator.queued_commits() > 0) plan_commit();
   plan_work();
   plan_wake();
 }
@@ -44,7 +42,7 @@ void Server::plan_commit() {
   if (std::exchange(commit_planned_, true)) return;
   const std::uint64_t slowest = random_.below(20) == 0 ? kSlowestCommit.count() : 20;
   schedule_.after(Duration(random_.below(slowest)), in_this_life([this] {
-                    run_commit_([this] { coordinator_->steps().commit(); },
+                    run_commit_([this] { parts_->step_commits(); },
                                 in_this_life([this] { committed(); }));
                   }));
 }
@@ -52,7 +50,7 @@ void Server::plan_commit() {
 /// Others may have come to the queue meanwhile.
 void Server::committed() {
   commit_planned_ = false;
-  if (coordinator_->queued_commits() > 0) plan_commit();
+  if (parts_->coordinator.queued_commits() > 0) plan_commit();
   committed_();
 }
 
@@ -60,19 +58,19 @@ void Server::plan_work() {
   if (std::exchange(work_planned_, true)) return;
   schedule_.after(Duration(random_.below(200)), in_this_life([this] {
                     work_planned_ = false;
-                    if (coordinator_->steps().work()) plan_work();
+                    if (parts_->step_pools()) plan_work();
                   }));
 }
 
 void Server::plan_wake() {
-  const std::optional<Time> wakes_at = coordinator_->steps().wakes_at();
+  const std::optional<Time> wakes_at = parts_->wakes_at();
   if (!wakes_at || wake_planned_ == wakes_at) return;
   wake_planned_ = wakes_at;
   schedule_.at(std::max(*wakes_at, schedule_.steady() + Duration(1)),
                in_this_life([this, at = *wakes_at] {
                  if (wake_planned_ != at) return;
                  wake_planned_.reset();
-                 coordinator_->steps().wake();
+                 parts_->step_timer();
                }));
 }
 

@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-#include "engine/coordinator.hpp"
+#include "assembly/assembly.hpp"
 #include "schedule.hpp"
 
 namespace vcp::sim {
@@ -26,8 +26,8 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  [[nodiscard]] bool is_up() const { return coordinator_ != nullptr; }
-  [[nodiscard]] server::Coordinator& coordinator() { return *coordinator_; }
+  [[nodiscard]] bool is_up() const { return parts_ != nullptr; }
+  [[nodiscard]] server::Assembly& parts() { return *parts_; }
 
   /// From now on `commit` is given to this, and `done` called once it has returned.
   void commit_by(
@@ -51,7 +51,7 @@ class Server {
   template <class T>
   void start(Async<Result<T>> operation, std::move_only_function<void(Result<T>)> then) {
     asio::co_spawn(
-        io_->get_executor(), std::move(operation),
+        parts_->io.get_executor(), std::move(operation),
         [then = std::move(then)](const std::exception_ptr& thrown, Result<T> answer) mutable {
           if (thrown) std::rethrow_exception(thrown);
           then(std::move(answer));
@@ -82,8 +82,7 @@ class Server {
         done();
       };
 
-  std::unique_ptr<asio::io_context> io_;
-  std::unique_ptr<server::Coordinator> coordinator_;
+  std::unique_ptr<server::Assembly> parts_;
   std::uint64_t life_ = 0;
   Time stopped_until_;
   bool commit_planned_ = false;

@@ -13,7 +13,7 @@ using model::Strategy;
 using model::TaskPtr;
 using model::TaskSpec;
 using model::VerificationMode;
-using server::Coordinator;
+using server::Assembly;
 using server::Created;
 
 namespace {
@@ -42,14 +42,14 @@ server::StoredResponse render_id(const TaskPtr& task) {
 }
 
 /// Submits a task together with its module, as a request with `wasm_module` does.
-Async<Result<Created>> create(Coordinator& server, TaskSpec spec, Promises& promises) {
+Async<Result<Created>> create(Assembly& server, TaskSpec spec, Promises& promises) {
   const std::optional<server::IdempotencyKey> idempotency_key = server::IdempotencyKey{
       .owner = spec.owner, .scope = {}, .key = *spec.name, .request = sha256(*spec.name)};
   const server::Module module{
       .digest = spec.module, .owner = spec.owner, .description = "{}", .created_at = {}};
   Result<CheckedSubmission> command =
       CheckedSubmission{{.spec = std::move(spec), .module = module}, promises};
-  co_return co_await server.create(command, render_id, std::nullopt, idempotency_key);
+  co_return co_await server.coordinator.create(command, render_id, std::nullopt, idempotency_key);
 }
 
 }  // namespace
@@ -130,8 +130,7 @@ TaskSpec Submitter::make_spec(std::string key) const {
 void Submitter::submit(const TaskSpec& spec, int tries) {
   const std::string key = *spec.name;
   const Network::Request<Created> request{
-      .operation = [this,
-                    spec](Coordinator& server) { return create(server, spec, stage_.promises); },
+      .operation = [this, spec](Assembly& server) { return create(server, spec, stage_.promises); },
       .answered =
           [this, key](const Result<Created>& created) {
             if (created) {
@@ -159,7 +158,10 @@ void Submitter::submit(const TaskSpec& spec, int tries) {
 
 void Submitter::wait_for(const TaskId& id) {
   const Network::Request<TaskPtr> request{
-      .operation = [id](Coordinator& server) { return server.ended(id, Duration(20'000)); },
+      .operation =
+          [id](Assembly& server) {
+            return server.consumers.watches.ended(id, Duration(20'000), {});
+          },
       .answered =
           [this](const Result<TaskPtr>& task) {
             if (!task) return;

@@ -255,7 +255,7 @@ class World {
 
   void look_for_end() {
     Server* const server = site_->serving();
-    const bool idle = server != nullptr && server->coordinator().queued_commits() == 0;
+    const bool idle = server != nullptr && server->parts().coordinator.queued_commits() == 0;
     if (!idle || promises_.unfinished() > 0) {
       return schedule_.after(Duration(1'000), [this] { look_for_end(); });
     }

@@ -5,6 +5,50 @@
 
 namespace vcp::rest {
 
+// Each of these is defined in a file of its feature's routes/ folder, next to its handlers.
+void add_system_endpoints(Endpoints& endpoints);
+void add_usage_endpoints(Endpoints& endpoints);
+void add_event_endpoints(Endpoints& endpoints);
+void add_backup_endpoints(Endpoints& endpoints);
+void add_node_endpoints(Endpoints& endpoints);
+void add_invitation_endpoints(Endpoints& endpoints);
+void add_installer_endpoints(Endpoints& endpoints);
+void add_lease_endpoints(Endpoints& endpoints);
+void add_result_batch_endpoints(Endpoints& endpoints);
+void add_module_endpoints(Endpoints& endpoints);
+void add_blob_endpoints(Endpoints& endpoints);
+void add_submit_endpoints(Endpoints& endpoints);
+void add_batch_endpoints(Endpoints& endpoints);
+void add_task_endpoints(Endpoints& endpoints);
+void add_task_file_endpoints(Endpoints& endpoints);
+void add_link_endpoints(Endpoints& endpoints);
+void add_opening_endpoints(Endpoints& endpoints);
+void add_task_event_endpoints(Endpoints& endpoints);
+void add_receipt_endpoints(Endpoints& endpoints);
+void add_explain_endpoints(Endpoints& endpoints);
+void add_cancel_endpoints(Endpoints& endpoints);
+void add_task_deletion_endpoints(Endpoints& endpoints);
+void add_retry_endpoints(Endpoints& endpoints);
+void add_result_endpoints(Endpoints& endpoints);
+void add_set_endpoints(Endpoints& endpoints);
+void add_dependents_endpoints(Endpoints& endpoints);
+void add_set_deletion_endpoints(Endpoints& endpoints);
+void add_circuit_endpoints(Endpoints& endpoints);
+void add_circuit_file_endpoints(Endpoints& endpoints);
+void add_proof_endpoints(Endpoints& endpoints);
+void add_fl_job_endpoints(Endpoints& endpoints);
+void add_fl_model_endpoints(Endpoints& endpoints);
+void add_fl_round_endpoints(Endpoints& endpoints);
+void add_fl_receipt_endpoints(Endpoints& endpoints);
+void add_fl_client_endpoints(Endpoints& endpoints);
+void add_fl_evaluation_endpoints(Endpoints& endpoints);
+void add_fl_secure_endpoints(Endpoints& endpoints);
+void add_webhook_endpoints(Endpoints& endpoints);
+void add_delivery_endpoints(Endpoints& endpoints);
+void add_log_endpoints(Endpoints& endpoints);
+void add_token_endpoints(Endpoints& endpoints);
+void add_sign_in_endpoints(Endpoints& endpoints);
+
 Endpoints all_endpoints(const Limits& limits) {
   Endpoints endpoints(limits);
   // The API reference lists the endpoints in this order.

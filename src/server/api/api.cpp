@@ -3,19 +3,33 @@
 
 #include "all_endpoints.hpp"
 #include "rest/openapi/document.hpp"
-#include "rest/state.hpp"
 #include "system/routes/page.hpp"
 
 namespace vcp::rest {
 
-Api::Api(Services services)
-    : state_(std::make_unique<State>(std::move(services))), routes_(page_routes()) {
-  const Endpoints endpoints = all_endpoints(state_->services.limits);
-  for (const Endpoint& endpoint : endpoints.all()) routes_.push_back(endpoint.route(*state_));
-  state_->openapi = render_openapi(endpoints);
-  state_->docs = render_docs(endpoints);
+Api::Api(server::Assembly& parts, const Options& options)
+    : node_programs_(options.node_programs),
+      states_(make_states(parts, options)),
+      routes_(page_routes()) {
+  const Endpoints endpoints = all_endpoints(options.process.limits);
+  for (const Endpoint& endpoint : endpoints.all()) routes_.push_back(endpoint.route(states_));
+  std::get<SystemState>(states_).openapi = render_openapi(endpoints);
+  std::get<SystemState>(states_).docs = render_docs(endpoints);
 }
 
-Api::~Api() = default;
+States Api::make_states(server::Assembly& parts, const Options& options) {
+  const State common{parts.core, options.process, modules_, keys_};
+  server::Services& services = parts.services;
+  server::Consumers& consumers = parts.consumers;
+  return {common,
+          WatchState{common, consumers.watches, services.live_logs},
+          PollState{common, consumers.polls, services.live_logs},
+          ProofState{common, services.proofs},
+          ReceiptState{common, services.receipts, options.witnessing},
+          WebhookState{common, consumers.webhooks.outbox()},
+          BackupState{common, options.backups},
+          InstallerState{common, node_programs_, downloads_},
+          SystemState{common, consumers.statistics, options.witnessing, options.metrics}};
+}
 
 }  // namespace vcp::rest

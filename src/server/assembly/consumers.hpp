@@ -9,6 +9,7 @@
 #include "events/on_commit.hpp"
 #include "nodes/offences.hpp"
 #include "nodes/on_commit.hpp"
+#include "options.hpp"
 #include "publishing.hpp"
 #include "receipts/on_commit.hpp"
 #include "retention/retention.hpp"
@@ -16,6 +17,7 @@
 #include "tasks/statistics.hpp"
 #include "tasks/verification.hpp"
 #include "tasks/watches.hpp"
+#include "training/on_commit.hpp"
 #include "webhooks/on_commit.hpp"
 
 namespace vcp::server {
@@ -34,16 +36,18 @@ struct Consumers {
       : responses(services, writer.queue(), writer.gate(), options.keep_responses),
         receipts(services.receipts, services.clock),
         history(services.views.history),
-        webhooks(services, writer.queue(), options),
+        rounds(services, writer.queue(), options.training),
+        webhooks(services, writer.queue(), options.webhooks),
         offences(services.views.offenders, services.clock),
         events(services.views.events, backend),
         views(services, writer.scheduler(), writer.gate()),
         statistics(services.views, writer.scheduler()),
+        polls(writer.queue()),
         silent_nodes(writer.queue()),
-        watches(services.clock),
+        watches(services.clock, writer.queue()),
         verifier(services, writer.queue(), {io, writer.gate(), options.retry_delay}, options.rerun),
         dependents(services, writer.queue(), {io, writer.gate(), options.retry_delay}),
-        retention(services, writer.queue(), writer.gate(), statistics.ended(), options),
+        retention(services, writer.queue(), writer.gate(), statistics.ended(), options.keep),
         content(services, backend, writer.gate()) {}
 
   IdempotencyStore responses;
@@ -51,6 +55,7 @@ struct Consumers {
   RecordWriter records;
   TaskIndexer indexes;
   HistoryRecorder history;
+  FlRounds rounds;
   WebhookDispatcher webhooks;
   OffenceReporter offences;
   EventRecorder events;
@@ -65,9 +70,10 @@ struct Consumers {
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 17> in_order = {
+  const std::array<Consumer*, 18> in_order = {
       &responses,
       &silent_nodes,
+      &rounds,
       // Before the records and the views, because it completes the tasks: a task names its receipt,
       // and a segment names the receipt of the one before. A receipt also names the sandbox of a
       // node that this cycle may be about to remove from the views.

@@ -145,50 +145,32 @@ void Backup::note_damage(const Digest& content) {
 
 // --- Backups
 
-Result<std::unique_ptr<Backups>> Backups::open(Coordinator& coordinator,
-                                               const store::Backend& backend, asio::io_context& io,
-                                               ReceiptLog::Options receipts, fs::path directory) {
+Result<Backups> Backups::open(const Core& core, ReceiptLog::Options receipts, fs::path directory) {
   VCP_TRY(remove_path(directory));
-  return std::unique_ptr<Backups>(
-      new Backups(coordinator, backend, io, std::move(receipts), std::move(directory)));
-}
-
-Backups::Backups(Coordinator& coordinator, const store::Backend& backend, asio::io_context& io,
-                 ReceiptLog::Options receipts, fs::path directory)
-    : coordinator_(coordinator),
-      backend_(backend),
-      receipts_(std::move(receipts)),
-      directory_(std::move(directory)),
-      pool_(io, 1, 100) {}
-
-Backups::~Backups() {
-  closing_ = true;
-  pool_.stop();
+  return Backups(core, std::move(receipts), std::move(directory));
 }
 
 Async<Result<std::unique_ptr<Backup>>> Backups::make() {
-  std::move_only_function<Result<std::unique_ptr<Backup>>()> work = [this] { return copy(); };
-  VCP_CO_TRY_ASSIGN(auto backup, co_await pool_.run(std::move(work)));
+  VCP_CO_TRY_ASSIGN(auto backup, co_await core_.pools.backup.run([&] { return copy(); }));
   // The copy may include a commit that is still being synced. It must not be ahead of the original.
-  VCP_CO_TRY(co_await coordinator_.durable(backup->last_commit_));
+  VCP_CO_TRY(co_await core_.coordinator.durable(backup->last_commit_));
   co_return std::move(backup);
 }
 
 Async<Result<std::string>> Backups::read(Backup& backup) {
-  VCP_CO_TRY(coordinator_.has_room());
-  std::move_only_function<Result<std::string>()> work = [&backup] { return backup.read(); };
-  co_return co_await pool_.run(std::move(work));
+  VCP_CO_TRY(core_.contents.has_room());
+  co_return co_await core_.pools.backup.run([&] { return backup.read(); });
 }
 
 Result<std::unique_ptr<Backup>> Backups::copy() {
   // Permanently lower the priority of this thread only, so that all other work comes first.
   (void)::setpriority(PRIO_PROCESS, 0, kNiceness);
   // Take the hold before copying, so that the content the copy refers to cannot be removed.
-  VCP_TRY_ASSIGN(auto hold, coordinator_.contents().hold());
-  std::unique_ptr<Backup> backup(new Backup(std::move(hold), coordinator_.contents().files(),
-                                            directory_, coordinator_.clock().now()));
-  const auto may_write = [this](std::uint64_t bytes) { return coordinator_.has_room(bytes); };
-  Result<> done = backend_.copy_to(directory_, may_write);
+  VCP_TRY_ASSIGN(auto hold, core_.contents.hold());
+  std::unique_ptr<Backup> backup(
+      new Backup(std::move(hold), core_.contents.files(), directory_, core_.clock.now()));
+  const auto may_write = [this](std::uint64_t bytes) { return core_.contents.has_room(bytes); };
+  Result<> done = core_.views.store.copy_to(directory_, may_write);
   if (done) done = finish(*backup);
   if (done) done = backup->list_store();
   VCP_TRY(done);
@@ -202,7 +184,7 @@ Result<> Backups::finish(Backup& backup) {
   VCP_TRY_ASSIGN(const std::uint64_t last, store::last_commit(*copy));
   backup.last_commit_ = last;
 
-  ReceiptLog log(*copy, coordinator_.random(), receipts_);
+  ReceiptLog log(*copy, core_.random, receipts_);
   VCP_TRY(log.load());
   store::Batch batch;
   log.end(batch);
@@ -220,10 +202,11 @@ Result<> Backups::read_all(const store::Backend& copy, std::vector<Digest>& cont
         std::ranges::copy(key, digest.bytes.begin());
         contents.push_back(digest);
       }
-      return !closing_;
+      return !core_.pools.stopping.stop_requested();
     };
     VCP_TRY(copy.scan(table, "", "", store::Order::ascending, visit));
-    if (closing_) return fail(Code::unavailable, "the server is shutting down");
+    if (core_.pools.stopping.stop_requested())
+      return fail(Code::unavailable, "the server is shutting down");
   }
   return {};
 }

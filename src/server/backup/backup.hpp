@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/coordinator.hpp"
 #include "state/content/contents.hpp"
-#include "state/pool.hpp"
 #include "state/receipts/receipt_log.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/hash.hpp"
@@ -82,12 +81,8 @@ class Backups {
   /// Creates the backup service. `directory` must be on the store's disk and is reserved for
   /// copies; anything a killed process left there is removed. `receipts` must be the options of
   /// the coordinator's receipt log. All references must outlive the returned object.
-  [[nodiscard]] static Result<std::unique_ptr<Backups>> open(Coordinator& coordinator,
-                                                             const store::Backend& backend,
-                                                             asio::io_context& io,
-                                                             ReceiptLog::Options receipts,
-                                                             std::filesystem::path directory);
-  ~Backups();
+  [[nodiscard]] static Result<Backups> open(const Core& core, ReceiptLog::Options receipts,
+                                            std::filesystem::path directory);
 
   /// Copies everything that was acknowledged before the call, then checks the copy by opening it
   /// and reading every record. Fails with `conflict` if another backup is in progress, and with
@@ -99,19 +94,16 @@ class Backups {
   [[nodiscard]] Async<Result<std::string>> read(Backup& backup);
 
  private:
-  Backups(Coordinator& coordinator, const store::Backend& backend, asio::io_context& io,
-          ReceiptLog::Options receipts, std::filesystem::path directory);
+  Backups(const Core& core, ReceiptLog::Options receipts, std::filesystem::path directory)
+      : core_(core), receipts_(std::move(receipts)), directory_(std::move(directory)) {}
 
   [[nodiscard]] Result<std::unique_ptr<Backup>> copy();
   [[nodiscard]] Result<> finish(Backup& backup);
   [[nodiscard]] Result<> read_all(const store::Backend& copy, std::vector<Digest>& contents) const;
 
-  Coordinator& coordinator_;
-  const store::Backend& backend_;
-  const ReceiptLog::Options receipts_;
-  const std::filesystem::path directory_;
-  std::atomic<bool> closing_ = false;
-  Pool pool_;
+  const Core& core_;
+  ReceiptLog::Options receipts_;
+  std::filesystem::path directory_;
 };
 
 }  // namespace vcp::server

@@ -36,4 +36,9 @@ struct DeleteBlob {
   [[nodiscard]] Result<> run(Transaction& transaction) const;
 };
 
+/// These change a blob in the store and in the views, without checking quotas or users.
+void put_blob(Transaction& transaction, Blob blob);
+void renew_blob(Transaction& transaction, const Blob& blob);  ///< it was uploaded again
+void erase_blob(Transaction& transaction, const Blob& blob);
+
 }  // namespace vcp::server

@@ -11,7 +11,6 @@
 #include "records/keys.hpp"
 #include "records/records.hpp"
 #include "records/training/records.hpp"
-#include "retention/deletion.hpp"
 #include "state/content/usage_records.hpp"
 #include "state/tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"

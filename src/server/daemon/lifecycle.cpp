@@ -10,8 +10,8 @@
 #include <stop_token>
 #include <thread>
 
-#include "api/api.hpp"
 #include "node_changes.hpp"
+#include "tokens/routes/tokens.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/try.hpp"
@@ -101,11 +101,6 @@ std::string secret_of_token(std::string_view text) {
   return token ? std::move(token->secret) : std::string(text);
 }
 
-std::size_t Lifecycle::connections() const {
-  const http::Server* const server = server_;
-  return server ? server->connections() : 0;
-}
-
 Result<StopReason> Lifecycle::serve(const ServeContext& serving) {
   const std::stop_callback on_signal(supervisor_.stop_token(), [this] { stop_.set(); });
   Result<StopReason> outcome;
@@ -127,7 +122,6 @@ Result<StopReason> Lifecycle::serve(const ServeContext& serving) {
 
 Async<Result<StopReason>> Lifecycle::serve_until_stopped(const ServeContext& serving) {
   if (supervisor_.is_stopping()) co_return StopReason::requested;
-  server_ = &serving.server;
   VCP_CO_TRY(co_await ensure_admin_token(serving));
   start(serving);
   co_await stop_.wait();
@@ -136,8 +130,8 @@ Async<Result<StopReason>> Lifecycle::serve_until_stopped(const ServeContext& ser
 
 void Lifecycle::start(const ServeContext& serving) {
   std::function<std::string()> status = [this, &serving] {
-    return alarm_summary(serving.witnesses) + failure_summary(coordinator_) +
-           summary(coordinator_.statistics());
+    return alarm_summary(serving.witnesses) + failure_summary(core_.coordinator) +
+           summary(parts_.consumers.statistics.read());
   };
   supervisor_.report_ready(status());
   asio::co_spawn(io_, supervisor_.feed_watchdog(std::move(status)), rethrow);
@@ -147,7 +141,7 @@ void Lifecycle::start(const ServeContext& serving) {
     local_agent_ended_.set();
   }
   if (serving.lead) asio::co_spawn(io_, watch_lead(*serving.lead), rethrow);
-  asio::co_spawn(io_, log_nodes(coordinator_.views().events), rethrow);
+  asio::co_spawn(io_, log_nodes(core_.views.events), rethrow);
   serving.server.start();
   spdlog::info("vcpd {} serves {}", kVersion, serving.server.url());
   std::cout << "listening on " << serving.server.url() << std::endl;
@@ -163,20 +157,20 @@ Async<Result<StopReason>> Lifecycle::drain(const ServeContext& serving) {
     supervisor_.report_busy("this coordinator has lost the lead and is stepping down");
   }
   if (serving.local_agent) serving.local_agent->stop();
-  coordinator_.close();
+  parts_.close();
   const bool is_deposed = serving.lead != nullptr && !serving.lead->holds();
   // Without leadership, the node's last reports take seconds to fail. Keep /healthz up meanwhile.
   if (is_deposed) co_await local_agent_ended_.wait();
   const auto timeout = is_deposed ? kDrainWithoutLead : serving.drain_timeout;
   co_await serving.server.drain(timeout);
   co_await local_agent_ended_.wait();
-  const Result<> durable = co_await coordinator_.durable_now();
+  const Result<> durable = co_await core_.coordinator.durable_now();
   if (!supervisor_.is_stopping()) co_return StopReason::lost_leadership;
   spdlog::info("stopped");
   // A shared store has already logged any outage, and the next leader has all acknowledged commits.
   if (serving.lead) co_return StopReason::requested;
   // Failed commits are rolled back, so `durable` alone would not show an earlier failure.
-  if (const auto failure = coordinator_.failure()) co_return std::unexpected(*failure);
+  if (const auto failure = core_.coordinator.failure()) co_return std::unexpected(*failure);
   VCP_CO_TRY(durable);
   co_return StopReason::requested;
 }
@@ -186,15 +180,14 @@ Async<Result<>> Lifecycle::ensure_admin_token(const ServeContext& serving) {
   VCP_CO_TRY_ASSIGN(const std::string kept, first_line(file));
   if (!kept.empty()) {
     const client::Token current{.secret = secret_of_token(kept), .authority = serving.authority};
-    const auto token = coordinator_.views().tokens.authenticate(sha256(current.secret),
-                                                                coordinator_.clock().now());
+    const auto token = core_.views.tokens.authenticate(sha256(current.secret), core_.clock.now());
     if (token && http::parse_role(token->role) == http::Role::admin) {
       update_fingerprint(file, kept, client::to_text(current));
       co_return Result<>{};
     }
     spdlog::warn("{} does not hold an administrator's token; creating a new one", file.string());
   }
-  VCP_CO_TRY_ASSIGN(const auto secret, co_await rest::make_admin_token(coordinator_));
+  VCP_CO_TRY_ASSIGN(const auto secret, co_await rest::make_admin_token(core_));
   spdlog::info("the administrator's token is in {}", file.string());
   const client::Token made{.secret = secret, .authority = serving.authority};
   co_return replace_file(file, client::to_text(made));

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "assembly/assembly.hpp"
 #include "daemon/witnesses/witnesses.hpp"
-#include "engine/coordinator.hpp"
 #include "supervisor.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
@@ -57,15 +57,14 @@ enum class StopReason : std::uint8_t { requested, lost_leadership };
 /// Runs a coordinator that has loaded its mesh, from the first request to the end of the drain.
 class Lifecycle {
  public:
-  Lifecycle(asio::io_context& io, server::Coordinator& coordinator, Supervisor& supervisor)
-      : io_(io), coordinator_(coordinator), supervisor_(supervisor) {}
+  Lifecycle(server::Assembly& parts, Supervisor& supervisor)
+      : parts_(parts), io_(parts.io), core_(parts.core), supervisor_(supervisor) {}
 
   /// Runs the io_context and serves until SIGTERM or SIGINT arrives or this coordinator loses
   /// leadership. Then drains.
   [[nodiscard]] Result<StopReason> serve(const ServeContext& serving);
 
   [[nodiscard]] bool draining() const { return draining_; }
-  [[nodiscard]] std::size_t connections() const;
 
  private:
   Async<Result<StopReason>> serve_until_stopped(const ServeContext& serving);
@@ -75,10 +74,10 @@ class Lifecycle {
   Async<void> watch_lead(const store::SharedStore::Leadership& lead);
   Async<void> run_local_agent(node::Agent& agent);
 
+  server::Assembly& parts_;
   asio::io_context& io_;
-  server::Coordinator& coordinator_;
+  const server::Core& core_;
   Supervisor& supervisor_;
-  std::atomic<http::Server*> server_ = nullptr;
   std::atomic<bool> draining_ = false;
   Signal stop_;
   Signal local_agent_ended_;

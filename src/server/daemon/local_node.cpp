@@ -13,9 +13,10 @@
 namespace vcp::daemon {
 
 using model::TaskPtr;
-using server::Coordinator;
 
 namespace {
+
+const std::stop_token kNeverAbandoned;
 
 constexpr std::size_t kPart = 1 << 20;
 
@@ -26,22 +27,19 @@ node::Settlement to_settlement(const Result<TaskPtr>& settled) {
 /// Reads the files of a report on the thread pool.
 class FilesOfReport final : public server::IncomingBytes {
  public:
-  FilesOfReport(Coordinator& coordinator, const ByteSource& files)
-      : coordinator_(coordinator), files_(files) {}
+  FilesOfReport(const server::Core& core, const ByteSource& files) : core_(core), files_(files) {}
 
   Async<Result<std::string_view>> next() override {
     if (offset_ == files_.size) co_return std::string_view();
     part_.resize(std::min<std::uint64_t>(kPart, files_.size - offset_));
-    std::move_only_function<Result<std::size_t>()> read = [this] {
-      return files_.read(offset_, part_);
-    };
-    VCP_CO_TRY_ASSIGN(const auto count, co_await coordinator_.pools().quick.run(std::move(read)));
+    VCP_CO_TRY_ASSIGN(const auto count,
+                      co_await core_.pools.quick.run([&] { return files_.read(offset_, part_); }));
     offset_ += count;
     co_return std::string_view(part_).substr(0, count);
   }
 
  private:
-  Coordinator& coordinator_;
+  const server::Core& core_;
   const ByteSource& files_;
   std::uint64_t offset_ = 0;
   std::string part_;
@@ -55,20 +53,20 @@ Async<Result<std::string>> LocalLink::register_node(const node::Registration& re
   server::RegisterNode command{.node = server::to_registration(registration, "default"),
                                .kind = server::RegisterNode::Kind::local,
                                .leaving = registration.leaving};
-  VCP_CO_TRY(co_await coordinator_.send(std::move(command)));
+  VCP_CO_TRY(co_await core_.coordinator.send(std::move(command)));
   co_return node_.value;
 }
 
 Async<Result<node::HeartbeatReply>> LocalLink::heartbeat(const node::Heartbeat& beat) {
-  co_return co_await server::handle_heartbeat(coordinator_, node_, beat);
+  co_return co_await server::handle_heartbeat(core_, node_, beat);
 }
 
 Async<Result<std::vector<node::Lease>>> LocalLink::lease(std::uint32_t max,
                                                          std::chrono::seconds wait) {
-  VCP_CO_TRY_ASSIGN(const auto offers, co_await coordinator_.lease(node_, max, wait));
-  auto inputs = co_await server::read_inputs(coordinator_, offers);
+  VCP_CO_TRY_ASSIGN(const auto offers, co_await polls_.lease(node_, max, wait, kNeverAbandoned));
+  auto inputs = co_await server::read_inputs(core_, offers);
   std::vector<node::Lease> leases;
-  const Time now = coordinator_.clock().now();
+  const Time now = core_.clock.now();
   for (std::size_t i = 0; i < offers.size(); ++i) {
     const scheduler::Offer& offer = offers[i];
     leases.push_back(
@@ -85,7 +83,7 @@ Async<Result<std::vector<node::Settlement>>> LocalLink::report(
     prepared.push_back(std::move(ready));
   }
   const server::ReportResults command{prepared};
-  VCP_CO_TRY_ASSIGN(const auto settled, co_await coordinator_.send(command));
+  VCP_CO_TRY_ASSIGN(const auto settled, co_await core_.coordinator.send(command));
   std::vector<node::Settlement> settlements;
   std::ranges::transform(settled, std::back_inserter(settlements), to_settlement);
   co_return settlements;
@@ -93,26 +91,25 @@ Async<Result<std::vector<node::Settlement>>> LocalLink::report(
 
 Async<Result<std::vector<node::FollowedLog>>> LocalLink::share_logs(
     std::vector<node::LogPart> parts, std::chrono::seconds wait) {
-  co_return co_await coordinator_.live_logs().exchange(node_, std::move(parts), wait);
+  co_return co_await live_logs_.exchange(node_, std::move(parts), wait, kNeverAbandoned);
 }
 
 Async<Result<server::ReportResult>> LocalLink::prepare(const node::Report& report) {
   if (report.files.empty()) {
-    co_return co_await server::prepare_report(coordinator_, node_, report);
+    co_return co_await server::prepare_report(core_, node_, report);
   }
-  FilesOfReport bytes(coordinator_, report.file_bytes);
-  VCP_CO_TRY_ASSIGN(auto files, co_await server::receive_files(coordinator_, node_, report, bytes));
+  FilesOfReport bytes(core_, report.file_bytes);
+  VCP_CO_TRY_ASSIGN(auto files, co_await server::receive_files(core_, node_, report, bytes));
   std::optional<server::ReceivedFiles> received(std::move(files));
-  co_return co_await server::prepare_report(coordinator_, node_, report, std::move(received));
+  co_return co_await server::prepare_report(core_, node_, report, std::move(received));
 }
 
 Async<Result<>> LocalLink::download(const Digest& id, const node::ByteSink& sink) {
   std::uint64_t offset = 0;
   while (true) {
-    std::move_only_function<Result<std::string>()> read = [this, &id, offset] {
-      return coordinator_.contents().files().read(id, offset, kPart);
-    };
-    VCP_CO_TRY_ASSIGN(const auto part, co_await coordinator_.pools().quick.run(std::move(read)));
+    VCP_CO_TRY_ASSIGN(const auto part, co_await core_.pools.quick.run([&] {
+      return core_.contents.files().read(id, offset, kPart);
+    }));
     if (part.empty()) co_return Result<>{};
     VCP_CO_TRY(sink(part));
     offset += part.size();
@@ -120,8 +117,8 @@ Async<Result<>> LocalLink::download(const Digest& id, const node::ByteSink& sink
 }
 
 void LocalLink::interrupt() {
-  coordinator_.end_polls_of(node_);
-  coordinator_.live_logs().wake(node_);
+  polls_.end_polls_of(node_);
+  live_logs_.wake(node_);
 }
 
 // --- The node
@@ -139,15 +136,14 @@ Result<> check_sandbox(const wasm::CompilerProgram& program, std::uint32_t local
   return {};
 }
 
-LocalNode::LocalNode(Coordinator& coordinator, wasm::Engine engine)
-    : link_(coordinator, NodeId{std::string(kId)}), engine_(std::move(engine)) {}
+LocalNode::LocalNode(server::Assembly& parts, wasm::Engine engine)
+    : link_(parts, NodeId{std::string(kId)}), engine_(std::move(engine)) {}
 
-Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coordinator& coordinator,
+Result<std::unique_ptr<LocalNode>> LocalNode::create(server::Assembly& parts,
                                                      wasm::Compiler compiler,
-                                                     const LocalNodeOptions& options,
-                                                     const Clock& clock, Random& random) {
+                                                     const LocalNodeOptions& options) {
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
-  std::unique_ptr<LocalNode> node(new LocalNode(coordinator, std::move(engine)));
+  std::unique_ptr<LocalNode> node(new LocalNode(parts, std::move(engine)));
   const std::uint64_t disk_bytes = options.disk_mb << 20;
   const wasm::CacheOptions compiled{.directory = options.data_dir / "compiled",
                                     .disk_bytes = disk_bytes / 2,
@@ -160,7 +156,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
                                     {.compiled = compiled,
                                      .checked_keys = options.data_dir / "checked-zkeys",
                                      .threads = std::min(options.slots, cores)},
-                                    random));
+                                    parts.core.random));
   node->proofs_ = std::move(proofs);
 
   std::uint64_t memory_mb = options.memory_mb;
@@ -193,8 +189,9 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(asio::io_context& io, Coord
     return {.status = RunStatus::module_invalid,
             .detail = "the coordinator's own node has no data to train with"};
   };
-  VCP_TRY_ASSIGN(auto made, node::Agent::create(io, std::move(agent_options), node->link_,
-                                                std::move(execute), node->machine_, clock, random));
+  VCP_TRY_ASSIGN(auto made, node::Agent::create(parts.io, std::move(agent_options), node->link_,
+                                                std::move(execute), node->machine_,
+                                                parts.core.clock, parts.core.random));
   node->agent_ = std::move(made);
   return node;
 }

@@ -6,12 +6,10 @@
 #include <memory>
 #include <optional>
 
-#include "engine/coordinator.hpp"
+#include "assembly/assembly.hpp"
 #include "nodes/local_id.hpp"
 #include "nodes/node_protocol.hpp"
-#include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
-#include "vcp/base/time.hpp"
 #include "vcp/node/agent.hpp"
 #include "vcp/node/link.hpp"
 #include "vcp/node/machine.hpp"
@@ -25,8 +23,11 @@ namespace vcp::daemon {
 /// A Link to a coordinator in the same process.
 class LocalLink final : public node::Link {
  public:
-  LocalLink(server::Coordinator& coordinator, NodeId node)
-      : coordinator_(coordinator), node_(std::move(node)) {}
+  LocalLink(server::Assembly& parts, NodeId node)
+      : core_(parts.core),
+        polls_(parts.consumers.polls),
+        live_logs_(parts.services.live_logs),
+        node_(std::move(node)) {}
 
   Async<Result<std::string>> register_node(const node::Registration& registration) override;
   Async<Result<node::HeartbeatReply>> heartbeat(const node::Heartbeat& beat) override;
@@ -42,7 +43,9 @@ class LocalLink final : public node::Link {
  private:
   [[nodiscard]] Async<Result<server::ReportResult>> prepare(const node::Report& report);
 
-  server::Coordinator& coordinator_;
+  const server::Core& core_;
+  server::LeasePolls& polls_;
+  server::LiveLogs& live_logs_;
   NodeId node_;
 };
 
@@ -67,14 +70,14 @@ class LocalNode {
  public:
   static constexpr std::string_view kId = server::kLocalNodeId;
 
-  [[nodiscard]] static Result<std::unique_ptr<LocalNode>> create(
-      asio::io_context& io, server::Coordinator& coordinator, wasm::Compiler compiler,
-      const LocalNodeOptions& options, const Clock& clock, Random& random);
+  [[nodiscard]] static Result<std::unique_ptr<LocalNode>> create(server::Assembly& parts,
+                                                                 wasm::Compiler compiler,
+                                                                 const LocalNodeOptions& options);
 
   [[nodiscard]] node::Agent& agent() { return *agent_; }
 
  private:
-  LocalNode(server::Coordinator& coordinator, wasm::Engine engine);
+  LocalNode(server::Assembly& parts, wasm::Engine engine);
 
   LocalLink link_;
   wasm::Engine engine_;

@@ -5,11 +5,11 @@
 #include <memory>
 #include <stop_token>
 
-#include "engine/coordinator.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/node/execute.hpp"
 #include "vcp/node/prove.hpp"
+#include "vcp/scheduler/scheduler.hpp"
 #include "vcp/store/content.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/compiler.hpp"

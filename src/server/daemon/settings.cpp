@@ -460,15 +460,15 @@ Result<server::Options> coordinator_options(const Settings& settings) {
     options.mesh.forget_nodes_after = std::chrono::days(settings.retain_nodes_days);
   }
   if (settings.retain_blobs_days > 0) {
-    options.keep_unused_blobs_for = std::chrono::days(settings.retain_blobs_days);
+    options.keep.unused_blobs_for = std::chrono::days(settings.retain_blobs_days);
   }
   if (settings.retain_ended_days > 0) {
-    options.keep_ended_for = std::chrono::days(settings.retain_ended_days);
+    options.keep.ended_for = std::chrono::days(settings.retain_ended_days);
   }
-  if (settings.retain_ended_tasks > 0) options.keep_ended_tasks = settings.retain_ended_tasks;
+  if (settings.retain_ended_tasks > 0) options.keep.ended_tasks = settings.retain_ended_tasks;
   options.keep_events = settings.retain_events;
-  options.max_pending_deliveries = settings.webhook_queue;
-  options.webhook_retry_delay = Duration(settings.webhook_retry_ms);
+  options.webhooks.max_pending = settings.webhook_queue;
+  options.webhooks.retry_delay = Duration(settings.webhook_retry_ms);
   options.receipts.interval = Duration(settings.checkpoint_interval_ms);
   auto receipt_verifiers = zk::ReceiptVerifiers::make(settings.allow_withdrawn_receipts);
   if (!receipt_verifiers) {
@@ -478,6 +478,9 @@ Result<server::Options> coordinator_options(const Settings& settings) {
   options.pool_threads =
       settings.pool_threads > 0 ? settings.pool_threads : std::max(2U, usable_processors());
   options.mesh.coordinator_threads = static_cast<std::uint32_t>(options.pool_threads);
+  options.training = {.keep_models = settings.fl_keep_models,
+                      .keep_model_bytes = settings.fl_keep_model_mb << 20,
+                      .threads = usable_processors()};
   options.max_pool_queue = settings.pool_queue;
   return options;
 }
@@ -523,12 +526,6 @@ AutoTlsOptions auto_tls_options(const Settings& settings) {
   const auto url = client::parse_url(settings.url);
   if (url && options.adds_host_name) options.names.add(url->host);
   return options;
-}
-
-server::FlOptions fl_options(const Settings& settings) {
-  return {.keep_models = settings.fl_keep_models,
-          .keep_model_bytes = settings.fl_keep_model_mb << 20,
-          .threads = usable_processors()};
 }
 
 rest::Limits api_limits(const Settings& settings) {

@@ -5,11 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "api/api.hpp"
+#include "assembly/options.hpp"
 #include "daemon/authority/auto_tls.hpp"
 #include "daemon/witnesses/witnesses.hpp"
-#include "engine/coordinator.hpp"
-#include "state/training/jobs.hpp"
+#include "rest/state.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/client/guarded_http.hpp"
 #include "vcp/http/server.hpp"
@@ -123,7 +122,6 @@ void declare(CLI::App& app, Settings& settings);
 [[nodiscard]] Result<WitnessOptions> witness_options(const Settings& settings);
 [[nodiscard]] Result<client::GuardedHttp::Options> webhook_options(const Settings& settings);
 [[nodiscard]] AutoTlsOptions auto_tls_options(const Settings& settings);
-[[nodiscard]] server::FlOptions fl_options(const Settings& settings);
 [[nodiscard]] rest::Limits api_limits(const Settings& settings);
 [[nodiscard]] std::uint32_t io_threads(const Settings& settings);
 

@@ -37,11 +37,6 @@ struct Stored {
   bool is_new = false;
 };
 
-/// Returns the error for a missing record.
-[[nodiscard]] inline std::unexpected<Error> not_found(std::string_view what) {
-  return fail(Code::not_found, "there is no such " + std::string(what));
-}
-
 /// Renders the response to a creation. Called after placement and before the commit.
 using Render = std::move_only_function<StoredResponse()>;
 

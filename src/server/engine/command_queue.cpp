@@ -3,6 +3,8 @@
 
 #include <boost/asio/post.hpp>
 
+#include "vcp/base/check.hpp"
+
 namespace vcp::server {
 
 void CommandQueue::push(Step step) {
@@ -30,6 +32,12 @@ void CommandQueue::wake() {
   schedule();
 }
 
+void CommandQueue::discard_steps() {
+  std::vector<Step> discarded;  // Destroyed after the lock is released.
+  const std::lock_guard lock(mutex_);
+  discarded.swap(steps_);
+}
+
 std::size_t CommandQueue::size() const {
   const std::lock_guard lock(mutex_);
   return steps_.size();
@@ -44,6 +52,7 @@ void CommandQueue::run() {
   std::vector<Step> steps;
   {
     const std::lock_guard lock(mutex_);
+    VCP_CHECK(scheduled_);
     steps.swap(steps_);
     steps_.reserve(steps.size());
     woken_ = false;

@@ -4,11 +4,14 @@
 #include <boost/asio/io_context.hpp>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <stop_token>
 #include <utility>
 #include <vector>
 
 #include "commit_cycle.hpp"
+#include "suspend.hpp"
 
 namespace vcp::server {
 
@@ -17,6 +20,7 @@ namespace vcp::server {
 class CommandQueue {
  public:
   using RunCycle = std::move_only_function<void(std::vector<Step>)>;
+  using OnStop = std::unique_ptr<std::stop_callback<std::function<void()>>>;
 
   CommandQueue(asio::io_context& io, std::size_t capacity, RunCycle run_cycle)
       : io_(io), capacity_(capacity), run_cycle_(std::move(run_cycle)) {}
@@ -35,6 +39,30 @@ class CommandQueue {
       if (cycle) command.run((*cycle)->transaction);
     });
   }
+
+  /// Sends a command of the server itself when `token` is stopped, unless the result is destroyed
+  /// before.
+  template <class Command>
+  [[nodiscard]] OnStop send_on_stop(const std::stop_token& token, Command command) {
+    if (!token.stop_possible()) return nullptr;
+    return std::make_unique<OnStop::element_type>(token, [this, command] { send(command); });
+  }
+
+  /// Queues a client's step that calls `begin(cycle, resume)`, and suspends the caller until
+  /// `resume` is called, which may be many cycles later.
+  template <class T, class Begin>
+  [[nodiscard]] Async<Result<T>> wait_for(Begin begin) {
+    return suspend<Result<T>>([this, begin = std::move(begin)](auto resume) mutable {
+      push([begin = std::move(begin),
+            resume = std::move(resume)](Result<CommitCycle*> cycle) mutable {
+        if (!cycle) return resume(std::unexpected(cycle.error()));
+        begin(**cycle, std::move(resume));
+      });
+    });
+  }
+
+  /// Destroys the queued steps without running them.
+  void discard_steps();
 
   /// Schedules a cycle even if there are no steps.
   void wake();

@@ -10,8 +10,8 @@ namespace vcp::server {
 struct RecoveredState;
 
 /// Follows the changes of each commit on behalf of one feature, and owns the state that this takes.
-/// The writer calls each hook on all consumers in the order given by `Consumers`, and never calls
-/// two hooks concurrently.
+/// The writer calls each hook on all consumers in the order in which it was given them, and never
+/// calls two hooks concurrently.
 class Consumer {
  public:
   Consumer() = default;
@@ -33,7 +33,7 @@ class Consumer {
   virtual void sweep(Transaction& /*transaction*/) {}
 
   /// Handles an adjustment of the wall clock.
-  virtual void on_clock_set(Duration /*by*/) {}
+  virtual void on_clock_set(Transaction& /*transaction*/, Duration /*by*/) {}
 
   /// Returns the steady clock time at which the consumer needs a cycle even if no command arrives.
   [[nodiscard]] virtual std::optional<Time> next_wake() const { return std::nullopt; }
@@ -46,6 +46,9 @@ class Consumer {
 
   /// Fails all waits, after a commit has failed. No further cycle will run.
   virtual void on_failure(const Error& /*failure*/) {}
+
+  /// Destroys all waits without resuming them. No further cycle will run.
+  virtual void discard_waits() {}
 };
 
 }  // namespace vcp::server

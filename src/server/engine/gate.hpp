@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::server {
@@ -43,6 +44,7 @@ class DurableGate {
   /// Marks `commit` as begun. Readers may see its changes from now on.
   void begin(std::uint64_t commit) {
     const std::lock_guard lock(mutex_);
+    VCP_CHECK(commit == begun_ + 1);
     begun_ = commit;
   }
 
@@ -52,6 +54,7 @@ class DurableGate {
     std::uint64_t before = 0;
     {
       const std::lock_guard lock(mutex_);
+      VCP_CHECK(begun_ > durable_);
       before = begun_ - 1;
       auto those = waiting_.extract(begun_);
       if (!those.empty()) waiting = std::move(those.mapped());
@@ -65,6 +68,7 @@ class DurableGate {
   void roll_back() {
     std::vector<Resume> failed;
     std::unique_lock lock(mutex_);
+    VCP_CHECK(failure_.has_value());
     begun_ = durable_;
     rolled_back_ = true;
     for (auto& [commit, resumes] : waiting_) add(failed, std::move(resumes));
@@ -99,6 +103,7 @@ class DurableGate {
         if (!failure_) failure_ = outcome.error();
         return;
       }
+      VCP_CHECK(commit > durable_ && commit <= begun_);  // Commits become durable in order.
       durable_ = commit;
       disk_is_idle = begun_ == commit;
       const auto end = waiting_.upper_bound(commit);
@@ -108,6 +113,13 @@ class DurableGate {
     }
     if (disk_is_idle && freed.size() >= kConvoy) return release_in_halves(std::move(freed));
     if (!freed.empty()) release(std::move(freed), outcome);
+  }
+
+  /// Destroys the waiting callbacks without running them.
+  void discard_waits() {
+    decltype(waiting_) discarded;  // Destroyed after the lock is released.
+    const std::lock_guard lock(mutex_);
+    discarded.swap(waiting_);
   }
 
  private:

@@ -76,7 +76,7 @@ void IdempotencyStore::forget_durable_claims() {
 // --- Expiry
 
 /// Keeps a forward jump from expiring responses early: a repeated request would count as new.
-void IdempotencyStore::on_clock_set(Duration by) {
+void IdempotencyStore::on_clock_set(Transaction& /*transaction*/, Duration by) {
   const Time steady = clock_.steady();
   const Duration before = steady < set_until_ ? set_forward_ : Duration(0);
   set_forward_ = std::max(before + by, Duration(0));

@@ -40,7 +40,7 @@ class IdempotencyStore final : public Consumer {
 
   void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
   void sweep(Transaction& transaction) override { scan_from("", transaction.now); }
-  void on_clock_set(Duration by) override;
+  void on_clock_set(Transaction& transaction, Duration by) override;
 
  private:
   struct EraseExpired;

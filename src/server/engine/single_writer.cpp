@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "state/recovery.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
@@ -29,20 +30,19 @@ std::size_t expected_bytes(const scheduler::Changes& changes) {
 }  // namespace
 
 SingleWriter::SingleWriter(Services& services, asio::io_context& io, store::Backend& backend,
-                           const Options& options, const Observer& observer,
-                           std::uint64_t last_commit)
+                           std::uint64_t last_commit, const Options& options)
     : services_(services),
       backend_(backend),
       stepped_(options.stepped),
       queue_(io, options.max_queued_commands,
              [this](std::vector<Step> steps) { run_cycle(std::move(steps)); }),
       gate_(io, last_commit),
-      scheduler_(options.mesh, services.random),
+      scheduler_(services.views.settings, services.random),
       clock_(services.clock),
       timer_(io, queue_),
       ids_(services.random),
       last_commit_(last_commit),
-      committer_(backend, observer.committed,
+      committer_(std::in_place, backend, options.committed,
                  options.stepped ? store::Committer::Writes::when_stepped
                                  : store::Committer::Writes::on_a_thread) {}
 
@@ -50,10 +50,11 @@ SingleWriter::SingleWriter(Services& services, asio::io_context& io, store::Back
 
 void SingleWriter::run_cycle(std::vector<Step> steps) {
   if (const auto failure = gate_.failure()) return refuse(steps, *failure);
+  VCP_CHECK(committer_.has_value());
   const std::uint64_t number = last_commit_ + 1;
   store::Batch batch;
-  CommitCycle cycle{
-      .transaction = {scheduler_, services_.clock.now(), number, batch, ids_, services_}};
+  CommitCycle cycle{.transaction = {scheduler_, services_.clock.now(), number, batch, ids_,
+                                    services_, consumers_}};
   gate_.begin(number);
 
   follow_clock(cycle.transaction);
@@ -68,8 +69,7 @@ void SingleWriter::follow_clock(Transaction& transaction) {
   const std::optional<Duration> jump = clock_.follow(transaction.now);
   scheduler_.set_clock_ahead(clock_.ahead());
   if (!jump) return;
-  for (Consumer* consumer : consumers_) consumer->on_clock_set(*jump);
-  if (clock_set_) clock_set_(transaction, *jump);
+  for (Consumer* consumer : consumers_) consumer->on_clock_set(transaction, *jump);
 }
 
 /// Fires the scheduler's timers, runs the steps, places tasks, and renders the responses.
@@ -109,7 +109,7 @@ void SingleWriter::consume_changes(CommitCycle& cycle) {
 void SingleWriter::commit(store::Batch batch) {
   if (batch.empty()) return gate_.abandon();
   const std::uint64_t number = ++last_commit_;
-  committer_.commit(number, std::move(batch), [this, number](const Result<>& outcome) {
+  committer_->commit(number, std::move(batch), [this, number](const Result<>& outcome) {
     gate_.reached(number, outcome);
     if (!outcome) queue_.wake();  // to roll back the lost changes and notify waiters
   });
@@ -149,6 +149,13 @@ void SingleWriter::start() {
 void SingleWriter::close() {
   closing_ = true;
   queue_.wake();
+}
+
+void SingleWriter::discard_waits() {
+  VCP_CHECK(!committer_.has_value());
+  for (Consumer* consumer : consumers_) consumer->discard_waits();
+  queue_.discard_steps();
+  gate_.discard_waits();
 }
 
 // --- After a failed commit

@@ -8,12 +8,12 @@
 #include <span>
 #include <vector>
 
-#include "assembly/options.hpp"
 #include "clock.hpp"
 #include "command_queue.hpp"
 #include "consumer.hpp"
 #include "gate.hpp"
 #include "state/services.hpp"
+#include "vcp/store/committer.hpp"
 
 namespace vcp::server {
 
@@ -22,8 +22,14 @@ namespace vcp::server {
 /// batch is being written.
 class SingleWriter {
  public:
+  struct Options {
+    std::size_t max_queued_commands;
+    bool stepped;  ///< whether the caller runs commits and timers, as a simulation does
+    std::function<void(const store::Committer::Sample&)> committed;
+  };
+
   SingleWriter(Services& services, asio::io_context& io, store::Backend& backend,
-               const Options& options, const Observer& observer, std::uint64_t last_commit);
+               std::uint64_t last_commit, const Options& options);
 
   /// Recovers the state of the scheduler and of the consumers, which every cycle will then call.
   [[nodiscard]] Result<> load(std::span<Consumer* const> consumers);
@@ -34,14 +40,15 @@ class SingleWriter {
   /// Ends all waits, starting with the next cycle. Thread-safe.
   void close();
 
-  /// See Coordinator::on_clock_set.
-  void on_clock_set(std::function<void(Transaction&, Duration)> follow) {
-    clock_set_ = std::move(follow);
-  }
+  /// Waits for the commits that have begun. No cycle may run afterwards.
+  void join() { committer_.reset(); }
+
+  /// Destroys every callback that waits for a cycle, a commit or a consumer, after `join`.
+  void discard_waits();
 
   [[nodiscard]] CommandQueue& queue() { return queue_; }
   [[nodiscard]] DurableGate& gate() { return gate_; }
-  [[nodiscard]] store::Committer& committer() { return committer_; }
+  [[nodiscard]] store::Committer& committer() { return *committer_; }
 
   /// Returns the scheduler, which consumers may read while the writer is calling them.
   [[nodiscard]] const scheduler::Scheduler& scheduler() const { return scheduler_; }
@@ -68,7 +75,6 @@ class SingleWriter {
 
   // --- Accessed by one cycle at a time.
   std::span<Consumer* const> consumers_;
-  std::function<void(Transaction&, Duration)> clock_set_;
   scheduler::Scheduler scheduler_;
   ClockFollower clock_;
   WakeTimer timer_;
@@ -78,7 +84,8 @@ class SingleWriter {
   Time next_sweep_;  ///< on the steady clock
   std::optional<Time> wakes_at_;
 
-  store::Committer committer_;  ///< declared last, because its thread uses the queue and the gate
+  /// Declared last, because its thread uses the queue and the gate.
+  std::optional<store::Committer> committer_;
 };
 
 }  // namespace vcp::server

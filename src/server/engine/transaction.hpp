@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <typeinfo>
 #include <vector>
 
 #include "command.hpp"
@@ -13,7 +14,6 @@
 #include "records/records.hpp"
 #include "state/events/event_log.hpp"
 #include "state/services.hpp"
-#include "vcp/base/check.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
@@ -22,35 +22,36 @@
 
 namespace vcp::server {
 
-/// The context in which commands run during one commit cycle. Commands use it to call the scheduler
-/// and to read and change records. The writer commits the changes.
+class Consumer;
+
+/// The context in which commands run during one commit cycle. A command calls the scheduler, or
+/// changes a view and adds the same change to the batch, which the writer then commits.
 class Transaction {
  public:
   Transaction(scheduler::Scheduler& mesh_scheduler, Time at, std::uint64_t number,
-              store::Batch& changes, UuidSource& source, Services& services)
+              store::Batch& changes, UuidSource& source, Services& shared,
+              std::span<Consumer* const> consumers)
       : scheduler(mesh_scheduler),
         now(at),
         commit(number),
         batch(changes),
-        views(services.views),
+        services(shared),
+        views(shared.views),
         ids_(source),
-        services_(services) {}
+        consumers_(consumers) {}
 
   scheduler::Scheduler& scheduler;
   const Time now;
   const std::uint64_t commit;
   store::Batch& batch;
-  const Views& views;
+  Services& services;
+  Views& views;
 
-  [[nodiscard]] bool has_fl_jobs() const { return services_.fl_jobs != nullptr; }
-
-  /// Returns the FL jobs, which must have been attached to the coordinator.
-  [[nodiscard]] FlJobs& fl_jobs() const {
-    VCP_CHECK(has_fl_jobs());
-    return *services_.fl_jobs;
+  /// Returns the consumer of this class, for the commands of its own feature.
+  template <class C>
+  [[nodiscard]] C& consumer() const {
+    return static_cast<C&>(find_consumer(typeid(C)));
   }
-
-  [[nodiscard]] WebhookOutbox& webhooks() const { return *services_.webhooks; }
 
   template <class Id>
   [[nodiscard]] Id next_id() {
@@ -64,40 +65,18 @@ class Transaction {
   /// Returns whether the module is the owner's own, or published.
   [[nodiscard]] bool has_module(const std::string& owner, const Digest& digest);
 
-  void put_token(Token token);
-  void erase_token(const TokenId& id);
-  void put_invitation(Invitation invitation);
-  void erase_invitation(const InvitationId& id);
-  [[nodiscard]] Result<> remove_node(const NodeId& id);  ///< also erases the node's token
-  void put_module(Module module);
-  void change_module(Module module);  ///< updates an existing module; needs the full description
-  void erase_module(const Module& module);
-  void put_blob(Blob blob);
-  void renew_blob(const Blob& blob);  ///< records that the blob was uploaded again
-  void erase_blob(const Blob& blob);
-  void put_circuit(Circuit circuit);  ///< adds a circuit or replaces its files
-  [[nodiscard]] TokenId next_token_id() { return ids_.next<TokenId>(now); }
-  [[nodiscard]] InvitationId next_invitation_id() { return ids_.next<InvitationId>(now); }
-
-  /// Calls Scheduler::submit and adds references to the task's content. Fails with `invalid` if a
-  /// task or set that it depends on does not exist or ended without completing.
-  [[nodiscard]] Result<model::TaskPtr> submit(
-      model::TaskSpec&& spec, std::optional<model::TaskStatus> again = std::nullopt);
-
-  /// Completes a task that is ready to run by reusing the result of an equal task, if there is one.
-  void complete_by_reuse(const model::Task& task);
+  /// Clears that cache. Call this when a token or a module changes.
+  void forget_lookups() {
+    last_token_.reset();
+    last_module_.reset();
+  }
 
   /// Records a new task's position in its set, and its references to content.
   void record_new(const model::Task& task);
 
   /// Adds an event, which subscribers see once this commit is durable.
-  void announce(Event::OfRound round) {
-    announced.push_back({.at = now, .subject = std::move(round)});
-  }
-
-  /// Adds a receipt to the transparency log, stores it under `key`, and returns its digest.
-  Digest issue_receipt(std::string_view key, std::string_view receipt) {
-    return services_.receipts.issue(batch, key, receipt);
+  void announce(decltype(Event::subject) subject) {
+    announced.push_back({.at = now, .subject = std::move(subject)});
   }
 
   /// Adds a reference to content, and charges the content to `owner`.
@@ -107,22 +86,15 @@ class Transaction {
   /// `used_at` is when the record last used the content, if known.
   void release(const std::string& owner, const Digest& digest, Time used_at = {});
 
-  /// Removes ended tasks from the views. The caller must erase their records.
-  void forget_tasks(std::span<const TaskId> ids);
-
   Events announced = {};
   std::uint64_t forgotten = 0;            ///< the number of deleted tasks
   std::vector<Digest> unreferenced = {};  ///< content to remove once this commit is durable
 
  private:
-  struct ReusableResult;
-  [[nodiscard]] Result<std::optional<ReusableResult>> find_reusable(const model::TaskSpec& spec);
-  [[nodiscard]] Result<model::TaskPtr> submit_or_reuse(model::TaskSpec&& spec,
-                                                       std::optional<model::TaskStatus> again);
-  void refer_to_results(const model::Task& task);
+  [[nodiscard]] Consumer& find_consumer(const std::type_info& type) const;
 
   UuidSource& ids_;
-  Services& services_;
+  std::span<Consumer* const> consumers_;
   std::optional<TokenId> last_token_;
   Catalog<Module>::Ptr last_module_;
 };

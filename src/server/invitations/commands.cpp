@@ -11,6 +11,16 @@ namespace vcp::server {
 
 namespace {
 
+void put_invitation(Transaction& transaction, Invitation invitation) {
+  transaction.batch.put(store::Table::meta, invitation_key(invitation.id), encode(invitation));
+  transaction.views.invitations.put(std::move(invitation));
+}
+
+void erase_invitation(Transaction& transaction, const InvitationId& id) {
+  transaction.batch.erase(store::Table::meta, invitation_key(id));
+  transaction.views.invitations.erase(id);
+}
+
 Result<> check_is_open(const Invitation& invitation, Time now) {
   using protocol::InvitationStatus;
   const InvitationStatus status = invitation.status(now);
@@ -35,12 +45,12 @@ std::unexpected<Error> unknown_invitation() {
 Result<Invitation> CreateInvitation::run(Transaction& transaction) const {
   for (const auto& old : transaction.views.invitations.list({}, SIZE_MAX)) {
     if (old->expires_at + kKeepExpiredInvitations <= transaction.now) {
-      transaction.erase_invitation(old->id);
+      erase_invitation(transaction, old->id);
     }
   }
   Invitation created = invitation;
-  created.id = transaction.next_invitation_id();
-  transaction.put_invitation(created);
+  created.id = transaction.next_id<InvitationId>();
+  put_invitation(transaction, created);
   return created;
 }
 
@@ -52,7 +62,7 @@ bool CreateInvitation::still_exists(Transaction& transaction, const std::string&
 
 Result<> RevokeInvitation::run(Transaction& transaction) const {
   if (!transaction.views.invitations.find(id)) return not_found("invitation");
-  transaction.erase_invitation(id);
+  erase_invitation(transaction, id);
   return {};
 }
 
@@ -65,7 +75,7 @@ Result<model::NodePtr> RedeemInvitation::run(Transaction& transaction) {
   VCP_TRY_ASSIGN(model::NodePtr node, registration.run(transaction));
   Invitation used = *known;
   ++used.joined;
-  transaction.put_invitation(std::move(used));
+  put_invitation(transaction, std::move(used));
   return node;
 }
 

@@ -2,12 +2,20 @@
 #include "commands.hpp"
 
 #include "engine/transaction.hpp"
-#include "state/training/jobs.hpp"
+#include "records/keys.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
 namespace {
+
+/// Updates an existing module, which must include its description.
+void change_module(Transaction& transaction, Module module) {
+  transaction.batch.put(store::Table::modules, owned_key(module.owner, module.digest.view()),
+                        encode(module));
+  transaction.views.modules.put(in_memory(std::move(module)));
+}
 
 /// Assigns the name to `module` and removes it from its previous holder. `module` must include its
 /// description.
@@ -27,7 +35,7 @@ Result<> name_module(Transaction& transaction, Module& module, const PutModule::
     Module nameless = *holder;
     nameless.description = std::move(description);
     nameless.name.clear();
-    transaction.change_module(std::move(nameless));
+    change_module(transaction, std::move(nameless));
   }
   module.name = naming.name;
   return {};
@@ -45,9 +53,9 @@ Result<Stored<Module>> PutModule::run(Transaction& transaction) {
   }
   VCP_TRY(name_module(transaction, module, naming));
   if (!known) {
-    transaction.put_module(module);
+    put_module(transaction, module);
   } else if (known->name != module.name) {
-    transaction.change_module(module);
+    change_module(transaction, module);
   }
   return Stored<Module>{.record = std::move(module), .is_new = !known};
 }
@@ -61,7 +69,7 @@ bool PutModule::still_exists(Transaction& transaction, const std::string& owner,
 Result<> DeleteModule::run(Transaction& transaction) const {
   const auto module = transaction.views.modules.find(owner, digest);
   if (!module) return not_found("module");
-  if (transaction.has_fl_jobs() && transaction.fl_jobs().uses_module(*module)) {
+  if (transaction.views.fl_jobs.uses_module(*module)) {
     return fail(Code::conflict, "unfinished federated learning jobs need this module");
   }
   const scheduler::Scheduler& scheduler = transaction.scheduler;
@@ -69,8 +77,20 @@ Result<> DeleteModule::run(Transaction& transaction) const {
                              : scheduler.uses_content(owner, digest)) {
     return fail(Code::conflict, "unfinished tasks need this module");
   }
-  transaction.erase_module(*module);
+  erase_module(transaction, *module);
   return {};
+}
+
+void put_module(Transaction& transaction, Module module) {
+  transaction.refer(module.owner, module.digest, module.size);
+  change_module(transaction, std::move(module));
+}
+
+void erase_module(Transaction& transaction, const Module& module) {
+  transaction.batch.erase(store::Table::modules, owned_key(module.owner, module.digest.view()));
+  transaction.views.modules.erase(module.owner, module.digest);
+  transaction.release(module.owner, module.digest);
+  transaction.forget_lookups();
 }
 
 }  // namespace vcp::server

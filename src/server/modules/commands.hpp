@@ -35,4 +35,8 @@ struct DeleteModule {
   [[nodiscard]] Result<> run(Transaction& transaction) const;
 };
 
+/// These add or erase a module in the store and in the views, without checking quotas or users.
+void put_module(Transaction& transaction, Module module);
+void erase_module(Transaction& transaction, const Module& module);
+
 }  // namespace vcp::server

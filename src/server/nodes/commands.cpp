@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "engine/transaction.hpp"
+#include "tokens/commands.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/replication.hpp"
 
@@ -30,19 +31,19 @@ Result<> check_join_limit(const Transaction& transaction, const TokenId& id) {
 
 void revoke_node_token(Transaction& transaction, const NodeId& node) {
   if (const auto token = transaction.views.tokens.find_for_node(node)) {
-    transaction.erase_token(token->id);
+    erase_token(transaction, token->id);
   }
 }
 
 void renew_node_token(Transaction& transaction, const model::Node& node, const Digest& secret) {
   revoke_node_token(transaction, node.id());
-  transaction.put_token({.id = transaction.next_token_id(),
-                         .secret = secret,
-                         .role = "node",
-                         .owner = node.registration.owner,
-                         .name = node.id().value,
-                         .node = node.id().value,
-                         .created_at = transaction.now});
+  put_token(transaction, {.id = transaction.next_id<TokenId>(),
+                          .secret = secret,
+                          .role = "node",
+                          .owner = node.registration.owner,
+                          .name = node.id().value,
+                          .node = node.id().value,
+                          .created_at = transaction.now});
 }
 
 /// Returns whether the node has a result that is yet to be checked, or that keeps the other nodes
@@ -108,14 +109,18 @@ bool RegisterNode::replay(Transaction& transaction, const OriginalResponse& orig
   return true;
 }
 
-Result<> RemoveNode::run(Transaction& transaction) const { return transaction.remove_node(node); }
+Result<> RemoveNode::run(Transaction& transaction) const {
+  VCP_TRY(transaction.scheduler.remove_node(transaction.now, node));
+  revoke_node_token(transaction, node);
+  return {};
+}
 
 Result<protocol::Departure> LeaveMesh::run(Transaction& transaction) const {
   const NodePtr known = transaction.scheduler.find_node(node);
   if (!known) return not_found("node");
   VCP_TRY_ASSIGN(std::string reason, reason_to_keep(transaction, *known));
   if (reason.empty()) {
-    VCP_TRY(transaction.remove_node(node));
+    VCP_TRY(RemoveNode{node}.run(transaction));
     return protocol::Departure{};
   }
   RegisterNode last{

@@ -75,17 +75,15 @@ void take_log(protocol::Report& sent, model::TaskResult& result) {
 }
 
 /// Returns the first line of the `progress` file, in which a program may report its progress.
-Async<std::string> read_progress(Coordinator& coordinator, const model::TaskFiles& state) {
+Async<std::string> read_progress(const Core& core, const model::TaskFiles& state) {
   const model::TaskFile* const file = state.find("progress");
   if (file == nullptr) co_return std::string();
   const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(file->size, kMaxProgress));
   const model::Payload& content = state.contents[file->content];
   std::string text;
   if (content.content) {
-    std::move_only_function<Result<std::string>()> read = [&coordinator, &content, file, size] {
-      return coordinator.contents().files().read(*content.content, file->offset, size);
-    };
-    const auto bytes = co_await coordinator.pools().quick.run(std::move(read));
+    const auto bytes = co_await core.pools.quick.run(
+        [&] { return core.contents.files().read(*content.content, file->offset, size); });
     text = bytes.value_or("");
   } else {
     text = content.bytes.substr(file->offset, size);
@@ -108,11 +106,8 @@ Result<std::string> canonical(std::string_view json, std::string_view pointer, s
 }
 
 /// Moves a payload's bytes from memory to the content store.
-Async<Result<Contents::Pin>> store(Coordinator& coordinator, model::Payload& payload) {
-  std::move_only_function<Result<Contents::Pin>()> put = [&coordinator, &payload] {
-    return coordinator.contents().put(payload.bytes);
-  };
-  auto pin = co_await coordinator.pools().quick.run(std::move(put));
+Async<Result<Contents::Pin>> store(const Core& core, model::Payload& payload) {
+  auto pin = co_await core.pools.quick.run([&] { return core.contents.put(payload.bytes); });
   if (pin) {
     payload.content = pin->digest();
     payload.bytes.clear();
@@ -122,7 +117,7 @@ Async<Result<Contents::Pin>> store(Coordinator& coordinator, model::Payload& pay
 
 }  // namespace
 
-Async<std::vector<LeasedInput>> read_inputs(Coordinator& coordinator,
+Async<std::vector<LeasedInput>> read_inputs(const Core& core,
                                             const std::vector<scheduler::Offer>& offers) {
   std::vector<LeasedInput> inputs;
   std::vector<std::size_t> to_read;
@@ -138,12 +133,12 @@ Async<std::vector<LeasedInput>> read_inputs(Coordinator& coordinator,
   }
   if (to_read.empty()) co_return inputs;
 
-  std::move_only_function<Result<bool>()> read = [&coordinator, &offers, &inputs, &to_read] {
-    const store::ContentStore& files = coordinator.contents().files();
+  const auto read = [&] {
+    const store::ContentStore& files = core.contents.files();
     for (const std::size_t i : to_read) read_from_disk(files, offers[i], inputs[i]);
     return Result<bool>(true);
   };
-  const Result<bool> done = co_await coordinator.pools().quick.run(std::move(read));
+  const Result<bool> done = co_await core.pools.quick.run(read);
   static_cast<void>(done);  // if the pool is busy, the node downloads the inputs itself
   co_return inputs;
 }
@@ -192,7 +187,7 @@ model::Node without_track_record(model::Node node) {
   return node;
 }
 
-Async<Result<protocol::HeartbeatReply>> handle_heartbeat(Coordinator& coordinator, NodeId node,
+Async<Result<protocol::HeartbeatReply>> handle_heartbeat(const Core& core, NodeId node,
                                                          const protocol::Heartbeat& beat) {
   protocol::HeartbeatReply answer;
   Heartbeat command{.node = std::move(node), .telemetry = beat.telemetry, .leases = {}};
@@ -203,7 +198,7 @@ Async<Result<protocol::HeartbeatReply>> handle_heartbeat(Coordinator& coordinato
       answer.cancelled.push_back({lease.task_id, lease.epoch});
     }
   }
-  VCP_CO_TRY_ASSIGN(const auto reply, co_await coordinator.send(std::move(command)));
+  VCP_CO_TRY_ASSIGN(const auto reply, co_await core.coordinator.send(std::move(command)));
   answer.health_score = without_track_record(*reply.node).health_score();
   answer.node_status = to_string(reply.node->status());
   answer.safe_mode = reply.node->safe_mode;
@@ -218,8 +213,7 @@ bool holds(const model::Task& task, const NodeId& node, Epoch epoch) {
   return lease != task.leases.end() && lease->node == node;
 }
 
-Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node,
-                                           protocol::Report sent,
+Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protocol::Report sent,
                                            std::optional<ReceivedFiles> files) {
   const auto id = TaskId::parse(sent.task_id);
   if (!id) co_return fail_field("/task_id", "is not a task id");
@@ -236,7 +230,7 @@ Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node
   VCP_CO_TRY_ASSIGN(const auto proof, canonical(sent.proof, "/proof", kMaxProof));
   VCP_CO_TRY_ASSIGN(const auto signals,
                     canonical(sent.public_signals, "/public_signals", kMaxSignals));
-  VCP_CO_TRY_ASSIGN(const auto task, coordinator.views().tasks.find(*id));
+  VCP_CO_TRY_ASSIGN(const auto task, core.views.tasks.find(*id));
   if (!task) co_return fail(Code::not_found, "no such task");
   const model::TaskSpec& spec = *task->spec;
   const RunStatus outcome = outcome_of(spec, sent);
@@ -269,7 +263,7 @@ Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node
                          : model::WrittenFiles{.files = {}, .sha256 = model::TaskFiles().sha256()};
   }
   if (ended && spec.segment) {
-    auto progress = co_await read_progress(coordinator, result.written->files);
+    auto progress = co_await read_progress(core, result.written->files);
     result.segment =
         model::Segment{.clock_ns = sent.clock_ns.value_or(0), .progress = std::move(progress)};
   }
@@ -290,7 +284,7 @@ Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node
   for (model::Payload* const payload :
        {&result.output, result.proof ? &result.proof->document : nullptr}) {
     if (!payload || payload->size <= kMaxRecordBytes) continue;
-    VCP_CO_TRY_ASSIGN(auto pin, co_await store(coordinator, *payload));
+    VCP_CO_TRY_ASSIGN(auto pin, co_await store(core, *payload));
     prepared.pins.push_back(std::move(pin));
   }
   co_return prepared;

@@ -24,7 +24,7 @@ inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
 /// Returns the input for each offer, in order. The node must download an input itself if it is
 /// larger than 64 KiB, would bring the total above 8 MiB, or cannot be read right now.
 [[nodiscard]] Async<std::vector<LeasedInput>> read_inputs(
-    Coordinator& coordinator, const std::vector<scheduler::Offer>& offers);
+    const Core& core, const std::vector<scheduler::Offer>& offers);
 
 /// Converts a node's registration message to the form that the scheduler uses.
 [[nodiscard]] model::Registration to_registration(protocol::Registration given, std::string owner);
@@ -35,14 +35,14 @@ inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
 
 /// Renews a node's leases. Leases that the node does not hold are reported as cancelled.
 [[nodiscard]] Async<Result<protocol::HeartbeatReply>> handle_heartbeat(
-    Coordinator& coordinator, NodeId node, const protocol::Heartbeat& beat);
+    const Core& core, NodeId node, const protocol::Heartbeat& beat);
 
 /// Returns whether `node` holds a live lease on the task with this epoch.
 [[nodiscard]] bool holds(const model::Task& task, const NodeId& node, Epoch epoch);
 
 /// Validates a report against its task, and moves large payloads to the content store. `files` are
 /// the files sent with the report. Fails with `invalid`, naming the offending member.
-[[nodiscard]] Async<Result<ReportResult>> prepare_report(Coordinator& coordinator, NodeId node,
+[[nodiscard]] Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node,
                                                          protocol::Report sent,
                                                          std::optional<ReceivedFiles> files = {});
 

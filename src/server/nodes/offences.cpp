@@ -71,8 +71,7 @@ void OffenceReporter::on_commit(scheduler::Changes& changes, CommitCycle& cycle)
                              .offences = node->offences(),
                              .probation_left = node->probation_left(),
                              .shared_with = offence.shared_with};
-    cycle.transaction.announced.push_back(
-        {.at = cycle.transaction.now, .subject = std::move(event)});
+    cycle.transaction.announce(std::move(event));
     // Readers learn of the offence only once it is durable, so a failed commit needs no rollback.
     cycle.when_durable.emplace_back([this, node = std::move(node)](const Result<>& durable) {
       if (durable) offenders_.add(*node);

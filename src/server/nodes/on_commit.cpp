@@ -3,35 +3,58 @@
 
 #include <utility>
 
+#include "commands.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::server {
 
 // --- LeasePolls
 
-void LeasePolls::open(CommitCycle& cycle, const NodeId& node, std::uint32_t max, Duration wait,
-                      Resume resume) {
-  const scheduler::PollId id{++last_id_};
-  const Result<> opened =
-      cycle.transaction.scheduler.poll(id, node, max, cycle.transaction.now + wait);
-  if (!opened) {
-    cycle.when_durable.emplace_back(
-        [error = opened.error(), resume = std::move(resume)](const Result<>&) mutable {
-          resume(std::unexpected(error));
-        });
-    return;
-  }
-  polls_.emplace(id, std::move(resume));
+namespace {
+
+struct EndPoll {
+  scheduler::PollId id;
+
+  void run(Transaction& transaction) const { transaction.scheduler.end_poll(id); }
+};
+
+struct EndPollsOfNode {
+  NodeId node;
+
+  void run(Transaction& transaction) const { transaction.scheduler.end_polls(node); }
+};
+
+}  // namespace
+
+Async<Result<std::vector<scheduler::Offer>>> LeasePolls::lease(NodeId node, std::uint32_t max,
+                                                               Duration wait,
+                                                               const std::stop_token& abandoned) {
+  return queue_.wait_for<std::vector<scheduler::Offer>>(
+      [this, node = std::move(node), max, wait, abandoned](CommitCycle& cycle, Resume resume) {
+        const scheduler::PollId id{++last_id_};
+        const Result<> opened =
+            cycle.transaction.scheduler.poll(id, node, max, cycle.transaction.now + wait);
+        if (opened) {
+          polls_.emplace(id, Poll{std::move(resume), queue_.send_on_stop(abandoned, EndPoll{id})});
+          return;
+        }
+        cycle.when_durable.emplace_back(
+            [error = opened.error(), resume = std::move(resume)](const Result<>&) mutable {
+              resume(std::unexpected(error));
+            });
+      });
 }
+
+void LeasePolls::end_polls_of(NodeId node) { queue_.send(EndPollsOfNode{std::move(node)}); }
 
 void LeasePolls::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   for (auto& [id, offers] : changes.polls) {
-    cycle.respond(std::move(polls_.extract(id).mapped()), std::move(offers));
+    cycle.respond(std::move(polls_.extract(id).mapped().resume), std::move(offers));
   }
 }
 
 void LeasePolls::on_failure(const Error& failure) {
-  for (auto& [id, resume] : std::exchange(polls_, {})) resume(std::unexpected(failure));
+  for (auto& [id, poll] : std::exchange(polls_, {})) poll.resume(std::unexpected(failure));
 }
 
 // --- SilentNodes
@@ -42,7 +65,7 @@ struct RemoveSilentNodes {
   static void run(Transaction& transaction) {
     for (const NodeId& id : transaction.scheduler.expired_nodes(transaction.now)) {
       spdlog::info("removing node {}: it was silent for too long", id.value);
-      const Result<> removed = transaction.remove_node(id);
+      const Result<> removed = RemoveNode{id}.run(transaction);
       static_cast<void>(removed);  // cannot fail: the node exists
     }
   }

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "engine/transaction.hpp"
 #include "node_protocol.hpp"
-#include "tasks/commands.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
@@ -12,6 +12,16 @@
 namespace vcp::server {
 
 namespace {
+
+/// Yields Scheduler::unjudged_bytes. Changes nothing.
+struct CountUnjudgedBytes {
+  std::string owner;
+  NodeId except;
+
+  [[nodiscard]] Result<std::uint64_t> run(Transaction& transaction) const {
+    return transaction.scheduler.unjudged_bytes(owner, except);
+  }
+};
 
 using store::ContentStore;
 
@@ -110,13 +120,13 @@ ReceivedFiles refused_for_quota(const Error& error) {
 /// has returned turn out to be wrong. Otherwise a faulty node could fill the quota, and keep out
 /// the results that would refute it. This can exceed the quota by at most the room that was left in
 /// it.
-Async<bool> fits_if_refuted(Coordinator& coordinator, const std::string& owner, const NodeId& node,
+Async<bool> fits_if_refuted(const Core& core, const std::string& owner, const NodeId& node,
                             std::uint64_t size) {
   CountUnjudgedBytes count{.owner = owner, .except = node};
-  const Result<std::uint64_t> unjudged = co_await coordinator.send(std::move(count));
-  const std::uint64_t stored = coordinator.views().usage.of(owner);
+  const Result<std::uint64_t> unjudged = co_await core.coordinator.send(std::move(count));
+  const std::uint64_t stored = core.views.usage.of(owner);
   const std::uint64_t certain = stored - std::min(stored, unjudged.value_or(0));
-  co_return certain + size <= coordinator.views().policy(owner).max_stored_bytes;
+  co_return certain + size <= core.views.policy(owner).max_stored_bytes;
 }
 
 /// Discards files of `size` bytes that exceed the task's limit. Honest nodes up to release 0.2.0
@@ -131,11 +141,10 @@ Async<Result<ReceivedFiles>> refuse_over_limit(IncomingBytes& bytes, std::uint64
 
 }  // namespace
 
-Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeId& node,
+Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
                                            const protocol::Report& report, IncomingBytes& bytes) {
   const auto id = TaskId::parse(report.task_id);
-  VCP_CO_TRY_ASSIGN(const auto task,
-                    id ? coordinator.views().tasks.find(*id) : Result<model::TaskPtr>());
+  VCP_CO_TRY_ASSIGN(const auto task, id ? core.views.tasks.find(*id) : Result<model::TaskPtr>());
   if (!task) co_return fail(Code::not_found, "no such task");
   if (!holds(*task, node, report.epoch) && !has_reported(*task, node, report.epoch)) {
     co_return fail(Code::conflict, "the node does not hold this lease");
@@ -150,20 +159,18 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   }
 
   // Small files stay in the task's record, so they cannot be content that the owner has already.
-  const Views& views = coordinator.views();
+  const Views& views = core.views;
   const Result<> may = size > kMaxRecordBytes ? views.may_receive(spec.owner, size)
                                               : views.may_store(spec.owner, size);
   bool is_excused = false;
-  if (!may) is_excused = co_await fits_if_refuted(coordinator, spec.owner, node, size);
+  if (!may) is_excused = co_await fits_if_refuted(core, spec.owner, node, size);
   if (!may && !is_excused) {
     VCP_CO_TRY(co_await skip(bytes));
     co_return refused_for_quota(may.error());
   }
-  VCP_CO_TRY(coordinator.has_room(size));
-  std::move_only_function<Result<PayloadSink>()> begin = [&coordinator, size] {
-    return PayloadSink::begin(coordinator.contents(), size);
-  };
-  auto kept = co_await coordinator.pools().quick.run(std::move(begin));
+  VCP_CO_TRY(core.contents.has_room(size));
+  auto kept =
+      co_await core.pools.quick.run([&] { return PayloadSink::begin(core.contents, size); });
   VCP_CO_TRY(kept);
   FileHasher hasher(std::move(listed));
   for (std::uint64_t left = size;;) {
@@ -178,13 +185,11 @@ Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator, const NodeI
   if (!hasher.done()) co_return fail_field("/files", "have more bytes than were sent");
 
   ReceivedFiles received;
-  std::move_only_function<Result<model::Payload>()> finish = [&kept, &received] {
-    return kept->finish(received.pin);
-  };
-  VCP_CO_TRY_ASSIGN(auto content, co_await coordinator.pools().quick.run(std::move(finish)));
+  VCP_CO_TRY_ASSIGN(auto content,
+                    co_await core.pools.quick.run([&] { return kept->finish(received.pin); }));
   if (content.content) {
     const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});
-    if (!fits) is_excused = co_await fits_if_refuted(coordinator, spec.owner, node, size);
+    if (!fits) is_excused = co_await fits_if_refuted(core, spec.owner, node, size);
     if (!fits && !is_excused) co_return refused_for_quota(fits.error());
   }
   received.files = to_written(hasher.take(), std::move(content));

@@ -33,8 +33,7 @@ class IncomingBytes {
 /// Reads the concatenated bytes of the files that a report lists, and stores them as one payload.
 /// Fails with `conflict` if the node neither holds the lease nor has reported a result for it, and
 /// with `invalid` if the list or the number of bytes is wrong.
-[[nodiscard]] Async<Result<ReceivedFiles>> receive_files(Coordinator& coordinator,
-                                                         const NodeId& node,
+[[nodiscard]] Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
                                                          const protocol::Report& report,
                                                          IncomingBytes& bytes);
 

@@ -2,11 +2,29 @@
 #include "commands.hpp"
 
 #include "engine/transaction.hpp"
+#include "records/keys.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
 namespace {
+
+/// Adds a circuit or replaces its files.
+void put_circuit(Transaction& transaction, Circuit circuit) {
+  using File = std::optional<StoredFile>;
+  const auto exchange = [&](const File& before, const File& after) {
+    if (before == after) return;
+    if (after) transaction.refer(circuit.owner, after->digest, after->size);
+    if (before) transaction.release(circuit.owner, before->digest);
+  };
+  const auto known = transaction.views.circuits.find(circuit.owner, circuit.digest);
+  if (!known) transaction.refer(circuit.owner, circuit.digest, circuit.size);
+  exchange(known ? known->proving_key : std::nullopt, circuit.proving_key);
+  exchange(known ? known->witness_generator : std::nullopt, circuit.witness_generator);
+  transaction.batch.put(store::Table::circuits, owned_key(circuit.owner, circuit.digest.view()),
+                        encode(circuit));
+  transaction.views.circuits.put(std::move(circuit));
+}
 
 Result<> check_manifest(const Circuit& circuit, const wasm2r1cs::ProvedFunction& function) {
   if (function.public_signals() != circuit.public_signals) {
@@ -31,7 +49,7 @@ Result<Stored<Circuit>> PutCircuit::run(Transaction& transaction) const {
     return Stored<Circuit>{.record = *known, .is_new = false};
   }
   VCP_TRY(transaction.views.may_store(circuit.owner, {circuit.digest, circuit.size}, 1));
-  transaction.put_circuit(circuit);
+  put_circuit(transaction, circuit);
   return Stored<Circuit>{.record = circuit, .is_new = true};
 }
 
@@ -49,7 +67,7 @@ Result<bool> PutCircuitFile::run(Transaction& transaction) const {
   Circuit changed = *known;
   changed.*member = file;
   if (is_key) changed.proving_mb = proving_mb;
-  transaction.put_circuit(std::move(changed));
+  put_circuit(transaction, std::move(changed));
   return true;
 }
 
@@ -64,7 +82,7 @@ Result<bool> PutManifest::run(Transaction& transaction) const {
   }
   Circuit changed = *known;
   changed.function = function;
-  transaction.put_circuit(std::move(changed));
+  put_circuit(transaction, std::move(changed));
   return true;
 }
 

@@ -41,6 +41,14 @@ std::string place_key(const model::SetPosition& place) {
   return key;
 }
 
+std::string replaced_prefix(const model::SetId& set) {
+  return std::string("replaced/").append(set.view());
+}
+
+void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& task) {
+  batch.put(store::Table::meta, replaced_prefix(set).append(task.view()), "");
+}
+
 std::string offender_key(const model::Node& node) {
   // Several nodes can have had the same name, one after the other.
   std::string key = std::string(kOffenderKeys) + owned_key(node.id().value, "");

@@ -9,6 +9,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/model/node.hpp"
 #include "vcp/model/task.hpp"
+#include "vcp/store/backend.hpp"
 
 /// The keys under which records and index entries are stored.
 namespace vcp::server {
@@ -29,6 +30,12 @@ using Tag = std::pair<std::string, std::string>;
 
 /// Returns the key in Table::set_tasks for a position in a set.
 [[nodiscard]] std::string place_key(const model::SetPosition& place);
+
+/// Returns the prefix in Table::meta of the tasks that a retry or a segment replaced in this set.
+[[nodiscard]] std::string replaced_prefix(const model::SetId& set);
+
+/// Records that `task` was replaced in its set, so that it is deleted with the set.
+void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& task);
 
 /// The keys in Table::meta of the nodes that were caught and then removed.
 inline constexpr std::string_view kOffenderKeys = "offender/";

@@ -281,4 +281,9 @@ void append_task(std::string& out, const model::Task& task);
 [[nodiscard]] Result<EndedCounts> decode_counts(std::string_view bytes);
 [[nodiscard]] Result<Events> decode_events(std::string_view bytes);
 
+/// Returns the error for a missing record.
+[[nodiscard]] inline std::unexpected<Error> not_found(std::string_view what) {
+  return fail(Code::not_found, "there is no such " + std::string(what));
+}
+
 }  // namespace vcp::server

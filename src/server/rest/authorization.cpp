@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "authorization.hpp"
 
-#include "state.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/encoding.hpp"
 
 namespace vcp::rest {
 
@@ -20,11 +20,16 @@ namespace {
 
 }  // namespace
 
-http::Authenticator Api::authenticator() const {
-  return [&coordinator = state_->coordinator()](
-             const std::optional<Digest>& secret) -> std::optional<http::Principal> {
+std::string make_secret(Random& random, std::string_view prefix) {
+  std::string bytes(kSecretBytes, '\0');
+  random.fill(std::as_writable_bytes(std::span(bytes)));
+  return std::string(prefix) + to_hex(bytes);
+}
+
+http::Authenticator authenticator(const server::Core& core) {
+  return [&core](const std::optional<Digest>& secret) -> std::optional<http::Principal> {
     if (!secret) return std::nullopt;
-    const auto token = coordinator.views().tokens.authenticate(*secret, coordinator.clock().now());
+    const auto token = core.views.tokens.authenticate(*secret, core.clock.now());
     if (!token) return std::nullopt;
     return principal_of(*token);
   };
@@ -48,13 +53,13 @@ void check_owner_name(protocol::Fields& fields, std::string_view name) {
 std::optional<TokenId> token_of(const http::Principal& who) { return who.token_id; }
 
 server::TokenRegistry::Ptr token_record(State& api, const http::Principal& who) {
-  return who.token_id ? api.views().tokens.find(*who.token_id) : nullptr;
+  return who.token_id ? api.views.tokens.find(*who.token_id) : nullptr;
 }
 
 Result<> check_token(State& api, const http::Principal& who) {
   const auto token = token_of(who);
   if (!token) return {};
-  return api.views().tokens.check(*token, api.now());
+  return api.views.tokens.check(*token, api.now());
 }
 
 Result<> check_acts_for(const http::Principal& who, std::string_view node) {

@@ -5,11 +5,19 @@
 #include <string>
 #include <string_view>
 
-#include "api/api.hpp"
+#include "state.hpp"
 #include "vcp/http/message.hpp"
 #include "vcp/model/protocol/fields.hpp"
 
 namespace vcp::rest {
+
+inline constexpr std::size_t kSecretBytes = 32;
+
+/// Creates the secret of a new token: the prefix, and kSecretBytes random bytes in hexadecimal.
+[[nodiscard]] std::string make_secret(Random& random, std::string_view prefix = "vcp_");
+
+/// Returns the function that finds the caller by the hash of its token.
+[[nodiscard]] http::Authenticator authenticator(const server::Core& core);
 
 /// Returns whether `principal` may see the resources of `owner`.
 [[nodiscard]] bool can_see(const http::Principal& principal, std::string_view owner);

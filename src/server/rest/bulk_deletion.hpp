@@ -55,7 +55,7 @@ template <class Deletion>
 Async<Result<Deletion>> run_steps(State& api, const http::Principal& who, Deletion deletion) {
   while (!deletion.done()) {
     server::AdvanceDeletion<Deletion> command{std::move(deletion)};
-    VCP_CO_TRY_ASSIGN(deletion, co_await api.coordinator().send(std::move(command), token_of(who)));
+    VCP_CO_TRY_ASSIGN(deletion, co_await api.coordinator.send(std::move(command), token_of(who)));
   }
   co_return deletion;
 }

@@ -65,7 +65,7 @@ template <class T>
   }
 
   auto entries = catalog.list(visible_owner(request.principal), after, asked.limit + 1);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
 
   std::optional<std::string> next;
   if (entries.size() > asked.limit) {

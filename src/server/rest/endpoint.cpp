@@ -41,7 +41,7 @@ bool Endpoint::is_in_path(const AnyParameter& parameter) const {
   return path.contains(start + "}") || path.ends_with(start + "...}");
 }
 
-http::Route Endpoint::route(State& api) const {
+http::Route Endpoint::route(States& states) const {
   QueryRules rules{.known = ignored_parameters};
   for (const AnyParameter& parameter : parameters) {
     if (is_in_path(parameter)) continue;
@@ -56,7 +56,7 @@ http::Route Endpoint::route(State& api) const {
           .media_types = body.media_types,
           .long_poll = long_poll,
           .etag = success.etag,
-          .handler = handler.bind(api, rules)};
+          .handler = handler.bind(states, rules)};
 }
 
 void Endpoints::add(Endpoint endpoint) {

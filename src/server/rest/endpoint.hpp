@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/api.hpp"
 #include "parameter.hpp"
 #include "rest/openapi/schema.hpp"
+#include "state.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/http/route.hpp"
 
@@ -98,8 +98,8 @@ struct Success {
   bool ranges = false;       ///< stored content, which has its own ETag and is served in ranges
 };
 
-/// The function that serves an endpoint. Its arguments are the State, the request, and the Query if
-/// the endpoint has query parameters. It has one of four forms:
+/// The function that serves an endpoint. Its arguments are one of the States, the request, and the
+/// Query if the endpoint has query parameters. It has one of four forms:
 ///
 ///   Handled         (State&, http::Request&)   responds immediately, from memory
 ///   Async<Handled>  (State&, http::Request&)   responds after a wait
@@ -111,15 +111,17 @@ class Handler {
  public:
   using Bound = decltype(http::Route::handler);
 
-  template <class Outcome, class Input>
-  Handler(Outcome (*handle)(State&, Input&))  // NOLINT(google-explicit-constructor)
-      : bind_([handle](State& api, const QueryRules&) {
+  template <class Outcome, class Parts, class Input>
+  Handler(Outcome (*handle)(Parts&, Input&))  // NOLINT(google-explicit-constructor)
+      : bind_([handle](States& states, const QueryRules&) {
+          auto& api = std::get<Parts>(states);
           return adapt<Outcome, Input>([handle, &api](Input& input) { return handle(api, input); });
         }) {}
 
-  template <class Outcome, class Input>
-  Handler(Outcome (*handle)(State&, Input&, Query))  // NOLINT(google-explicit-constructor)
-      : bind_([handle](State& api, const QueryRules& rules) {
+  template <class Outcome, class Parts, class Input>
+  Handler(Outcome (*handle)(Parts&, Input&, Query))  // NOLINT(google-explicit-constructor)
+      : bind_([handle](States& states, const QueryRules& rules) {
+          auto& api = std::get<Parts>(states);
           return adapt<Outcome, Input>([handle, &api, rules](Input& input) {
             return handle(api, input, Query(request_of(input), rules));
           });
@@ -128,7 +130,9 @@ class Handler {
 
   [[nodiscard]] bool takes_query() const { return takes_query_; }
 
-  [[nodiscard]] Bound bind(State& api, const QueryRules& rules) const { return bind_(api, rules); }
+  [[nodiscard]] Bound bind(States& states, const QueryRules& rules) const {
+    return bind_(states, rules);
+  }
 
  private:
   template <class Outcome, class Input, class Function>
@@ -148,7 +152,7 @@ class Handler {
   static Async<void> finish(http::Exchange& exchange, Async<Handled> handling);
   static Async<void> finish(http::Exchange& exchange, Async<Result<>> handling);
 
-  std::function<Bound(State&, const QueryRules&)> bind_;
+  std::function<Bound(States&, const QueryRules&)> bind_;
   bool takes_query_ = false;
 };
 
@@ -176,8 +180,8 @@ struct Endpoint {
 
   [[nodiscard]] bool is_in_path(const AnyParameter& parameter) const;
 
-  /// Returns the route that serves the endpoint. `api` must outlive it.
-  [[nodiscard]] http::Route route(State& api) const;
+  /// Returns the route that serves the endpoint. `states` must outlive it.
+  [[nodiscard]] http::Route route(States& states) const;
 };
 
 /// The endpoints of the API in the order of its reference, and the schemas that they name.

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "content/commands.hpp"
 #include "engine/transaction.hpp"
 #include "records/keys.hpp"
 #include "records/records.hpp"
@@ -23,9 +24,6 @@ namespace {
 /// A key prefix in Table::meta, followed by the id of a removed set that may still have tasks.
 constexpr std::string_view kDeletedSetPrefix = "deleted_set/";
 
-/// A key prefix in Table::meta, followed by a set's id and the id of a task that a retry replaced.
-constexpr std::string_view kReplacedPrefix = "replaced/";
-
 /// Decoding this many bytes of a record costs about as much as deleting one task.
 constexpr std::size_t kBytesPerWeight = 4'096;
 
@@ -42,10 +40,6 @@ Id id_at_end(std::string_view bytes) {
 
 std::string deleted_set_key(const model::SetId& id) {
   return std::string(kDeletedSetPrefix).append(id.view());
-}
-
-std::string replaced_prefix(const model::SetId& set) {
-  return std::string(kReplacedPrefix).append(set.view());
 }
 
 /// Returns whether the task reused the result of another task that is still fit for reuse.
@@ -154,7 +148,8 @@ Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const Ende
         add_refuted(transaction.views.store, transaction.views.tasks, *task.checked, refuted);
     }
   }
-  transaction.forget_tasks(ids);
+  transaction.views.tasks.forget(ids, transaction.commit);
+  transaction.forgotten += ids.size();
   for (const EndedTask* task : going) erase_task(transaction, *task);
   // Without the task that refuted them, these results would be reused again.
   for (const std::string& key : refuted) transaction.batch.erase(Table::equal, key);
@@ -163,10 +158,6 @@ Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const Ende
 }
 
 // --- Sets
-
-void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& task) {
-  batch.put(Table::meta, replaced_prefix(set).append(task.view()), "");
-}
 
 Result<std::vector<SetDeletion>> SetDeletion::unfinished(const store::Backend& backend,
                                                          std::string_view only) {
@@ -265,7 +256,7 @@ Result<> BlobDeletion::step(Transaction& transaction) {
     if (!goes || holding.used_at >= filter_.used_before) continue;
     ++blobs_;
     bytes_ += blob->size;
-    if (!filter_.dry_run) transaction.erase_blob(*blob);
+    if (!filter_.dry_run) erase_blob(transaction, *blob);
   }
   done_ = page.size() < kMaxDeletedPerCycle;
   if (!done_) reached_.emplace(page.back()->owner, page.back()->digest);

@@ -58,10 +58,6 @@ struct DeletedTasks {
 [[nodiscard]] Result<DeletedTasks> delete_tasks(Transaction& transaction,
                                                 std::span<const EndedTask> tasks);
 
-/// Records that a retry or a segment replaced `task` in its set, so that it is deleted with the
-/// set.
-void note_replaced(store::Batch& batch, const model::SetId& set, const TaskId& task);
-
 /// Deletes a set, and then its tasks, in steps of bounded size. The commit that removes the set
 /// also marks its tasks for deletion, so the work can resume after a crash. After that commit the
 /// server also advances the deletion, in case the caller stops.

@@ -110,8 +110,8 @@ void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
 
 void Retention::sweep(Transaction& transaction) {
   finish_set_deletions();
-  if (keep_unused_blobs_for_) {
-    const BlobDeletion unused({.used_before = transaction.now - *keep_unused_blobs_for_});
+  if (keep_.unused_blobs_for) {
+    const BlobDeletion unused({.used_before = transaction.now - *keep_.unused_blobs_for});
     queue_.send(ContinueDeletion<BlobDeletion>{queue_, gate_, unused});
   }
   restart_scan();
@@ -119,7 +119,7 @@ void Retention::sweep(Transaction& transaction) {
 
 /// Returns the number of retained ended tasks in excess of the limit.
 std::uint64_t Retention::surplus() const {
-  const std::uint64_t most = keep_ended_tasks_.value_or(UINT64_MAX);
+  const std::uint64_t most = keep_.ended_tasks.value_or(UINT64_MAX);
   return ended_.kept() > most ? ended_.kept() - most : 0;
 }
 
@@ -128,7 +128,7 @@ bool Retention::is_scan_due() const {
   if (scan_again_) return true;
   // A scan costs the same for one task as for many.
   const std::uint64_t slack =
-      std::min<std::uint64_t>(keep_ended_tasks_.value_or(0) / 10, kMaxDeletedPerScan);
+      std::min<std::uint64_t>(keep_.ended_tasks.value_or(0) / 10, kMaxDeletedPerScan);
   // All tasks of a running set are retained, so avoid rescanning a large one repeatedly.
   return surplus() > slack && ended_.kept() > kept_at_empty_scan_ + kept_at_empty_scan_ / 10;
 }
@@ -137,7 +137,7 @@ void Retention::start_scan(CommitCycle& cycle) {
   scanning_ = true;
   scan_again_ = false;
   Scan scan{
-      .ended_before = keep_ended_for_ ? cycle.transaction.now - *keep_ended_for_ : Time::min(),
+      .ended_before = keep_.ended_for ? cycle.transaction.now - *keep_.ended_for : Time::min(),
       .surplus = surplus(),
       .reached = scanned_to_,
       .sets = services_.views.sets,

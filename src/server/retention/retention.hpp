@@ -6,12 +6,18 @@
 #include <string>
 #include <string_view>
 
-#include "assembly/options.hpp"
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 #include "engine/gate.hpp"
 
 namespace vcp::server {
+
+/// A limit that is unset keeps everything.
+struct RetentionOptions {
+  std::optional<Duration> ended_for = {};
+  std::optional<std::uint64_t> ended_tasks = {};
+  std::optional<Duration> unused_blobs_for = {};
+};
 
 /// Deletes expired tasks and unused blobs. A pool job scans the ended tasks in creation order, one
 /// batch at a time, and queues a command that deletes the expired ones. A set's tasks are kept as
@@ -20,14 +26,8 @@ class Retention final : public Consumer {
  public:
   /// `ended` must outlive the object, and be current whenever `on_commit` is called.
   Retention(Services& services, CommandQueue& queue, DurableGate& gate, const EndedCounts& ended,
-            const Options& options)
-      : services_(services),
-        queue_(queue),
-        gate_(gate),
-        ended_(ended),
-        keep_ended_for_(options.keep_ended_for),
-        keep_ended_tasks_(options.keep_ended_tasks),
-        keep_unused_blobs_for_(options.keep_unused_blobs_for) {}
+            const RetentionOptions& options)
+      : services_(services), queue_(queue), gate_(gate), ended_(ended), keep_(options) {}
 
   void start(const scheduler::Changes& /*changes*/) override { finish_set_deletions(); }
   void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
@@ -48,9 +48,7 @@ class Retention final : public Consumer {
   CommandQueue& queue_;
   DurableGate& gate_;
   const EndedCounts& ended_;
-  const std::optional<Duration> keep_ended_for_;
-  const std::optional<std::uint64_t> keep_ended_tasks_;
-  const std::optional<Duration> keep_unused_blobs_for_;
+  const RetentionOptions keep_;
 
   bool scanning_ = false;
   bool scan_again_ = false;

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "engine/transaction.hpp"
-#include "retention/deletion.hpp"
+#include "records/keys.hpp"
 #include "tasks/retries.hpp"
 #include "vcp/base/try.hpp"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/executor_work_guard.hpp>
@@ -8,10 +9,13 @@
 #include <cstddef>
 #include <exception>
 #include <functional>
+#include <stop_token>
 #include <thread>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
+#include "event_loop.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
 
@@ -23,10 +27,26 @@ class Pool {
   /// Starts the threads. If `threads` is 0, jobs run only when `step` is called.
   Pool(asio::io_context& io, std::size_t threads, std::size_t max_queued);
 
-  /// Runs `work` on the pool, and resumes the caller on the io_context with its result. Fails
-  /// immediately with `unavailable` if the queue is full, and with `internal` if `work` throws.
-  template <class T>
-  [[nodiscard]] Async<Result<T>> run(std::move_only_function<Result<T>()> work);
+  /// Runs `work`, which returns a Result, on the pool, and resumes the caller on the io_context
+  /// with it. Fails immediately with `unavailable` if the queue is full.
+  ///
+  /// `work` is a lambda that captures by reference. It may use whatever the calling coroutine may,
+  /// because an Assembly joins its pools before it destroys any coroutine or any part.
+  template <class Work>
+  [[nodiscard]] Async<std::invoke_result_t<Work&>> run(Work work) {
+    static_assert(std::is_trivially_destructible_v<Work>, "capture by reference");
+    return queue<std::invoke_result_t<Work&>>(work);
+  }
+
+  /// Calls `work` on this thread. Logs an exception, and turns it into the error `internal`.
+  template <class Work>
+  [[nodiscard]] static std::invoke_result_t<Work&> guarded(Work& work) {
+    try {
+      return work();
+    } catch (const std::exception& thrown) {
+      return std::unexpected(caught(thrown));
+    }
+  }
 
   /// Queues `work` even if the queue is full. Use this for the server's internal work.
   void post(std::move_only_function<void()> work);
@@ -39,39 +59,35 @@ class Pool {
   /// Runs one job on the calling thread. Returns false if there is none.
   bool step() { return queue_.poll_one() > 0; }
 
-  /// Waits for running jobs and discards queued ones.
-  void stop() {
+  /// Waits for the running jobs, and starts no more.
+  void join() {
     queue_.stop();
     threads_.clear();
   }
 
- private:
-  template <class T>
-  [[nodiscard]] static Result<T> guarded(std::move_only_function<Result<T>()>& work) {
-    try {
-      return work();
-    } catch (const std::exception& thrown) {
-      return std::unexpected(caught(thrown));
-    }
-  }
+  /// Destroys the queued jobs, after `join`.
+  void discard_work() { queue_.discard_work(); }
 
-  /// Logs an exception from a job, and converts it to an error.
+ private:
+  template <class Outcome>
+  [[nodiscard]] Async<Outcome> queue(std::move_only_function<Outcome()> work);
+
   [[nodiscard]] static Error caught(const std::exception& thrown);
 
   asio::io_context& io_;
   std::size_t max_queued_;
   std::atomic<std::size_t> load_ = 0;
-  asio::io_context queue_;
+  EventLoop queue_;
   asio::executor_work_guard<Executor> open_{queue_.get_executor()};
   std::vector<std::jthread> threads_;
 };
 
-template <class T>
-Async<Result<T>> Pool::run(std::move_only_function<Result<T>()> work) {
-  using Work = std::move_only_function<Result<T>()>;
+template <class Outcome>
+Async<Outcome> Pool::queue(std::move_only_function<Outcome()> work) {
+  using Work = std::move_only_function<Outcome()>;
   const auto start = [this](auto handler, Work job) {
     using Handler = decltype(handler);
-    auto resume = [this](Handler resumed, Result<T> result) {
+    auto resume = [this](Handler resumed, Outcome result) {
       load_.fetch_sub(1, std::memory_order_relaxed);
       asio::post(io_, [handler = std::move(resumed), result = std::move(result)]() mutable {
         std::move(handler)(std::move(result));
@@ -86,8 +102,19 @@ Async<Result<T>> Pool::run(std::move_only_function<Result<T>()> work) {
       resume(std::move(handler), guarded(job));
     });
   };
-  return asio::async_initiate<const asio::use_awaitable_t<Executor>, void(Result<T>)>(
+  return asio::async_initiate<const asio::use_awaitable_t<Executor>, void(Outcome)>(
       start, use_async, std::move(work));
 }
+
+/// Thread pools for work that must not block the writer, separated by how long the work takes.
+struct Pools {
+  Pool quick;
+  Pool slow;    ///< for jobs that take seconds, so that short jobs do not wait behind them
+  Pool reruns;  ///< for reruns, which may take as long as the task's time limit
+  Pool backup;  ///< one thread, which lowers its priority
+  std::stop_source stopping = {};  ///< asks long jobs to end early
+
+  [[nodiscard]] std::array<Pool*, 4> all() { return {&quick, &slow, &reruns, &backup}; }
+};
 
 }  // namespace vcp::server

@@ -8,13 +8,6 @@
 
 namespace vcp::server {
 
-void Pools::stop() {
-  stopping.request_stop();
-  quick.stop();
-  slow.stop();
-  reruns.stop();
-}
-
 Result<std::string> Views::description_of(const Module& module) const {
   if (!module.description.empty()) return module.description;
   VCP_TRY_ASSIGN(const auto stored,

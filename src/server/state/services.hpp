@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <span>
-#include <stop_token>
 #include <string>
 
 #include "catalog.hpp"
@@ -21,6 +20,7 @@
 #include "state/tasks/live_logs.hpp"
 #include "state/tasks/set_registry.hpp"
 #include "state/tasks/task_store.hpp"
+#include "state/training/jobs.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
@@ -29,14 +29,6 @@
 
 /// The components shared by the writer and the readers. They depend on neither.
 namespace vcp::server {
-
-class FlJobs;
-class WebhookOutbox;
-
-struct Statistics {
-  scheduler::Counts active;
-  EndedCounts ended;
-};
 
 /// The state that readers see. Only the writer changes it.
 struct Views {
@@ -53,6 +45,7 @@ struct Views {
   Catalog<Circuit> circuits = {};
   TokenRegistry tokens = {};
   InvitationRegistry invitations = {};
+  FlJobs fl_jobs = FlJobs(store);
   Usage usage = Usage(store);
 
   /// Returns a module's description. The catalog holds only short descriptions and long ones are
@@ -85,19 +78,6 @@ struct Views {
                                           std::span<const StoredFile> contents) const;
 };
 
-/// Thread pools for work that must not block the writer, separated by how long the work takes.
-struct Pools {
-  Pool quick;
-  Pool slow;    ///< for jobs that take seconds, so that short jobs do not wait behind them
-  Pool reruns;  ///< for reruns, which may take as long as the task's time limit
-  std::stop_source stopping = {};
-
-  void stop();
-
-  /// Runs one queued job on the calling thread. Returns false if there is none.
-  bool step() { return quick.step() || slow.step() || reruns.step(); }
-};
-
 struct Services {
   const Clock& clock;
   Random& random;
@@ -107,8 +87,6 @@ struct Services {
   LiveLogs live_logs;
   ReceiptLog receipts;
   ProofVerifier proofs;
-  FlJobs* fl_jobs = nullptr;
-  WebhookOutbox* webhooks = nullptr;  ///< set by its consumer, before any command runs
 
   /// Queues a pool job that removes the content if it is unused.
   void remove_later(const Digest& digest) {

@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "engine/transaction.hpp"
+#include "modules/commands.hpp"
 #include "proofs/requirement.hpp"
 #include "retries.hpp"
+#include "submit.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -32,7 +34,7 @@ Result<> check_quota(const Views& views, const SubmitTask& command) {
 Result<TaskPtr> SubmitTask::run(Transaction& transaction) {
   VCP_TRY(check_quota(transaction.views, *this));
   const auto is_known = [&] { return transaction.has_module(spec.owner, spec.module); };
-  if (module && !is_known()) transaction.put_module(std::move(*module));
+  if (module && !is_known()) put_module(transaction, std::move(*module));
   if (runs_module(spec) && !is_known()) return no_such_module();
   // The circuit's files may have been replaced since the task was prepared.
   VCP_TRY(resolve_proof(transaction.views, spec.owner, spec));
@@ -41,7 +43,7 @@ Result<TaskPtr> SubmitTask::run(Transaction& transaction) {
     if (!is_pinned && !transaction.views.blobs.find(spec.owner, *input))
       return no_such_input_blob();
   }
-  return transaction.submit(std::move(spec), replaced_status);
+  return submit_task(transaction, std::move(spec), replaced_status);
 }
 
 Result<TaskPtr> RetryTask::run(Transaction& transaction) {
@@ -71,10 +73,6 @@ Result<std::vector<TaskId>> CancelTasks::run(Transaction& transaction) {
 
 Result<scheduler::WaitStatus> ExplainTask::run(Transaction& transaction) const {
   return transaction.scheduler.wait_status(transaction.now, id);
-}
-
-Result<std::uint64_t> CountUnjudgedBytes::run(Transaction& transaction) const {
-  return transaction.scheduler.unjudged_bytes(owner, except);
 }
 
 std::unexpected<Error> no_such_module() {

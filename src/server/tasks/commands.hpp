@@ -58,14 +58,6 @@ struct ExplainTask {
   [[nodiscard]] Result<scheduler::WaitStatus> run(Transaction& transaction) const;
 };
 
-/// Yields Scheduler::unjudged_bytes. Changes nothing.
-struct CountUnjudgedBytes {
-  std::string owner;
-  NodeId except;
-
-  [[nodiscard]] Result<std::uint64_t> run(Transaction& transaction) const;
-};
-
 /// Returns whether the task runs a module. A zk_proof task has a circuit instead.
 [[nodiscard]] inline bool runs_module(const model::TaskSpec& spec) {
   return spec.type != model::TaskType::zk_proof;

@@ -13,6 +13,7 @@
 #include "member_path.hpp"
 #include "nodes/node_protocol.hpp"
 #include "records/payload.hpp"
+#include "submit.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
@@ -291,7 +292,7 @@ struct BeginTask {
     for (const Payload& content : collected->fresh()) {
       if (content.content) transaction.refer(task->spec->owner, *content.content, content.size);
     }
-    if (task->spec->reuse) transaction.complete_by_reuse(*task);
+    if (task->spec->reuse) complete_by_reuse(transaction, *task);
   }
 };
 

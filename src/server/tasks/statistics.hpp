@@ -7,6 +7,11 @@
 
 namespace vcp::server {
 
+struct Statistics {
+  scheduler::Counts active;
+  EndedCounts ended;
+};
+
 /// Counts the ended tasks, and publishes those counts together with the scheduler's.
 class TaskStatistics final : public Consumer {
  public:

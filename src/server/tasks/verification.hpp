@@ -2,15 +2,21 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
+#include <stop_token>
 #include <utility>
 #include <vector>
 
-#include "assembly/options.hpp"
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 #include "retry_timer.hpp"
 
 namespace vcp::server {
+
+/// Reruns one rank of a task in this process, on the calling thread. Fails if the run could not be
+/// carried out or was stopped. The report's fields that identify the node are left empty.
+using Rerun = std::function<Result<scheduler::Report>(const model::Task& task, std::uint32_t rank,
+                                                      const std::stop_token& stop)>;
 
 /// Returns how long the coordinator may run one rank of the task. It may be slower than the nodes,
 /// so it gets longer than they do where only its run can keep a faulty node from failing the task.

@@ -1,26 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "watches.hpp"
 
+#include <tuple>
+
 namespace vcp::server {
 
-void Watches::add(CommitCycle& cycle, const TaskId& id, Duration wait,
-                  WatchList<model::Task>::Resume resume) {
-  const model::TaskPtr active = cycle.transaction.scheduler.find_task(id);
-  const bool may_wait = !closed_ && wait > Duration::zero();
-  // A task that ended in this cycle has no receipt yet, so its watch is resumed by `on_commit`.
-  if (active && (may_wait || is_final(active->status))) {
-    return tasks_.add(id, clock_.steady() + wait, std::move(resume));
-  }
-  cycle.respond(std::move(resume), cycle.transaction.views.tasks.find(id).value_or(nullptr));
+Async<Result<model::TaskPtr>> Watches::ended(TaskId id, Duration wait,
+                                             const std::stop_token& abandoned) {
+  return queue_.wait_for<model::TaskPtr>(
+      [this, id, wait, abandoned](CommitCycle& cycle, auto resume) {
+        const model::TaskPtr active = cycle.transaction.scheduler.find_task(id);
+        const bool may_wait = !closed_ && wait > Duration::zero();
+        // A task that ended in this cycle has no receipt yet, so its watch is resumed by
+        // `on_commit`.
+        if (active && (may_wait || is_final(active->status))) {
+          return tasks_.add(id, clock_.steady() + wait, abandoned, std::move(resume));
+        }
+        cycle.respond(std::move(resume), cycle.transaction.views.tasks.find(id).value_or(nullptr));
+      });
 }
 
-void Watches::add(CommitCycle& cycle, const model::SetId& id, Duration wait,
-                  WatchList<model::Set>::Resume resume) {
-  model::SetPtr set = cycle.transaction.scheduler.find_set(id);
-  if (set && !set->has_ended() && !closed_ && wait > Duration::zero()) {
-    return sets_.add(id, clock_.steady() + wait, std::move(resume));
-  }
-  cycle.respond(std::move(resume), std::move(set));
+Async<Result<model::SetPtr>> Watches::ended(model::SetId id, Duration wait,
+                                            const std::stop_token& abandoned) {
+  return queue_.wait_for<model::SetPtr>(
+      [this, id, wait, abandoned](CommitCycle& cycle, auto resume) {
+        model::SetPtr set = cycle.transaction.scheduler.find_set(id);
+        if (set && !set->has_ended() && !closed_ && wait > Duration::zero()) {
+          return sets_.add(id, clock_.steady() + wait, abandoned, std::move(resume));
+        }
+        cycle.respond(std::move(resume), std::move(set));
+      });
 }
 
 void Watches::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
@@ -52,6 +61,11 @@ void Watches::close(CommitCycle& cycle) {
 void Watches::on_failure(const Error& failure) {
   for (auto& watch : tasks_.take_due(Time::max())) watch.resume(std::unexpected(failure));
   for (auto& watch : sets_.take_due(Time::max())) watch.resume(std::unexpected(failure));
+}
+
+void Watches::discard_waits() {
+  std::ignore = tasks_.take_due(Time::max());
+  std::ignore = sets_.take_due(Time::max());
 }
 
 /// Resumes the watches that are due, with the current state of their task or set.

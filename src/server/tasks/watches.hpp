@@ -7,10 +7,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 
 namespace vcp::server {
@@ -25,11 +27,15 @@ class WatchList {
   struct Watch {
     Id id;
     Resume resume;
+    CommandQueue::OnStop on_abandoned;
   };
 
-  void add(const Id& id, Time until, Resume resume) {
+  explicit WatchList(CommandQueue& queue) : queue_(queue) {}
+
+  void add(const Id& id, Time until, const std::stop_token& abandoned, Resume resume) {
     const Key key{until, ++last_};
-    watches_.emplace(key, Watch{.id = id, .resume = std::move(resume)});
+    watches_.emplace(
+        key, Watch{id, std::move(resume), queue_.send_on_stop(abandoned, GiveUp{*this, key})});
     by_id_.emplace(id, key);
   }
 
@@ -48,11 +54,7 @@ class WatchList {
   [[nodiscard]] std::vector<Watch> take_due(Time now) {
     std::vector<Watch> taken;
     while (!watches_.empty() && watches_.begin()->first.first <= now) {
-      auto due = watches_.extract(watches_.begin());
-      const auto [first, last] = by_id_.equal_range(due.mapped().id);
-      by_id_.erase(std::ranges::find(first, last, due.key(),
-                                     [](const auto& entry) { return entry.second; }));
-      taken.push_back(std::move(due.mapped()));
+      taken.push_back(extract(watches_.begin()->first));
     }
     return taken;
   }
@@ -66,6 +68,26 @@ class WatchList {
  private:
   using Key = std::pair<Time, std::uint64_t>;  ///< the deadline and a sequence number
 
+  /// Makes a watch due now, unless it has ended meanwhile.
+  struct GiveUp {
+    WatchList& list;
+    Key key;
+
+    void run(Transaction& /*transaction*/) const {
+      if (!list.watches_.contains(key)) return;
+      Watch watch = list.extract(key);
+      list.add(watch.id, Time::min(), {}, std::move(watch.resume));
+    }
+  };
+
+  Watch extract(const Key key) {
+    Watch watch = std::move(watches_.extract(key).mapped());
+    const auto [first, last] = by_id_.equal_range(watch.id);
+    by_id_.erase(std::ranges::find(first, last, key, [](const auto& each) { return each.second; }));
+    return watch;
+  }
+
+  CommandQueue& queue_;
   std::uint64_t last_ = 0;
   std::map<Key, Watch> watches_;
   std::unordered_multimap<Id, Key> by_id_;
@@ -74,24 +96,27 @@ class WatchList {
 /// Holds the requests that wait for a task or a set to end.
 class Watches final : public Consumer {
  public:
-  explicit Watches(const Clock& clock) : clock_(clock) {}
+  Watches(const Clock& clock, CommandQueue& queue)
+      : clock_(clock), queue_(queue), tasks_(queue), sets_(queue) {}
 
-  /// Passes the record to `resume` once it has ended or `wait` has passed, or null if it does not
-  /// exist. Call these only from a step.
-  void add(CommitCycle& cycle, const TaskId& id, Duration wait,
-           WatchList<model::Task>::Resume resume);
-  void add(CommitCycle& cycle, const model::SetId& id, Duration wait,
-           WatchList<model::Set>::Resume resume);
+  /// Returns the record once it has ended, `wait` has passed or `abandoned` is stopped. Returns
+  /// null if it does not exist. Thread-safe.
+  [[nodiscard]] Async<Result<model::TaskPtr>> ended(TaskId id, Duration wait,
+                                                    const std::stop_token& abandoned);
+  [[nodiscard]] Async<Result<model::SetPtr>> ended(model::SetId id, Duration wait,
+                                                   const std::stop_token& abandoned);
 
   void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
   [[nodiscard]] std::optional<Time> next_wake() const override;
   void close(CommitCycle& cycle) override;
   void on_failure(const Error& failure) override;
+  void discard_waits() override;
 
  private:
   void time_out(CommitCycle& cycle, Time due);
 
   const Clock& clock_;
+  CommandQueue& queue_;
   WatchList<model::Task> tasks_;
   WatchList<model::Set> sets_;
   bool closed_ = false;

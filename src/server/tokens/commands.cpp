@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "engine/transaction.hpp"
-#include "state/training/jobs.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -22,7 +21,7 @@ Result<> make_room_in_family(Transaction& transaction, TokenRegistry::Ptr member
     if (token->expires_at.value_or(Time::max()) > transaction.now) {
       ++valid;
     } else {
-      transaction.erase_token(token->id);
+      erase_token(transaction, token->id);
     }
   }
   if (valid < kMaxDescendants) return {};
@@ -37,7 +36,7 @@ Result<> make_room_in_family(Transaction& transaction, TokenRegistry::Ptr member
 
 Result<Token> CreateToken::run(Transaction& transaction) const {
   if (token.fl) {
-    if (!transaction.fl_jobs().find(token.fl->job)) return not_found("FL job");
+    if (!transaction.views.fl_jobs.find(token.fl->job)) return not_found("FL job");
     VCP_TRY(transaction.views.may_store(token.owner, 0, 1));
   }
   Token created = token;
@@ -49,8 +48,8 @@ Result<Token> CreateToken::run(Transaction& transaction) const {
       created.expires_at = std::min(*parent->expires_at, token.expires_at.value_or(Time::max()));
     }
   }
-  created.id = transaction.next_token_id();
-  transaction.put_token(created);
+  created.id = transaction.next_id<TokenId>();
+  put_token(transaction, created);
   return created;
 }
 
@@ -72,7 +71,7 @@ Result<Token> SignIn::run(Transaction& transaction) const {
   VCP_TRY_ASSIGN(const auto used, find_sign_in(transaction.views.tokens, link, transaction.now));
   VCP_TRY(transaction.check_token(used->parent));
   const auto creator = transaction.views.tokens.find(*used->parent);
-  transaction.erase_token(used->id);  // This also makes room for the session.
+  erase_token(transaction, used->id);  // This also makes room for the session.
   const CreateToken session{{.secret = secret,
                              .role = creator->role,
                              .owner = creator->owner,
@@ -88,11 +87,25 @@ Result<> RevokeToken::run(Transaction& transaction) const {
   const auto token = transaction.views.tokens.find(id);
   if (!token) return not_found("token");
   for (const auto& descendant : transaction.views.tokens.descendants(id)) {
-    transaction.erase_token(descendant->id);
+    erase_token(transaction, descendant->id);
   }
-  transaction.erase_token(id);
+  erase_token(transaction, id);
   if (!token->node.empty()) transaction.scheduler.end_polls(NodeId{token->node});
   return {};
+}
+
+void put_token(Transaction& transaction, Token token) {
+  transaction.forget_lookups();
+  transaction.batch.put(store::Table::tokens, std::string(token.id.view()), encode(token));
+  transaction.views.tokens.put(std::move(token));
+}
+
+void erase_token(Transaction& transaction, const TokenId& id) {
+  transaction.forget_lookups();
+  const auto token = transaction.views.tokens.find(id);
+  transaction.batch.erase(store::Table::tokens, std::string(id.view()));
+  transaction.views.tokens.erase(id);
+  if (token && !token->node.empty()) transaction.services.live_logs.wake(NodeId{token->node});
 }
 
 }  // namespace vcp::server

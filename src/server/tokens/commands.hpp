@@ -52,4 +52,8 @@ struct RevokeToken {
   [[nodiscard]] Result<> run(Transaction& transaction) const;
 };
 
+/// These change a token in the store and in the views, for the commands of any feature.
+void put_token(Transaction& transaction, Token token);
+void erase_token(Transaction& transaction, const TokenId& id);
+
 }  // namespace vcp::server

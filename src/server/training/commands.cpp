@@ -4,6 +4,7 @@
 #include "editor.hpp"
 #include "engine/transaction.hpp"
 #include "nodes.hpp"
+#include "tokens/commands.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -27,7 +28,7 @@ Result<fl::PrivacyPlan> extend_plan(const FlJobEntry& entry, std::uint64_t round
 }  // namespace
 
 Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
-  const std::uint64_t there = transaction.fl_jobs().count(owner);
+  const std::uint64_t there = transaction.views.fl_jobs.count(owner);
   const std::uint64_t most = transaction.views.policy(owner).max_fl_jobs;
   if (there >= most) {
     return fail(Code::no_space, "owner " + owner + " has " + std::to_string(there) +
@@ -47,7 +48,7 @@ Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
 bool CreateFlJob::still_exists(Transaction& transaction, const std::string& /*owner*/,
                                const OriginalResponse& original) {
   const auto id = FlJobId::parse(original.response.subject);
-  return id && transaction.fl_jobs().find(*id);
+  return id && transaction.views.fl_jobs.find(*id);
 }
 
 Result<FlJobView> SetFlModel::run(Transaction& transaction) const {
@@ -91,7 +92,7 @@ Result<Stored<FlUpdate>> AcceptFlUpdate::run(Transaction& transaction) const {
 }
 
 bool AcceptFlUpdate::replay(Transaction& transaction, const OriginalResponse& original) const {
-  return transaction.fl_jobs().find(id) && original.response.subject == update.client;
+  return transaction.views.fl_jobs.find(id) && original.response.subject == update.client;
 }
 
 Result<FlInstructions> AnnounceFlClient::run(Transaction& transaction) const {
@@ -167,23 +168,8 @@ Result<> DeleteFlJob::run(Transaction& transaction) const {
   VCP_TRY_ASSIGN(FlJobEditor editor, FlJobEditor::open(transaction, id));
   editor.erase();
   for (const auto& token : transaction.views.tokens.all()) {
-    if (token->fl && token->fl->job == id) transaction.erase_token(token->id);
+    if (token->fl && token->fl->job == id) erase_token(transaction, token->id);
   }
-  return {};
-}
-
-Result<> AdvanceFlJobs::run(Transaction& transaction) {
-  FlJobs& jobs = transaction.fl_jobs();
-  for (const FlJobId& id : jobs.due_jobs(transaction.now)) {
-    FlJobEditor::open(transaction, id)->advance();
-  }
-  jobs.arm_timer(transaction.now);
-  return {};
-}
-
-Result<> FinishFlRound::run(Transaction& transaction) const {
-  auto editor = FlJobEditor::open(transaction, aggregation.job);
-  if (editor) editor->finish_round(aggregation, aggregated);
   return {};
 }
 

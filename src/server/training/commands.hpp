@@ -99,17 +99,4 @@ struct DeleteFlJob {
   [[nodiscard]] Result<> run(Transaction& transaction) const;
 };
 
-/// Closes, extends or pauses each round that is due. Sent at startup and at each deadline.
-struct AdvanceFlJobs {
-  [[nodiscard]] static Result<> run(Transaction& transaction);
-};
-
-/// Records the outcome of a round's aggregation, unless the job has been deleted meanwhile.
-struct FinishFlRound {
-  FlAggregation aggregation;
-  Result<FlAggregated> aggregated;
-
-  [[nodiscard]] Result<> run(Transaction& transaction) const;
-};
-
 }  // namespace vcp::server

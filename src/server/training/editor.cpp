@@ -10,6 +10,7 @@
 #include "nodes.hpp"
 #include "round_receipts.hpp"
 #include "state/training/metrics.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 
@@ -19,7 +20,8 @@ using store::Table;
 
 namespace {
 
-constexpr Duration kRetryAfter{1'000};  ///< delay before retrying, e.g. if the pool was full
+constexpr Duration kRetryAfter{
+    1'000};  ///< delay before retrying, such as during an outage of the store
 
 std::string render_metrics(const FlRound& round, const std::optional<double>& epsilon) {
   std::string text;
@@ -37,13 +39,14 @@ std::string render_metrics(const FlRound& round, const std::optional<double>& ep
 
 FlJobEditor::FlJobEditor(Transaction& transaction, FlJobEntry& entry)
     : transaction_(transaction),
-      jobs_(transaction.fl_jobs()),
+      jobs_(transaction.views.fl_jobs),
+      rounds_(transaction.consumer<FlRounds>()),
       lock_(jobs_.mutex_),
       entry_(entry),
       job_(*entry.job) {}
 
 Result<FlJobEditor> FlJobEditor::open(Transaction& transaction, const FlJobId& id) {
-  auto& entries = transaction.fl_jobs().entries_;
+  auto& entries = transaction.views.fl_jobs.entries_;
   const auto found = entries.find(id);
   if (found == entries.end()) return not_found("FL job");
   return FlJobEditor(transaction, found->second);
@@ -51,8 +54,8 @@ Result<FlJobEditor> FlJobEditor::open(Transaction& transaction, const FlJobId& i
 
 FlJobView FlJobEditor::create(Transaction& transaction, FlJob job,
                               std::optional<fl::PrivacyPlan> plan) {
-  FlJobs& jobs = transaction.fl_jobs();
-  job.id = jobs.ids_.next<FlJobId>(transaction.now);
+  FlJobs& jobs = transaction.views.fl_jobs;
+  job.id = transaction.consumer<FlRounds>().next_id(transaction.now);
   FlJobEntry entry;
   entry.job = std::make_shared<const FlJob>(std::move(job));
   if (plan) entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
@@ -71,7 +74,7 @@ void FlJobEditor::start(const StoredFile& model) {
   open_next_round();
   save();
   advance();
-  jobs_.arm_timer(transaction_.now);
+  rounds_.watch_deadlines();
 }
 
 void FlJobEditor::pause(std::string reason) {
@@ -92,7 +95,7 @@ void FlJobEditor::resume() {
   announce(job_.round, "resumed");
   save();
   advance();
-  jobs_.arm_timer(transaction_.now);
+  rounds_.watch_deadlines();
 }
 
 void FlJobEditor::complete(std::string reason) {
@@ -159,7 +162,7 @@ void FlJobEditor::open_next_round() {
 void FlJobEditor::start_receipts() {
   if (job_.receipts) return;
   job_.receipts = FlReceiptChain{.first_round = job_.round};
-  jobs_.coordinator_.random().fill(std::as_writable_bytes(std::span(job_.receipts->secret.bytes)));
+  transaction_.services.random.fill(std::as_writable_bytes(std::span(job_.receipts->secret.bytes)));
 }
 
 void FlJobEditor::restart_timeout() {
@@ -222,14 +225,14 @@ void FlJobEditor::announce_client(const std::string& client, Duration term) {
   const Time deadline = entry_.deadline();
   entry_.roster.announce(client, term, transaction_.now);
   advance();
-  if (entry_.deadline() < deadline) jobs_.arm_timer(transaction_.now);
+  if (entry_.deadline() < deadline) rounds_.watch_deadlines();
 }
 
 void FlJobEditor::draw_cohort() {
   if (job_.terms.sampling != FlSampling::random || !entry_.check_accepts(job_.round)) return;
   // A cohort that has missed one timeout may never deliver, so ask everyone rather than pause.
   const std::uint64_t places = job_.extended ? kMaxFlSites : job_.terms.target() - entry_.accepted;
-  entry_.roster.draw(places, jobs_.coordinator_.random());
+  entry_.roster.draw(places, transaction_.services.random);
 }
 
 void FlJobEditor::add_evaluation(std::uint64_t round, const FlEvaluation& evaluation) {
@@ -242,14 +245,16 @@ void FlJobEditor::add_evaluation(std::uint64_t round, const FlEvaluation& evalua
 // --- Closing a round
 
 void FlJobEditor::start_closing() {
+  VCP_CHECK(!entry_.closing);  // Otherwise two aggregations would spend the same updates.
   entry_.closing = true;
   entry_.retry_at.reset();
   announce(job_.round, "aggregating");
-  jobs_.start_aggregation(entry_);
+  rounds_.start_aggregation(entry_);
 }
 
 void FlJobEditor::finish_round(const FlAggregation& aggregation,
                                const Result<FlAggregated>& aggregated) {
+  VCP_CHECK(entry_.closing);
   entry_.closing = false;
   if (job_.state == FlState::completed) return;  // It was stopped, and its model is final.
   if (aggregated) {
@@ -262,7 +267,7 @@ void FlJobEditor::finish_round(const FlAggregation& aggregation,
     spdlog::warn("FL job {}: {}", job_.id.to_string(), job_.reason);
   }
   advance();
-  jobs_.arm_timer(transaction_.now);
+  rounds_.watch_deadlines();
 }
 
 /// Closes the round and opens the next one, in a single commit.
@@ -302,6 +307,7 @@ void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& 
 void FlJobEditor::spend_updates(const FlAggregation& aggregation) {
   for (const FlJobEntry::UpdateKey& key : aggregation.updates) {
     FlUpdate update = entry_.updates.at(key);
+    VCP_CHECK(update.counted_in == 0 && entry_.accepted > 0);  // An update counts once.
     transaction_.release(job_.owner, update.file.digest);
     --entry_.accepted;
     if (job_.terms.accepts_stale_updates()) {
@@ -320,13 +326,14 @@ void FlJobEditor::drop_old_models() {
   for (const auto& [key, update] : entry_.updates) {
     if (update.counted_in == 0) needed = std::min(needed, key.first);
   }
+  const FlOptions& limits = rounds_.options();
   std::size_t kept = 0;
   std::uint64_t bytes = 0;
   auto first = job_.models.end();
   while (first != job_.models.begin()) {
     const FlModel& model = *std::prev(first);
     bytes += model.file.size;
-    const bool fits = kept < jobs_.options_.keep_models && bytes <= jobs_.options_.keep_model_bytes;
+    const bool fits = kept < limits.keep_models && bytes <= limits.keep_model_bytes;
     if (!fits && model.round < needed) break;
     --first;
     ++kept;
@@ -335,6 +342,7 @@ void FlJobEditor::drop_old_models() {
     transaction_.release(job_.owner, model->file.digest);
   }
   job_.models.erase(job_.models.begin(), first);
+  VCP_CHECK(!job_.models.empty() && job_.models.front().round <= needed);
   // Updates trained from a dropped model are rejected anyway, so their records are not needed.
   while (!entry_.updates.empty() &&
          entry_.updates.begin()->first.first < job_.models.front().round) {
@@ -380,11 +388,11 @@ void FlJobEditor::erase_sites() {
 }
 
 void FlJobEditor::announce(std::uint64_t round, std::string_view state, std::string metrics) {
-  transaction_.announce({.job = job_.id.to_string(),
-                         .round = round,
-                         .state = std::string(state),
-                         .owner = job_.owner,
-                         .metrics = std::move(metrics)});
+  transaction_.announce(Event::OfRound{.job = job_.id.to_string(),
+                                       .round = round,
+                                       .state = std::string(state),
+                                       .owner = job_.owner,
+                                       .metrics = std::move(metrics)});
 }
 
 }  // namespace vcp::server

@@ -10,6 +10,7 @@
 
 #include "aggregation.hpp"
 #include "engine/command.hpp"
+#include "on_commit.hpp"
 #include "state/training/entry.hpp"
 #include "state/training/jobs.hpp"
 
@@ -103,6 +104,7 @@ class FlJobEditor {
 
   Transaction& transaction_;
   FlJobs& jobs_;
+  FlRounds& rounds_;
   std::unique_lock<std::shared_mutex> lock_;
   FlJobEntry& entry_;
   FlJob job_;  // a working copy, which `save` stores and publishes

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "engine/transaction.hpp"
-#include "records/codec.hpp"
 #include "records/training/kept_round.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -104,7 +103,8 @@ Digest issue_round_receipt(Transaction& transaction, FlJobEntry& entry,
     receipt.unmasking = sha256(inputs.opening.unmasking);
   }
   if (job.terms.keep_updates) keep_round_inputs(transaction, entry, std::move(inputs));
-  return transaction.issue_receipt(fl_round_key(job.id, job.round), rounds::render(receipt));
+  return transaction.services.receipts.issue(transaction.batch, fl_round_key(job.id, job.round),
+                                             rounds::render(receipt));
 }
 
 void erase_round_receipts(Transaction& transaction, const FlJobEntry& entry) {
@@ -116,16 +116,6 @@ void erase_round_receipts(Transaction& transaction, const FlJobEntry& entry) {
     for (const StoredFile& file : kept->files) transaction.release(job.owner, file.digest);
     transaction.batch.erase(store::Table::meta, kept_round_key(*kept));
   }
-}
-
-std::string fl_kept_prefix(const FlJobId& job) {
-  return std::string("fl_kept/").append(job.view());
-}
-
-std::string encode(const FlKeptRound& kept) { return encode_record(kept); }
-
-Result<FlKeptRound> decode_fl_kept_round(std::string_view bytes) {
-  return decode_record<FlKeptRound>(bytes, "kept FL round");
 }
 
 }  // namespace vcp::server

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "outbox.hpp"
+#include "on_commit.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -25,7 +25,7 @@ std::optional<TokenId> lasting_token(const TokenRegistry& tokens, std::optional<
 }
 
 Result<> check_can_deliver(Transaction& transaction, const WebhookId& id, bool needs_room) {
-  const WebhookOutbox& outbox = transaction.webhooks();
+  const WebhookOutbox& outbox = outbox_of(transaction);
   const WebhookPtr webhook = outbox.registry().find(id);
   if (!webhook) return not_found("webhook");
   if (const std::string why = outbox.why_disabled(*webhook, transaction.now); !why.empty()) {
@@ -47,7 +47,7 @@ std::string attempt_error(const Result<WebhookResponse>& response) {
 }  // namespace
 
 Result<WebhookPtr> CreateWebhook::run(Transaction& transaction) {
-  WebhookOutbox& outbox = transaction.webhooks();
+  WebhookOutbox& outbox = outbox_of(transaction);
   if (outbox.registry().list(webhook.owner).size() >= kMaxWebhooksPerOwner) {
     return fail(Code::conflict, "an owner can have at most " +
                                     std::to_string(kMaxWebhooksPerOwner) +
@@ -62,34 +62,34 @@ Result<WebhookPtr> CreateWebhook::run(Transaction& transaction) {
 bool CreateWebhook::still_exists(Transaction& transaction, const std::string& /*owner*/,
                                  const OriginalResponse& original) {
   const auto id = WebhookId::parse(original.response.subject);
-  return id && transaction.webhooks().registry().find(*id);
+  return id && outbox_of(transaction).registry().find(*id);
 }
 
 Result<> DeleteWebhook::run(Transaction& transaction) const {
-  if (!transaction.webhooks().registry().find(id)) return not_found("webhook");
-  transaction.webhooks().erase(transaction, id);
+  if (!outbox_of(transaction).registry().find(id)) return not_found("webhook");
+  outbox_of(transaction).erase(transaction, id);
   return {};
 }
 
 Result<WebhookPtr> EnableWebhook::run(Transaction& transaction) const {
-  const WebhookPtr known = transaction.webhooks().registry().find(id);
+  const WebhookPtr known = outbox_of(transaction).registry().find(id);
   if (!known) return not_found("webhook");
   Webhook webhook = *known;
   webhook.token = lasting_token(transaction.views.tokens, token);
   webhook.is_gone = false;
-  return transaction.webhooks().put(transaction, std::move(webhook));
+  return outbox_of(transaction).put(transaction, std::move(webhook));
 }
 
 Result<DeliveryPtr> PingWebhook::run(Transaction& transaction) const {
   VCP_TRY(check_can_deliver(transaction, id, /*needs_room=*/true));
-  return transaction.webhooks().add(transaction, id, ping_event(transaction.now, id));
+  return outbox_of(transaction).add(transaction, id, ping_event(transaction.now, id));
 }
 
 Result<DeliveryPtr> RetryDelivery::run(Transaction& transaction) const {
-  const DeliveryPtr delivery = transaction.webhooks().registry().find(webhook, id);
+  const DeliveryPtr delivery = outbox_of(transaction).registry().find(webhook, id);
   if (!delivery) return not_found("delivery");
   VCP_TRY(check_can_deliver(transaction, webhook, delivery->status != DeliveryStatus::pending));
-  return transaction.webhooks().restart(transaction, *delivery);
+  return outbox_of(transaction).restart(transaction, *delivery);
 }
 
 void RecordDeliveryAttempt::run(Transaction& transaction) const {
@@ -97,8 +97,8 @@ void RecordDeliveryAttempt::run(Transaction& transaction) const {
                           .duration_ms = static_cast<std::uint64_t>(duration.count()),
                           .error = attempt_error(response)};
   if (response) attempt.response_status = response->status;
-  transaction.webhooks().record(transaction, *delivery, attempt,
-                                response ? response->retry_after : Duration::zero());
+  outbox_of(transaction)
+      .record(transaction, *delivery, attempt, response ? response->retry_after : Duration::zero());
 }
 
 }  // namespace vcp::server

@@ -8,7 +8,6 @@
 #include <variant>
 
 #include "commands.hpp"
-#include "state/training/jobs.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::server {
@@ -19,7 +18,7 @@ namespace {
 class WebhookFanOut {
  public:
   explicit WebhookFanOut(Transaction& transaction)
-      : transaction_(transaction), outbox_(transaction.webhooks()) {}
+      : transaction_(transaction), outbox_(outbox_of(transaction)) {}
 
   void run(const scheduler::Changes& changes) {
     for (const auto& change : changes.tasks) on_task(*change.record);
@@ -54,7 +53,7 @@ class WebhookFanOut {
   }
 
   void on_round(const Event::OfRound& round) {
-    const auto view = transaction_.fl_jobs().find(FlJobId::parse(round.job).value());
+    const auto view = transaction_.views.fl_jobs.find(FlJobId::parse(round.job).value());
     if (!view) return;
     for (const WebhookPtr& webhook : enabled_for(round.owner)) {
       offer(*webhook, "fl_job.", round.state, *view->job);

@@ -13,10 +13,10 @@ namespace vcp::server {
 /// its cycle is durable, so that no receiver hears of anything that a crash could undo.
 class WebhookDispatcher final : public Consumer {
  public:
-  WebhookDispatcher(Services& services, CommandQueue& queue, const Options& options)
-      : clock_(services.clock), queue_(queue), outbox_(services, options) {
-    services.webhooks = &outbox_;
-  }
+  WebhookDispatcher(Services& services, CommandQueue& queue, const WebhookOptions& options)
+      : clock_(services.clock), queue_(queue), outbox_(services, options) {}
+
+  [[nodiscard]] WebhookOutbox& outbox() { return outbox_; }
 
   Result<> load(RecoveredState& /*stored*/) override { return outbox_.load(); }
 
@@ -40,5 +40,9 @@ class WebhookDispatcher final : public Consumer {
   WebhookOutbox outbox_;
   bool is_closed_ = false;
 };
+
+[[nodiscard]] inline WebhookOutbox& outbox_of(Transaction& transaction) {
+  return transaction.consumer<WebhookDispatcher>().outbox();
+}
 
 }  // namespace vcp::server

@@ -27,10 +27,10 @@ void log_receiver_change(const Webhook& webhook, const DeliveryAttempt& attempt)
 
 }  // namespace
 
-WebhookOutbox::WebhookOutbox(Services& services, const Options& options)
+WebhookOutbox::WebhookOutbox(Services& services, const WebhookOptions& options)
     : services_(services),
-      max_pending_(options.max_pending_deliveries),
-      first_delay_(options.webhook_retry_delay),
+      max_pending_(options.max_pending),
+      first_delay_(options.retry_delay),
       longest_delay_(first_delay_ * (1 << kMaxDeliveryDoublings)) {}
 
 Result<> WebhookOutbox::load() {

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "assembly/options.hpp"
 #include "engine/transaction.hpp"
 #include "payloads.hpp"
 #include "registry.hpp"
@@ -24,12 +23,17 @@ inline constexpr std::uint32_t kMaxDeliveryDoublings = 12;
 /// as many of them are kept as its queue holds.
 inline constexpr std::size_t kKeepDelivered = 100;
 
+struct WebhookOptions {
+  std::size_t max_pending = 10'000;  ///< deliveries for each webhook; at least 1
+  Duration retry_delay{5'000};       ///< after a delivery's first failure
+};
+
 /// Takes deliveries from their creation to their last attempt. A delivery is stored in the commit
 /// that causes it, and stays pending until the outcome of an attempt is stored. A crash can
 /// therefore repeat a call, but never lose one.
 class WebhookOutbox {
  public:
-  WebhookOutbox(Services& services, const Options& options);
+  WebhookOutbox(Services& services, const WebhookOptions& options);
 
   /// Turns webhooks on. Must be called before any command runs.
   void attach(WebhookSender& sender) { sender_ = &sender; }

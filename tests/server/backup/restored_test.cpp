@@ -14,11 +14,11 @@ class Restored : public CoordinatorTest {
  protected:
   Restored() { EXPECT_TRUE(await(add_node("node")).has_value()); }
 
-  ReceiptLog& log() { return coordinator_->receipts(); }
+  ReceiptLog& log() { return parts_->services.receipts; }
 
   /// Makes the store look as if it had been restored from a backup.
   void become_a_copy() {
-    coordinator_.reset();
+    parts_.reset();
     ReceiptLog log(backend_, random_, options_.receipts);
     ASSERT_TRUE(log.load().has_value());
     store::Batch batch;
@@ -50,12 +50,12 @@ TEST_F(Restored, GivesNoEpochOfTheOriginal) {
 }
 
 TEST_F(Restored, GivesNoEventANumberOfTheOriginal) {
-  const std::uint64_t before = coordinator_->views().events.newest();
+  const std::uint64_t before = parts_->services.views.events.newest();
   ASSERT_GT(before, 0U);
   become_a_copy();
   open_with_log("second.example");
   const std::chrono::microseconds now = clock_.now().time_since_epoch();
-  EXPECT_EQ(coordinator_->views().events.newest(),
+  EXPECT_EQ(parts_->services.views.events.newest(),
             before + static_cast<std::uint64_t>(now.count()));
 }
 

@@ -21,7 +21,7 @@ class ClockIsSet : public CoordinatorTest, public testing::WithParamInterface<Du
 
 TEST_P(ClockIsSet, WhoWaitsWaitsAsLongAsHeSaid) {
   const TaskPtr task = await(submit()).value();
-  const auto ended = start(coordinator_->ended(task->id, kPatience));
+  const auto ended = start(wait_for_end(task->id, kPatience));
   settle();
   set_clock(GetParam());
   pass(kPatience - Duration(1));
@@ -54,16 +54,17 @@ TEST_P(ClockIsSet, ARequestThatComesAgainIsStillTheSame) {
 }
 
 TEST_P(ClockIsSet, ARoundKeepsItsDuration) {
-  const auto jobs = FlJobs::open(*coordinator_, backend_, *io_, {}).value();
   const FlTerms terms{.round_timeout_ms = static_cast<std::uint64_t>((10 * kOneDay).count())};
-  const FlJobId id = await(coordinator_->send(CreateFlJob{"ann", terms})).value().job->id;
+  const FlJobId id = await(parts_->coordinator.send(CreateFlJob{"ann", terms})).value().job->id;
   const StoredFile model{.digest = sha256("model"), .size = 5};
-  const Time closes_at = await(coordinator_->send(SetFlModel{id, model})).value().job->closes_at;
+  const Time closes_at =
+      await(parts_->coordinator.send(SetFlModel{id, model})).value().job->closes_at;
   pass(kOneDay);
   set_clock(Duration(20));  // the normal gap between two readings
-  EXPECT_EQ(jobs->find(id)->job->closes_at, closes_at);
+  EXPECT_EQ(parts_->services.views.fl_jobs.find(id)->job->closes_at, closes_at);
   set_clock(GetParam());
-  EXPECT_EQ(jobs->find(id)->job->closes_at, closes_at + GetParam() + Duration(20));
+  EXPECT_EQ(parts_->services.views.fl_jobs.find(id)->job->closes_at,
+            closes_at + GetParam() + Duration(20));
 }
 
 INSTANTIATE_TEST_SUITE_P(ForwardAndBack, ClockIsSet, testing::Values(kOneDay, -kOneDay));

@@ -23,9 +23,9 @@ TEST_F(CoordinatorTest, AnswersAReadOfWhatIsNotDurableOnceItIs) {
   backend_.hold();
   const auto submitted = start(submit());
   run_until_held();
-  const TaskPage page = coordinator_->views().tasks.list({}, {}, 10).value();
+  const TaskPage page = parts_->services.views.tasks.list({}, {}, 10).value();
   ASSERT_EQ(page.tasks.size(), 1U);
-  const auto shown = start(coordinator_->durable(page.tasks.front()->commit));
+  const auto shown = start(parts_->coordinator.durable(page.tasks.front()->commit));
   settle();
   EXPECT_FALSE(shown->has_value());
   backend_.release();
@@ -37,7 +37,7 @@ TEST_F(CoordinatorTest, AnswersACommandOnceWhatItSawIsDurable) {
   const auto submitted = start(submit());
   run_until_held();
   const auto looked = start(look());
-  const auto all = start(coordinator_->durable_now());
+  const auto all = start(parts_->coordinator.durable_now());
   settle();
   EXPECT_FALSE(looked->has_value());
   EXPECT_FALSE(all->has_value());
@@ -51,7 +51,7 @@ TEST_F(CoordinatorTest, AnswersAReadOfWhatIsDurableWhileAnotherCommitIsHeldUp) {
   backend_.hold();
   const auto submitted = start(submit());
   run_until_held();
-  const auto shown = start(coordinator_->durable(task->commit));
+  const auto shown = start(parts_->coordinator.durable(task->commit));
   settle();
   EXPECT_TRUE(shown->has_value());
 }
@@ -67,7 +67,7 @@ TEST_F(CoordinatorTest, PutsWhatWaitsIntoOneCommit) {
 
 TEST_F(CoordinatorTest, GivesTheErrorOfACommandAndWritesNothing) {
   const Custom<> refuse{[](Transaction&) { return fail(Code::conflict, "not like this"); }};
-  const auto refused = await(coordinator_->send(refuse));
+  const auto refused = await(parts_->coordinator.send(refuse));
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().message, "not like this");
   EXPECT_EQ(store::last_commit(backend_), 0U);
@@ -110,7 +110,7 @@ TEST_F(CoordinatorTest, GivesEachOfSeveralCreationsItsOutcomeInOrder) {
   creations.reserve(commands.size());
   for (auto& command : commands)
     creations.emplace_back(command, render, std::nullopt, std::nullopt);
-  const auto outcomes = await(coordinator_->create_all(std::move(creations), [] {}));
+  const auto outcomes = await(parts_->coordinator.create_all(std::move(creations), [] {}));
   ASSERT_TRUE(outcomes.has_value());
   ASSERT_EQ(outcomes->size(), 3U);
   EXPECT_EQ((*outcomes)[0]->response.body, "first");
@@ -120,29 +120,29 @@ TEST_F(CoordinatorTest, GivesEachOfSeveralCreationsItsOutcomeInOrder) {
 
 TEST_F(CoordinatorTest, RefusesATokenThatWasRevokedEarlierInTheTurn) {
   const auto command = [](Transaction& transaction) {
-    const TokenId id = transaction.next_token_id();
-    transaction.put_token({.id = id, .role = "submitter", .owner = "ann"});
+    const TokenId id = transaction.next_id<TokenId>();
+    put_token(transaction, {.id = id, .role = "submitter", .owner = "ann"});
     EXPECT_TRUE(transaction.check_token(id));
-    EXPECT_FALSE(transaction.check_token(transaction.next_token_id()));
-    transaction.erase_token(id);
+    EXPECT_FALSE(transaction.check_token(transaction.next_id<TokenId>()));
+    erase_token(transaction, id);
     EXPECT_FALSE(transaction.check_token(id));
   };
   EXPECT_TRUE(await(run(command)).has_value());
 }
 
 TEST_F(CoordinatorTest, FindsNoModuleThatWasDeletedEarlierInTheTurnOrIsAnothers) {
-  const Digest digest = coordinator_->contents().put("module")->digest();
+  const Digest digest = parts_->services.contents.put("module")->digest();
   const auto command = [&](Transaction& transaction) {
     const Module module{.digest = digest,
                         .owner = "ann",
                         .size = 6,
                         .description = "{}",
                         .created_at = transaction.now};
-    transaction.put_module(module);
+    put_module(transaction, module);
     EXPECT_TRUE(transaction.has_module("ann", digest));
     EXPECT_FALSE(transaction.has_module("bob", digest));
     EXPECT_TRUE(transaction.has_module("ann", digest));
-    transaction.erase_module(module);
+    erase_module(transaction, module);
     EXPECT_FALSE(transaction.has_module("ann", digest));
   };
   EXPECT_TRUE(await(run(command)).has_value());
@@ -167,7 +167,7 @@ TEST_F(CoordinatorTest, CountsActiveAndEndedTasks) {
   const TaskPtr cancelled = await(submit()).value();
   ASSERT_TRUE(await(cancel(cancelled->id)).has_value());
   ASSERT_TRUE(await(submit()).has_value());
-  const Statistics statistics = coordinator_->statistics();
+  const Statistics statistics = parts_->consumers.statistics.read();
   EXPECT_EQ(statistics.active.pending, 1U);
   EXPECT_EQ(statistics.active.running, 0U);
   EXPECT_EQ(statistics.ended.completed, 1U);
@@ -199,37 +199,34 @@ TEST_F(CoordinatorTest, RefusesToCancelWhatHasEnded) {
 TEST_F(CoordinatorTest, RemovesContentOnceTheLastReferenceIsGone) {
   options_.pool_threads = 1;
   open();
-  std::optional<Contents::Pin> pin(coordinator_->contents().put("bytes").value());
+  std::optional<Contents::Pin> pin(parts_->services.contents.put("bytes").value());
   const Digest digest = pin->digest();
   const Blob blob{.digest = digest, .owner = "ann", .size = 5, .created_at = clock_.now()};
-  ASSERT_TRUE(await(coordinator_->send(PutBlob{blob, std::move(*pin)})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(PutBlob{blob, std::move(*pin)})).has_value());
   pin.reset();
-  EXPECT_NE(coordinator_->views().blobs.find("ann", digest), nullptr);
+  EXPECT_NE(parts_->services.views.blobs.find("ann", digest), nullptr);
   EXPECT_EQ(records(store::Table::content), 1U);
 
   backend_.hold();
-  const auto erased = start(coordinator_->send(DeleteBlob{"ann", digest}));
+  const auto erased = start(parts_->coordinator.send(DeleteBlob{"ann", digest}));
   run_until_held();
   EXPECT_TRUE(files_.size(digest).has_value()) << "the erasure is not durable yet";
   backend_.release();
   ASSERT_TRUE(await(erased).has_value());
 
   // The pool's one thread comes to this after the removal.
-  std::move_only_function<Result<bool>()> look = [this, digest] {
-    return files_.size(digest).has_value();
-  };
-  EXPECT_EQ(await(coordinator_->pools().quick.run<bool>(std::move(look))), false);
-  EXPECT_EQ(coordinator_->views().blobs.find("ann", digest), nullptr);
+  const auto look = [&] { return Result<bool>(files_.size(digest).has_value()); };
+  EXPECT_EQ(await(parts_->services.pools.quick.run(look)), false);
+  EXPECT_EQ(parts_->services.views.blobs.find("ann", digest), nullptr);
   EXPECT_EQ(records(store::Table::content), 0U);
 }
 
 TEST_F(CoordinatorTest, RefusesWorkWhenThePoolIsFull) {
   options_.max_pool_queue = 0;
   open();
-  std::move_only_function<Result<int>()> work = [] { return 1; };
-  EXPECT_EQ(await(coordinator_->pools().quick.run<int>(std::move(work))).error().code,
-            Code::unavailable);
-  EXPECT_EQ(coordinator_->pools().quick.load(), 0U);
+  const auto work = [] { return Result<int>(1); };
+  EXPECT_EQ(await(parts_->services.pools.quick.run(work)).error().code, Code::unavailable);
+  EXPECT_EQ(parts_->services.pools.quick.load(), 0U);
 }
 
 }  // namespace

@@ -41,53 +41,53 @@ TEST_F(FailedStore, RefusesEveryLaterCommand) {
 }
 
 TEST_F(FailedStore, SaysWhy) {
-  EXPECT_FALSE(coordinator_->failure());
+  EXPECT_FALSE(parts_->coordinator.failure());
   fail_a_commit();
-  ASSERT_TRUE(coordinator_->failure());
-  EXPECT_EQ(coordinator_->failure()->message, kDiskFull.message);
+  ASSERT_TRUE(parts_->coordinator.failure());
+  EXPECT_EQ(parts_->coordinator.failure()->message, kDiskFull.message);
 }
 
 TEST_F(FailedStore, StillShowsWhatWasDurable) {
   const TaskPtr task = await(submit()).value();
   fail_a_commit();
-  const TaskPtr found = coordinator_->views().tasks.find(task->id).value();
+  const TaskPtr found = parts_->services.views.tasks.find(task->id).value();
   ASSERT_NE(found, nullptr);
-  EXPECT_TRUE(await(coordinator_->durable(found->commit)).has_value());
+  EXPECT_TRUE(await(parts_->coordinator.durable(found->commit)).has_value());
 }
 
 TEST_F(FailedStore, NeverLetsAReaderShowWhatWasNot) {
   backend_.hold();
   const auto submitted = start(submit());
   run_until_held();
-  const TaskPage page = coordinator_->views().tasks.list({}, {}, 10).value();
+  const TaskPage page = parts_->services.views.tasks.list({}, {}, 10).value();
   ASSERT_EQ(page.tasks.size(), 1U);
   backend_.fail(kDiskFull);
   expect_failed(await(submitted));
-  expect_failed(await(coordinator_->durable(page.tasks.front()->commit)));
+  expect_failed(await(parts_->coordinator.durable(page.tasks.front()->commit)));
 }
 
 TEST_F(FailedStore, HidesWhatWasNot) {
   const TaskPtr task = await(submit()).value();
   fail_a_commit();
-  const TaskPage page = coordinator_->views().tasks.list({}, {}, 10).value();
+  const TaskPage page = parts_->services.views.tasks.list({}, {}, 10).value();
   ASSERT_EQ(page.tasks.size(), 1U);
   EXPECT_EQ(page.tasks.front()->id, task->id);
-  EXPECT_EQ(coordinator_->statistics().active.pending, 1U);
-  EXPECT_TRUE(await(coordinator_->durable_now()).has_value());
+  EXPECT_EQ(parts_->consumers.statistics.read().active.pending, 1U);
+  EXPECT_TRUE(await(parts_->coordinator.durable_now()).has_value());
 }
 
 TEST_F(FailedStore, StillCountsTheNodesInItsStatistics) {
   ASSERT_TRUE(await(add_node("node")).has_value());
   fail_a_commit();
-  EXPECT_EQ(coordinator_->statistics().active.all_nodes(), 1U);
-  EXPECT_EQ(coordinator_->statistics().active.cores, 4U);
+  EXPECT_EQ(parts_->consumers.statistics.read().active.all_nodes(), 1U);
+  EXPECT_EQ(parts_->consumers.statistics.read().active.cores, 4U);
 }
 
 TEST_F(FailedStore, RefusesAReadThatWaitedForTheCommit) {
   backend_.hold();
   const auto submitted = start(submit());
   run_until_held();
-  const auto shown = start(coordinator_->durable_now());
+  const auto shown = start(parts_->coordinator.durable_now());
   settle();
   backend_.fail(kDiskFull);
   expect_failed(await(shown));
@@ -98,7 +98,7 @@ TEST_F(FailedStore, TellsThoseWhoWaitForLeasesOrTasks) {
   const TaskPtr task = await(submit("nobody's")).value();
   ASSERT_EQ(await(lease("node")).value().size(), 1U);
   const auto leased = start(lease("node", Duration(60'000)));
-  const auto ended = start(coordinator_->ended(task->id, Duration(60'000)));
+  const auto ended = start(wait_for_end(task->id, Duration(60'000)));
   settle();
   backend_.fail(kDiskFull);
   expect_failed(await(add_node("another")));
@@ -110,7 +110,7 @@ TEST_F(FailedStore, HasEverythingThatWasAcknowledgedAfterARestart) {
   const TaskPtr task = await(submit()).value();
   fail_a_commit();
   open();
-  const TaskPage page = coordinator_->views().tasks.list({}, {}, 10).value();
+  const TaskPage page = parts_->services.views.tasks.list({}, {}, 10).value();
   ASSERT_EQ(page.tasks.size(), 1U);
   EXPECT_EQ(page.tasks.front()->id, task->id);
 }

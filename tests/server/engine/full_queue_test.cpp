@@ -20,14 +20,14 @@ class FullQueue : public CoordinatorTest {
     open();
     RegisterNode add{.node = registration("node"), .kind = RegisterNode::Kind::local};
     add.node.features.assign(protocol::kFeatures.begin(), protocol::kFeatures.end());
-    EXPECT_TRUE(commit(coordinator_->send(std::move(add))).has_value());
+    EXPECT_TRUE(commit(parts_->coordinator.send(std::move(add))).has_value());
   }
 
   template <class T>
   T commit(Async<T> operation) {
     const Pending<T> pending = start(std::move(operation));
     settle();
-    coordinator_->steps().commit();
+    parts_->step_commits();
     settle();
     return std::move(pending->value());
   }
@@ -37,12 +37,12 @@ class FullQueue : public CoordinatorTest {
   /// Runs the pools' jobs while a client's command fills the queue, then commits what they queued.
   void finish_pool_jobs_with_full_queue() {
     start(look());
-    while (coordinator_->queued_commands() == 0) ASSERT_EQ(io_->poll_one(), 1U);
-    ASSERT_TRUE(coordinator_->steps().work());
-    while (coordinator_->steps().work()) {
+    while (parts_->coordinator.queued_commands() == 0) ASSERT_EQ(parts_->io.poll_one(), 1U);
+    ASSERT_TRUE(parts_->step_pools());
+    while (parts_->step_pools()) {
     }
     settle();
-    coordinator_->steps().commit();
+    parts_->step_commits();
     settle();
   }
 };
@@ -55,7 +55,7 @@ TEST_F(FullQueue, DoesNotLoseAVerdict) {
   ASSERT_EQ(commit(report(offers.at(0))).value()->status, model::TaskStatus::verifying);
 
   finish_pool_jobs_with_full_queue();
-  EXPECT_EQ(coordinator_->views().tasks.find(id).value()->status, model::TaskStatus::completed);
+  EXPECT_EQ(parts_->services.views.tasks.find(id).value()->status, model::TaskStatus::completed);
 }
 
 TEST_F(FullQueue, DoesNotKeepADependentTaskFromStarting) {

@@ -23,7 +23,7 @@ class Idempotency : public CoordinatorTest {
   }
 
   [[nodiscard]] std::size_t tasks() const {
-    return coordinator_->views().tasks.list({}, {}, 100).value().tasks.size();
+    return parts_->services.views.tasks.list({}, {}, 100).value().tasks.size();
   }
 };
 

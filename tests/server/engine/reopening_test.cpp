@@ -23,15 +23,15 @@ class Reopening : public CoordinatorTest {
 };
 
 TEST_F(Reopening, FindsNothingInANewStore) {
-  EXPECT_TRUE(coordinator_->views().nodes.all().empty());
-  EXPECT_TRUE(coordinator_->views().tasks.list({}, {}, 10).value().tasks.empty());
-  EXPECT_TRUE(coordinator_->views().tokens.all().empty());
+  EXPECT_TRUE(parts_->services.views.nodes.all().empty());
+  EXPECT_TRUE(parts_->services.views.tasks.list({}, {}, 10).value().tasks.empty());
+  EXPECT_TRUE(parts_->services.views.tokens.all().empty());
 }
 
 TEST_F(Reopening, FindsNodesWithWhatWasRegistered) {
   const model::NodePtr added = await(add_node("node", 7)).value();
   open();
-  const model::NodePtr found = coordinator_->views().nodes.find({"node"});
+  const model::NodePtr found = parts_->services.views.nodes.find({"node"});
   ASSERT_NE(found, nullptr);
   EXPECT_EQ(found->registration, added->registration);
   EXPECT_EQ(found->status(), model::NodeStatus::online);
@@ -43,7 +43,7 @@ TEST_F(Reopening, FindsNoNodeThatWasRemoved) {
     EXPECT_TRUE(transaction.scheduler.remove_node(transaction.now, {"node"}).has_value());
   });
   open();
-  EXPECT_EQ(coordinator_->views().nodes.find({"node"}), nullptr);
+  EXPECT_EQ(parts_->services.views.nodes.find({"node"}), nullptr);
 }
 
 TEST_F(Reopening, FindsANodeThatWasRemovedAndRegisteredInOneTurn) {
@@ -54,20 +54,20 @@ TEST_F(Reopening, FindsANodeThatWasRemovedAndRegisteredInOneTurn) {
     EXPECT_TRUE(transaction.scheduler.remove_node(transaction.now, {"node"}).has_value());
     EXPECT_TRUE(transaction.scheduler.register_node(transaction.now, again, false).has_value());
   });
-  EXPECT_EQ(coordinator_->views().nodes.find({"node"})->registration.slots, 3U);
+  EXPECT_EQ(parts_->services.views.nodes.find({"node"})->registration.slots, 3U);
   open();
-  ASSERT_NE(coordinator_->views().nodes.find({"node"}), nullptr);
-  EXPECT_EQ(coordinator_->views().nodes.find({"node"})->registration.slots, 3U);
+  ASSERT_NE(parts_->services.views.nodes.find({"node"}), nullptr);
+  EXPECT_EQ(parts_->services.views.nodes.find({"node"})->registration.slots, 3U);
 }
 
 TEST_F(Reopening, FindsTasksThatWait) {
   const TaskPtr task = await(submit()).value();
   open();
-  const TaskPtr found = coordinator_->views().tasks.find(task->id).value();
+  const TaskPtr found = parts_->services.views.tasks.find(task->id).value();
   ASSERT_NE(found, nullptr);
   EXPECT_EQ(found->status, TaskStatus::pending);
   EXPECT_EQ(*found->spec, *task->spec);
-  EXPECT_EQ(coordinator_->statistics().active.pending, 1U);
+  EXPECT_EQ(parts_->consumers.statistics.read().active.pending, 1U);
 }
 
 TEST_F(Reopening, PlacesTasksThatWait) {
@@ -83,10 +83,10 @@ TEST_F(Reopening, FindsTasksThatEnded) {
   ASSERT_TRUE(await(add_node("node")).has_value());
   const TaskPtr task = completed_task();
   open();
-  const TaskPtr found = coordinator_->views().tasks.find(task->id).value();
+  const TaskPtr found = parts_->services.views.tasks.find(task->id).value();
   ASSERT_NE(found, nullptr);
   EXPECT_EQ(found->status, TaskStatus::completed);
-  const TaskPage page = coordinator_->views().tasks.list({.owner = "ann"}, {}, 10).value();
+  const TaskPage page = parts_->services.views.tasks.list({.owner = "ann"}, {}, 10).value();
   ASSERT_EQ(page.tasks.size(), 1U);
   EXPECT_EQ(page.tasks[0]->id, task->id);
 }
@@ -99,7 +99,7 @@ TEST_F(Reopening, FindsAnOwnersDeadTasks) {
   completed_task();
   open();
   const TaskFilter dead{.owner = "ann", .status = TaskStatus::failed};
-  const TaskPage page = coordinator_->views().tasks.list(dead, {}, 10).value();
+  const TaskPage page = parts_->services.views.tasks.list(dead, {}, 10).value();
   ASSERT_EQ(page.tasks.size(), 1U);
   EXPECT_EQ(page.tasks[0]->reason, RunStatus::trap);
 }
@@ -109,9 +109,9 @@ TEST_F(Reopening, CountsWhatEndedBefore) {
   completed_task();
   completed_task();
   open();
-  EXPECT_EQ(coordinator_->statistics().ended.completed, 2U);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.completed, 2U);
   completed_task();
-  EXPECT_EQ(coordinator_->statistics().ended.completed, 3U);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.completed, 3U);
 }
 
 TEST_F(Reopening, LetsALeaseCount) {
@@ -120,7 +120,7 @@ TEST_F(Reopening, LetsALeaseCount) {
   const Offers offers = await(lease("node")).value();
   ASSERT_EQ(offers.size(), 1U);
   open();
-  EXPECT_EQ(coordinator_->views().nodes.find({"node"})->leases, 1U);
+  EXPECT_EQ(parts_->services.views.nodes.find({"node"})->leases, 1U);
   const auto reported = await(report(offers[0]));
   ASSERT_TRUE(reported.has_value());
   EXPECT_EQ((*reported)->status, TaskStatus::completed);
@@ -150,43 +150,43 @@ TEST_F(Reopening, FindsTokensUntilTheyAreErased) {
   const Digest secret = sha256("secret");
   TokenId id;
   change([&](Transaction& transaction) {
-    id = transaction.next_token_id();
-    transaction.put_token({.id = id,
-                           .secret = secret,
-                           .role = "node",
-                           .owner = "ann",
-                           .name = "",
-                           .node = "node",
-                           .created_at = transaction.now,
-                           .expires_at = {}});
+    id = transaction.next_id<TokenId>();
+    put_token(transaction, {.id = id,
+                            .secret = secret,
+                            .role = "node",
+                            .owner = "ann",
+                            .name = "",
+                            .node = "node",
+                            .created_at = transaction.now,
+                            .expires_at = {}});
   });
   open();
-  ASSERT_NE(coordinator_->views().tokens.authenticate(secret, clock_.now()), nullptr);
-  EXPECT_EQ(coordinator_->views().tokens.find_for_node({"node"})->id, id);
-  change([&](Transaction& transaction) { transaction.erase_token(id); });
+  ASSERT_NE(parts_->services.views.tokens.authenticate(secret, clock_.now()), nullptr);
+  EXPECT_EQ(parts_->services.views.tokens.find_for_node({"node"})->id, id);
+  change([&](Transaction& transaction) { erase_token(transaction, id); });
   open();
-  EXPECT_EQ(coordinator_->views().tokens.authenticate(secret, clock_.now()), nullptr);
-  EXPECT_EQ(coordinator_->views().tokens.find_for_node({"node"}), nullptr);
+  EXPECT_EQ(parts_->services.views.tokens.authenticate(secret, clock_.now()), nullptr);
+  EXPECT_EQ(parts_->services.views.tokens.find_for_node({"node"}), nullptr);
 }
 
 TEST_F(Reopening, FindsModulesAndBlobsOfTheirOwner) {
-  const Digest module = coordinator_->contents().put("module")->digest();
-  const Digest blob = coordinator_->contents().put("blob")->digest();
+  const Digest module = parts_->services.contents.put("module")->digest();
+  const Digest blob = parts_->services.contents.put("blob")->digest();
   change([&](Transaction& transaction) {
-    transaction.put_module({.digest = module,
-                            .owner = "ann",
-                            .size = 6,
-                            .description = "{}",
-                            .created_at = transaction.now});
-    transaction.put_blob(
-        {.digest = blob, .owner = "bob", .size = 4, .created_at = transaction.now});
+    put_module(transaction, {.digest = module,
+                             .owner = "ann",
+                             .size = 6,
+                             .description = "{}",
+                             .created_at = transaction.now});
+    put_blob(transaction,
+             {.digest = blob, .owner = "bob", .size = 4, .created_at = transaction.now});
   });
   open();
-  ASSERT_NE(coordinator_->views().modules.find("ann", module), nullptr);
-  EXPECT_EQ(coordinator_->views().modules.find("ann", module)->description, "{}");
-  EXPECT_EQ(coordinator_->views().modules.find("bob", module), nullptr);
-  ASSERT_NE(coordinator_->views().blobs.find("bob", blob), nullptr);
-  EXPECT_EQ(coordinator_->views().blobs.find("bob", blob)->size, 4U);
+  ASSERT_NE(parts_->services.views.modules.find("ann", module), nullptr);
+  EXPECT_EQ(parts_->services.views.modules.find("ann", module)->description, "{}");
+  EXPECT_EQ(parts_->services.views.modules.find("bob", module), nullptr);
+  ASSERT_NE(parts_->services.views.blobs.find("bob", blob), nullptr);
+  EXPECT_EQ(parts_->services.views.blobs.find("bob", blob)->size, 4U);
   EXPECT_EQ(records(Table::content), 2U);
 }
 

@@ -15,7 +15,7 @@ class Waiting : public CoordinatorTest {
   Waiting() { EXPECT_TRUE(await(add_node("node")).has_value()); }
 
   Async<Result<TaskPtr>> ended(const TaskPtr& task, Duration wait) {
-    return coordinator_->ended(task->id, wait);
+    return wait_for_end(task->id, wait);
   }
 };
 
@@ -67,7 +67,7 @@ TEST_F(Waiting, ForLeasesIsRefusedToANodeThatIsNotThere) {
 TEST_F(Waiting, ForLeasesEndsWithNoneWhenTheServerStops) {
   const auto leased = start(lease("node", kLong));
   settle();
-  coordinator_->close();
+  parts_->close();
   EXPECT_TRUE(await(leased).value().empty());
   EXPECT_TRUE(await(lease("node", kLong)).value().empty());
 }
@@ -75,7 +75,7 @@ TEST_F(Waiting, ForLeasesEndsWithNoneWhenTheServerStops) {
 TEST_F(Waiting, ForLeasesEndsWithNoneWhenTheNodeIsRemoved) {
   const auto leased = start(lease("node", kLong));
   settle();
-  ASSERT_TRUE(await(coordinator_->send(RemoveNode{{"node"}})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(RemoveNode{{"node"}})).has_value());
   EXPECT_TRUE(await(leased).value().empty());
 }
 
@@ -137,7 +137,7 @@ TEST_F(Waiting, ForATaskWithoutPatienceEndsAtOnce) {
 }
 
 TEST_F(Waiting, ForATaskThatNeverWasEndsAtOnceWithNothing) {
-  EXPECT_EQ(await(coordinator_->ended(TaskId{}, kLong)).value(), nullptr);
+  EXPECT_EQ(await(wait_for_end(TaskId{}, kLong)).value(), nullptr);
 }
 
 TEST_F(Waiting, ForATaskThatHasEndedEndsAtOnce) {
@@ -165,7 +165,7 @@ TEST_F(Waiting, ForATaskEndsWithTheTaskAsItIsWhenTheServerStops) {
   const TaskPtr task = await(submit()).value();
   const auto watched = start(ended(task, kLong));
   settle();
-  coordinator_->close();
+  parts_->close();
   EXPECT_EQ(await(watched).value()->status, TaskStatus::pending);
   EXPECT_EQ(await(ended(task, kLong)).value()->status, TaskStatus::pending);
 }

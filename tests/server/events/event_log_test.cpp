@@ -148,7 +148,7 @@ class CoordinatorEvents : public CoordinatorTest {
   std::vector<TaskStatus> statuses_of_tasks() const {
     std::vector<TaskStatus> statuses;
     for (const auto& [number, event] :
-         coordinator_->views().events.read(0, {.nodes = false}, 100).events) {
+         parts_->services.views.events.read(0, {.nodes = false}, 100).events) {
       statuses.push_back(std::get<Event::OfTask>(event.subject).status);
     }
     return statuses;
@@ -177,7 +177,7 @@ TEST_F(CoordinatorEvents, AreNotShownWhileTheirCommitIsHeldUp) {
 TEST_F(CoordinatorEvents, TellOfNodes) {
   ASSERT_TRUE(await(add_node("node")).has_value());
   settle();
-  const auto page = coordinator_->views().events.read(0, {.tasks = false}, 10);
+  const auto page = parts_->services.views.events.read(0, {.tasks = false}, 10);
   ASSERT_EQ(page.events.size(), 1U);
   const Event::OfNode expected{{"node"}, NodeStatus::online};
   EXPECT_EQ(std::get<Event::OfNode>(page.events[0].second.subject), expected);
@@ -188,7 +188,7 @@ TEST_F(CoordinatorEvents, TellOfWhatIsAnnounced) {
   const auto announce = [&round](Transaction& transaction) { transaction.announce(round); };
   ASSERT_TRUE(await(run(announce)).has_value());
   settle();
-  const auto page = coordinator_->views().events.read(0, {}, 10);
+  const auto page = parts_->services.views.events.read(0, {}, 10);
   ASSERT_EQ(page.events.size(), 1U);
   EXPECT_EQ(std::get<Event::OfRound>(page.events[0].second.subject), round);
 }

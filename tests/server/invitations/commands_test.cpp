@@ -14,7 +14,7 @@ class Inviting : public CoordinatorTest {
   InvitationId invite(std::string_view secret) {
     const CreateInvitation command{
         {.secret = sha256(secret), .owner = "guest", .expires_at = clock_.now() + kValidFor}};
-    return await(coordinator_->send(command)).value().id;
+    return await(parts_->coordinator.send(command)).value().id;
   }
 
   /// Redeems an invitation as its route does, with the node's name as the Idempotency-Key.
@@ -25,11 +25,11 @@ class Inviting : public CoordinatorTest {
       return StoredResponse{.status = 201, .body = node->registration.owner, .subject = {}};
     };
     const IdempotencyKey key{.owner = {}, .scope = id.to_string(), .key = name, .request = {}};
-    return await(coordinator_->create(command, render, std::nullopt, key));
+    return await(parts_->coordinator.create(command, render, std::nullopt, key));
   }
 
   [[nodiscard]] const InvitationRegistry& invitations() const {
-    return coordinator_->views().invitations;
+    return parts_->services.views.invitations;
   }
 };
 
@@ -55,7 +55,7 @@ TEST_F(Inviting, ALostResponseIsReplayedAfterARestartAndTheExpiry) {
 TEST_F(Inviting, ARevokedInvitationReplaysNothing) {
   const InvitationId id = invite("secret");
   ASSERT_TRUE(redeem(id, "node").has_value());
-  ASSERT_TRUE(await(coordinator_->send(RevokeInvitation{id})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(RevokeInvitation{id})).has_value());
   EXPECT_EQ(redeem(id, "node").error().code, Code::not_found);
 }
 

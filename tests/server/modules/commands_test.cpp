@@ -14,19 +14,20 @@ class ModuleCommands : public CoordinatorTest {
                   .size = bytes.size(),
                   .description = "{}",
                   .created_at = clock_.now()};
-    return await(coordinator_->send(PutModule{.module = std::move(module),
-                                              .pin = coordinator_->contents().put(bytes).value(),
-                                              .naming = std::move(naming)}));
+    return await(
+        parts_->coordinator.send(PutModule{.module = std::move(module),
+                                           .pin = parts_->services.contents.put(bytes).value(),
+                                           .naming = std::move(naming)}));
   }
 
   Result<model::TaskPtr> submit_with(std::string_view bytes) {
     SubmitTask command{.spec = spec("ann")};
     command.spec.module = sha256(bytes);
-    return await(coordinator_->send(std::move(command)));
+    return await(parts_->coordinator.send(std::move(command)));
   }
 
   Result<> erase(std::string_view bytes) {
-    return await(coordinator_->send(DeleteModule{"ann", sha256(bytes)}));
+    return await(parts_->coordinator.send(DeleteModule{"ann", sha256(bytes)}));
   }
 };
 
@@ -43,8 +44,8 @@ TEST_F(ModuleCommands, ANameMovesToAnotherModuleOnlyOnRequest) {
   ASSERT_TRUE(put("first", {.name = "sum"}).has_value());
   EXPECT_EQ(put("second", {.name = "sum"}).error().code, Code::conflict);
   ASSERT_TRUE(put("second", {.name = "sum", .replaces = true}).has_value());
-  EXPECT_EQ(coordinator_->views().modules.find_named("ann", "sum")->digest, sha256("second"));
-  EXPECT_EQ(coordinator_->views().modules.find("ann", sha256("first"))->name, "");
+  EXPECT_EQ(parts_->services.views.modules.find_named("ann", "sum")->digest, sha256("second"));
+  EXPECT_EQ(parts_->services.views.modules.find("ann", sha256("first"))->name, "");
 }
 
 TEST_F(ModuleCommands, AnOwnerAtItsQuotaCanUploadOnlyModulesThatItHas) {

@@ -11,7 +11,7 @@ class Registering : public CoordinatorTest {
  protected:
   TokenId join_token(std::uint32_t max_nodes) {
     const CreateToken command{{.role = "join", .owner = "ann", .max_nodes = max_nodes}};
-    return await(coordinator_->send(command)).value().id;
+    return await(parts_->coordinator.send(command)).value().id;
   }
 
   /// Registers a node as POST /nodes does, with the secret as its future token.
@@ -23,11 +23,11 @@ class Registering : public CoordinatorTest {
       return StoredResponse{.status = 201, .body = {}, .subject = node->id().value};
     };
     const IdempotencyKey key{.owner = "ann", .scope = id, .key = "key", .request = {}};
-    return await(coordinator_->create(command, render, token, key));
+    return await(parts_->coordinator.create(command, render, token, key));
   }
 
   [[nodiscard]] bool is_valid(std::string_view secret) const {
-    return coordinator_->views().tokens.authenticate(sha256(secret), clock_.now()) != nullptr;
+    return parts_->services.views.tokens.authenticate(sha256(secret), clock_.now()) != nullptr;
   }
 };
 
@@ -40,7 +40,7 @@ TEST_F(Registering, AgainWithTheSameKeyReplacesTheToken) {
 
 TEST_F(Registering, AgainGivesNoTokenForAnotherNodeWithTheSameId) {
   ASSERT_TRUE(join("node", "first").has_value());
-  ASSERT_TRUE(await(coordinator_->send(RemoveNode{{"node"}})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(RemoveNode{{"node"}})).has_value());
   pass(Duration(1));
   ASSERT_TRUE(await(add_node("node")).has_value());
   EXPECT_EQ(join("node", "second").error().code, Code::conflict);
@@ -57,7 +57,7 @@ TEST_F(Registering, StopsAtTheJoinTokensLimitUntilANodeIsRemoved) {
   const TokenId token = join_token(1);
   ASSERT_TRUE(join("first", "1", token).has_value());
   EXPECT_EQ(join("second", "2", token).error().code, Code::forbidden);
-  ASSERT_TRUE(await(coordinator_->send(RemoveNode{{"first"}})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(RemoveNode{{"first"}})).has_value());
   EXPECT_TRUE(join("second", "2", token).has_value());
 }
 

@@ -41,12 +41,12 @@ class HandoverTest : public CoordinatorTest {
   }
 
   model::Payload on_disk(const std::string& bytes) {
-    pins_.push_back(coordinator_->contents().put(bytes).value());
+    pins_.push_back(parts_->services.contents.put(bytes).value());
     return absent(bytes);
   }
 
   std::vector<LeasedInput> read(const std::vector<scheduler::Offer>& offers) {
-    return await(read_inputs(*coordinator_, offers));
+    return await(read_inputs(parts_->core, offers));
   }
 
  private:

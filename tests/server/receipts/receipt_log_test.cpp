@@ -32,7 +32,7 @@ class Receipts : public CoordinatorTest {
     return log().published();
   }
 
-  ReceiptLog& log() { return coordinator_->receipts(); }
+  ReceiptLog& log() { return parts_->services.receipts; }
   std::vector<log::VerifierKey> keys() {
     return log::parse_verifier_keys(log().verifier_keys()).value();
   }
@@ -40,7 +40,7 @@ class Receipts : public CoordinatorTest {
     const IssuedReceipt issued = log().find(task->id).value().value();
     const auto verified = log::verify_receipt(log().with_evidence(issued, in).value(), keys());
     ASSERT_TRUE(verified.has_value()) << verified.error().message;
-    EXPECT_EQ(verified->digest, coordinator_->views().tasks.find(task->id).value()->receipt);
+    EXPECT_EQ(verified->digest, parts_->services.views.tasks.find(task->id).value()->receipt);
   }
 };
 

@@ -96,7 +96,7 @@ class Deletion : public CoordinatorTest {
 
   /// Stores content of this size, and pins it until `pins_` is cleared.
   model::Payload content(std::size_t size) {
-    pins_.push_back(coordinator_->contents().put(std::string(size, 'x')).value());
+    pins_.push_back(parts_->services.contents.put(std::string(size, 'x')).value());
     return {.bytes = {}, .content = pins_.back().digest(), .size = size};
   }
 
@@ -104,12 +104,14 @@ class Deletion : public CoordinatorTest {
                      const model::Payload& file) {
     const Blob blob{
         .digest = *file.content, .owner = owner, .size = file.size, .created_at = transaction.now};
-    if (transaction.views.blobs.find(owner, blob.digest)) return transaction.renew_blob(blob);
-    transaction.put_blob(blob);
+    if (transaction.views.blobs.find(owner, blob.digest)) return renew_blob(transaction, blob);
+    put_blob(transaction, blob);
   }
 
   static TaskPtr cancelled(Transaction& transaction, model::TaskSpec wanted) {
-    return CancelTask{transaction.submit(std::move(wanted)).value()->id}.run(transaction).value();
+    return CancelTask{submit_task(transaction, std::move(wanted)).value()->id}
+        .run(transaction)
+        .value();
   }
 
   static model::TaskSpec reading(const std::string& owner, const model::Payload& input) {
@@ -148,7 +150,7 @@ class Deletion : public CoordinatorTest {
     });
   }
 
-  [[nodiscard]] const Views& views() const { return coordinator_->views(); }
+  [[nodiscard]] const Views& views() const { return parts_->services.views; }
   [[nodiscard]] std::uint64_t usage(const char* owner = "ann") const {
     return views().usage.of(owner);
   }
@@ -158,7 +160,7 @@ class Deletion : public CoordinatorTest {
 
   /// Restarts as if release 0.2.0 had written the batch last.
   void upgrade_with(store::Batch& batch) {
-    coordinator_.reset();
+    parts_.reset();
     batch.put(Table::meta, "stored_bytes/", "");
     ASSERT_TRUE(backend_.commit(batch).has_value());
     open();
@@ -181,8 +183,8 @@ TEST_F(Deletion, ContentCountsOnceForEachOwnerUntilItsLastReferenceGoes) {
   write([&](Transaction& transaction) { erase(transaction, second); });
   EXPECT_EQ(usage(), 0U);
   EXPECT_EQ(usage("bob"), 100U);
-  EXPECT_EQ(coordinator_->statistics().ended.cancelled, 2U);
-  EXPECT_EQ(coordinator_->statistics().ended.kept(), 0U);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.cancelled, 2U);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.kept(), 0U);
 }
 
 TEST_F(Deletion, ATaskIsDeletedOnceWhileItsDeletionIsNotDurable) {
@@ -196,7 +198,7 @@ TEST_F(Deletion, ATaskIsDeletedOnceWhileItsDeletionIsNotDurable) {
     EXPECT_EQ(erase(transaction, task), 0U);
     model::TaskSpec later = spec("ann");
     later.after = model::After{.work = {{task->id.bytes}}, .on_failure = model::AfterFailure::run};
-    EXPECT_FALSE(transaction.submit(std::move(later)).has_value());
+    EXPECT_FALSE(submit_task(transaction, std::move(later)).has_value());
   });
   settle();
   backend_.release();
@@ -262,7 +264,8 @@ TEST_F(Deletion, TasksThatWereReplacedBeforeTheUpgradeGoWithTheirSet) {
   write([&](Transaction& transaction) {
     model::TaskSpec again = spec("ann");
     again.set = model::SetPosition{.set = id, .index = 0};
-    const TaskPtr task = transaction.submit(std::move(again), model::TaskStatus::cancelled).value();
+    const TaskPtr task =
+        submit_task(transaction, std::move(again), model::TaskStatus::cancelled).value();
     EXPECT_TRUE(CancelTask{task->id}.run(transaction).has_value());
   });
   store::Batch old;
@@ -300,7 +303,7 @@ TEST_F(Deletion, AFailureStaysUntilAllOfItsSuccessorsAreCancelled) {
   model::TaskSpec later = spec("ann");
   later.after = model::After{.work = {{first.bytes}}};
   write([&](Transaction& transaction) {
-    EXPECT_TRUE(transaction.submit(std::move(later)).has_value());
+    EXPECT_TRUE(submit_task(transaction, std::move(later)).has_value());
   });
   write([&](Transaction& transaction) {
     EXPECT_TRUE(CancelTask{first}.run(transaction).has_value());
@@ -347,13 +350,13 @@ TEST_F(Deletion, BlobsAreKeptForEverByDefault) {
 }
 
 TEST_F(Deletion, UnusedBlobsExpireAfterTheirLastUploadOrUse) {
-  options_.keep_unused_blobs_for = std::chrono::days(3);
+  options_.keep.unused_blobs_for = std::chrono::days(3);
   open();
   const std::vector files{content(1), content(2), content(3), content(4)};
   TaskId waiting;
   write([&](Transaction& transaction) {
     for (const model::Payload& file : files) upload(transaction, "ann", file);
-    waiting = transaction.submit(reading("ann", files[2])).value()->id;
+    waiting = submit_task(transaction, reading("ann", files[2])).value()->id;
   });
   ended_task(files[3]);
   pass(std::chrono::days(2));
@@ -418,7 +421,7 @@ void Deletion::change_at_random(std::mt19937& random) {
       return write([&](Transaction& transaction) {
         model::TaskSpec wanted = reading(owner, file);
         wanted.reuse = true;
-        EXPECT_TRUE(transaction.submit(std::move(wanted)).has_value());
+        EXPECT_TRUE(submit_task(transaction, std::move(wanted)).has_value());
       });
     case 3:
       for (const scheduler::Offer& offer : await(lease("node")).value_or(Offers())) {
@@ -452,7 +455,7 @@ void Deletion::change_at_random(std::mt19937& random) {
     case 9:
       return write([&](Transaction& transaction) {
         if (const auto blob = views().blobs.find(owner, *file.content))
-          transaction.erase_blob(*blob);
+          erase_blob(transaction, *blob);
       });
     case 10: {
       BlobDeletion deletion({.owner = owner, .only_orphaned = random() % 2 == 0});
@@ -464,7 +467,7 @@ void Deletion::change_at_random(std::mt19937& random) {
 }
 
 void Deletion::expect_right_counts() {
-  coordinator_.reset();  // so that retention does not change the store meanwhile
+  parts_.reset();  // so that retention does not change the store meanwhile
   store::MemoryBackend old;
   copy_as_old(backend_, old);
   ASSERT_TRUE(recount_usage(old, {}).has_value());
@@ -486,7 +489,7 @@ void Deletion::expect_right_counts() {
 class RandomDeletion : public Deletion, public testing::WithParamInterface<unsigned> {};
 
 TEST_P(RandomDeletion, TheCountEqualsARecountAndNoContentIsLost) {
-  options_.keep_ended_tasks = 8;
+  options_.keep.ended_tasks = 8;
   options_.keep_ended_in_memory = 2;
   open();
   ASSERT_TRUE(await(add_node("node")).has_value());

@@ -12,8 +12,8 @@ constexpr std::chrono::hours kDay{24};
 class Retention : public CoordinatorTest {
  protected:
   void reopen_with(std::optional<Duration> age, std::optional<std::uint64_t> number) {
-    options_.keep_ended_for = age;
-    options_.keep_ended_tasks = number;
+    options_.keep.ended_for = age;
+    options_.keep.ended_tasks = number;
     open();
     ASSERT_TRUE(await(add_node("node")).has_value());
   }
@@ -29,7 +29,7 @@ class Retention : public CoordinatorTest {
   }
 
   bool is_there(const TaskPtr& task) {
-    return coordinator_->views().tasks.find(task->id).value() != nullptr;
+    return parts_->services.views.tasks.find(task->id).value() != nullptr;
   }
 };
 
@@ -87,22 +87,22 @@ TEST_F(Retention, LeavesTheTotalsAsTheyAre) {
   reopen_with({}, 1);
   for (int i = 0; i < 4; ++i) completed_task();
   run_until_kept(1);
-  EXPECT_EQ(coordinator_->statistics().ended.completed, 4U);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.completed, 4U);
   open();
-  EXPECT_EQ(coordinator_->statistics().ended.completed, 4U);
-  EXPECT_EQ(coordinator_->statistics().ended.kept(), 1U);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.completed, 4U);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.kept(), 1U);
 }
 
 TEST_F(Retention, ListsNothingThatIsDeleted) {
   reopen_with({}, 1);
   for (int i = 0; i < 3; ++i) completed_task();
   run_until_kept(1);
-  EXPECT_EQ(coordinator_->views().tasks.list({}, {}, 10).value().tasks.size(), 1U);
+  EXPECT_EQ(parts_->services.views.tasks.list({}, {}, 10).value().tasks.size(), 1U);
 }
 
 TEST_F(Retention, ReleasesTheInputThatNothingElseNeeds) {
   reopen_with(kDay, {});
-  std::optional<Contents::Pin> pin = coordinator_->contents().put(std::string(100, 'x')).value();
+  std::optional<Contents::Pin> pin = parts_->services.contents.put(std::string(100, 'x')).value();
   const Digest digest = pin->digest();
   model::TaskSpec wanted = spec("ann");
   wanted.input = {.bytes = {}, .content = digest, .size = 100};
@@ -120,7 +120,7 @@ TEST_F(Retention, TakesMoreThanOneSweepForMany) {
   constexpr std::size_t kMany = 2'500;
   const auto submit_many = [](Transaction& transaction) {
     for (std::size_t i = 0; i < kMany; ++i) {
-      const TaskPtr task = transaction.submit(spec("ann")).value();
+      const TaskPtr task = submit_task(transaction, spec("ann")).value();
       EXPECT_TRUE(CancelTask{task->id}.run(transaction).has_value());
     }
   };
@@ -128,7 +128,7 @@ TEST_F(Retention, TakesMoreThanOneSweepForMany) {
   ASSERT_EQ(records(Table::finished), kMany);
   pass(2 * kDay);
   run_until_kept(0);
-  EXPECT_EQ(coordinator_->statistics().ended.cancelled, kMany);
+  EXPECT_EQ(parts_->consumers.statistics.read().ended.cancelled, kMany);
 }
 
 }  // namespace

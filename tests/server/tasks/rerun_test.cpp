@@ -46,13 +46,13 @@ TEST_F(Rerunning, KeepsNobodyWaitingForThePool) {
   for (std::size_t i = 0; i < 2 * options_.pool_threads; ++i) verify_one();
   run_until_running(options_.pool_threads);
   std::move_only_function<Result<int>()> work = [] { return 7; };
-  EXPECT_EQ(await(coordinator_->pools().quick.run(std::move(work))).value(), 7);
+  EXPECT_EQ(await(parts_->services.pools.quick.run(std::move(work))).value(), 7);
 }
 
 TEST_F(Rerunning, EndsWithTheCoordinator) {
   verify_one();
   run_until_running(1);
-  coordinator_.reset();
+  parts_.reset();
 }
 
 /// A coordinator whose own runs all fail.
@@ -72,7 +72,7 @@ class FailingReruns : public CoordinatorTest {
     rechecked.verification.mode = model::VerificationMode::recheck;
     const TaskId task = await(submit(std::move(rechecked))).value()->id;
     EXPECT_TRUE(await(report(await(lease("node")).value().at(0))).has_value());
-    ended_ = await(coordinator_->ended(task, Duration(60'000))).value();
+    ended_ = await(wait_for_end(task, Duration(60'000))).value();
     return runs_;
   }
 
@@ -84,7 +84,7 @@ TEST_F(FailingReruns, EndTheTaskAtOnceIfTheReasonLasts) {
   EXPECT_EQ(runs_until_end(Code::too_large), 1);
   EXPECT_EQ(ended_->reason, RunStatus::no_agreement);
   EXPECT_NE(ended_->detail.find("no room"), std::string::npos) << ended_->detail;
-  EXPECT_EQ(coordinator_->views().nodes.find(NodeId{"node"})->failed, 0U)
+  EXPECT_EQ(parts_->services.views.nodes.find(NodeId{"node"})->failed, 0U)
       << "the node is not at fault";
 }
 

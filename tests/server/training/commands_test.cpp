@@ -14,32 +14,29 @@ constexpr Duration kRoundTimeout{60'000};
 class FlCommands : public CoordinatorTest {
  protected:
   void SetUp() override {
-    jobs_ = FlJobs::open(*coordinator_, backend_, *io_, {}).value();
     const FlTerms terms{.strategy = {.name = "fedavg"},
                         .min_clients = 1,
                         .target_clients = 2,
                         .round_timeout_ms = kRoundTimeout.count()};
-    id_ = await(coordinator_->send(CreateFlJob{"ann", terms})).value().job->id;
-    ASSERT_TRUE(await(coordinator_->send(SetFlModel{id_, {sha256("model"), 5}})).has_value());
+    id_ = await(parts_->coordinator.send(CreateFlJob{"ann", terms})).value().job->id;
+    ASSERT_TRUE(await(parts_->coordinator.send(SetFlModel{id_, {sha256("model"), 5}})).has_value());
   }
 
   Result<Stored<FlUpdate>> send_update(std::string_view bytes) {
     const FlUpdate update{.client = "client", .round = 1, .file = {sha256(bytes), bytes.size()}};
-    return await(coordinator_->send(AcceptFlUpdate{id_, update}));
+    return await(parts_->coordinator.send(AcceptFlUpdate{id_, update}));
   }
 
   /// Restarts after the round's deadline, with a command queue that is always full.
   void time_out_with_full_queue() {
-    jobs_.reset();
     clock_.pass(kRoundTimeout);
     options_.max_queued_commands = 0;
     open();
-    jobs_ = FlJobs::open(*coordinator_, backend_, *io_, {}).value();
   }
 
-  [[nodiscard]] FlJob job() const { return *jobs_->find(id_)->job; }
+  [[nodiscard]] const FlJobs& jobs() const { return parts_->services.views.fl_jobs; }
+  [[nodiscard]] FlJob job() const { return *jobs().find(id_)->job; }
 
-  std::unique_ptr<FlJobs> jobs_;
   FlJobId id_;
 };
 
@@ -59,7 +56,16 @@ TEST_F(FlCommands, AClientCanRepeatItsUpdateButNotChangeIt) {
   EXPECT_TRUE(send_update("update").value().is_new);
   EXPECT_FALSE(send_update("update").value().is_new);
   EXPECT_EQ(send_update("another").error().code, Code::conflict);
-  EXPECT_EQ(jobs_->find(id_)->accepted, 1U);
+  EXPECT_EQ(jobs().find(id_)->accepted, 1U);
+}
+
+TEST_F(FlCommands, ChangesThatCouldNotBeWrittenAreUndone) {
+  backend_.fail({.code = Code::io, .message = "the disk has failed"});
+  EXPECT_FALSE(await(parts_->coordinator.send(DeleteFlJob{id_})).has_value());
+  EXPECT_TRUE(await(parts_->coordinator.durable_now()).has_value());
+  ASSERT_TRUE(jobs().find(id_).has_value());
+  EXPECT_TRUE(await(parts_->coordinator.durable(jobs().find(id_)->commit)).has_value());
+  EXPECT_EQ(job().state, FlState::running);
 }
 
 /// Fills the round and stops the job before the pool can have aggregated it.
@@ -76,18 +82,18 @@ struct FillRoundAndStop {
 };
 
 TEST_F(FlCommands, AnAggregationThatOutlastsAStopChangesNothing) {
-  EXPECT_TRUE(await(coordinator_->send(FillRoundAndStop{id_})).value().closing);
-  run_until([this] { return !jobs_->find(id_)->closing; });
+  EXPECT_TRUE(await(parts_->coordinator.send(FillRoundAndStop{id_})).value().closing);
+  run_until([this] { return !jobs().find(id_)->closing; });
   EXPECT_EQ(job().state, FlState::completed);
   EXPECT_EQ(job().reason, "stopped on request");
 }
 
 TEST_F(FlCommands, RenewingAnAnnouncementChangesNoRecord) {
   const AnnounceFlClient announce{id_, "a", kRoundTimeout};
-  ASSERT_TRUE(await(coordinator_->send(announce)).has_value());
-  const std::uint64_t commit = jobs_->find(id_)->commit;
-  EXPECT_TRUE(await(coordinator_->send(announce)).value().train);
-  EXPECT_EQ(jobs_->find(id_)->commit, commit);
+  ASSERT_TRUE(await(parts_->coordinator.send(announce)).has_value());
+  const std::uint64_t commit = jobs().find(id_)->commit;
+  EXPECT_TRUE(await(parts_->coordinator.send(announce)).value().train);
+  EXPECT_EQ(jobs().find(id_)->commit, commit);
 }
 
 /// Stores evaluations out of order, without waiting for their rounds.
@@ -103,12 +109,12 @@ struct EvaluateSomeRounds {
 };
 
 TEST_F(FlCommands, DeletingAJobErasesItsClientsAndEvaluations) {
-  ASSERT_TRUE(await(coordinator_->send(EvaluateSomeRounds{id_})).has_value());
-  ASSERT_EQ(jobs_->evaluations(id_, 9).value().size(), 1U);
-  ASSERT_TRUE(await(coordinator_->send(DeleteFlJob{id_})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(EvaluateSomeRounds{id_})).has_value());
+  ASSERT_EQ(jobs().evaluations(id_, 9).value().size(), 1U);
+  ASSERT_TRUE(await(parts_->coordinator.send(DeleteFlJob{id_})).has_value());
   EXPECT_FALSE(backend_.get(store::Table::meta, fl_site_key(id_, "a")).value().has_value());
   for (std::uint64_t round = 1; round <= 9; ++round) {
-    EXPECT_TRUE(jobs_->evaluations(id_, round).value().empty());
+    EXPECT_TRUE(jobs().evaluations(id_, round).value().empty());
   }
 }
 

@@ -22,23 +22,23 @@ struct HeldWebhookSender final : WebhookSender {
 class Webhooks : public CoordinatorTest {
  protected:
   Webhooks() {
-    coordinator_->webhooks().attach(sender_);
+    parts_->consumers.webhooks.outbox().attach(sender_);
     id_ = subscribe("ann");
   }
 
   WebhookId subscribe(const std::string& owner) {
     const CreateWebhook command{{.owner = owner, .spec = {.events = {"task.cancelled"}}}};
-    return await(coordinator_->send(command)).value()->id;
+    return await(parts_->coordinator.send(command)).value()->id;
   }
 
   void restart() {
     sender_.calls.clear();
     open();
-    coordinator_->webhooks().attach(sender_);
+    parts_->consumers.webhooks.outbox().attach(sender_);
   }
 
   DeliveryId ping(const WebhookId& id) {
-    return await(coordinator_->send(PingWebhook{id})).value()->id;
+    return await(parts_->coordinator.send(PingWebhook{id})).value()->id;
   }
 
   /// Lets time pass, and returns the number of open calls.
@@ -56,7 +56,7 @@ class Webhooks : public CoordinatorTest {
     pass({});
   }
 
-  const WebhookRegistry& registry() { return coordinator_->webhooks().registry(); }
+  const WebhookRegistry& registry() { return parts_->consumers.webhooks.outbox().registry(); }
 
   HeldWebhookSender sender_;
   WebhookId id_;
@@ -94,7 +94,7 @@ TEST_F(Webhooks, TheDelayDoublesUntilTheDeliveryIsGivenUp) {
   EXPECT_EQ(registry().find(id_, delivery)->status, DeliveryStatus::failed);
   EXPECT_EQ(registry().find(id_)->failed, 1U);
 
-  ASSERT_TRUE(await(coordinator_->send(RetryDelivery{id_, delivery})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(RetryDelivery{id_, delivery})).has_value());
   answer(500);
   EXPECT_EQ(calls_after(std::chrono::seconds(5)), 1U);
   EXPECT_EQ(registry().find(id_, delivery)->attempts.size(), kMaxDeliveryAttempts);
@@ -127,14 +127,14 @@ TEST_F(Webhooks, ARestartRepeatsOpenCallsAndKeepsDelays) {
 }
 
 TEST_F(Webhooks, ARetryDuringACallDoesNotStartAnother) {
-  ASSERT_TRUE(await(coordinator_->send(RetryDelivery{id_, ping(id_)})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(RetryDelivery{id_, ping(id_)})).has_value());
   EXPECT_EQ(calls_after(), 1U);
 }
 
 TEST_F(Webhooks, DeletionDuringACallLeavesNoRecord) {
   const std::size_t with_webhook = records(store::Table::meta);
   ping(id_);
-  ASSERT_TRUE(await(coordinator_->send(DeleteWebhook{id_})).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(DeleteWebhook{id_})).has_value());
   answer(500);
   EXPECT_EQ(calls_after(std::chrono::minutes(1)), 0U);
   EXPECT_EQ(records(store::Table::meta), with_webhook - 1);
@@ -165,13 +165,13 @@ TEST_F(Webhooks, ManySlowReceiversLeaveACallForEveryOther) {
 TEST_F(Webhooks, AnExpiredTokenStopsRetriesUntilTheWebhookIsEnabled) {
   const Token token{.expires_at = clock_.now() + std::chrono::seconds(1)};
   ASSERT_TRUE(
-      await(run([&](Transaction& transaction) { transaction.put_token(token); })).has_value());
-  ASSERT_TRUE(await(coordinator_->send(EnableWebhook{id_, token.id})).has_value());
+      await(run([&](Transaction& transaction) { put_token(transaction, token); })).has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(EnableWebhook{id_, token.id})).has_value());
   ping(id_);
   answer(500);
   EXPECT_EQ(calls_after(std::chrono::minutes(1)), 0U);
-  EXPECT_FALSE(coordinator_->webhooks().next_due().has_value());
-  ASSERT_TRUE(await(coordinator_->send(EnableWebhook{id_, std::nullopt})).has_value());
+  EXPECT_FALSE(parts_->consumers.webhooks.outbox().next_due().has_value());
+  ASSERT_TRUE(await(parts_->coordinator.send(EnableWebhook{id_, std::nullopt})).has_value());
   EXPECT_EQ(calls_after(), 1U);
 }
 

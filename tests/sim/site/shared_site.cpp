@@ -24,7 +24,7 @@ class SharedSite final : public Site {
       sharer = std::make_unique<Sharer>(ground_, &sharer == sharers_.data() ? "a" : "b", database_,
                                         weather_, [this](Sharer& leader) {
                                           check_leaders();
-                                          ground_.promises.started(leader.server().coordinator(),
+                                          ground_.promises.started(leader.server().parts(),
                                                                    database_.safe_records());
                                         });
     }

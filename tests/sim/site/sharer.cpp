@@ -28,7 +28,7 @@ Sharer::Sharer(const Ground& ground, std::string name, Database& database,
       server_(
           ground.schedule, ground.server_random, ground.files, ground.options,
           [this] {
-            if (!server_.coordinator().failure()) ground_.promises.look(server_.coordinator());
+            if (!server_.parts().coordinator.failure()) ground_.promises.look(server_.parts());
           },
           [] {}) {
   server_.commit_by([this](std::function<void()> commit, std::function<void()> done) {

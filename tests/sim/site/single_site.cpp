@@ -12,7 +12,7 @@ class SingleSite final : public Site {
         disk_(ground.random),
         server_(
             ground.schedule, ground.server_random, ground.files, ground.options,
-            [this] { ground_.promises.look(server_.coordinator(), disk_.failed()); },
+            [this] { ground_.promises.look(server_.parts(), disk_.failed()); },
             [this] {
               if (disk_.failed()) disk_failed();
             }) {
@@ -22,7 +22,7 @@ class SingleSite final : public Site {
   void start() override {
     const Result<> booted = server_.boot(disk_);
     ground_.promises.require(booted.has_value(), "the server does not start");
-    if (booted) ground_.promises.started(server_.coordinator(), disk_);
+    if (booted) ground_.promises.started(server_.parts(), disk_);
   }
 
   void deliver(std::function<void(Server&)> act) override {

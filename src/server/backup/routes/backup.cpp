@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "backup/backup.hpp"
+
 #include <chrono>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/logging.hpp"
@@ -18,9 +20,9 @@ namespace {
 /// The time a client may take to read one part, about 1 MB. Slow clients block other backups.
 constexpr std::chrono::minutes kMaxPartTime{1};
 
-Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
+Async<Result<>> send_parts(BackupState& api, Exchange& exchange, Backup& backup) {
   while (true) {
-    VCP_CO_TRY_ASSIGN(const auto part, co_await api.services.backups.read(backup));
+    VCP_CO_TRY_ASSIGN(const auto part, co_await api.backups.read(backup));
     if (part.empty()) co_return Result<>{};
     VCP_CO_TRY(check_token(api, exchange.request().principal));
     const auto start = std::chrono::steady_clock::now();
@@ -31,7 +33,7 @@ Async<Result<>> send_parts(State& api, Exchange& exchange, Backup& backup) {
   }
 }
 
-Async<Result<>> get_backup(State& api, Exchange& exchange) {
+Async<Result<>> get_backup(BackupState& api, Exchange& exchange) {
   http::Response head{.status = 200, .content_type = kTar, .body = {}};
   mark_as_attachment(head, "backup.tar");
   if (exchange.request().method == http::Method::head) {
@@ -39,7 +41,7 @@ Async<Result<>> get_backup(State& api, Exchange& exchange) {
     static_cast<void>(sent);
     co_return Result<>();
   }
-  const auto backup = co_await api.services.backups.make();
+  const auto backup = co_await api.backups.make();
   if (!backup) spdlog::warn("cannot make a backup: {}", backup.error().message);
   VCP_CO_TRY(backup);
   Result<> sent = co_await exchange.start(std::move(head), std::nullopt);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
 
-#include "api/all_endpoints.hpp"
 #include "content.hpp"
 #include "content/commands.hpp"
 #include "rest/authorization.hpp"
 #include "rest/bulk_deletion.hpp"
 #include "rest/catalogs.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -71,7 +71,7 @@ struct Readable {
 /// that one of its leases needs.
 Async<Result<Readable>> find_readable_blob(State& api, const http::Request& request) {
   if (request.principal.role != Role::node) {
-    VCP_CO_TRY_ASSIGN(const auto blob, find_in_path(api.views().blobs, request, "blob"));
+    VCP_CO_TRY_ASSIGN(const auto blob, find_in_path(api.views.blobs, request, "blob"));
     co_return Readable{
         .digest = blob->digest, .size = blob->size, .headers = {last_modified(blob->created_at)}};
   }
@@ -80,7 +80,7 @@ Async<Result<Readable>> find_readable_blob(State& api, const http::Request& requ
   VCP_CO_TRY_ASSIGN(const auto held,
                     co_await holds_lease_for(api, request.principal.subject, *digest));
   if (!held) co_return not_found("blob");
-  const auto size = api.coordinator().contents().files().size(*digest);
+  const auto size = api.contents.files().size(*digest);
   if (!size) co_return std::unexpected(unreadable(size.error()));
   co_return Readable{.digest = *digest, .size = *size};
 }
@@ -98,7 +98,7 @@ Async<Handled> post_blob(State& api, http::Exchange& exchange) {
             .created_at = api.now()};
   Result<server::PutBlob> command =
       server::PutBlob{.blob = std::move(blob), .pin = std::move(received.pin)};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(
                                       command, render_stored_blob,
                                       token_of(exchange.request().principal), idempotency_key));
   co_return created_response(std::move(created), "/api/v1/blobs/");
@@ -111,7 +111,7 @@ using BlobPtr = server::Catalog<Blob>::Ptr;
 Result<BlobPtr> find_blob_of(State& api, const http::Request& request, std::string_view owner) {
   const auto digest = kBlobId.in_path(request);
   if (!digest || !can_see(request.principal, owner)) return not_found("blob");
-  BlobPtr blob = api.views().blobs.find(std::string(owner), *digest);
+  BlobPtr blob = api.views.blobs.find(std::string(owner), *digest);
   if (!blob) return not_found("blob");
   return blob;
 }
@@ -123,24 +123,24 @@ Async<Result<BlobPtr>> renew_own_blob(State& api, const http::Request& request) 
   }
   VCP_CO_TRY_ASSIGN(const auto found, find_blob_of(api, request, request.principal.owner));
   const server::RenewBlob command{.owner = found->owner, .digest = found->digest};
-  VCP_CO_TRY(co_await api.coordinator().send(command));
+  VCP_CO_TRY(co_await api.coordinator.send(command));
   co_return found;
 }
 
 Async<Handled> list_blobs(State& api, http::Request& request, Query query) {
   std::function<Result<std::string>(const Blob&)> shown = [&api](const Blob& blob) {
-    const ListedBlob listed{blob, api.views().usage.holding(blob.owner, blob.digest)};
+    const ListedBlob listed{blob, api.views.usage.holding(blob.owner, blob.digest)};
     return protocol::to_json(listed, Empty::written);
   };
-  return list_catalog(api, request, std::move(query), api.views().blobs, std::move(shown));
+  return list_catalog(api, request, std::move(query), api.views.blobs, std::move(shown));
 }
 
 Async<Handled> get_blob(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto renew, query.get(kRenewBlob));
-  auto blob = find_in_path(api.views().blobs, request, "blob");
+  auto blob = find_in_path(api.views.blobs, request, "blob");
   if (renew) blob = co_await renew_own_blob(api, request);
   VCP_CO_TRY(blob);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   http::Response response = json_response(render(**blob));
   response.headers.push_back(last_modified((*blob)->created_at));
   co_return response;
@@ -155,10 +155,10 @@ Async<Result<>> get_blob_content(State& api, http::Exchange& exchange) {
 Async<Handled> delete_blob(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto owner, query.get(kDeletionOwner));
   const auto blob =
-      owner ? find_blob_of(api, request, *owner) : find_in_path(api.views().blobs, request, "blob");
+      owner ? find_blob_of(api, request, *owner) : find_in_path(api.views.blobs, request, "blob");
   VCP_CO_TRY(blob);
   const server::DeleteBlob command{.owner = (*blob)->owner, .digest = (*blob)->digest};
-  VCP_CO_TRY(co_await api.coordinator().send(command));
+  VCP_CO_TRY(co_await api.coordinator.send(command));
   co_return no_content();
 }
 

@@ -45,7 +45,7 @@ Result<std::string> open_content(const store::ContentStore& files, const StoredB
 /// is reported as deleted: that happened during the request.
 Error deleted_or_unreadable(State& api, const Digest& content, Error error) {
   if (error.code == Code::not_found) {
-    const auto references = api.views().store.get(store::Table::content, content.view());
+    const auto references = api.views.store.get(store::Table::content, content.view());
     if (references && !*references)
       return fail(Code::not_found, "the content has just been deleted").error();
   }
@@ -107,11 +107,11 @@ Async<void> stream_range(State& api, Exchange& exchange, StoredBytes wanted,
   const bool whole = left == wanted.size;
   Sha256 sent_so_far;
   while (left > 0 && check_token(api, exchange.request().principal)) {
-    std::move_only_function<Result<std::string>()> read = [&api, &wanted, offset, left] {
+    const auto read = [&] {
       const auto length = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPart));
-      return api.coordinator().contents().files().read(wanted.content, offset, length);
+      return api.contents.files().read(wanted.content, offset, length);
     };
-    const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
+    const auto part = co_await api.pools.quick.run(read);
     if (!part || part->empty()) co_return;
     offset += part->size();
     left -= part->size();
@@ -148,10 +148,8 @@ Async<Result<>> send_content(State& api, Exchange& exchange, Digest digest, std:
 
 Async<Result<>> send_content(State& api, Exchange& exchange, StoredBytes wanted,
                              ContentHead content) {
-  std::move_only_function<Result<std::string>()> open = [&api, &wanted] {
-    return open_content(api.coordinator().contents().files(), wanted);
-  };
-  auto bytes = co_await api.coordinator().pools().quick.run(std::move(open));
+  auto bytes =
+      co_await api.pools.quick.run([&] { return open_content(api.contents.files(), wanted); });
   if (!bytes) co_return std::unexpected(deleted_or_unreadable(api, wanted.content, bytes.error()));
   if (wanted.size <= kCheckedBytes) {
     co_return co_await send_bytes(exchange, std::move(*bytes), wanted.sha256, std::move(content));
@@ -178,20 +176,17 @@ Async<Result<>> send_bytes(Exchange& exchange, std::string bytes, Digest digest,
 }
 
 Result<> check_storage(State& api, const std::string& owner, std::string_view bytes) {
-  VCP_TRY(api.coordinator().has_room(bytes.size()));
-  const Result<> may = api.views().may_store(owner, bytes.size());
+  VCP_TRY(api.contents.has_room(bytes.size()));
+  const Result<> may = api.views.may_store(owner, bytes.size());
   // Stored content does not count twice, but hashing is only worthwhile if the size check failed.
   if (may || bytes.empty()) return may;
-  return api.views().may_store(owner, server::StoredFile{sha256(bytes), bytes.size()});
+  return api.views.may_store(owner, server::StoredFile{sha256(bytes), bytes.size()});
 }
 
 Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, std::string owner,
                                                CheckPart check) {
-  server::Pool& pool = api.coordinator().pools().quick;
-  std::move_only_function<Result<store::ContentStore::Writer>()> open = [&api] {
-    return api.coordinator().contents().create();
-  };
-  auto writer = co_await pool.run(std::move(open));
+  server::Pool& pool = api.pools.quick;
+  auto writer = co_await pool.run([&] { return api.contents.create(); });
   VCP_CO_TRY(writer);
   while (true) {
     VCP_CO_TRY_ASSIGN(const auto part, co_await exchange.read());
@@ -200,29 +195,25 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
     VCP_CO_TRY(check(part));
     if (part.empty()) break;
     // Earlier parts have already been deducted from the free space.
-    VCP_CO_TRY(api.coordinator().has_room(part.size()));
-    VCP_CO_TRY(api.views().may_receive(owner, writer->size() + part.size()));
+    VCP_CO_TRY(api.contents.has_room(part.size()));
+    VCP_CO_TRY(api.views.may_receive(owner, writer->size() + part.size()));
     VCP_CO_TRY(writer->append(part));
   }
   const std::uint64_t size = writer->size();
-  std::move_only_function<Result<server::Contents::Pin>()> finish = [&api, &writer] {
-    return api.coordinator().contents().finish(std::move(*writer));
-  };
-  VCP_CO_TRY_ASSIGN(auto pin, co_await pool.run(std::move(finish)));
-  VCP_CO_TRY(api.views().may_store(owner, server::StoredFile{pin.digest(), size}));
+  VCP_CO_TRY_ASSIGN(auto pin,
+                    co_await pool.run([&] { return api.contents.finish(std::move(*writer)); }));
+  VCP_CO_TRY(api.views.may_store(owner, server::StoredFile{pin.digest(), size}));
   co_return ReceivedContent{.pin = std::move(pin), .size = size};
 }
 
 Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest) {
-  return api.coordinator().send(server::NeedsContent{.node = {std::move(node)}, .content = digest});
+  return api.coordinator.send(server::NeedsContent{.node = {std::move(node)}, .content = digest});
 }
 
 Async<Result<std::string>> read_payload(State& api, const model::Payload& payload) {
   if (!payload.content) co_return payload.bytes;
-  std::move_only_function<Result<std::string>()> read = [&api, digest = *payload.content] {
-    return api.coordinator().contents().files().read(digest);
-  };
-  auto bytes = co_await api.coordinator().pools().quick.run(std::move(read));
+  auto bytes =
+      co_await api.pools.quick.run([&] { return api.contents.files().read(*payload.content); });
   if (!bytes)
     co_return std::unexpected(deleted_or_unreadable(api, *payload.content, bytes.error()));
   co_return bytes;

@@ -2,7 +2,7 @@
 // Reports storage usage to owners and administrators.
 #include "usage.hpp"
 
-#include "api/all_endpoints.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/state.hpp"
@@ -22,7 +22,7 @@ constexpr Parameter kAllOwners{"all", param::Flag{},
 
 /// Returns the usage of each owner that the caller may see, always including the caller's own.
 Usage::ByOwner visible_usage(State& api, const http::Principal& who) {
-  const Usage& usage = api.views().usage;
+  const Usage& usage = api.views.usage;
   Usage::ByOwner shown;
   if (who.role == http::Role::admin) shown = usage.all();
   shown.erase(std::string(server::kPublisher));
@@ -66,7 +66,7 @@ void describe(Visitor& visit, const UsageResponse& r) {
 Async<Handled> list_usage(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   VCP_CO_TRY_ASSIGN(const bool all_owners, query.get(kAllOwners));
-  const server::Views& views = api.views();
+  const server::Views& views = api.views;
   Usage::ByOwner all = visible_usage(api, request.principal);
   auto active = views.tasks.count_active();
   if (all_owners && request.principal.role == Role::admin) {
@@ -74,7 +74,7 @@ Async<Handled> list_usage(State& api, http::Request& request, Query query) {
     for (const auto& counted : active) all.try_emplace(counted.first);
     for (const auto& configured : views.settings.owners) all.try_emplace(configured.first);
   }
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
 
   std::string items;
   std::optional<std::string> next;

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "api/api.hpp"
+#include "rest/state.hpp"
 
 namespace vcp::rest {
 

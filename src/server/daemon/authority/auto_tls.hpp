@@ -9,8 +9,8 @@
 #include <string>
 #include <thread>
 
-#include "api/api.hpp"
 #include "authority_keys.hpp"
+#include "rest/state.hpp"
 #include "server_names.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"

@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/state.hpp"
 #include "rest/streams/event_stream.hpp"
 #include "tasks/routes/filter.hpp"
@@ -89,7 +89,7 @@ Result<RecordFilter> record_filter_of(State& api, const http::Principal& who, co
   VCP_TRY_ASSIGN(filter.set, query.get(kEventSet));
   VCP_TRY_ASSIGN(filter.tags, query.all(kTaskTag));
   if (filter.set) {
-    const model::SetPtr set = api.views().sets.find(*filter.set);
+    const model::SetPtr set = api.views.sets.find(*filter.set);
     if (!set || !can_see(who, set->spec.owner))
       return fail_field("?set_id", "there is no such set");
   }
@@ -102,7 +102,7 @@ Result<> check_any_task_exists(State& api, const Request& request, const std::ve
   VCP_TRY_ASSIGN(const auto resumed_after, last_event_id(request));
   if (resumed_after) return {};
   for (const TaskId& id : ids) {
-    VCP_TRY_ASSIGN(const auto task, api.views().tasks.find(id));
+    VCP_TRY_ASSIGN(const auto task, api.views.tasks.find(id));
     if (task && can_see(request.principal, task->spec->owner)) return {};
   }
   return fail_field("?task_id", "there is no such task");
@@ -187,7 +187,7 @@ class EventStream {
  public:
   EventStream(State& api, Exchange& exchange, const EventQuery& asked)
       : api_(api),
-        log_(api.views().events),
+        log_(api.views.events),
         exchange_(exchange),
         filter_(asked.filter),
         records_(asked.records),
@@ -226,10 +226,8 @@ class EventStream {
       co_return co_await drop("too slow: the next events are no longer stored");
     }
     if (!records_.empty() && !page.events.empty()) {
-      std::move_only_function<Result<>()> filter = [this, &page] {
-        return keep_matching(api_.views().tasks, records_, page);
-      };
-      const Result<> filtered = co_await api_.coordinator().pools().quick.run(std::move(filter));
+      const Result<> filtered = co_await api_.pools.quick.run(
+          [&] { return keep_matching(api_.views.tasks, records_, page); });
       if (!filtered) co_return co_await drop(filtered.error().message);
     }
     position_ = page.reached;
@@ -314,7 +312,7 @@ Async<Result<>> get_events(State& api, Exchange& exchange, Query query) {
     if (!types) asked.filter.nodes = asked.filter.rounds = false;
   }
   asked.filter.owner = visible_owner(exchange.request().principal);
-  VCP_CO_TRY_ASSIGN(asked.after, start_of(exchange.request(), api.views().events));
+  VCP_CO_TRY_ASSIGN(asked.after, start_of(exchange.request(), api.views.events));
   EventStream stream(api, exchange, asked);
   co_await stream.run();
   co_return Result<>();

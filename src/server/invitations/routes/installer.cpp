@@ -6,9 +6,10 @@
 #include <algorithm>
 #include <chrono>
 
-#include "api/all_endpoints.hpp"
+#include "download_slots.hpp"
 #include "invitations/addresses.hpp"
 #include "node_programs.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -54,14 +55,11 @@ void describe(Visitor& visit, const InstallerResponse& r) {
                       .empty = Empty::left_out});
 }
 
-Async<Result<NodePrograms::Ptr>> read_node_programs(State& api) {
-  std::move_only_function<Result<NodePrograms::Ptr>()> read = [&api] {
-    return api.node_programs.read_folder();
-  };
-  co_return co_await api.coordinator().pools().slow.run(std::move(read));
+Async<Result<NodePrograms::Ptr>> read_node_programs(InstallerState& api) {
+  co_return co_await api.pools.slow.run([&] { return api.node_programs.read_folder(); });
 }
 
-Async<Handled> get_installer(State& api, http::Request&) {
+Async<Handled> get_installer(InstallerState& api, http::Request&) {
   auto installer = co_await read_node_programs(api);
   if (!installer) {
     co_return fail(Code::unavailable, "cannot offer vcp-node: " + installer.error().message);
@@ -69,12 +67,12 @@ Async<Handled> get_installer(State& api, http::Request&) {
   InstallerResponse response{
       .script = sha256((*installer)->script),
       .programs = (*installer)->programs,
-      .urls = server::reachable_urls(api.services.url(), server::network_addresses())};
-  if (const auto authority = api.services.authority()) response.authority = authority->fingerprint;
+      .urls = server::reachable_urls(api.url(), server::network_addresses())};
+  if (const auto authority = api.authority()) response.authority = authority->fingerprint;
   co_return json_response(protocol::to_json(response, Empty::written));
 }
 
-Async<Handled> get_install_script(State& api, http::Request& request) {
+Async<Handled> get_install_script(InstallerState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto installer, co_await known_installer(api, request));
   http::Response response{.content_type = "text/plain; charset=utf-8", .body = installer->script};
   response.headers.emplace_back("Cache-Control", "no-cache");
@@ -82,16 +80,17 @@ Async<Handled> get_install_script(State& api, http::Request& request) {
 }
 
 /// Sends the body. After a failure it stops early, which the client sees from the Content-Length.
-Async<void> stream_program(State& api, http::Exchange& exchange, const NodeProgram& program) {
-  const Clock& clock = api.coordinator().clock();
+Async<void> stream_program(InstallerState& api, http::Exchange& exchange,
+                           const NodeProgram& program) {
+  const Clock& clock = api.clock;
   const Time start = clock.steady() + kDownloadHeadStart;
   for (std::uint64_t sent = 0; sent < program.size;) {
     if (clock.steady() > start + std::chrono::seconds(sent / kMinDownloadBytesPerSecond)) co_return;
-    std::move_only_function<Result<std::string>()> read = [&program, sent] {
+    const auto read = [&] {
       return program.file->read_at(sent,
                                    std::min<std::uint64_t>(program.size - sent, kProgramPart));
     };
-    const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
+    const auto part = co_await api.pools.quick.run(read);
     if (!part || part->empty()) co_return;
     const Result<> written = co_await exchange.write(*part);
     if (!written) co_return;
@@ -99,7 +98,7 @@ Async<void> stream_program(State& api, http::Exchange& exchange, const NodeProgr
   }
 }
 
-Async<Result<>> get_node_program(State& api, http::Exchange& exchange) {
+Async<Result<>> get_node_program(InstallerState& api, http::Exchange& exchange) {
   const http::Request& request = exchange.request();
   VCP_CO_TRY_ASSIGN(const auto installer, co_await known_installer(api, request));
   const auto program = std::ranges::find(installer->programs, request.param(kArchitecture.name),
@@ -117,7 +116,8 @@ Async<Result<>> get_node_program(State& api, http::Exchange& exchange) {
 
 }  // namespace
 
-Async<Result<NodePrograms::Ptr>> known_installer(State& api, const http::Request& request) {
+Async<Result<NodePrograms::Ptr>> known_installer(InstallerState& api,
+                                                 const http::Request& request) {
   if (NodePrograms::Ptr known = api.node_programs.last_read()) co_return known;
   VCP_CO_TRY_ASSIGN(const auto slot, api.downloads.take(request.peer));
   auto read = co_await read_node_programs(api);

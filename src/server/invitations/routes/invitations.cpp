@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <chrono>
 
-#include "api/all_endpoints.hpp"
 #include "installer.hpp"
 #include "invitations/commands.hpp"
 #include "join_line.hpp"
 #include "nodes/local_id.hpp"
 #include "nodes/routes/nodes.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -98,7 +98,7 @@ std::string render_invitation(const Invitation& invitation, Time now) {
 
 /// Returns the addresses that were given, or else the server's guess.
 Result<std::vector<client::Url>> invitation_urls(const State& api, std::string text) {
-  if (text.empty()) text = public_url(api.services.url());
+  if (text.empty()) text = public_url(api.url());
   auto urls = client::parse_urls(text);
   if (!urls) return fail_field("/url", urls.error().message);
   return urls;
@@ -112,7 +112,7 @@ Result<JoinInstructions> join_instructions(const State& api, const Installer& in
   JoinInstructions made{.invitation = {.secret = secret}, .as_service = options.service};
   for (const client::Url& url : urls) made.urls.push_back(url.origin() + url.path);
   if (!installer.programs.empty()) made.script = sha256(installer.script);
-  const auto authority = api.services.authority();
+  const auto authority = api.authority();
   if (authority && urls.front().tls) made.invitation.authority = authority->fingerprint;
   return made;
 }
@@ -146,7 +146,7 @@ std::string random_hex(Random& random, std::size_t count) {
 server::CreateInvitation read_invitation(protocol::Fields& fields, State& api,
                                          std::string_view secret, InvitationOptions& options) {
   Invitation invitation{.secret = sha256(secret),
-                        .owner = "guest-" + random_hex(api.coordinator().random(), kNewOwnerBytes),
+                        .owner = "guest-" + random_hex(api.random, kNewOwnerBytes),
                         .created_at = api.now()};
   protocol::read_members(fields, invitation, options);
   check_owner_name(fields, invitation.owner);
@@ -163,21 +163,21 @@ Digest read_invitation_secret(protocol::Fields& fields) {
   return sha256(given.secret);
 }
 
-Async<Handled> post_invitation(State& api, http::Request& request) {
+Async<Handled> post_invitation(InstallerState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  const std::string secret = std::string(protocol::kInvitationPrefix) +
-                             random_hex(api.coordinator().random(), protocol::kInvitationBytes);
+  const std::string secret =
+      std::string(protocol::kInvitationPrefix) + random_hex(api.random, protocol::kInvitationBytes);
   InvitationOptions options;
   auto command = protocol::read_object(body, [&](protocol::Fields& fields) {
     return read_invitation(fields, api, secret, options);
   });
   VCP_CO_TRY_ASSIGN(const auto installer, co_await known_installer(api, request));
   VCP_CO_TRY_ASSIGN(const auto instructions, join_instructions(api, *installer, options, secret));
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render_new_invitation,
-                                                                    token_of(request.principal),
-                                                                    idempotency_key));
+  VCP_CO_TRY_ASSIGN(auto created,
+                    co_await api.coordinator.create(command, render_new_invitation,
+                                                    token_of(request.principal), idempotency_key));
   if (!created.replayed) {
     Invitation& invitation = command->invitation;
     invitation.id = *InvitationId::parse(created.response.subject);
@@ -194,8 +194,8 @@ Async<Handled> list_invitations(State& api, http::Request& request, Query query)
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   const auto after = asked.cursor ? InvitationId::parse(*asked.cursor) : InvitationId{};
   if (!after) co_return fail_field("?cursor", "is not a valid cursor");
-  auto invitations = api.views().invitations.list(*after, asked.limit + 1);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  auto invitations = api.views.invitations.list(*after, asked.limit + 1);
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   std::optional<std::string> next;
   if (invitations.size() > asked.limit) {
     invitations.pop_back();
@@ -213,7 +213,7 @@ Async<Handled> delete_invitation(State& api, http::Request& request) {
   const auto id = kInvitationId.in_path(request);
   if (!id) co_return not_found("invitation");
   const server::RevokeInvitation command{*id};
-  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(request.principal)));
+  VCP_CO_TRY(co_await api.coordinator.send(command, token_of(request.principal)));
   log_change(request, "invitation " + id->to_string() + " was revoked");
   co_return no_content();
 }
@@ -222,8 +222,8 @@ Async<Handled> inspect_invitation(State& api, http::Request& request) {
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   VCP_CO_TRY_ASSIGN(const Digest secret, protocol::read_object(body, read_invitation_secret));
-  const auto invitation = api.views().invitations.find(secret);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  const auto invitation = api.views.invitations.find(secret);
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   if (!invitation) co_return server::unknown_invitation();
   const protocol::InvitationTerms terms{.status = invitation->status(api.now()),
                                         .inviter = invitation->inviter,
@@ -244,7 +244,7 @@ Async<Handled> redeem_invitation(State& api, http::Request& request) {
   });
   VCP_CO_TRY(command);
   // Only the holder of a secret gets as far as the command queue.
-  const auto invitation = api.views().invitations.find(secret);
+  const auto invitation = api.views.invitations.find(secret);
   if (!invitation) co_return server::unknown_invitation();
   command->id = invitation->id;
   const std::string name = command->registration.node.id.value;
@@ -257,10 +257,10 @@ Async<Handled> redeem_invitation(State& api, http::Request& request) {
   const std::string id = invitation->id.to_string();
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request, sha256(name), id));
 
-  const std::string token = make_secret(api.coordinator().random());
+  const std::string token = make_secret(api.random);
   command->registration.secret = sha256(token);
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render_new_node,
-                                                                    std::nullopt, idempotency_key));
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(command, render_new_node,
+                                                                  std::nullopt, idempotency_key));
   log_change(request, "node " + name + " of " + invitation->owner + " joined by invitation " + id);
   co_return registration_response(std::move(created), token);
 }

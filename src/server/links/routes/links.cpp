@@ -10,8 +10,8 @@
 #include <algorithm>
 #include <chrono>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -96,7 +96,7 @@ std::optional<LinkSigner> find_link_signer(State& api, const http::Principal& ca
                                            const TokenId& id) {
   if (id == TokenId() && !caller.token_id && caller.role == Role::admin)
     return LinkSigner{.who = caller};
-  const auto token = api.views().tokens.find(id);
+  const auto token = api.views.tokens.find(id);
   const auto role = token ? http::parse_role(token->role) : std::nullopt;
   // The holder of any token can compute a signature, so the role is checked on every use.
   if (!role || !kReaders.contains(*role)) return std::nullopt;
@@ -145,7 +145,7 @@ Async<Handled> post_link(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto asked, protocol::read_object(body, read_link_request));
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   VCP_CO_TRY_ASSIGN(const auto download, linked_download(task, asked.file));
-  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(task->commit));
   const http::Principal& who = request.principal;
   const auto signer = find_link_signer(api, who, who.token_id.value_or(TokenId()));
   if (!signer) co_return fail(Code::unauthenticated, "the token was revoked");
@@ -157,7 +157,7 @@ Async<Handled> post_link(State& api, http::Request& request) {
       .expires_at = std::min(api.now() + asked.valid_for, signer->expires_at)};
   const LinkResponse shown{
       .link = link,
-      .server = public_url(api.services.url()),
+      .server = public_url(api.url()),
       .path = unsigned_path(link, *signer) + "&signature=" + link_signature(link, *signer)};
   co_return secret_response(protocol::to_json(shown, Empty::written));
 }
@@ -182,7 +182,7 @@ Result<Download> open_link(State& api, http::Request& request, const Query& quer
     return fail(Code::not_found,
                 "this link was changed or cut off, or the token that created it is gone");
   }
-  VCP_TRY_ASSIGN(const auto task, api.views().tasks.find(link.task));
+  VCP_TRY_ASSIGN(const auto task, api.views.tasks.find(link.task));
   if (!task || !can_see(signer->who, task->spec->owner)) {
     return fail(Code::not_found, "the task of this link has been deleted");
   }

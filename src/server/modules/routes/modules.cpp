@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <array>
 
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "modules/commands.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
@@ -89,7 +89,7 @@ std::string render(const Module& module, std::string_view description) {
 }
 
 Result<std::string> show(State& api, const Module& module) {
-  VCP_TRY_ASSIGN(const auto description, api.views().description_of(module));
+  VCP_TRY_ASSIGN(const auto description, api.views.description_of(module));
   return render(module, description);
 }
 
@@ -102,10 +102,7 @@ bool is_text(std::string_view content_type) {
 /// Returns the module in the request body as a binary, translating it from text if necessary.
 Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
   if (!is_text(request.header("Content-Type"))) co_return std::string(request.body);
-  std::move_only_function<Result<std::string>()> translate = [&api, &request] {
-    return api.services.compiler.wat_to_wasm(request.body);
-  };
-  co_return co_await api.coordinator().pools().quick.run(std::move(translate));
+  co_return co_await api.pools.quick.run([&] { return api.compiler.wat_to_wasm(request.body); });
 }
 
 /// Validates and stores the module in the request body.
@@ -137,14 +134,14 @@ Result<std::string> owner_to_change(const http::Principal& who, bool published) 
 ModulePtr find_usable_module(State& api, const http::Request& request, const std::string& owner) {
   const std::string id(request.param(kModuleId.name));
   const auto digest = Digest::parse(id);
-  const auto& modules = api.views().modules;
+  const auto& modules = api.views.modules;
   return digest ? modules.find_usable(owner, *digest) : modules.find_usable(owner, id);
 }
 
 /// Like find_usable_module(), but an administrator also finds other owners' modules by their ids.
 Result<ModulePtr> find_visible_module(State& api, const http::Request& request) {
   if (ModulePtr module = find_usable_module(api, request, request.principal.owner)) return module;
-  return find_in_path(api.views().modules, request, "module");
+  return find_in_path(api.views.modules, request, "module");
 }
 
 /// Returns the module in the path that belongs to `owner` itself, if the caller may see it.
@@ -178,7 +175,7 @@ Async<Result<ModulePtr>> find_readable_module(State& api, const http::Request& r
   if (!digest) co_return not_found("module");
   VCP_CO_TRY_ASSIGN(const auto held,
                     co_await holds_lease_for(api, request.principal.subject, *digest));
-  ModulePtr module = held ? api.views().modules.find(*digest) : nullptr;
+  ModulePtr module = held ? api.views.modules.find(*digest) : nullptr;
   if (!module) co_return not_found("module");
   co_return module;
 }
@@ -192,9 +189,9 @@ Async<Handled> post_module(State& api, http::Request& request, Query query) {
   if (published && !name) co_return fail_field("?name", "is required to publish a module");
   PutModule::Naming naming{.name = std::string(name.value_or("")), .replaces = replaces};
   auto command = co_await receive_module(api, request, std::move(owner), std::move(naming));
-  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(
-                                            command, render_stored_module,
-                                            token_of(request.principal), idempotency_key));
+  VCP_CO_TRY_ASSIGN(const auto created,
+                    co_await api.coordinator.create(command, render_stored_module,
+                                                    token_of(request.principal), idempotency_key));
   if (published) log_change(request, "module " + std::string(*name) + " was published");
   co_return created_response(created, "/api/v1/modules/");
 }
@@ -203,7 +200,7 @@ Async<Handled> list_modules(State& api, http::Request& request, Query query) {
   std::function<Result<std::string>(const Module&)> shown = [&api](const Module& module) {
     return show(api, module);
   };
-  return list_catalog(api, request, std::move(query), api.views().modules, std::move(shown));
+  return list_catalog(api, request, std::move(query), api.views.modules, std::move(shown));
 }
 
 Async<Handled> get_module(State& api, http::Request& request, Query query) {
@@ -212,7 +209,7 @@ Async<Handled> get_module(State& api, http::Request& request, Query query) {
   if (own && !module->is_published() && module->owner != request.principal.owner) {
     co_return not_found("module");
   }
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   VCP_CO_TRY_ASSIGN(auto body, show(api, *module));
   http::Response response = json_response(std::move(body));
   response.headers.push_back(last_modified(module->created_at));
@@ -232,7 +229,7 @@ Async<Handled> delete_module(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto module, owner ? find_module_of(api, request, std::string(*owner))
                                              : find_deletable_module(api, request, published));
   const server::DeleteModule command{.owner = module->owner, .digest = module->digest};
-  VCP_CO_TRY(co_await api.coordinator().send(command));
+  VCP_CO_TRY(co_await api.coordinator.send(command));
   if (published) log_change(request, "module " + module->digest.to_string() + " was unpublished");
   co_return no_content();
 }
@@ -276,13 +273,12 @@ std::string describe(const wasm::ModuleInfo& info) {
 
 Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module) {
   if (auto known = api.modules.find(module)) co_return known;
-  std::move_only_function<Result<wasm::ModuleInfo>()> inspect =
-      [&api, module]() -> Result<wasm::ModuleInfo> {
-    const auto binary = api.coordinator().contents().files().read(module);
+  const auto inspect = [&]() -> Result<wasm::ModuleInfo> {
+    const auto binary = api.contents.files().read(module);
     if (!binary) return std::unexpected(unreadable(binary.error()));
-    return wasm::inspect(*binary, {.module_bytes = api.services.limits.module_bytes});
+    return wasm::inspect(*binary, {.module_bytes = api.limits.module_bytes});
   };
-  VCP_CO_TRY_ASSIGN(auto info, co_await api.coordinator().pools().quick.run(std::move(inspect)));
+  VCP_CO_TRY_ASSIGN(auto info, co_await api.pools.quick.run(inspect));
   co_return api.modules.put(module, std::move(info));
 }
 
@@ -296,15 +292,14 @@ Async<Result<StoredModule>> store_module(State& api, std::string owner, std::str
     wasm::ModuleInfo info;
     Contents::Pin pin;
   };
-  std::move_only_function<Result<Checked>()> check = [&api, &owner, &binary]() -> Result<Checked> {
-    VCP_TRY_ASSIGN(auto info,
-                   wasm::inspect(binary, {.module_bytes = api.services.limits.module_bytes}));
-    VCP_TRY(api.services.compiler.validate(binary));
+  const auto check = [&]() -> Result<Checked> {
+    VCP_TRY_ASSIGN(auto info, wasm::inspect(binary, {.module_bytes = api.limits.module_bytes}));
+    VCP_TRY(api.compiler.validate(binary));
     VCP_TRY(check_storage(api, owner, binary));
-    VCP_TRY_ASSIGN(auto pin, api.coordinator().contents().put(binary));
+    VCP_TRY_ASSIGN(auto pin, api.contents.put(binary));
     return Checked{std::move(info), std::move(pin)};
   };
-  VCP_CO_TRY_ASSIGN(auto checked, co_await api.coordinator().pools().quick.run(std::move(check)));
+  VCP_CO_TRY_ASSIGN(auto checked, co_await api.pools.quick.run(check));
 
   Module record{.digest = checked.pin.digest(),
                 .owner = std::move(owner),

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The two long polls of a node: for leases, and for logs that are being followed.
 
-#include "api/all_endpoints.hpp"
 #include "nodes.hpp"
 #include "nodes/node_protocol.hpp"
+#include "nodes/on_commit.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -22,21 +23,22 @@ constexpr Parameter kMaxLeases{"max", param::Integer{.least = 1, .greatest = 4'0
 constexpr Parameter kPollWait{"wait", param::Seconds{.greatest = 60},
                               "How many seconds to wait if there is nothing yet."};
 
-Async<Handled> post_leases(State& api, http::Request& request, Query query) {
+Async<Handled> post_leases(PollState& api, http::Request& request, Query query) {
   NodeId id = node_in_path(request);
   VCP_CO_TRY(check_acts_for(request.principal, id.value));
   VCP_CO_TRY_ASSIGN(const auto max, query.get(kMaxLeases));
   VCP_CO_TRY_ASSIGN(const auto wait, query.get(kPollWait));
 
-  VCP_CO_TRY_ASSIGN(const auto offers, co_await api.coordinator().lease(
-                                           std::move(id), static_cast<std::uint32_t>(max), wait));
+  VCP_CO_TRY_ASSIGN(const auto offers,
+                    co_await api.polls.lease(std::move(id), static_cast<std::uint32_t>(max), wait,
+                                             request.abandoned));
   if (const Result<> authorized = check_token(api, request.principal); !authorized) {
     server::TakeBackLeases command{offers};
-    const Result<> taken = co_await api.coordinator().send(std::move(command));
+    const Result<> taken = co_await api.coordinator.send(std::move(command));
     static_cast<void>(taken);  // if the command fails, the leases simply expire
     co_return std::unexpected(authorized.error());
   }
-  auto inputs = co_await server::read_inputs(api.coordinator(), offers);
+  auto inputs = co_await server::read_inputs(api, offers);
   const Time now = api.now();
   protocol::Leases given;
   given.leases.reserve(offers.size());
@@ -49,18 +51,18 @@ Async<Handled> post_leases(State& api, http::Request& request, Query query) {
   co_return json_response(protocol::to_json(given));
 }
 
-Async<Handled> post_logs(State& api, http::Request& request, Query query) {
+Async<Handled> post_logs(PollState& api, http::Request& request, Query query) {
   NodeId id = node_in_path(request);
   VCP_CO_TRY(check_acts_for(request.principal, id.value));
   VCP_CO_TRY_ASSIGN(const auto wait, query.get(kPollWait));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   VCP_CO_TRY_ASSIGN(auto sent, protocol::read_message<protocol::LogParts>(body));
-  if (!api.views().nodes.find(id)) co_return not_found("node");
+  if (!api.views.nodes.find(id)) co_return not_found("node");
 
   protocol::FollowedLogs response;
-  response.followed =
-      co_await api.coordinator().live_logs().exchange(std::move(id), std::move(sent.parts), wait);
+  response.followed = co_await api.live_logs.exchange(std::move(id), std::move(sent.parts), wait,
+                                                      request.abandoned);
   VCP_CO_TRY(check_token(api, request.principal));
   co_return json_response(protocol::to_json(response));
 }

@@ -7,9 +7,9 @@
 #include <array>
 #include <charconv>
 
-#include "api/all_endpoints.hpp"
 #include "nodes/node_protocol.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -56,7 +56,7 @@ RegisterNode read_registration(Fields& fields, const Principal& who) {
 }
 
 Result<> check_is_not_own_node(const State& api, const std::string& name) {
-  if (name != api.services.own_node) return {};
+  if (name != api.own_node) return {};
   return fail(Code::conflict, "the node " + name + " is the server itself");
 }
 
@@ -83,7 +83,7 @@ constexpr Roles kJoining{Role::admin, Role::join, Role::node};
 Async<Handled> set_draining(State& api, const Request& request, bool draining) {
   const NodeId id = node_in_path(request);
   const server::DrainNode command{.node = id, .draining = draining};
-  VCP_CO_TRY_ASSIGN(const auto node, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(const auto node, co_await api.coordinator.send(command));
   log_change(request, "node " + id.value + (draining ? " is draining" : " may take work again"));
   co_return json_response(render_node(*node));
 }
@@ -103,15 +103,15 @@ Async<Handled> post_node(State& api, Request& request) {
   if (who.role == Role::join) command->node.joined_with = token_of(who);
 
   const bool is_new = command->kind == RegisterNode::Kind::joining;
-  const std::string secret = make_secret(api.coordinator().random());
+  const std::string secret = make_secret(api.random);
   command->secret = sha256(secret);
   const auto render = [is_new](const NodePtr& node) {
     StoredResponse response = render_new_node(node);
     if (!is_new) response.status = 200;
     return response;
   };
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render, token_of(who),
-                                                                    idempotency_key));
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(command, render, token_of(who),
+                                                                  idempotency_key));
   // A node re-registers with its own token at every start and stop, which is not worth logging.
   if (!is_new) co_return registration_response(std::move(created), "");
   log_change(request, "node " + created.response.subject + " was registered");
@@ -177,7 +177,7 @@ Async<Handled> list_nodes(State& api, Request& request, Query query) {
     if (!after) co_return fail_field("?cursor", "is from a list with a different sort order");
   }
 
-  std::vector<NodePtr> nodes = api.views().nodes.all();
+  std::vector<NodePtr> nodes = api.views.nodes.all();
   std::uint64_t commit = 0;
   std::erase_if(nodes, [&](const NodePtr& node) {
     return (after && position_of(*node, order) <= *after) ||
@@ -205,23 +205,23 @@ Async<Handled> list_nodes(State& api, Request& request, Query query) {
     break;
   }
   writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator().durable(commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(commit));
   std::optional<std::string> next;
   if (more) next = std::move(last);
   co_return list_response(request, std::move(items), next);
 }
 
 Async<Handled> get_node(State& api, Request& request) {
-  const NodePtr node = api.views().nodes.find(node_in_path(request));
+  const NodePtr node = api.views.nodes.find(node_in_path(request));
   if (!node) co_return not_found("node");
-  VCP_CO_TRY(co_await api.coordinator().durable(node->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(node->commit));
   co_return json_response(render_node(*node));
 }
 
 Async<Handled> delete_node(State& api, Request& request) {
   const NodeId id = node_in_path(request);
   const server::RemoveNode command{id};
-  VCP_CO_TRY(co_await api.coordinator().send(command));
+  VCP_CO_TRY(co_await api.coordinator.send(command));
   log_change(request, "node " + id.value + " was removed");
   co_return no_content();
 }
@@ -232,7 +232,7 @@ Async<Handled> leave_mesh(State& api, Request& request) {
   VCP_CO_TRY(check_is_not_own_node(api, id.value));
   const server::LeaveMesh command{id};
   VCP_CO_TRY_ASSIGN(const auto departure,
-                    co_await api.coordinator().send(command, token_of(request.principal)));
+                    co_await api.coordinator.send(command, token_of(request.principal)));
   log_change(request, "node " + id.value + " has left");
   co_return json_response(protocol::to_json(departure));
 }
@@ -250,7 +250,7 @@ Async<Handled> put_heartbeat(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   VCP_CO_TRY_ASSIGN(const auto beat, protocol::read_message<protocol::Heartbeat>(body));
 
-  VCP_CO_TRY_ASSIGN(auto reply, co_await server::handle_heartbeat(api.coordinator(), id, beat));
+  VCP_CO_TRY_ASSIGN(auto reply, co_await server::handle_heartbeat(api, id, beat));
   reply.version = kVersion;
   co_return json_response(protocol::to_json(reply));
 }

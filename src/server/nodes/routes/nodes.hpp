@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "api/api.hpp"
 #include "nodes/commands.hpp"
 #include "rest/parameter.hpp"
+#include "rest/state.hpp"
 #include "vcp/model/node.hpp"
 #include "vcp/model/protocol/fields.hpp"
 

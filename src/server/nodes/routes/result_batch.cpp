@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#include "api/all_endpoints.hpp"
 #include "nodes.hpp"
 #include "nodes/commands.hpp"
 #include "nodes/node_protocol.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/state.hpp"
 #include "rest/streams/ndjson.hpp"
 #include "results.hpp"
@@ -26,8 +26,7 @@ Async<Result<server::ReportResult>> prepare_result_line(State& api, const Report
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(line.text));
   VCP_CO_TRY_ASSIGN(auto&& sent, parse_report(body, known));
-  co_return co_await server::prepare_report(api.coordinator(), std::move(sent.node),
-                                            std::move(sent.report));
+  co_return co_await server::prepare_report(api, std::move(sent.node), std::move(sent.report));
 }
 
 Async<std::string> settle_group(State& api, const http::Principal& who, const ReportContext& known,
@@ -39,7 +38,7 @@ Async<std::string> settle_group(State& api, const http::Principal& who, const Re
     prepared.push_back(std::move(line));
   }
   const server::ReportResults command{prepared};
-  const auto settled = co_await api.coordinator().send(command, token_of(who));
+  const auto settled = co_await api.coordinator.send(command, token_of(who));
 
   std::string text;
   for (std::size_t i = 0; i < group.size(); ++i) {
@@ -66,7 +65,7 @@ Async<Result<>> post_results(State& api, http::Exchange& exchange) {
   ProcessGroup process = [&api, &who = request.principal, &known](const LineGroup& group) {
     return settle_group(api, who, known, group);
   };
-  co_await serve_lines(exchange, std::move(process), kMaxResultBytes, api.services.spool_directory);
+  co_await serve_lines(exchange, std::move(process), kMaxResultBytes, api.spool_directory);
   co_return Result<>();
 }
 

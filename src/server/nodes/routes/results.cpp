@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "results.hpp"
 
-#include "api/all_endpoints.hpp"
 #include "nodes/node_protocol.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -59,11 +59,11 @@ Result<SentReport> read_report(const http::Request& request, std::string_view te
 Async<Handled> accept_report(State& api, const http::Principal& who, SentReport sent,
                              std::optional<server::ReceivedFiles> files) {
   VCP_CO_TRY_ASSIGN(auto prepared,
-                    co_await server::prepare_report(api.coordinator(), std::move(sent.node),
+                    co_await server::prepare_report(api, std::move(sent.node),
                                                     std::move(sent.report), std::move(files)));
   const RunStatus reported = prepared.report.outcome;
   VCP_CO_TRY_ASSIGN(const auto task,
-                    co_await api.coordinator().send(std::move(prepared), token_of(who)));
+                    co_await api.coordinator.send(std::move(prepared), token_of(who)));
   co_return json_response(render_report_response(who, reported, *task));
 }
 
@@ -105,8 +105,8 @@ Async<Handled> post_result_files(State& api, http::Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto line, co_await read_line(exchange, behind));
   VCP_CO_TRY_ASSIGN(auto sent, read_report(exchange.request(), line));
   RemainingBody rest(exchange, behind);
-  VCP_CO_TRY_ASSIGN(auto received, co_await server::receive_files(api.coordinator(), sent.node,
-                                                                  sent.report, rest));
+  VCP_CO_TRY_ASSIGN(auto received,
+                    co_await server::receive_files(api, sent.node, sent.report, rest));
   std::optional<server::ReceivedFiles> files(std::move(received));
   co_return co_await accept_report(api, exchange.request().principal, std::move(sent),
                                    std::move(files));

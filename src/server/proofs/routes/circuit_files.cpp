@@ -2,12 +2,12 @@
 // The files of a circuit: the snarkjs proving key and the circom witness generator, which nodes
 // need to prove it, and the manifest.
 
-#include "api/all_endpoints.hpp"
 #include "circuits.hpp"
 #include "content/routes/content.hpp"
 #include "proofs/commands.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/try.hpp"
@@ -32,15 +32,14 @@ struct FileKind {
   std::string_view name;
   std::string_view media_type;
   std::optional<StoredFile> Circuit::* file;
-  Result<> (*check)(State& api, const Digest& content, Circuit& circuit);
+  Result<> (*check)(ProofState& api, const Digest& content, Circuit& circuit);
 };
 
-Result<zk::Prover> open_prover(State& api, const Digest& proving_key) {
-  server::Coordinator& coordinator = api.coordinator();
-  const store::ContentStore& files = coordinator.contents().files();
+Result<zk::Prover> open_prover(ProofState& api, const Digest& proving_key) {
+  const store::ContentStore& files = api.contents.files();
   VCP_TRY(files.size(proving_key));
-  return zk::Prover::open(files.path(proving_key), api.services.spool_directory / "checked-zkeys",
-                          1, coordinator.random());
+  return zk::Prover::open(files.path(proving_key), api.spool_directory / "checked-zkeys", 1,
+                          api.random);
 }
 
 /// Rejects a witness generator whose witness size does not match the proving key, which means that
@@ -58,9 +57,8 @@ Result<> check_fit(const std::string& witness_generator, const zk::Prover& prove
                   "or make a new key from the current .r1cs");
 }
 
-Result<> check_proving_key(State& api, const Digest& content, Circuit& circuit) {
-  server::Coordinator& coordinator = api.coordinator();
-  VCP_TRY_ASSIGN(const auto known, coordinator.proofs().load(circuit.digest));
+Result<> check_proving_key(ProofState& api, const Digest& content, Circuit& circuit) {
+  VCP_TRY_ASSIGN(const auto known, api.proofs.load(circuit.digest));
   VCP_TRY_ASSIGN(const auto prover, open_prover(api, content));
   if (!known.has(prover.verifying_key())) {
     return fail(Code::invalid, "the proving key's verification key is not this circuit's");
@@ -69,11 +67,11 @@ Result<> check_proving_key(State& api, const Digest& content, Circuit& circuit) 
       circuit.proving_key->size + prover.memory_bytes(1) + prover.witness_bytes();
   circuit.proving_mb = static_cast<std::uint32_t>((bytes >> 20) + 1);
   if (!circuit.witness_generator) return {};
-  const auto generator = coordinator.contents().files().read(circuit.witness_generator->digest);
+  const auto generator = api.contents.files().read(circuit.witness_generator->digest);
   return generator ? check_fit(*generator, prover) : std::unexpected(generator.error());
 }
 
-Result<> check_witness_generator(State& api, const Digest& content, Circuit& circuit) {
+Result<> check_witness_generator(ProofState& api, const Digest& content, Circuit& circuit) {
   if (circuit.function && circuit.function->witness_generator != content) {
     return fail(
         Code::invalid,
@@ -81,11 +79,10 @@ Result<> check_witness_generator(State& api, const Digest& content, Circuit& cir
         "manifest was registered by mistake, replace both: run vcp circuits add --replace, or "
         "repeat this request with ?replace=true and then upload the right manifest");
   }
-  VCP_TRY_ASSIGN(const auto binary, api.coordinator().contents().files().read(content));
-  const auto info =
-      circom::inspect_calculator(binary, {.module_bytes = api.services.limits.module_bytes});
+  VCP_TRY_ASSIGN(const auto binary, api.contents.files().read(content));
+  const auto info = circom::inspect_calculator(binary, {.module_bytes = api.limits.module_bytes});
   if (!info) return fail(Code::invalid, info.error().message);
-  const Result<> valid = api.services.compiler.validate(binary);
+  const Result<> valid = api.compiler.validate(binary);
   if (!valid || !circuit.proving_key) return valid;
   const auto prover = open_prover(api, circuit.proving_key->digest);
   return prover ? check_fit(binary, *prover) : std::unexpected(prover.error());
@@ -106,10 +103,10 @@ constexpr Parameter kReplaceGenerator{
     "Whether to accept the file even though the circuit's manifest names a different one. Upload "
     "the matching manifest next."};
 
-Async<Handled> receive_file(State& api, Exchange& exchange, const FileKind& kind,
+Async<Handled> receive_file(ProofState& api, Exchange& exchange, const FileKind& kind,
                             Result<bool> replaces) {
   VCP_CO_TRY_ASSIGN(const auto found,
-                    find_in_path(api.views().circuits, exchange.request(), "circuit"));
+                    find_in_path(api.views.circuits, exchange.request(), "circuit"));
   if (found->format != zk::Format::snarkjs) {
     co_return fail(Code::conflict, "nodes can only prove snarkjs circuits, and this one is for " +
                                        std::string(to_string(found->format)));
@@ -124,31 +121,31 @@ Async<Handled> receive_file(State& api, Exchange& exchange, const FileKind& kind
   // the check ignores the manifest: the stored one remains until a new one is uploaded.
   if (*replaces) circuit.function.reset();
   circuit.*kind.file = {.digest = received.pin.digest(), .size = received.size};
-  std::move_only_function<Result<bool>()> check = [&]() -> Result<bool> {
+  const auto check = [&]() -> Result<bool> {
     VCP_TRY(kind.check(api, received.pin.digest(), circuit));
     return true;
   };
-  VCP_CO_TRY(co_await api.coordinator().pools().slow.run(std::move(check)));
+  VCP_CO_TRY(co_await api.pools.slow.run(check));
   const server::PutCircuitFile command{.owner = circuit.owner,
                                        .circuit = circuit.digest,
                                        .member = kind.file,
                                        .file = *(circuit.*kind.file),
                                        .proving_mb = circuit.proving_mb};
-  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().send(
-                                          command, token_of(exchange.request().principal)));
-  const CircuitPtr now = api.views().circuits.find(circuit.owner, circuit.digest);
+  VCP_CO_TRY_ASSIGN(const auto fresh,
+                    co_await api.coordinator.send(command, token_of(exchange.request().principal)));
+  const CircuitPtr now = api.views.circuits.find(circuit.owner, circuit.digest);
   co_return json_response(render_circuit(now ? *now : circuit), fresh ? 201 : 200);
 }
 
 /// Finds the circuit if the caller may see it. A node must hold a lease that needs the file.
-Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request,
+Async<Result<CircuitPtr>> find_readable(ProofState& api, const http::Request& request,
                                         const FileKind& kind) {
   if (request.principal.role != Role::node) {
-    co_return find_in_path(api.views().circuits, request, "circuit");
+    co_return find_in_path(api.views.circuits, request, "circuit");
   }
   const auto digest = kCircuitId.in_path(request);
   if (!digest) co_return not_found("circuit");
-  for (CircuitPtr& circuit : api.views().circuits.find_all(*digest)) {
+  for (CircuitPtr& circuit : api.views.circuits.find_all(*digest)) {
     const auto& file = *circuit.*kind.file;
     if (!file) continue;
     VCP_CO_TRY_ASSIGN(const auto held,
@@ -158,7 +155,7 @@ Async<Result<CircuitPtr>> find_readable(State& api, const http::Request& request
   co_return not_found("circuit");
 }
 
-Async<Result<>> send_file(State& api, Exchange& exchange, const FileKind& kind) {
+Async<Result<>> send_file(ProofState& api, Exchange& exchange, const FileKind& kind) {
   VCP_CO_TRY_ASSIGN(const auto circuit, co_await find_readable(api, exchange.request(), kind));
   const auto file = *circuit.*kind.file;
   if (!file) co_return fail(Code::not_found, "the circuit has no " + std::string(kind.name));
@@ -166,37 +163,35 @@ Async<Result<>> send_file(State& api, Exchange& exchange, const FileKind& kind) 
   co_return co_await send_content(api, exchange, file->digest, file->size, std::move(head));
 }
 
-Async<Handled> put_proving_key(State& api, Exchange& exchange) {
+Async<Handled> put_proving_key(ProofState& api, Exchange& exchange) {
   return receive_file(api, exchange, kProvingKey, false);
 }
 
-Async<Result<>> get_proving_key(State& api, Exchange& exchange) {
+Async<Result<>> get_proving_key(ProofState& api, Exchange& exchange) {
   return send_file(api, exchange, kProvingKey);
 }
 
-Async<Handled> put_witness_generator(State& api, Exchange& exchange, Query query) {
+Async<Handled> put_witness_generator(ProofState& api, Exchange& exchange, Query query) {
   return receive_file(api, exchange, kWitnessGenerator, query.get(kReplaceGenerator));
 }
 
-Async<Result<>> get_witness_generator(State& api, Exchange& exchange) {
+Async<Result<>> get_witness_generator(ProofState& api, Exchange& exchange) {
   return send_file(api, exchange, kWitnessGenerator);
 }
 
-Async<Handled> put_manifest(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto found, find_in_path(api.views().circuits, request, "circuit"));
+Async<Handled> put_manifest(ProofState& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto found, find_in_path(api.views.circuits, request, "circuit"));
   if (found->format != zk::Format::snarkjs) {
     co_return fail(Code::conflict, "only snarkjs circuits can have a manifest");
   }
-  std::move_only_function<Result<ProvedFunction>()> read = [&request] {
-    return wasm2r1cs::read_manifest(request.body);
-  };
-  VCP_CO_TRY_ASSIGN(auto function, co_await api.coordinator().pools().quick.run(std::move(read)));
+  VCP_CO_TRY_ASSIGN(auto function, co_await api.pools.quick.run(
+                                       [&] { return wasm2r1cs::read_manifest(request.body); }));
   Circuit circuit = *found;
   circuit.function = std::move(function);
   server::PutManifest command{
       .owner = circuit.owner, .circuit = circuit.digest, .function = *circuit.function};
-  VCP_CO_TRY_ASSIGN(const auto fresh, co_await api.coordinator().send(std::move(command),
-                                                                      token_of(request.principal)));
+  VCP_CO_TRY_ASSIGN(const auto fresh,
+                    co_await api.coordinator.send(std::move(command), token_of(request.principal)));
   co_return json_response(render_circuit(circuit), fresh ? 201 : 200);
 }
 

@@ -3,11 +3,11 @@
 
 #include <array>
 
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "proofs/commands.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -54,12 +54,12 @@ StoredResponse render_stored_circuit(const server::Stored<Circuit>& stored) {
 }
 
 /// Parses, validates and stores the circuit in the request body. Runs on a thread pool.
-Result<PutCircuit> store_circuit(State& api, const http::Request& request) {
+Result<PutCircuit> store_circuit(ProofState& api, const http::Request& request) {
   json::Document document;
   VCP_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_TRY_ASSIGN(const auto circuit, api.coordinator().proofs().read(body));
+  VCP_TRY_ASSIGN(const auto circuit, api.proofs.read(body));
   VCP_TRY(check_storage(api, request.principal.owner, circuit.canonical()));
-  VCP_TRY_ASSIGN(auto pin, api.coordinator().contents().put(circuit.canonical()));
+  VCP_TRY_ASSIGN(auto pin, api.contents.put(circuit.canonical()));
   return PutCircuit{
       .circuit = {.digest = circuit.id(),
                   .owner = request.principal.owner,
@@ -70,26 +70,23 @@ Result<PutCircuit> store_circuit(State& api, const http::Request& request) {
       .pin = std::move(pin)};
 }
 
-Async<Handled> post_circuit(State& api, http::Request& request) {
+Async<Handled> post_circuit(ProofState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  std::move_only_function<Result<PutCircuit>()> store = [&api, &request] {
-    return store_circuit(api, request);
-  };
-  auto command = co_await api.coordinator().pools().quick.run(std::move(store));
-  VCP_CO_TRY_ASSIGN(const auto created, co_await api.coordinator().create(
-                                            command, render_stored_circuit,
-                                            token_of(request.principal), idempotency_key));
+  auto command = co_await api.pools.quick.run([&] { return store_circuit(api, request); });
+  VCP_CO_TRY_ASSIGN(const auto created,
+                    co_await api.coordinator.create(command, render_stored_circuit,
+                                                    token_of(request.principal), idempotency_key));
   co_return created_response(created, "/api/v1/circuits/");
 }
 
 Async<Handled> list_circuits(State& api, http::Request& request, Query query) {
   std::function<Result<std::string>(const Circuit&)> shown = render_circuit;
-  return list_catalog(api, request, std::move(query), api.views().circuits, std::move(shown));
+  return list_catalog(api, request, std::move(query), api.views.circuits, std::move(shown));
 }
 
 Async<Handled> get_circuit(State& api, http::Request& request) {
-  VCP_CO_TRY_ASSIGN(const auto circuit, find_in_path(api.views().circuits, request, "circuit"));
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY_ASSIGN(const auto circuit, find_in_path(api.views.circuits, request, "circuit"));
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   co_return json_response(render_circuit(*circuit));
 }
 

@@ -7,10 +7,10 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <vector>
 
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/json.hpp"
@@ -33,10 +33,10 @@ constexpr std::size_t kProofsPerJob = 500;
 constexpr Parameter kProofId{"id", param::Id<Digest>{"Digest"}, "The proof's id."};
 
 /// Loads the circuit named in the request, ready for verification.
-Result<zk::Circuit> load_circuit(State& api, const http::Principal& who, Fields& fields) {
+Result<zk::Circuit> load_circuit(ProofState& api, const http::Principal& who, Fields& fields) {
   const auto id = fields.digest("circuit_id");
-  const bool known = id && find_visible(api.views().circuits, who, *id);
-  if (known) return api.coordinator().proofs().load(*id);
+  const bool known = id && find_visible(api.views.circuits, who, *id);
+  if (known) return api.proofs.load(*id);
   if (!fields.has("circuit_id")) fields.fail("circuit_id", "missing");
   if (id) fields.fail("circuit_id", "there is no such circuit");
   return std::unexpected(fields.errors().result().error());
@@ -58,7 +58,7 @@ Result<zk::Presentation> parse_presentation(const zk::Circuit& circuit, const Va
   return presentation;
 }
 
-Result<std::string> verify_one(State& api, const http::Request& request) {
+Result<std::string> verify_one(ProofState& api, const http::Request& request) {
   json::Document document;
   VCP_TRY_ASSIGN(const auto body, document.parse(request.body));
   FieldErrors errors;
@@ -67,7 +67,7 @@ Result<std::string> verify_one(State& api, const http::Request& request) {
   VCP_TRY_ASSIGN(const auto circuit, load_circuit(api, request.principal, fields));
   VCP_TRY_ASSIGN(const auto presentation, parse_presentation(circuit, body, fields));
 
-  const CheckedProof checked = api.coordinator().proofs().verify(presentation);
+  const CheckedProof checked = api.proofs.verify(presentation);
   if (const auto& misread = checked.outcome.misread) {
     return fail_field(misread->pointer, misread->detail);
   }
@@ -93,7 +93,7 @@ struct Batch {
   std::atomic<std::size_t> taken = 0;      ///< the number of proofs claimed by jobs
 };
 
-Result<bool> open_batch(State& api, const http::Request& request, Batch& batch) {
+Result<bool> open_batch(ProofState& api, const http::Request& request, Batch& batch) {
   VCP_TRY_ASSIGN(const auto body, batch.document.parse(request.body));
   FieldErrors errors;
   Fields fields(body, errors);
@@ -124,7 +124,7 @@ zk::Presentation present_or_flaw(const zk::Circuit& circuit, const Value& item) 
 }
 
 /// Claims and verifies the next chunk of proofs. Returns false if none are left.
-Result<bool> verify_next(State& api, Batch& batch) {
+Result<bool> verify_next(ProofState& api, Batch& batch) {
   const std::size_t first = batch.taken.fetch_add(kProofsPerJob);
   if (first >= batch.proofs.size()) return false;
   const std::size_t last = std::min(first + kProofsPerJob, batch.proofs.size());
@@ -133,13 +133,13 @@ Result<bool> verify_next(State& api, Batch& batch) {
   for (std::size_t i = first; i < last; ++i) {
     presentations.push_back(present_or_flaw(*batch.circuit, batch.proofs[i]));
   }
-  std::ranges::move(api.coordinator().proofs().verify_batch(presentations),
+  std::ranges::move(api.proofs.verify_batch(presentations),
                     batch.outcomes.begin() + static_cast<std::ptrdiff_t>(first));
   return true;
 }
 
 /// Verifies all unclaimed proofs, running up to `jobs` jobs at a time.
-Async<Result<bool>> verify_rest(State& api, Batch& batch, std::size_t jobs) {
+Async<Result<bool>> verify_rest(ProofState& api, Batch& batch, std::size_t jobs) {
   using asio::experimental::awaitable_operators::operator&&;
   if (jobs > 1) {
     const auto [one, others] =
@@ -147,10 +147,7 @@ Async<Result<bool>> verify_rest(State& api, Batch& batch, std::size_t jobs) {
     co_return one ? others : one;
   }
   while (batch.taken < batch.proofs.size()) {
-    std::move_only_function<Result<bool>()> verify = [&api, &batch] {
-      return verify_next(api, batch);
-    };
-    const auto done = co_await api.coordinator().pools().quick.run(std::move(verify));
+    const auto done = co_await api.pools.quick.run([&] { return verify_next(api, batch); });
     if (!done) {
       batch.taken = batch.proofs.size();  // stop the other jobs
       co_return done;
@@ -173,21 +170,16 @@ std::string render(const Batch& batch) {
   return response;
 }
 
-Async<Handled> post_proof(State& api, http::Request& request) {
-  std::move_only_function<Result<std::string>()> verify = [&api, &request] {
-    return verify_one(api, request);
-  };
-  VCP_CO_TRY_ASSIGN(auto response, co_await api.coordinator().pools().quick.run(std::move(verify)));
+Async<Handled> post_proof(ProofState& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(auto response,
+                    co_await api.pools.quick.run([&] { return verify_one(api, request); }));
   co_return json_response(std::move(response));
 }
 
-Async<Handled> post_proofs(State& api, http::Request& request) {
-  server::Pool& pool = api.coordinator().pools().quick;
+Async<Handled> post_proofs(ProofState& api, http::Request& request) {
+  server::Pool& pool = api.pools.quick;
   Batch batch;
-  std::move_only_function<Result<bool>()> open = [&api, &request, &batch] {
-    return open_batch(api, request, batch);
-  };
-  auto done = co_await pool.run(std::move(open));
+  auto done = co_await pool.run([&] { return open_batch(api, request, batch); });
   if (done) {
     const std::size_t parts = (batch.proofs.size() + kProofsPerJob - 1) / kProofsPerJob;
     done = co_await verify_rest(api, batch, std::min(parts, pool.threads()));
@@ -197,11 +189,11 @@ Async<Handled> post_proofs(State& api, http::Request& request) {
 }
 
 /// Returns the proof that a task was accepted with, and the statement that it proves.
-Async<Handled> get_proof(State& api, http::Request& request) {
+Async<Handled> get_proof(ProofState& api, http::Request& request) {
   const auto id = kProofId.in_path(request);
   if (!id) co_return not_found("proof");
   VCP_CO_TRY_ASSIGN(const auto task,
-                    api.views().tasks.find_proven(*id, visible_owner(request.principal)));
+                    api.views.tasks.find_proven(*id, visible_owner(request.principal)));
   const model::Evidence* evidence = task ? task->evidence() : nullptr;
   if (!evidence) co_return not_found("proof");
   VCP_CO_TRY_ASSIGN(const auto document, co_await read_payload(api, evidence->document));

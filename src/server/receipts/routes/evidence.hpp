@@ -14,7 +14,8 @@ inline constexpr Parameter kWitnessedReceipt{
 
 /// Returns the receipt that is stored under `key` with its inclusion proof, as JSON. The receipt
 /// must be durable. Waits up to a second for a checkpoint that covers it.
-[[nodiscard]] Async<Result<std::string>> find_evidence(State& api, std::string key, bool witnessed);
+[[nodiscard]] Async<Result<std::string>> find_evidence(ReceiptState& api, std::string key,
+                                                       bool witnessed);
 
 [[nodiscard]] Schema receipt_schema();
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Serves the transparency log in the layout of C2SP tlog-tiles.
 
-#include "api/all_endpoints.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/try.hpp"
@@ -44,44 +44,42 @@ Response log_response(std::string body, std::string_view media_type, std::string
 }
 
 /// Returns the ended log whose number is in the path, or null if there is none.
-const ReceiptLog::Ended* find_ended(State& api, const Request& request) {
-  const std::vector<ReceiptLog::Ended>& logs = api.coordinator().receipts().ended();
+const ReceiptLog::Ended* find_ended(ReceiptState& api, const Request& request) {
+  const std::vector<ReceiptLog::Ended>& logs = api.receipts.ended();
   for (std::size_t i = 0; i < logs.size(); ++i) {
     if (request.param(kEndedLog.name) == std::to_string(i)) return &logs[i];
   }
   return nullptr;
 }
 
-Handled get_checkpoint(State& api, Request&, Query query) {
+Handled get_checkpoint(ReceiptState& api, Request&, Query query) {
   VCP_TRY_ASSIGN(const bool witnessed, query.get(kWitnessedCheckpoint));
-  const auto published = api.coordinator().receipts().published();
-  const auto shown = witnessed
-                         ? api.services.witnessing.latest_agreed()
-                         : api.services.witnessing.cosigned_or(published->tree.size(), published);
+  const auto published = api.receipts.published();
+  const auto shown = witnessed ? api.witnessing.latest_agreed()
+                               : api.witnessing.cosigned_or(published->tree.size(), published);
   return log_response(shown->checkpoint, "text/plain; charset=utf-8", kRevalidate);
 }
 
-Handled get_log_key(State& api, Request&) {
-  return log_response(api.coordinator().receipts().verifier_keys(), "text/plain; charset=utf-8",
-                      kRevalidate);
+Handled get_log_key(ReceiptState& api, Request&) {
+  return log_response(api.receipts.verifier_keys(), "text/plain; charset=utf-8", kRevalidate);
 }
 
-Handled get_ended_checkpoint(State& api, Request& request) {
+Handled get_ended_checkpoint(ReceiptState& api, Request& request) {
   const ReceiptLog::Ended* const log = find_ended(api, request);
   if (log == nullptr) return not_found("log");
   return log_response(log->checkpoint, "text/plain; charset=utf-8", kCacheForever);
 }
 
-Handled get_ended_log_key(State& api, Request& request) {
+Handled get_ended_log_key(ReceiptState& api, Request& request) {
   const ReceiptLog::Ended* const log = find_ended(api, request);
   if (log == nullptr) return not_found("log");
   return log_response(log->keys, "text/plain; charset=utf-8", kCacheForever);
 }
 
-Handled get_tile(State& api, Request& request) {
+Handled get_tile(ReceiptState& api, Request& request) {
   const auto path = kTilePath.in_path(request);
   if (!path) return not_found("tile");
-  VCP_TRY_ASSIGN(auto bytes, api.coordinator().receipts().read(*path));
+  VCP_TRY_ASSIGN(auto bytes, api.receipts.read(*path));
   return log_response(std::move(bytes), kBytes, kCacheForever);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#include "api/all_endpoints.hpp"
 #include "evidence.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "tasks/routes/tasks.hpp"
@@ -16,14 +16,14 @@ namespace {
 
 constexpr Duration kMaxPublishWait{1'000};
 
-Async<Handled> get_receipt(State& api, Request& request, Query query) {
+Async<Handled> get_receipt(ReceiptState& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const bool witnessed, query.get(kWitnessedReceipt));
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   if (task->status != model::TaskStatus::completed) {
     co_return fail(Code::conflict, "only completed tasks have a receipt; this one is " +
                                        std::string(to_string(task->status)));
   }
-  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(task->commit));
   std::string key(task->id.view());
   VCP_CO_TRY_ASSIGN(auto evidence, co_await find_evidence(api, std::move(key), witnessed));
   co_return json_response(std::move(evidence));
@@ -31,8 +31,8 @@ Async<Handled> get_receipt(State& api, Request& request, Query query) {
 
 }  // namespace
 
-Async<Result<std::string>> find_evidence(State& api, std::string key, bool witnessed) {
-  ReceiptLog& log = api.coordinator().receipts();
+Async<Result<std::string>> find_evidence(ReceiptState& api, std::string key, bool witnessed) {
+  ReceiptLog& log = api.receipts;
   VCP_CO_TRY_ASSIGN(const auto issued, log.find(key));
   if (!issued) co_return not_found("receipt");
   const auto published = co_await log.covering(issued->leaf_index, kMaxPublishWait);
@@ -40,7 +40,7 @@ Async<Result<std::string>> find_evidence(State& api, std::string key, bool witne
     co_return fail(Code::unavailable, "no checkpoint covers the receipt yet: try again soon");
   }
   const std::uint64_t leaves = witnessed ? issued->leaf_index + 1 : published->tree.size();
-  co_return log.with_evidence(*issued, *api.services.witnessing.cosigned_or(leaves, published));
+  co_return log.with_evidence(*issued, *api.witnessing.cosigned_or(leaves, published));
 }
 
 Schema receipt_schema() {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "kept_round.hpp"
 #include "records/record_members.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/json.hpp"
@@ -129,6 +130,16 @@ std::string fl_site_key(const FlJobId& job, std::string_view client) {
 
 std::string fl_evaluation_key(const FlJobId& job, std::uint64_t round, std::string_view client) {
   return std::string("fl_evaluation/").append(fl_round_key(job, round)).append(client);
+}
+
+std::string fl_kept_prefix(const FlJobId& job) {
+  return std::string("fl_kept/").append(job.view());
+}
+
+std::string encode(const FlKeptRound& kept) { return encode_record(kept); }
+
+Result<FlKeptRound> decode_fl_kept_round(std::string_view bytes) {
+  return decode_record<FlKeptRound>(bytes, "kept FL round");
 }
 
 }  // namespace vcp::server

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#include "api/all_endpoints.hpp"
 #include "rest/bulk_deletion.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -35,7 +35,7 @@ void describe(Visitor& visit, const SetsOutcome& r) {
 
 Async<Result<>> delete_whole_set(State& api, const http::Principal& who, model::SetPtr set) {
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, set->id));
-  VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(set->commit));
   SetDeletion deletion(std::move(set));
   VCP_CO_TRY(co_await run_steps(api, who, std::move(deletion)));
   co_return Result<>();
@@ -70,8 +70,8 @@ Async<Handled> delete_sets(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto name, query.get(kSetName));
 
   SetsOutcome outcome;
-  auto page = api.views().sets.list(scope.owner, std::nullopt, kDeletionPage);
-  for (; !page.empty(); page = api.views().sets.list(scope.owner, page.back()->id, kDeletionPage)) {
+  auto page = api.views.sets.list(scope.owner, std::nullopt, kDeletionPage);
+  for (; !page.empty(); page = api.views.sets.list(scope.owner, page.back()->id, kDeletionPage)) {
     for (const model::SetPtr& set : page) {
       if (name && set->spec.name != *name) continue;
       if (!scope.admits(set->has_ended(), set->updated_at)) continue;

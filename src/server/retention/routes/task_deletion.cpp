@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/bulk_deletion.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -36,9 +36,9 @@ void describe(Visitor& visit, const TasksOutcome& r) {
 Async<Result<DeletedTasks>> delete_in_one_cycle(State& api, const http::Principal& who,
                                                 std::vector<EndedTask> tasks) {
   // The command looks up the tasks' index entries in the store, so those must be written first.
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   server::DeleteTasks command{std::move(tasks)};
-  co_return co_await api.coordinator().send(std::move(command), token_of(who));
+  co_return co_await api.coordinator.send(std::move(command), token_of(who));
 }
 
 /// The next batch of tasks, small enough to delete in one commit cycle.
@@ -74,10 +74,9 @@ Async<Result<TasksOutcome>> delete_matching(State& api, const http::Principal& w
   TasksOutcome outcome;
   std::optional<TaskId> before;
   do {
-    std::move_only_function<Result<DeletionBatch>()> find = [&api, filter, scope, before] {
-      return find_batch(api.views().tasks, filter, scope, before);
-    };
-    VCP_CO_TRY_ASSIGN(auto batch, co_await api.coordinator().pools().quick.run(std::move(find)));
+    VCP_CO_TRY_ASSIGN(auto batch, co_await api.pools.quick.run([&] {
+      return find_batch(api.views.tasks, filter, scope, before);
+    }));
     VCP_CO_TRY_ASSIGN(const auto counts,
                       co_await delete_in_one_cycle(api, who, std::move(batch.tasks)));
     outcome.unfinished += batch.unfinished;

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
@@ -67,7 +67,7 @@ void describe(Visitor& visit, const RetriedStages& r) {
 Async<Result<>> await_cancellations(State& api) {
   const server::IsCancelling command{};
   for (int cycle = 0; cycle < kMaxCancellingCycles; ++cycle) {
-    VCP_CO_TRY_ASSIGN(const bool is_busy, co_await api.coordinator().send(command));
+    VCP_CO_TRY_ASSIGN(const bool is_busy, co_await api.coordinator.send(command));
     if (!is_busy) break;
   }
   co_return Result<>();
@@ -77,17 +77,16 @@ Async<Result<>> await_cancellations(State& api) {
 Async<Result<std::vector<WorkId>>> find_dependents(State& api, const std::string& owner,
                                                    WorkId first) {
   const server::TaskFilter cancelled{.owner = owner, .status = model::TaskStatus::cancelled};
-  server::StoppedStages stopped(api.views());
+  server::StoppedStages stopped(api.views);
   std::optional<TaskId> before;
   for (bool has_more = true; has_more;) {
-    std::move_only_function<Result<bool>()> read_page = [&]() -> Result<bool> {
-      VCP_TRY_ASSIGN(const auto page, api.views().tasks.list(cancelled, before, kStagesPage));
+    const auto read_page = [&]() -> Result<bool> {
+      VCP_TRY_ASSIGN(const auto page, api.views.tasks.list(cancelled, before, kStagesPage));
       for (const model::TaskPtr& task : page.tasks) VCP_TRY(stopped.add(*task));
       before = page.next;
       return before.has_value();
     };
-    VCP_CO_TRY_ASSIGN(const bool continues,
-                      co_await api.coordinator().pools().slow.run(std::move(read_page)));
+    VCP_CO_TRY_ASSIGN(const bool continues, co_await api.pools.slow.run(read_page));
     has_more = continues;
   }
   co_return stopped.dependents_of(first);
@@ -96,20 +95,20 @@ Async<Result<std::vector<WorkId>>> find_dependents(State& api, const std::string
 /// Retries a task unless an earlier retry of it is running or has completed. Returns the id of the
 /// latest attempt.
 Async<Result<WorkId>> retry_task_stage(State& api, const Principal& who, WorkId id) {
-  VCP_CO_TRY_ASSIGN(const auto named, api.views().tasks.find(TaskId{id.bytes}));
+  VCP_CO_TRY_ASSIGN(const auto named, api.views.tasks.find(TaskId{id.bytes}));
   if (!named) co_return not_found("task");
-  VCP_CO_TRY_ASSIGN(const auto task, server::latest_attempt(api.views(), named));
+  VCP_CO_TRY_ASSIGN(const auto task, server::latest_attempt(api.views, named));
   if (!server::is_unsuccessful(*task)) co_return WorkId{task->id.bytes};
   VCP_CO_TRY_ASSIGN(auto command, co_await prepare_retry(api, who, task, /*follows_retries=*/true));
   VCP_CO_TRY_ASSIGN(const auto retry,
-                    co_await api.coordinator().send(std::move(command), token_of(who)));
+                    co_await api.coordinator.send(std::move(command), token_of(who)));
   co_return WorkId{retry->id.bytes};
 }
 
 Async<Result<WorkId>> retry_set_stage(State& api, const Principal& who, WorkId id, SetRetry kind) {
   const model::SetId set_id{id.bytes};
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, set_id));
-  const model::SetPtr set = api.views().sets.find(set_id);
+  const model::SetPtr set = api.views.sets.find(set_id);
   if (set && !set->given_up.empty() && kind == SetRetry::dependent_stage) {
     co_return fail(Code::conflict, "the set was stopped for another reason: " + set->given_up);
   }
@@ -141,7 +140,7 @@ Async<Result<RetriedStages>> retry_stages(State& api, const Principal& who, Firs
   retried.stages.push_back(first.stage);
   VCP_CO_TRY_ASSIGN(const auto dependents, co_await find_dependents(api, first.owner, first_retry));
   for (const WorkId& id : dependents) {
-    RetriedStage stage{.id = id, .is_set = api.views().sets.find({id.bytes}) != nullptr};
+    RetriedStage stage{.id = id, .is_set = api.views.sets.find({id.bytes}) != nullptr};
     const auto retry = co_await retry_stage(api, who, stage, SetRetry::dependent_stage);
     if (!retry &&
         (retry.error().code == Code::unavailable || retry.error().code == Code::unauthenticated)) {
@@ -171,8 +170,8 @@ Async<Handled> store_response(State& api, const Principal& who,
   Result<server::IsCancelling> no_change = not_found("response");
   if (!body.empty()) no_change = server::IsCancelling{};
   const FixedRenderer render{.body = std::move(body)};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(
-                                      no_change, render, token_of(who), idempotency_key));
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(no_change, render, token_of(who),
+                                                                  idempotency_key));
   co_return created_response(std::move(created), "");
 }
 

@@ -28,7 +28,7 @@ Async<Result<server::SubmitTask>> prepare_set_retry(State& api, http::Principal 
                                                     const model::Task& task, SetRetry kind) {
   VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, task));
   if (kind != SetRetry::plain) {
-    VCP_CO_TRY(server::follow_retries(api.views(), submission.spec));
+    VCP_CO_TRY(server::follow_retries(api.views, submission.spec));
   }
   who.owner = task.spec->owner;
   auto prepared = prepare_now(api, who, submission);
@@ -43,12 +43,12 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
                               SetRetry kind) {
   // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
   const server::ReopenSet reopen{id};
-  VCP_CO_TRY(co_await api.coordinator().send(reopen));
+  VCP_CO_TRY(co_await api.coordinator.send(reopen));
   RetrySetTasks::Replacements replacements;
   Result<> outcome;
   for (std::optional<std::uint32_t> next = 0; next;) {
     VCP_CO_TRY_ASSIGN(const server::SetPage page,
-                      api.views().tasks.list_set(id, *next, std::nullopt, kRetriedTogether));
+                      api.views.tasks.list_set(id, *next, std::nullopt, kRetriedTogether));
     next = page.next;
     RetrySetTasks command;
     for (const model::TaskPtr& task : page.tasks) {
@@ -58,7 +58,7 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
     }
     if (command.tasks.empty()) continue;
     command.replacements = std::exchange(replacements, {});
-    auto sent = co_await api.coordinator().send(std::move(command), token_of(who));
+    auto sent = co_await api.coordinator.send(std::move(command), token_of(who));
     if (sent) {
       replacements = std::move(*sent);
       continue;

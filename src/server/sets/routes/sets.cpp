@@ -6,8 +6,8 @@
 #include <charconv>
 #include <vector>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -20,6 +20,7 @@
 #include "tasks/routes/search.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "tasks/short_ids.hpp"
+#include "tasks/watches.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
@@ -94,7 +95,7 @@ std::string render_set(const model::Set& set) {
 }
 
 Async<Handled> show(State& api, SetPtr set) {
-  VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(set->commit));
   co_return json_response(render_set(*set));
 }
 
@@ -120,8 +121,8 @@ Async<Handled> respond_once(State& api, const http::Principal& who,
   Result<server::GetSet> command = not_found("set");
   if (id) command = server::GetSet{*id};
   const SetRenderer render{.status = 200};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator().create(command, render, token_of(who),
-                                                                    idempotency_key));
+  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(command, render, token_of(who),
+                                                                  idempotency_key));
   co_return created_response(std::move(created), "");
 }
 
@@ -145,8 +146,8 @@ Async<Handled> post_set(State& api, Request& request) {
   Result<server::CreateSet> command = server::CreateSet{std::move(spec)};
   const SetRenderer render{.status = 201};
   VCP_CO_TRY_ASSIGN(const auto created,
-                    co_await api.coordinator().create(command, render, token_of(request.principal),
-                                                      idempotency_key));
+                    co_await api.coordinator.create(command, render, token_of(request.principal),
+                                                    idempotency_key));
   co_return created_response(created, kSets);
 }
 
@@ -163,7 +164,7 @@ Result<std::vector<SetPtr>> find_sets(State& api, const http::Principal& who, co
   };
   std::vector<SetPtr> found;
   while (found.size() < limit) {
-    const std::vector<SetPtr> sets = api.views().sets.list(visible_owner(who), before, limit);
+    const std::vector<SetPtr> sets = api.views.sets.list(visible_owner(who), before, limit);
     if (sets.empty()) break;
     for (const SetPtr& set : sets) {
       if (found.size() < limit && admits(*set)) found.push_back(set);
@@ -195,16 +196,16 @@ Async<Handled> list_sets(State& api, Request& request, Query query) {
     writer.raw(render_set(*set));
   }
   writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator().durable(commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(commit));
   co_return list_response(request, std::move(items), next);
 }
 
-Async<Handled> get_set(State& api, Request& request, Query query) {
+Async<Handled> get_set(WatchState& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto wait, query.get(kSetWait));
   auto set = find_set(api, request);
   VCP_CO_TRY(set);
   if (wait > Duration::zero() && !(*set)->has_ended()) {
-    set = co_await api.coordinator().ended((*set)->id, wait);
+    set = co_await api.watches.ended((*set)->id, wait, request.abandoned);
     if (set && !*set) co_return not_found("set");
   }
   co_return co_await show(api, std::move(set));
@@ -232,11 +233,11 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto first, first_index(asked.cursor));
   VCP_CO_TRY_ASSIGN(const bool with_outputs, query.get(kWithOutputs));
   if (status && !status->intersects(statuses_in(*set))) {
-    VCP_CO_TRY(co_await api.coordinator().durable(set->commit));
+    VCP_CO_TRY(co_await api.coordinator.durable(set->commit));
     co_return list_response(request, "[]", std::nullopt);
   }
   const auto read_from = [&api, id = set->id, status, limit = asked.limit](std::uint32_t index) {
-    return api.views().tasks.list_set(id, index, status, limit);
+    return api.views.tasks.list_set(id, index, status, limit);
   };
   VCP_CO_TRY_ASSIGN(auto nearest, read_from(first));
   VCP_CO_TRY_ASSIGN(const auto page, co_await skip_empty_pages(api, std::move(nearest), read_from));
@@ -251,7 +252,7 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
     if (with_outputs) {
       shown = co_await render_with_output(api, task);
     } else {
-      shown = render_task(api.views(), *task, nullptr);
+      shown = render_task(api.views, *task, nullptr);
     }
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     VCP_CO_TRY(shown);
@@ -262,7 +263,7 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
     break;
   }
   writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator().durable(commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(commit));
   co_return list_response(request, std::move(items),
                           next ? std::optional(std::to_string(*next)) : std::nullopt);
 }
@@ -270,7 +271,7 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
 Async<Handled> cancel_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
   const server::CancelSet command{set->id};
-  auto cancelled = co_await api.coordinator().send(command);
+  auto cancelled = co_await api.coordinator.send(command);
   co_return co_await show(api, std::move(cancelled));
 }
 
@@ -298,10 +299,10 @@ Result<SetPtr> find_set(State& api, const Request& request) {
   if (!id && server::is_short_id(request.param(kSetId.name))) {
     const server::IdScope scope{.owner = visible_owner(request.principal), .tasks = false};
     VCP_TRY_ASSIGN(const auto whole,
-                   server::expand_id(api.views(), request.param(kSetId.name), scope));
+                   server::expand_id(api.views, request.param(kSetId.name), scope));
     id = SetId{whole.bytes};
   }
-  SetPtr set = id ? api.views().sets.find(*id) : nullptr;
+  SetPtr set = id ? api.views.sets.find(*id) : nullptr;
   if (!set || !can_see(request.principal, set->spec.owner)) return not_found("set");
   return set;
 }

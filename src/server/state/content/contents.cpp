@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "contents.hpp"
 
+#include <algorithm>
 #include <vector>
 
 #include "vcp/base/logging.hpp"
@@ -51,8 +52,12 @@ Contents::Hold::~Hold() {
   }
 }
 
-Contents::Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned)
-    : files_(files), backend_(backend), pins_(std::make_shared<Pins>()) {
+Contents::Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned,
+                   std::uint64_t reserve_bytes)
+    : files_(files),
+      backend_(backend),
+      reserve_bytes_(reserve_bytes),
+      pins_(std::make_shared<Pins>()) {
   pins_->unpinned = std::move(unpinned);
 }
 
@@ -131,6 +136,25 @@ Result<> Contents::remove_all_unused() {
   const Result<> listed = files_.for_each([&all](const Digest& digest) { all.push_back(digest); });
   for (const Digest& digest : all) remove_if_unused(digest);
   return listed;
+}
+
+Result<> Contents::has_room(std::uint64_t bytes) const {
+  const auto space = disk();
+  if (!space) return {};
+  const std::uint64_t reserve = std::min<std::uint64_t>(reserve_bytes_, space->capacity / 20);
+  const std::uint64_t room = space->available - std::min<std::uint64_t>(space->available, reserve);
+  if (room >= kMinFreeBytes && is_disk_full_ && is_disk_full_.exchange(false)) {
+    spdlog::info("disk space is available again: {} bytes are free", space->available);
+  }
+  if (space->available >= reserve && room >= bytes) return {};
+  std::string message = "the disk is full: " + std::to_string(space->available) +
+                        " bytes are free, and " + std::to_string(reserve) +
+                        " are reserved for results and for freeing space";
+  // One request that is too large for the disk does not make it full.
+  if (room < kMinFreeBytes && !is_disk_full_.exchange(true)) {
+    spdlog::warn("{}; submissions and uploads are refused until there is room", message);
+  }
+  return fail(Code::no_space, std::move(message));
 }
 
 std::optional<std::filesystem::space_info> Contents::disk() const {

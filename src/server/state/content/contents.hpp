@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -29,7 +30,9 @@ class Contents {
   /// Called on any thread when the last pin of some content is released. Must not block or throw.
   using Unpinned = std::function<void(const Digest&)>;
 
-  Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned = {});
+  /// `reserve_bytes` of the disk, but at most 5%, are kept for results and for freeing space.
+  Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned = {},
+           std::uint64_t reserve_bytes = 0);
   ~Contents();
 
   /// Prevents one content file from being removed while the pin exists. May outlive the Contents.
@@ -82,8 +85,12 @@ class Contents {
 
   [[nodiscard]] const store::ContentStore& files() const { return files_; }
 
-  /// Returns the disk's size and free space, if the system reports them.
-  [[nodiscard]] std::optional<std::filesystem::space_info> disk() const;
+  /// The disk counts as full if it has less free space than this in addition to its reserve.
+  static constexpr std::uint64_t kMinFreeBytes = 2 << 20;
+
+  /// Fails with `no_space` unless the disk has `bytes` free in addition to its reserve. Call this
+  /// before accepting new data, except for data that finishes existing work.
+  [[nodiscard]] Result<> has_room(std::uint64_t bytes = 0) const;
 
   /// Removes the file if it is certain that nothing refers to it or pins it.
   void remove_if_unused(const Digest& digest);
@@ -113,6 +120,8 @@ class Contents {
     std::uint64_t commit;
   };
 
+  /// Returns the disk's size and free space, if the system reports them.
+  [[nodiscard]] std::optional<std::filesystem::space_info> disk() const;
   [[nodiscard]] bool in_use(const Digest& digest) const;
   [[nodiscard]] bool is_held(const Digest& digest);
   [[nodiscard]] Result<ContentRecord> record(const Digest& digest) const;
@@ -122,6 +131,8 @@ class Contents {
 
   store::ContentStore& files_;
   const store::Backend& backend_;
+  const std::uint64_t reserve_bytes_;
+  mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
 
   std::shared_ptr<Pins> pins_;
   mutable std::mutex mutex_;

@@ -148,12 +148,13 @@ class LiveLogs::Listener {
 
 Async<std::vector<protocol::FollowedLog>> LiveLogs::exchange(NodeId node,
                                                              std::vector<protocol::LogPart> parts,
-                                                             Duration wait) {
+                                                             Duration wait,
+                                                             std::stop_token abandoned) {
   const auto wanted = std::make_shared<Signal>();
   const Listener listener(logs_, node, wanted);
   auto followed = take(node, parts);
   if (!followed.empty() || wait <= Duration::zero()) co_return followed;
-  co_await wait_until(wanted, std::chrono::steady_clock::now() + wait);
+  co_await wait_until(wanted, std::chrono::steady_clock::now() + wait, abandoned);
   co_return take(node, {});
 }
 

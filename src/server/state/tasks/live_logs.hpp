@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -59,7 +60,7 @@ class LiveLogs {
   /// Appends the parts that belong to followed logs, and returns the logs that the node should send
   /// next. If there are none, waits up to `wait` for one of the node's tasks to get a follower.
   [[nodiscard]] Async<std::vector<protocol::FollowedLog>> exchange(
-      NodeId node, std::vector<protocol::LogPart> parts, Duration wait);
+      NodeId node, std::vector<protocol::LogPart> parts, Duration wait, std::stop_token abandoned);
 
   /// Ends a node's wait.
   void wake(const NodeId& node);

@@ -2,15 +2,11 @@
 #include "jobs.hpp"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <mutex>
+#include <ranges>
 
 #include "records/read_table.hpp"
 #include "records/training/kept_round.hpp"
-#include "training/commands.hpp"
-#include "training/editor.hpp"
-#include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -29,58 +25,9 @@ Result<std::vector<Record>> read_with_prefix(const store::Backend& backend,
   return records;
 }
 
-}  // namespace
+using FlEntries = std::map<FlJobId, FlJobEntry>;
 
-// --- Recovery
-
-Result<std::unique_ptr<FlJobs>> FlJobs::open(Coordinator& coordinator,
-                                             const store::Backend& backend, asio::io_context& io,
-                                             FlOptions options) {
-  std::unique_ptr<FlJobs> jobs(new FlJobs(coordinator, backend, io, options));
-  VCP_TRY(jobs->load());
-  coordinator.attach(*jobs);
-  asio::co_spawn(io, jobs->tick(), asio::detached);
-  return jobs;
-}
-
-Result<> FlJobs::load() {
-  Result<> restored;
-  const auto visit_job = [&](std::string_view, std::string_view bytes) {
-    Result<FlJob> job = decode_fl_job(bytes);
-    restored = job ? restore(std::move(*job)) : std::unexpected(job.error());
-    return restored.has_value();
-  };
-  const auto visit_update = [&](std::string_view key, std::string_view bytes) {
-    Result<FlUpdate> update = decode_fl_update(bytes);
-    FlJobId id;
-    std::ranges::copy(key.substr(0, id.bytes.size()), id.bytes.begin());
-    restored = update ? restore(id, std::move(*update)) : std::unexpected(update.error());
-    return restored.has_value();
-  };
-  Result<> scanned = backend_.scan(Table::fl_jobs, "", "", store::Order::ascending, visit_job);
-  if (scanned && restored) {
-    scanned = backend_.scan(Table::fl_updates, "", "", store::Order::ascending, visit_update);
-  }
-  VCP_TRY(scanned);
-  VCP_TRY(restored);
-  for (auto& [id, entry] : entries_) {
-    VCP_TRY_ASSIGN(const auto stored,
-                   read_with_prefix(backend_, fl_site_key(id, ""), decode_fl_site));
-    for (const FlSite& site : stored) entry.roster.restore(site, coordinator_.clock().now());
-    VCP_TRY_ASSIGN(auto kept, read_with_prefix(backend_, fl_kept_prefix(id), decode_fl_kept_round));
-    for (FlKeptRound& inputs : kept) {
-      auto& place = entry.kept[inputs.round];
-      place = std::make_shared<const FlKeptRound>(std::move(inputs));
-    }
-    if (!entry.job->secure) continue;
-    VCP_TRY_ASSIGN(const auto messages,
-                   read_with_prefix(backend_, secure_message_prefix(id), decode_secure_message));
-    for (const SecureMessage& message : messages) entry.transcript.add(message);
-  }
-  return {};
-}
-
-Result<> FlJobs::restore(FlJob job) {
+Result<FlJobEntry> make_entry(FlJob job, Time now) {
   FlJobEntry entry;
   if (job.terms.privacy) {
     auto plan = fl::PrivacyPlan::make(*job.terms.privacy, job.terms.strategy, job.terms.rounds,
@@ -88,26 +35,65 @@ Result<> FlJobs::restore(FlJob job) {
     if (!plan) return fail(Code::corrupt, "a stored FL job is damaged: " + plan.error().message);
     entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
   }
-  const FlJobId id = job.id;
-  ids_.continue_after(id);
   // The clock may have been fast when the deadline was stored.
-  const Duration longest(job.terms.round_timeout_ms);
-  job.closes_at = std::min(job.closes_at, coordinator_.clock().now() + longest);
+  job.closes_at = std::min(job.closes_at, now + Duration(job.terms.round_timeout_ms));
   entry.roster.open_round(job.round);
   entry.job = std::make_shared<const FlJob>(std::move(job));
-  entries_.emplace(id, std::move(entry));
-  return {};
+  return entry;
 }
 
-Result<> FlJobs::restore(const FlJobId& id, FlUpdate update) {
-  const auto found = entries_.find(id);
-  if (found == entries_.end()) return fail(Code::corrupt, "a stored FL update has no job");
+Result<> restore_update(FlEntries& entries, std::string_view key, std::string_view bytes) {
+  VCP_TRY_ASSIGN(FlUpdate update, decode_fl_update(bytes));
+  FlJobId id;
+  std::ranges::copy(key.substr(0, id.bytes.size()), id.bytes.begin());
+  const auto found = entries.find(id);
+  if (found == entries.end()) return fail(Code::corrupt, "a stored FL update has no job");
   FlJobEntry& entry = found->second;
   if (!entry.job->model(update.round)) return fail(Code::corrupt, "an FL update has no model");
   if (update.counted_in == 0) ++entry.accepted;
   entry.roster.note_sent(update);
-  FlJobEntry::UpdateKey key{update.round, update.client};
-  entry.updates.emplace(std::move(key), std::move(update));
+  FlJobEntry::UpdateKey place{update.round, update.client};
+  entry.updates.emplace(std::move(place), std::move(update));
+  return {};
+}
+
+/// Restores a job's clients, the inputs that it keeps for audits, and its secure messages.
+Result<> restore_details(const store::Backend& backend, FlJobEntry& entry, Time now) {
+  const FlJobId& id = entry.job->id;
+  VCP_TRY_ASSIGN(const auto sites, read_with_prefix(backend, fl_site_key(id, ""), decode_fl_site));
+  for (const FlSite& site : sites) entry.roster.restore(site, now);
+  VCP_TRY_ASSIGN(auto kept, read_with_prefix(backend, fl_kept_prefix(id), decode_fl_kept_round));
+  for (FlKeptRound& inputs : kept) {
+    auto& place = entry.kept[inputs.round];
+    place = std::make_shared<const FlKeptRound>(std::move(inputs));
+  }
+  if (!entry.job->secure) return {};
+  VCP_TRY_ASSIGN(const auto messages,
+                 read_with_prefix(backend, secure_message_prefix(id), decode_secure_message));
+  for (const SecureMessage& message : messages) entry.transcript.add(message);
+  return {};
+}
+
+}  // namespace
+
+Result<> FlJobs::load(Time now) {
+  std::vector<FlJob> jobs;
+  VCP_TRY(read_table(backend_, Table::fl_jobs, decode_fl_job, jobs));
+  FlEntries entries;
+  for (FlJob& job : jobs) {
+    const FlJobId id = job.id;
+    VCP_TRY_ASSIGN(entries[id], make_entry(std::move(job), now));
+  }
+  Result<> restored;
+  VCP_TRY(backend_.scan(Table::fl_updates, "", "", store::Order::ascending,
+                        [&](std::string_view key, std::string_view bytes) {
+                          restored = restore_update(entries, key, bytes);
+                          return restored.has_value();
+                        }));
+  VCP_TRY(restored);
+  for (auto& [id, entry] : entries) VCP_TRY(restore_details(backend_, entry, now));
+  const std::unique_lock lock(mutex_);
+  entries_.swap(entries);
   return {};
 }
 
@@ -222,7 +208,12 @@ bool FlJobs::uses_module(const Module& module) const {
   });
 }
 
-// --- Deadlines and aggregation
+// --- For the writer
+
+std::vector<FlJobId> FlJobs::ids() const {
+  const auto keys = std::views::keys(entries_);
+  return {keys.begin(), keys.end()};
+}
 
 std::vector<FlJobId> FlJobs::due_jobs(Time now) const {
   std::vector<FlJobId> ids;
@@ -232,40 +223,10 @@ std::vector<FlJobId> FlJobs::due_jobs(Time now) const {
   return ids;
 }
 
-void FlJobs::arm_timer(Time now) {
+Time FlJobs::next_deadline() const {
   Time next = Time::max();
   for (const auto& [id, entry] : entries_) next = std::min(next, entry.deadline());
-  timer_.cancel();
-  if (next == Time::max()) return;
-  timer_.expires_after(std::max(next - now, Duration{1}));
-  timer_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (!cancelled) asio::co_spawn(io_, tick(), asio::detached);
-  });
-}
-
-void FlJobs::follow_clock(Transaction& transaction, Duration by) {
-  for (const auto& [id, entry] : entries_) FlJobEditor::open(transaction, id)->follow_clock(by);
-}
-
-Async<void> FlJobs::tick() {
-  const AdvanceFlJobs command;
-  const auto advanced = co_await coordinator_.send_internal(command);
-  if (!advanced) spdlog::error("cannot close FL rounds: {}", advanced.error().message);
-}
-
-void FlJobs::start_aggregation(const FlJobEntry& entry) {
-  asio::co_spawn(io_, close_round(plan_aggregation(entry, coordinator_.contents())),
-                 asio::detached);
-}
-
-Async<void> FlJobs::close_round(FlAggregation aggregation) {
-  std::move_only_function<Result<FlAggregated>()> work =
-      [&aggregation, &contents = coordinator_.contents(), &random = coordinator_.random(),
-       threads = options_.threads] { return aggregate(aggregation, contents, random, threads); };
-  Result<FlAggregated> aggregated = co_await coordinator_.pools().slow.run(std::move(work));
-  FinishFlRound command{.aggregation = std::move(aggregation), .aggregated = std::move(aggregated)};
-  const auto finished = co_await coordinator_.send_internal(std::move(command));
-  if (!finished) spdlog::error("cannot close an FL round: {}", finished.error().message);
+  return next;
 }
 
 }  // namespace vcp::server

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <boost/asio/basic_waitable_timer.hpp>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -12,34 +10,16 @@
 #include <string>
 #include <vector>
 
-#include "engine/coordinator.hpp"
 #include "entry.hpp"
-#include "vcp/base/async.hpp"
+#include "vcp/store/backend.hpp"
 
 namespace vcp::server {
 
-struct FlAggregation;
-
-struct FlOptions {
-  std::size_t keep_models = 100;                ///< per job
-  std::uint64_t keep_model_bytes = 4ULL << 30;  ///< per job; the newest model is always kept
-  std::size_t threads = 2;                      ///< threads used to aggregate a round
-};
-
-/// Federated learning jobs: their settings, global models, rounds and updates.
-///
-/// Only commands change jobs, through an FlJobEditor. This class sends two commands itself: when a
-/// round's deadline passes, and when the pool has aggregated a round. The next model, the round's
-/// record, the consumed updates and the privacy spent are written in one commit, so even after a
-/// crash each update counts once and each round closes once.
+/// Federated learning jobs: their settings, global models, rounds and updates. Only commands change
+/// them, through an FlJobEditor.
 class FlJobs {
  public:
-  /// Loads all jobs from the store and resumes them.
-  /// `coordinator`, `backend` and `io` must outlive the object.
-  [[nodiscard]] static Result<std::unique_ptr<FlJobs>> open(Coordinator& coordinator,
-                                                            const store::Backend& backend,
-                                                            asio::io_context& io,
-                                                            FlOptions options);
+  explicit FlJobs(const store::Backend& backend) : backend_(backend) {}
 
   // --- Reading. Thread-safe.
 
@@ -96,50 +76,27 @@ class FlJobs {
 
   // --- Only for the writer.
 
+  /// Replaces all jobs with the stored ones.
+  [[nodiscard]] Result<> load(Time now);
+
+  /// Returns the ids of all jobs, oldest first.
+  [[nodiscard]] std::vector<FlJobId> ids() const;
+
   /// Returns the ids of the jobs that are due; see FlJobEntry::is_due().
   [[nodiscard]] std::vector<FlJobId> due_jobs(Time now) const;
 
-  /// Sets the timer to wake the writer at the earliest deadline of any job.
-  void arm_timer(Time now);
-
-  /// Shifts deadlines after a clock adjustment, so that rounds keep their duration.
-  void follow_clock(Transaction& transaction, Duration by);
+  /// Returns the earliest deadline of any job, or Time::max() if there is none.
+  [[nodiscard]] Time next_deadline() const;
 
  private:
   friend class FlJobEditor;
 
-  FlJobs(Coordinator& coordinator, const store::Backend& backend, asio::io_context& io,
-         FlOptions options)
-      : coordinator_(coordinator),
-        backend_(backend),
-        io_(io),
-        options_(options),
-        ids_(coordinator.random()),
-        timer_(io.get_executor()) {}
-
-  [[nodiscard]] Result<> load();
-  [[nodiscard]] Result<> restore(FlJob job);
-  [[nodiscard]] Result<> restore(const FlJobId& id, FlUpdate update);
-
-  void start_aggregation(const FlJobEntry& entry);
-  [[nodiscard]] Async<void> close_round(FlAggregation aggregation);
-  [[nodiscard]] Async<void> tick();
-
-  Coordinator& coordinator_;
   const store::Backend& backend_;
-  asio::io_context& io_;
-  const FlOptions options_;
 
   mutable std::shared_mutex mutex_;  // only the writer makes changes, so it reads without this
   std::map<FlJobId, FlJobEntry> entries_;
   std::uint64_t updates_accepted_ = 0;
   std::uint64_t rounds_closed_ = 0;
-
-  // --- Only for the writer.
-  UuidSource ids_;
-  asio::basic_waitable_timer<std::chrono::steady_clock,
-                             asio::wait_traits<std::chrono::steady_clock>, Executor>
-      timer_;
 };
 
 }  // namespace vcp::server

@@ -2,13 +2,14 @@
 #include <array>
 #include <vector>
 
-#include "api/all_endpoints.hpp"
 #include "content/routes/usage.hpp"
 #include "page.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
+#include "tasks/statistics.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
@@ -129,23 +130,23 @@ Handled respond(const Record& body) {
 Handled get_liveness(State&, Request&) { return respond(ProbeResponse{.status = "ok"}); }
 
 Handled get_readiness(State& api, Request&) {
-  if (const Result<> writable = api.coordinator().can_write(); !writable) {
+  if (const Result<> writable = api.coordinator.can_write(); !writable) {
     return fail(Code::unavailable, writable.error().message);
   }
-  if (api.services.draining()) return fail(Code::unavailable, "the server is shutting down");
+  if (api.draining()) return fail(Code::unavailable, "the server is shutting down");
   return respond(ProbeResponse{.status = "ready"});
 }
 
-Handled get_health(State& api, Request&) {
-  const std::optional<Authority> authority = api.services.authority();
+Handled get_health(SystemState& api, Request&) {
+  const std::optional<Authority> authority = api.authority();
   return respond(
       HealthResponse{.now = api.now(),
-                     .witnesses = api.services.witnessing.status(),
+                     .witnesses = api.witnessing.status(),
                      .authority = authority ? authority->fingerprint.to_string() : std::string()});
 }
 
 Handled get_authority(State& api, Request&) {
-  std::optional<Authority> authority = api.services.authority();
+  std::optional<Authority> authority = api.authority();
   if (!authority) {
     return fail(Code::not_found, "this server has no certificate authority of its own (auto_tls)");
   }
@@ -154,17 +155,17 @@ Handled get_authority(State& api, Request&) {
                   .body = std::move(authority->certificate)};
 }
 
-Handled get_metrics(State& api, Request& request) {
-  std::string text = api.services.metrics();
+Handled get_metrics(SystemState& api, Request& request) {
+  std::string text = api.metrics();
   append_usage_metrics(api, request.principal, text);
   return Response{.status = 200,
                   .content_type = "text/plain; version=0.0.4; charset=utf-8",
                   .body = std::move(text)};
 }
 
-Handled get_openapi(State& api, Request&) { return json_response(api.openapi); }
+Handled get_openapi(SystemState& api, Request&) { return json_response(api.openapi); }
 
-Handled get_docs(State& api, Request&) { return html_response(api.docs); }
+Handled get_docs(SystemState& api, Request&) { return html_response(api.docs); }
 
 Handled get_whoami(State& api, Request& request) {
   const auto token = token_record(api, request.principal);
@@ -172,20 +173,20 @@ Handled get_whoami(State& api, Request& request) {
                                 .expires_at = token ? token->expires_at : std::nullopt});
 }
 
-Handled get_leader(State& api, Request&) {
-  return respond(LeaderResponse{.url = public_url(api.services.url()), .since = api.started_at});
+Handled get_leader(SystemState& api, Request&) {
+  return respond(LeaderResponse{.url = public_url(api.url()), .since = api.started_at});
 }
 
-Async<Handled> get_statistics(State& api, Request&) {
-  const server::Statistics now = api.coordinator().statistics();
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+Async<Handled> get_statistics(SystemState& api, Request&) {
+  const server::Statistics now = api.statistics.read();
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   co_return respond(StatisticsResponse{.now = now});
 }
 
 Async<Handled> get_history(State& api, Request&, Query query) {
   VCP_CO_TRY_ASSIGN(const auto hours, query.get(kHistoryHours));
-  const History::Series series = api.views().history.read(api.now(), hours);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  const History::Series series = api.views.history.read(api.now(), hours);
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   co_return respond(series);
 }
 

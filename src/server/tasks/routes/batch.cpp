@@ -5,8 +5,8 @@
 #include <memory>
 #include <mutex>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/state.hpp"
 #include "rest/streams/ndjson.hpp"
@@ -129,12 +129,9 @@ ReadGroup read_group(BatchContext& context, const LineGroup& group) {
 /// and needs no ordering, so a batch uses several cores but never waits behind a compilation.
 Async<ReadGroup> read_on_any_thread(BatchContext& context, const LineGroup& group) {
   constexpr std::size_t kLinesWorthAThread = 32;
-  server::Pool& pool = context.api.coordinator().pools().quick;
+  server::Pool& pool = context.api.pools.quick;
   if (group.size() >= kLinesWorthAThread && pool.load() < pool.threads()) {
-    std::move_only_function<Result<ReadGroup>()> work = [&context, &group] {
-      return read_group(context, group);
-    };
-    auto read = co_await pool.run(std::move(work));
+    auto read = co_await pool.run([&] { return Result<ReadGroup>(read_group(context, group)); });
     if (read) co_return std::move(*read);
   }
   co_return read_group(context, group);
@@ -156,8 +153,8 @@ Async<std::string> submit_group(BatchContext& context, const LineGroup& group) {
   }
   std::function<void()> let_next_through = [&pass] { pass.order.pass(pass.next); };
   co_await context.order.wait_for_turn(group[0].index);
-  const auto outcomes = co_await context.api.coordinator().create_all(std::move(creations),
-                                                                      std::move(let_next_through));
+  const auto outcomes = co_await context.api.coordinator.create_all(std::move(creations),
+                                                                    std::move(let_next_through));
 
   constexpr std::size_t kTypicalResponseBytes = 72;
   std::string text;
@@ -186,8 +183,7 @@ Async<Result<>> post_batch(State& api, http::Exchange& exchange, Query query) {
   ProcessGroup process = [&context](const LineGroup& group) {
     return submit_group(context, group);
   };
-  co_await serve_lines(exchange, std::move(process), api.services.limits.body_bytes,
-                       api.services.spool_directory);
+  co_await serve_lines(exchange, std::move(process), api.limits.body_bytes, api.spool_directory);
   co_return Result<>();
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#include "api/all_endpoints.hpp"
 #include "filter.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "tasks.hpp"
@@ -19,7 +19,7 @@ namespace {
 Async<Handled> cancel_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   const server::CancelTask command{task->id};
-  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator.send(command));
   VCP_CO_TRY_ASSIGN(auto shown, co_await render_with_output(api, cancelled));
   co_return json_response(std::move(shown));
 }
@@ -28,11 +28,11 @@ Async<Handled> cancel_tasks(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto ids, query.require(kTaskIds));
   server::CancelTasks command;
   for (const TaskId& id : ids) {
-    VCP_CO_TRY_ASSIGN(const auto task, api.views().tasks.find(id));
+    VCP_CO_TRY_ASSIGN(const auto task, api.views.tasks.find(id));
     const bool seen = task && can_see(request.principal, task->spec->owner);
     if (seen && !is_final(task->status)) command.ids.push_back(id);
   }
-  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator().send(std::move(command)));
+  VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator.send(std::move(command)));
   std::string body;
   json::Writer writer(body);
   writer.begin_object().key("cancelled").begin_array();

@@ -64,7 +64,7 @@ Result<Download> file_download(const model::TaskPtr& task, const model::TaskFile
 }
 
 Async<Result<>> send_download(State& api, http::Exchange& exchange, Download download) {
-  VCP_CO_TRY(co_await api.coordinator().durable(download.task->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(download.task->commit));
   const model::Payload& payload = *download.payload;
   if (payload.content) {
     const StoredBytes bytes{.content = *payload.content,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
-#include "api/all_endpoints.hpp"
 #include "explanation.hpp"
 #include "render.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -132,12 +132,12 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
 Async<Handled> explain_task(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto found, find_task(api, request));
   const Task task = visible(*found);
-  const std::vector<NodePtr> nodes = api.views().nodes.all();
+  const std::vector<NodePtr> nodes = api.views.nodes.all();
 
   const server::ExplainTask command{.id = task.id};
-  VCP_CO_TRY_ASSIGN(const auto wait_status, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(const auto wait_status, co_await api.coordinator.send(command));
 
-  VCP_CO_TRY(co_await api.coordinator().durable(task.commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(task.commit));
   const ExplanationResponse response{.task = task, .wait_status = wait_status, .nodes = nodes};
   co_return json_response(protocol::to_json(response, Empty::written));
 }

@@ -108,8 +108,8 @@ Result<> check_lender(const model::TaskPtr& task, const std::string& path,
 /// Finds the task that files come from. Returns null if `id` names a set.
 Result<model::TaskPtr> find_lender(State& api, const std::string& owner, const model::WorkId& id,
                                    const std::string& pointer) {
-  const auto set = api.views().sets.find({id.bytes});
-  auto task = set ? Result<model::TaskPtr>() : api.views().tasks.find({id.bytes});
+  const auto set = api.views.sets.find({id.bytes});
+  auto task = set ? Result<model::TaskPtr>() : api.views.tasks.find({id.bytes});
   VCP_TRY(task);
   const bool is_known =
       set ? set->spec.owner == owner : *task != nullptr && (*task)->spec->owner == owner;
@@ -136,7 +136,7 @@ Result<> check_borrowed(State& api, const std::string& owner, const std::vector<
       const std::string& path = files[i].from_path;
       const std::string pointer = json::pointer("/files", i);
       VCP_TRY(lender ? check_lender(lender, path, pointer)
-                     : check_set_lender(api.views(), {id.bytes}, path, pointer, checked));
+                     : check_set_lender(api.views, {id.bytes}, path, pointer, checked));
     }
   }
   return {};
@@ -167,7 +167,7 @@ void borrow(const server::SetRegistry& sets, std::vector<BorrowedFiles> files,
 
 Result<> resolve_files(State& api, const Principal& who, Submission& submission) {
   VCP_TRY(check_borrowed(api, who.owner, submission.files));
-  GivenFiles files(api.views().blobs);
+  GivenFiles files(api.views.blobs);
   std::vector<BorrowedFiles> borrowed;
   for (std::size_t i = 0; i < submission.files.size(); ++i) {
     GivenFile& given = submission.files[i];
@@ -181,7 +181,7 @@ Result<> resolve_files(State& api, const Principal& who, Submission& submission)
     }
   }
   if (!files.empty()) submission.spec.files = files.take();
-  borrow(api.views().sets, std::move(borrowed), submission.spec);
+  borrow(api.views.sets, std::move(borrowed), submission.spec);
   return {};
 }
 
@@ -205,7 +205,7 @@ Result<> check_files(const State& api, const wasm::ModuleInfo& info, const model
     return has_files ? fail_field("/files", "only WASI programs can read files")
                      : fail_field("/limits/files_bytes", "only WASI programs can write files");
   }
-  const std::uint64_t most = api.services.limits.blob_bytes;
+  const std::uint64_t most = api.limits.blob_bytes;
   if (spec.limits.files_bytes <= most) return {};
   return fail_field("/limits/files_bytes",
                     "this server keeps at most " + std::to_string(most) + " bytes for a task");
@@ -215,7 +215,7 @@ Result<> check_scratch(const State& api, const wasm::ModuleInfo* info,
                        const model::TaskSpec& spec) {
   if (!spec.has_scratch()) return {};
   const bool is_command = info != nullptr && info->abi == wasm::Abi::wasi_command;
-  std::string problem = is_command ? api.services.limits.scratch_problem(spec.limits.scratch_bytes)
+  std::string problem = is_command ? api.limits.scratch_problem(spec.limits.scratch_bytes)
                                    : "only WASI programs can write files";
   if (problem.empty() && spec.files) problem = wasm::scratch_input_problem(spec.files->list);
   if (problem.empty()) return {};

@@ -28,7 +28,7 @@ namespace {
 /// Resolves the module's name to its digest, if the submission uses a name.
 Result<> resolve_module_name(State& api, const http::Principal& who, Submission& submission) {
   if (submission.module.empty()) return {};
-  const auto module = api.views().modules.find_usable(who.owner, submission.module);
+  const auto module = api.views.modules.find_usable(who.owner, submission.module);
   if (!module) return fail_field("/module", "there is no module with this name");
   submission.spec.module = module->digest;
   return {};
@@ -47,7 +47,7 @@ Result<> bind_to_module(const wasm::ModuleInfo& info, model::TaskSpec& spec) {
 /// Resolves `input_blob` to the task's input, if the submission uses a blob.
 Result<> resolve_input_blob(State& api, const http::Principal& who, Submission& submission) {
   if (!submission.input_blob) return {};
-  const auto blob = api.views().blobs.find(who.owner, *submission.input_blob);
+  const auto blob = api.views.blobs.find(who.owner, *submission.input_blob);
   if (!blob) return no_such_input_blob();
   submission.spec.input = {.bytes = {}, .content = blob->digest, .size = blob->size};
   return {};
@@ -56,7 +56,7 @@ Result<> resolve_input_blob(State& api, const http::Principal& who, Submission& 
 /// Like server::expand_id, but blames the member at `pointer` if there is no single match.
 Result<model::WorkId> expand_member(State& api, const std::string& text,
                                     const server::IdScope& scope, std::string pointer) {
-  Result<model::WorkId> id = server::expand_id(api.views(), text, scope);
+  Result<model::WorkId> id = server::expand_id(api.views, text, scope);
   if (id || id.error().code != Code::not_found) return id;
   return fail_field(std::move(pointer), id.error().message);
 }
@@ -102,7 +102,7 @@ bool is_large(const model::Payload& payload) {
 
 Result<> QuickPreparer::find_module(const Digest& module) {
   if (module == module_) return {};
-  if (!api_.views().modules.find_usable(who_.owner, module)) return no_such_module();
+  if (!api_.views.modules.find_usable(who_.owner, module)) return no_such_module();
   module_ = module;
   info_ = api_.modules.find(module);
   return {};
@@ -115,7 +115,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   if (spec.has_scratch()) return false;
   if (!submission.short_set_id.empty() || !submission.short_after.empty()) return false;
   if (!has_room_) {
-    VCP_TRY(api_.coordinator().has_room());
+    VCP_TRY(api_.contents.has_room());
     has_room_ = true;
   }
   VCP_TRY(resolve_module_name(api_, who_, submission));
@@ -123,7 +123,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
     VCP_TRY(find_module(spec.module));
     if (!info_) return false;
   }
-  VCP_TRY(resolve_proof(api_.views(), who_.owner, spec));
+  VCP_TRY(resolve_proof(api_.views, who_.owner, spec));
   if (is_proved_call(api_, who_.owner, submission)) return false;
   VCP_TRY(resolve_input_blob(api_, who_, submission));
   VCP_TRY(runs_module(spec) ? bind_to_module(*info_, spec) : Result<>());
@@ -146,7 +146,7 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
   VCP_CO_TRY(resolve_input_blob(api, who, submission));
   VCP_CO_TRY(expand_short_ids(api, who, submission));
   VCP_CO_TRY(resolve_files(api, who, submission));
-  VCP_CO_TRY(resolve_proof(api.views(), who.owner, spec));
+  VCP_CO_TRY(resolve_proof(api.views, who.owner, spec));
 
   ModuleInfoCache::Ptr info;
   if (submission.wasm_module) {
@@ -160,11 +160,11 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
     info = stored->info;
     spec.module = stored->record.digest;
     prepared.pins.push_back(std::move(stored->pin));
-    if (!api.views().modules.find(who.owner, spec.module)) {
+    if (!api.views.modules.find(who.owner, spec.module)) {
       prepared.module = std::move(stored->record);
     }
   } else if (runs_module(spec)) {
-    if (!api.views().modules.find_usable(who.owner, spec.module)) co_return no_such_module();
+    if (!api.views.modules.find_usable(who.owner, spec.module)) co_return no_such_module();
     VCP_CO_TRY_ASSIGN(auto found, co_await module_info(api, spec.module));
     info = found;
   }
@@ -174,25 +174,21 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
   VCP_CO_TRY(check_scratch(api, info.get(), spec));
   if (spec.files) {
     model::TaskFiles files = *spec.files;
-    std::move_only_function<Result<std::vector<Contents::Pin>>()> keep = [&api, &files] {
-      return store_files(api.coordinator().contents(), files);
-    };
-    VCP_CO_TRY_ASSIGN(auto pins, co_await api.coordinator().pools().quick.run(std::move(keep)));
+    VCP_CO_TRY_ASSIGN(
+        auto pins, co_await api.pools.quick.run([&] { return store_files(api.contents, files); }));
     std::ranges::move(pins, std::back_inserter(prepared.pins));
     spec.files = std::move(files);
   }
   if (is_proved_call(api, who.owner, submission)) {
-    std::move_only_function<Result<bool>()> tie = [&api, &who, &submission]() -> Result<bool> {
+    const auto tie = [&]() -> Result<bool> {
       const Result<> tied = tie_to_call(api, who.owner, submission);
       return tied ? Result<bool>(true) : std::unexpected(tied.error());
     };
-    VCP_CO_TRY(co_await api.coordinator().pools().quick.run(std::move(tie)));
+    VCP_CO_TRY(co_await api.pools.quick.run(tie));
   }
   if (is_large(spec.input)) {
-    std::move_only_function<Result<Contents::Pin>()> put = [&api, &spec] {
-      return api.coordinator().contents().put(spec.input.bytes);
-    };
-    VCP_CO_TRY_ASSIGN(auto pin, co_await api.coordinator().pools().quick.run(std::move(put)));
+    VCP_CO_TRY_ASSIGN(
+        auto pin, co_await api.pools.quick.run([&] { return api.contents.put(spec.input.bytes); }));
     spec.input.content = pin.digest();
     spec.input.bytes.clear();
     prepared.pins.push_back(std::move(pin));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "proved_calls.hpp"
 
-#include "api/all_endpoints.hpp"
 #include "proofs/requirement.hpp"
 #include "records/payload.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "tasks.hpp"
@@ -49,7 +49,7 @@ Async<Handled> get_opening(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   const TaskSpec& spec = *task->spec;
   if (!spec.is_private()) co_return fail(Code::conflict, "the task has no private arguments");
-  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(task->commit));
   const model::ProvedCall& call = *spec.verification.proof->call;
   const auto salt = salt_of(call);
   if (!salt) co_return fail(Code::corrupt, "the task's signals have no salt");
@@ -74,14 +74,14 @@ Schema opening_schema() {
 bool is_proved_call(State& api, const std::string& owner, const Submission& submission) {
   if (submission.keeps_private || submission.salt) return true;
   const auto& demand = submission.spec.verification.proof;
-  const auto circuit = demand ? api.views().circuits.find(owner, demand->circuit) : nullptr;
+  const auto circuit = demand ? api.views.circuits.find(owner, demand->circuit) : nullptr;
   return circuit && find_function(*circuit, submission.spec) != nullptr;
 }
 
 Result<> tie_to_call(State& api, const std::string& owner, Submission& submission) {
   TaskSpec& spec = submission.spec;
   model::ProofRequirement demand = *spec.verification.proof;
-  const auto circuit = api.views().circuits.find(owner, demand.circuit);
+  const auto circuit = api.views.circuits.find(owner, demand.circuit);
   const ProvedFunction* const function = circuit ? find_function(*circuit, spec) : nullptr;
   const bool hides = function != nullptr && !function->private_arguments.empty();
   if (!hides && (submission.keeps_private || submission.salt)) {
@@ -90,14 +90,12 @@ Result<> tie_to_call(State& api, const std::string& owner, Submission& submissio
   }
   if (!function) return fail_field("/verification/circuit_id", "there is no such circuit");
   VCP_TRY(check_program(*function, spec));
-  VCP_TRY_ASSIGN(const auto input,
-                 function->takes_bytes
-                     ? server::read_payload(spec.input, api.coordinator().contents().files())
-                     : Result<std::string>());
+  VCP_TRY_ASSIGN(const auto input, function->takes_bytes
+                                       ? server::read_payload(spec.input, api.contents.files())
+                                       : Result<std::string>());
   VCP_TRY_ASSIGN(const auto call, wasm2r1cs::Call::read(*function, spec.args, input));
 
-  const zk::Fr salt =
-      submission.salt ? *submission.salt : wasm2r1cs::random_salt(api.coordinator().random());
+  const zk::Fr salt = submission.salt ? *submission.salt : wasm2r1cs::random_salt(api.random);
   model::ProvedCall proved{.signals = call.signals(salt),
                            .r1cs = function->r1cs,
                            .salt_is_given = submission.salt.has_value()};

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <unordered_set>
 
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "proved_calls.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -64,8 +64,8 @@ Async<Handled> retry_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   auto prepared = co_await prepare_named_retry(api, request);
   VCP_CO_TRY_ASSIGN(auto created,
-                    co_await api.coordinator().create(
-                        prepared, render_new_task, token_of(request.principal), idempotency_key));
+                    co_await api.coordinator.create(prepared, render_new_task,
+                                                    token_of(request.principal), idempotency_key));
   co_return created_response(std::move(created), kTaskLocation);
 }
 
@@ -79,9 +79,9 @@ Async<Result<Submission>> submission_of(State& api, const Task& task) {
                    .salt = given_salt(*task.spec)};
   // Otherwise, deleting the predecessor that failed would let the task run without it.
   if (!scheduler::was_stopped_by_predecessor(task))
-    drop_deleted_predecessors(api.views(), again.spec);
+    drop_deleted_predecessors(api.views, again.spec);
   const model::Payload& input = task.spec->input;
-  if (input.content && api.views().blobs.find(task.spec->owner, *input.content)) {
+  if (input.content && api.views.blobs.find(task.spec->owner, *input.content)) {
     again.input_blob = *input.content;
     co_return again;
   }
@@ -101,10 +101,10 @@ Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who, 
   }
   VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
   submission.spec.set.reset();  // the original task keeps its place in the set
-  const bool is_suspect = api.views().offenders.is_suspect(*task);
+  const bool is_suspect = api.views.offenders.is_suspect(*task);
   if (is_suspect) distrust_earlier_answers(submission.spec);
   if (follows_retries) {
-    VCP_CO_TRY(server::follow_retries(api.views(), submission.spec));
+    VCP_CO_TRY(server::follow_retries(api.views, submission.spec));
   }
   who.owner = task->spec->owner;
   VCP_CO_TRY_ASSIGN(auto submit, co_await prepare(api, who, std::move(submission)));

@@ -17,13 +17,11 @@ inline constexpr std::chrono::seconds kMaxSearchTime{20};
 /// call of `read_from(*page.next)` is a job of its own, so that other work gets its turn.
 template <class Tasks, class Read>
 [[nodiscard]] Async<Result<Tasks>> skip_empty_pages(State& api, Tasks page, const Read& read_from) {
-  const Clock& clock = api.coordinator().clock();
+  const Clock& clock = api.clock;
   const Time deadline = clock.steady() + kMaxSearchTime;
-  while (page.tasks.empty() && page.next && clock.steady() < deadline && !api.services.draining()) {
-    std::move_only_function<Result<Tasks>()> read = [read_from, next = *page.next] {
-      return read_from(next);
-    };
-    VCP_CO_TRY_ASSIGN(auto later, co_await api.coordinator().pools().quick.run(std::move(read)));
+  while (page.tasks.empty() && page.next && clock.steady() < deadline && !api.draining()) {
+    VCP_CO_TRY_ASSIGN(auto later,
+                      co_await api.pools.quick.run([&] { return read_from(*page.next); }));
     page = std::move(later);
   }
   co_return page;

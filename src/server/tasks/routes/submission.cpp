@@ -4,7 +4,7 @@
 #include "submission.hpp"
 
 #include "proofs/binding.hpp"
-#include "tasks/path_set.hpp"
+#include "rest/path_set.hpp"
 #include "tasks/short_ids.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"

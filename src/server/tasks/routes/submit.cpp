@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-#include "api/all_endpoints.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
@@ -21,14 +21,15 @@ namespace {
 
 /// Waits for the new task to end and updates the response body. If that fails, the original body is
 /// kept, because the task has been created regardless.
-Async<void> await_end(State& api, Duration wait, StoredResponse& answer) {
-  const auto task = co_await wait_for_task(api, *TaskId::parse(answer.subject), wait);
+Async<void> await_end(WatchState& api, const Request& request, Duration wait,
+                      StoredResponse& answer) {
+  const auto task = co_await wait_for_task(api, request, *TaskId::parse(answer.subject), wait);
   if (!task) co_return;
   auto shown = co_await render_with_output(api, *task);
   if (shown) answer.body = std::move(*shown);
 }
 
-Async<Handled> post_task(State& api, Request& request, Query query) {
+Async<Handled> post_task(WatchState& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto& idempotency_key, idempotency_key_of(request));
   VCP_CO_TRY_ASSIGN(const auto wait, query.get(kTaskWait));
 
@@ -44,10 +45,10 @@ Async<Handled> post_task(State& api, Request& request, Query query) {
   auto prepared = prepare_now(api, request.principal, submission);
   if (!prepared) prepared = co_await prepare(api, request.principal, std::move(submission));
   VCP_CO_TRY_ASSIGN(auto&& created,
-                    co_await api.coordinator().create(
-                        *prepared, render_new_task, token_of(request.principal), idempotency_key));
+                    co_await api.coordinator.create(*prepared, render_new_task,
+                                                    token_of(request.principal), idempotency_key));
   if (wait > Duration::zero()) {
-    co_await await_end(api, wait, created.response);
+    co_await await_end(api, request, wait, created.response);
   }
   co_return created_response(std::move(created), kTaskLocation);
 }

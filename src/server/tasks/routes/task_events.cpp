@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <memory>
 
-#include "api/all_endpoints.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/state.hpp"
 #include "rest/streams/event_stream.hpp"
 #include "tasks.hpp"
@@ -44,7 +44,7 @@ Result<Extent> extent_of(const http::Request& request, const Query& query) {
 /// The event stream of one task. Each event's id is the number of log bytes delivered so far.
 class TaskStream {
  public:
-  TaskStream(State& api, http::Exchange& exchange, TaskId task, const Extent& extent)
+  TaskStream(WatchState& api, http::Exchange& exchange, TaskId task, const Extent& extent)
       : api_(api),
         exchange_(exchange),
         task_(task),
@@ -55,8 +55,7 @@ class TaskStream {
   /// followed.
   Result<> begin(const Task& task) {
     if (is_final(task.status)) return {};
-    VCP_TRY_ASSIGN(auto follower,
-                   api_.coordinator().live_logs().follow(task, {wake_, &wake_->signal}));
+    VCP_TRY_ASSIGN(auto follower, api_.live_logs.follow(task, {wake_, &wake_->signal}));
     follower_ = std::move(follower);
     return {};
   }
@@ -75,7 +74,7 @@ class TaskStream {
  private:
   /// Sends any new log output, or waits for more. Returns false once the stream has ended.
   Async<bool> step() {
-    const auto found = api_.views().tasks.find(task_);
+    const auto found = api_.views.tasks.find(task_);
     if (!found || !*found) co_return co_await drop("the task was deleted");
     if (!check_token(api_, exchange_.request().principal)) {
       co_return co_await drop("the token was revoked or has expired");
@@ -99,7 +98,7 @@ class TaskStream {
   }
 
   Async<bool> finish(const Task& task) {
-    const Result<> durable = co_await api_.coordinator().durable(task.commit);
+    const Result<> durable = co_await api_.coordinator.durable(task.commit);
     if (!durable) co_return co_await drop(durable.error().message);
     const Task shown = visible(task);
     const model::TaskResult* const run = shown.last_run();
@@ -173,7 +172,7 @@ class TaskStream {
   /// Returns the offset of the next log byte to send.
   [[nodiscard]] std::size_t position() const { return begin_ + sent_.size(); }
 
-  State& api_;
+  WatchState& api_;
   http::Exchange& exchange_;
   const TaskId task_;
   std::size_t begin_;  ///< the offset at which this stream started
@@ -184,7 +183,7 @@ class TaskStream {
   SteadyClock::time_point last_sent_ = SteadyClock::now();
 };
 
-Async<Result<>> get_task_events(State& api, http::Exchange& exchange, Query query) {
+Async<Result<>> get_task_events(WatchState& api, http::Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, exchange.request()));
   VCP_CO_TRY_ASSIGN(const Extent extent, extent_of(exchange.request(), query));
   TaskStream stream(api, exchange, task->id, extent);

@@ -2,11 +2,11 @@
 // Handlers for the input files of tasks and the output files that they leave in /out.
 #include <algorithm>
 
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "download.hpp"
 #include "records/payload.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -138,7 +138,7 @@ class Archive {
 Async<Handled> list_files(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   VCP_CO_TRY_ASSIGN(const auto chosen, choose_files(api, request, query));
-  VCP_CO_TRY(co_await api.coordinator().durable(chosen.task->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(chosen.task->commit));
 
   const std::vector<TaskFile>& all = chosen.files->list;
   const auto begin = asked.cursor
@@ -164,15 +164,14 @@ Async<Result<>> get_file(State& api, http::Exchange& exchange, Query query) {
 
 Async<Result<>> get_files_archive(State& api, http::Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task_with_files(api, exchange.request()));
-  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(task->commit));
   http::Response head{.status = 200, .content_type = kTar, .body = {}};
   mark_as_attachment(head, "files.tar");
-  Archive archive(api.coordinator().contents().files(), task);
+  Archive archive(api.contents.files(), task);
   const Result<> started = co_await exchange.start(std::move(head), archive.size());
   // If we stop early, the client notices that the body is shorter than its Content-Length.
   while (started && check_token(api, exchange.request().principal)) {
-    std::move_only_function<Result<std::string>()> read = [&archive] { return archive.next(); };
-    const auto part = co_await api.coordinator().pools().quick.run(std::move(read));
+    const auto part = co_await api.pools.quick.run([&] { return archive.next(); });
     if (!part)
       spdlog::error("cannot send the files of a task: {}", unreadable(part.error()).message);
     if (!part || part->empty()) break;

@@ -6,17 +6,18 @@
 #include <chrono>
 #include <span>
 
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "download.hpp"
 #include "filter.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "search.hpp"
 #include "tasks/short_ids.hpp"
+#include "tasks/watches.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
@@ -45,11 +46,11 @@ constexpr Parameter kPartialSearch{"partial", param::Flag{},
 /// Spends a moment on summarising stored tasks, which shortens this search and all later ones.
 /// Returns whether there is more to summarise.
 Result<bool> summarise_stored_tasks(State& api) {
-  const Clock& clock = api.coordinator().clock();
+  const Clock& clock = api.clock;
   const Time until = clock.steady() + std::chrono::milliseconds(100);
   bool more = true;
   while (more && clock.steady() < until) {
-    VCP_TRY_ASSIGN(more, api.views().tasks.summarise_zone());
+    VCP_TRY_ASSIGN(more, api.views.tasks.summarise_zone());
   }
   return more;
 }
@@ -75,14 +76,14 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   VCP_CO_TRY_ASSIGN(filter.owner, listed_owner(request.principal, query));
   VCP_CO_TRY_ASSIGN(const bool partial, query.get(kPartialSearch));
 
-  VCP_CO_TRY_ASSIGN(TaskPage page, api.views().tasks.list(filter, before, asked.limit));
+  VCP_CO_TRY_ASSIGN(TaskPage page, api.views.tasks.list(filter, before, asked.limit));
   if (page.tasks.empty() && !partial) {
     const auto read_from = [&api, filter, limit = asked.limit](TaskId from) -> Result<TaskPage> {
       if (filter.admits_ended()) {
         VCP_TRY_ASSIGN(const bool more, summarise_stored_tasks(api));
         if (more) return TaskPage{.tasks = {}, .next = from};
       }
-      return api.views().tasks.list(filter, from, limit);
+      return api.views.tasks.list(filter, from, limit);
     };
     VCP_CO_TRY_ASSIGN(auto found, co_await skip_empty_pages(api, std::move(page), read_from));
     page = std::move(found);
@@ -94,13 +95,13 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   std::optional<TaskId> next_id = page.next;
   for (const TaskPtr& task : page.tasks) {
     commit = std::max(commit, task->commit);
-    writer.raw(render_task(api.views(), *task, nullptr));
+    writer.raw(render_task(api.views, *task, nullptr));
     if (items.size() < kPageBytes || task == page.tasks.back()) continue;
     next_id = task->id;
     break;
   }
   writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator().durable(commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(commit));
   std::optional<std::string> next;
   if (next_id) next = next_id->view();
   co_return list_response(request, std::move(items), next);
@@ -134,7 +135,7 @@ Async<Handled> list_by_ids(State& api, Request& request) {
   std::uint64_t commit = 0;
   std::size_t room = query.find(kLimit.name) ? asked.limit : ids.size();
   for (; next < ids.size() && room > 0 && items.size() < kPageBytes; ++next) {
-    VCP_CO_TRY_ASSIGN(const auto task, api.views().tasks.find(ids[next]));
+    VCP_CO_TRY_ASSIGN(const auto task, api.views.tasks.find(ids[next]));
     if (!task || !can_see(request.principal, task->spec->owner)) continue;
     const auto shown = co_await render_with_output(api, task);
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
@@ -144,7 +145,7 @@ Async<Handled> list_by_ids(State& api, Request& request) {
     --room;
   }
   writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator().durable(commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(commit));
   std::optional<std::string> rest;
   if (next < ids.size()) rest = cursor_after_ids(ids, next);
   co_return list_response(request, std::move(items), rest);
@@ -154,7 +155,7 @@ Async<Handled> list_tasks(State& api, Request& request, Query query) {
   if (query.find(kTaskIds.name)) co_return co_await list_by_ids(api, request);
   VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
   VCP_CO_TRY_ASSIGN(const bool only_suspect, query.get(kOnlySuspect));
-  if (only_suspect) filter.suspect = &api.views().offenders;
+  if (only_suspect) filter.suspect = &api.views.offenders;
   co_return co_await list(api, request, query, std::move(filter));
 }
 
@@ -164,22 +165,22 @@ Async<Handled> list_dead_tasks(State& api, Request& request, Query query) {
   co_return co_await list(api, request, query, std::move(failed));
 }
 
-Async<Handled> get_task(State& api, Request& request, Query query) {
+Async<Handled> get_task(WatchState& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto wait, query.get(kTaskWait));
   auto task = find_task(api, request);
   VCP_CO_TRY(task);
   if (wait > Duration::zero() && !is_final((*task)->status)) {
-    task = co_await wait_for_task(api, (*task)->id, wait);
+    task = co_await wait_for_task(api, request, (*task)->id, wait);
     VCP_CO_TRY(task);
   }
-  VCP_CO_TRY(co_await api.coordinator().durable((*task)->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable((*task)->commit));
   VCP_CO_TRY_ASSIGN(auto shown, co_await render_with_output(api, *task));
   co_return json_response(std::move(shown));
 }
 
 Async<Handled> get_task_settings(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
-  VCP_CO_TRY(co_await api.coordinator().durable(task->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(task->commit));
   co_return json_response(render_task_settings(*task->spec));
 }
 
@@ -208,18 +209,19 @@ Result<TaskPtr> find_task(State& api, const Request& request) {
   if (!id && server::is_short_id(request.param(kTaskId.name))) {
     const server::IdScope scope{.owner = visible_owner(request.principal), .sets = false};
     VCP_TRY_ASSIGN(const auto whole,
-                   server::expand_id(api.views(), request.param(kTaskId.name), scope));
+                   server::expand_id(api.views, request.param(kTaskId.name), scope));
     id = TaskId{whole.bytes};
   }
   if (!id) return not_found("task");
-  auto task = api.views().tasks.find(*id);
+  auto task = api.views.tasks.find(*id);
   VCP_TRY(task);
   if (!*task || !can_see(request.principal, (*task)->spec->owner)) return not_found("task");
   return task;
 }
 
-Async<Result<TaskPtr>> wait_for_task(State& api, TaskId id, Duration wait) {
-  auto task = co_await api.coordinator().ended(id, wait);
+Async<Result<TaskPtr>> wait_for_task(WatchState& api, const http::Request& request, TaskId id,
+                                     Duration wait) {
+  auto task = co_await api.watches.ended(id, wait, request.abandoned);
   if (task && !*task) co_return not_found("task");
   co_return task;
 }
@@ -237,7 +239,7 @@ Async<Result<std::string>> render_with_output(State& api, TaskPtr task) {
     VCP_CO_TRY_ASSIGN(auto read, co_await read_payload(api, answer->result->output));
     outputs.parts.push_back(std::move(read));
   }
-  co_return render_task(api.views(), *task, &outputs);
+  co_return render_task(api.views, *task, &outputs);
 }
 
 void add_task_endpoints(Endpoints& endpoints) {

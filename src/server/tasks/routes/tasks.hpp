@@ -20,7 +20,9 @@ inline constexpr Parameter kTaskWait{"wait", param::Seconds{.greatest = 3'600},
 [[nodiscard]] Result<model::TaskPtr> find_task(State& api, const http::Request& request);
 
 /// Waits until the task ends or `wait` elapses, and returns its current state.
-[[nodiscard]] Async<Result<model::TaskPtr>> wait_for_task(State& api, TaskId id, Duration wait);
+[[nodiscard]] Async<Result<model::TaskPtr>> wait_for_task(WatchState& api,
+                                                          const http::Request& request, TaskId id,
+                                                          Duration wait);
 
 /// Renders a task in full, reading its output from disk if necessary.
 [[nodiscard]] Async<Result<std::string>> render_with_output(State& api, model::TaskPtr task);

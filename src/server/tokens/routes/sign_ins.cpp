@@ -3,8 +3,8 @@
 
 #include <chrono>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -66,7 +66,7 @@ Async<Handled> post_sign_in(State& api, http::Request& request) {
   if (!who.token_id) {
     co_return fail(Code::conflict, "this server needs no token, so its page needs no sign-in link");
   }
-  const std::string secret = make_secret(api.coordinator().random(), kSignInPrefix);
+  const std::string secret = make_secret(api.random, kSignInPrefix);
   const Time now = api.now();
   const server::CreateToken command{{.secret = sha256(secret),
                                      .role = std::string(server::kSignInRole),
@@ -74,10 +74,10 @@ Async<Handled> post_sign_in(State& api, http::Request& request) {
                                      .created_at = now,
                                      .expires_at = now + asked.valid_for,
                                      .parent = who.token_id}};
-  VCP_CO_TRY_ASSIGN(const auto link, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(const auto link, co_await api.coordinator.send(command));
   log_change(request, "a sign-in link was created");
   const SignInResponse shown{
-      .secret = secret, .server = public_url(api.services.url()), .expires_at = *link.expires_at};
+      .secret = secret, .server = public_url(api.url()), .expires_at = *link.expires_at};
   co_return secret_response(protocol::to_json(shown, Empty::written));
 }
 
@@ -91,11 +91,11 @@ Async<Handled> redeem_sign_in(State& api, http::Request& request) {
   }
   // Anyone can send this request, so a wrong secret must not take a place in the writer's queue.
   const Digest link = sha256(given.secret);
-  VCP_CO_TRY(server::find_sign_in(api.views().tokens, link, api.now()));
+  VCP_CO_TRY(server::find_sign_in(api.views.tokens, link, api.now()));
 
-  const std::string secret = make_secret(api.coordinator().random());
+  const std::string secret = make_secret(api.random);
   const server::SignIn command{.link = link, .secret = sha256(secret)};
-  VCP_CO_TRY_ASSIGN(const auto session, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(const auto session, co_await api.coordinator.send(command));
   log_change(request, "token " + session.id.to_string() +
                           " was created by signing in: " + session.role + " of " + session.owner);
   co_return secret_response(render_token(session, secret));
@@ -105,7 +105,7 @@ Async<Handled> sign_out(State& api, http::Request& request) {
   const auto token = token_record(api, request.principal);
   if (token && token->is_session) {
     const server::RevokeToken command{token->id};
-    VCP_CO_TRY(co_await api.coordinator().send(command, token_of(request.principal)));
+    VCP_CO_TRY(co_await api.coordinator.send(command, token_of(request.principal)));
     log_change(request, "token " + token->id.to_string() + " was revoked by signing out");
   }
   co_return no_content();

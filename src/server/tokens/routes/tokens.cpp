@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
 #include "rest/choices.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -22,7 +22,6 @@
 namespace vcp::rest {
 
 using protocol::Fields;
-using server::Coordinator;
 using server::StoredResponse;
 using server::Token;
 
@@ -83,7 +82,7 @@ void check_fl_client(Fields& fields, State& api, const http::Principal& maker, T
     fields.errors().add(json::pointer(pointer, "client_id"),
                         "must be 1 to 64 letters, digits, '_', '-' and '.'");
   }
-  const auto job = api.services.fl_jobs.find(token.fl->job);
+  const auto job = api.views.fl_jobs.find(token.fl->job);
   if (!job || !can_see(maker, job->job->owner)) {
     return fields.errors().add(json::pointer(pointer, "job_id"), "there is no such FL job");
   }
@@ -100,7 +99,7 @@ std::optional<TokenId> fl_client_parent(State& api, const http::Principal& maker
   TokenPtr token = token_record(api, maker);
   while (token && token->parent) {
     if (!token->is_session) return token->id;
-    token = api.views().tokens.find(*token->parent);
+    token = api.views.tokens.find(*token->parent);
   }
   return std::nullopt;
 }
@@ -108,7 +107,7 @@ std::optional<TokenId> fl_client_parent(State& api, const http::Principal& maker
 /// Sets the parent of a submitter's new token, and checks that the token does not outlive it.
 void set_parent(Fields& fields, State& api, const http::Principal& maker, Token& token) {
   token.parent = token.fl ? fl_client_parent(api, maker) : maker.token_id;
-  const TokenPtr parent = token.parent ? api.views().tokens.find(*token.parent) : nullptr;
+  const TokenPtr parent = token.parent ? api.views.tokens.find(*token.parent) : nullptr;
   if (parent && parent->expires_at && token.expires_at > parent->expires_at) {
     fields.fail("expires_at", "must not be later than your own token expires, at " +
                                   to_rfc3339(*parent->expires_at));
@@ -143,7 +142,7 @@ Result<> check_may_create(const http::Principal& maker, const Token& token) {
 
 /// Returns the tokens that the caller may list and revoke, oldest first.
 std::vector<TokenPtr> managed_tokens(State& api, const http::Principal& who) {
-  const server::TokenRegistry& registry = api.views().tokens;
+  const server::TokenRegistry& registry = api.views.tokens;
   std::vector<TokenPtr> tokens;
   if (who.role == Role::admin) {
     tokens = registry.all();
@@ -159,7 +158,7 @@ Async<Handled> post_token(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  const std::string secret = make_secret(api.coordinator().random());
+  const std::string secret = make_secret(api.random);
   auto command = protocol::read_object(body, [&](Fields& fields) {
     server::CreateToken create{read_token(fields, api, request.principal)};
     create.token.secret = sha256(secret);
@@ -169,8 +168,8 @@ Async<Handled> post_token(State& api, http::Request& request) {
     VCP_CO_TRY(check_may_create(request.principal, command->token));
   }
   VCP_CO_TRY_ASSIGN(auto created,
-                    co_await api.coordinator().create(
-                        command, render_new_token, token_of(request.principal), idempotency_key));
+                    co_await api.coordinator.create(command, render_new_token,
+                                                    token_of(request.principal), idempotency_key));
   if (!created.replayed) {
     const Token& token = command->token;
     created.response.body.insert(1, "\"token\":" + json::quote(secret) + ",");
@@ -187,7 +186,7 @@ Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
 
   VCP_CO_TRY_ASSIGN(const auto roles, query.get(kListedRoles));
   const std::vector<TokenPtr> tokens = managed_tokens(api, request.principal);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   std::string items;
   json::Writer writer(items);
   writer.begin_array();
@@ -223,7 +222,7 @@ Async<Handled> delete_token(State& api, http::Request& request) {
     co_return not_found("token among those that your token created");
   }
   const server::RevokeToken command{*id};
-  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(who)));
+  VCP_CO_TRY(co_await api.coordinator.send(command, token_of(who)));
   log_change(request, "token " + id->to_string() + " was revoked");
   co_return no_content();
 }
@@ -234,20 +233,14 @@ std::string render_token(const Token& token, std::string_view secret) {
   return protocol::to_json(TokenResponse{.token = token, .secret = secret}, Empty::written);
 }
 
-std::string make_secret(Random& random, std::string_view prefix) {
-  std::string bytes(kSecretBytes, '\0');
-  random.fill(std::as_writable_bytes(std::span(bytes)));
-  return std::string(prefix) + to_hex(bytes);
-}
-
-Async<Result<std::string>> make_admin_token(Coordinator& coordinator) {
-  const std::string secret = make_secret(coordinator.random());
+Async<Result<std::string>> make_admin_token(const server::Core& core) {
+  const std::string secret = make_secret(core.random);
   server::CreateToken command{{.secret = sha256(secret),
                                .role = std::string(to_string(Role::admin)),
                                .owner = "default",
                                .name = "made at the first start",
-                               .created_at = coordinator.clock().now()}};
-  VCP_CO_TRY(co_await coordinator.send(std::move(command)));
+                               .created_at = core.clock.now()}};
+  VCP_CO_TRY(co_await core.coordinator.send(std::move(command)));
   co_return secret;
 }
 

@@ -20,7 +20,7 @@ namespace {
 bool takes_part(State& api, const server::FlJob& job, std::string_view node) {
   const auto is_node = [node](const NodeId& id) { return id.value == node; };
   return std::ranges::any_of(job.trainings, [&](const TaskId& id) {
-    const auto task = api.views().tasks.find(id);
+    const auto task = api.views.tasks.find(id);
     if (!task || !*task) return false;
     return std::ranges::any_of((*task)->leases, is_node, &model::Lease::node) ||
            std::ranges::any_of((*task)->node_results, [&](const model::NodeResult& answer) {
@@ -39,16 +39,16 @@ bool may_see(State& api, const http::Principal& who, const server::FlJob& job) {
 Result<FlJobView> find_fl_job(State& api, const Request& request) {
   const auto id = kFlJobId.in_path(request);
   if (!id) return not_found("FL job");
-  auto job = api.services.fl_jobs.find(*id);
+  auto job = api.views.fl_jobs.find(*id);
   if (!job || !may_see(api, request.principal, *job->job)) return not_found("FL job");
   return std::move(*job);
 }
 
 Async<Handled> show_fl_job(State& api, const Request& request, FlJobView& view) {
   if (!only_client(request.principal)) {
-    api.services.fl_jobs.add_awaited(view, fl_token_holders(api)[view.job->id]);
+    api.views.fl_jobs.add_awaited(view, fl_token_holders(api)[view.job->id]);
   }
-  VCP_CO_TRY(co_await api.coordinator().durable(view.commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
   co_return json_response(render_fl_job(view));
 }
 
@@ -73,7 +73,7 @@ std::optional<std::string> only_client(const http::Principal& who) {
 
 std::map<FlJobId, server::FlRoster::Names> fl_token_holders(State& api) {
   std::map<FlJobId, server::FlRoster::Names> holders;
-  for (const auto& token : api.views().tokens.all()) {
+  for (const auto& token : api.views.tokens.all()) {
     if (token->fl) holders[token->fl->job].insert(token->fl->client);
   }
   return holders;

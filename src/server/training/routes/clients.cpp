@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes the announcements of clients, and lists the clients of a job.
 #include "access.hpp"
-#include "api/all_endpoints.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -28,7 +28,7 @@ Async<Handled> announce_fl_client(State& api, Request& request, Query query) {
   const server::AnnounceFlClient command{
       .id = view.job->id, .client = client, .term = std::chrono::seconds(seconds)};
   VCP_CO_TRY_ASSIGN(const auto instructions,
-                    co_await api.coordinator().send(command, token_of(request.principal)));
+                    co_await api.coordinator.send(command, token_of(request.principal)));
   co_return json_response(render_fl_instructions(instructions, client));
 }
 
@@ -36,11 +36,11 @@ Async<Handled> announce_fl_client(State& api, Request& request, Query query) {
 std::map<std::string, FlSite> visible_sites(State& api, const Request& request, const FlJobId& id,
                                             const Page& page) {
   if (const auto client = only_client(request.principal)) {
-    auto found = api.services.fl_jobs.sites(id, *client, 1);
+    auto found = api.views.fl_jobs.sites(id, *client, 1);
     return {*found.try_emplace(*client, FlSite{.client = *client}).first};
   }
   const std::string first = page.cursor.value_or("");
-  auto sites = api.services.fl_jobs.sites(id, first, page.limit + 1);
+  auto sites = api.views.fl_jobs.sites(id, first, page.limit + 1);
   // A client that never announces itself and is always late is known only by its token.
   auto holders = fl_token_holders(api);
   for (const std::string& client : holders[id]) {
@@ -58,7 +58,7 @@ Async<Handled> list_fl_clients(State& api, Request& request, Query query) {
   const auto sites = visible_sites(api, request, view.job->id, page);
   // Fetch the job again, so that its commit covers these clients.
   VCP_CO_TRY_ASSIGN(const auto later, find_fl_job(api, request));
-  VCP_CO_TRY(co_await api.coordinator().durable(later.commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(later.commit));
 
   std::string items;
   json::Writer writer(items);

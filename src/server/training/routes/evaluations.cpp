@@ -3,8 +3,8 @@
 #include <cmath>
 
 #include "access.hpp"
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -79,10 +79,10 @@ Async<Handled> put_fl_evaluation(State& api, Request& request, Query query) {
   const auto round = kRoundNumber.in_path(request);
   if (!round) co_return not_found("round");
   VCP_CO_TRY_ASSIGN(auto evaluation, parse_evaluation(request, query, view.job->terms));
-  VCP_CO_TRY(api.coordinator().has_room());
+  VCP_CO_TRY(api.contents.has_room());
   const server::PutFlEvaluation command{
       .id = view.job->id, .round = *round, .evaluation = std::move(evaluation)};
-  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(request.principal)));
+  VCP_CO_TRY(co_await api.coordinator.send(command, token_of(request.principal)));
   co_return no_content();
 }
 
@@ -107,11 +107,10 @@ Async<Handled> get_fl_metrics(State& api, Request& request, Query query) {
   if (view.job->terms.privacy) {
     co_return fail(Code::conflict, "a private job shows no metrics, because they have no noise");
   }
-  VCP_CO_TRY(co_await api.coordinator().durable(view.commit));
-  std::move_only_function<Result<std::string>()> render = [&] {
-    return metrics_csv(api.services.fl_jobs, *view.job, with_clients);
-  };
-  VCP_CO_TRY_ASSIGN(auto csv, co_await api.coordinator().pools().slow.run(std::move(render)));
+  VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
+  VCP_CO_TRY_ASSIGN(auto csv, co_await api.pools.slow.run([&] {
+    return metrics_csv(api.views.fl_jobs, *view.job, with_clients);
+  }));
   co_return http::Response{.content_type = "text/csv; charset=utf-8", .body = std::move(csv)};
 }
 

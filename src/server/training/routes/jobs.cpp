@@ -2,10 +2,10 @@
 #include <algorithm>
 
 #include "access.hpp"
-#include "api/all_endpoints.hpp"
 #include "modules/routes/modules.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -48,7 +48,7 @@ template <server::Command Change>
 Async<Handled> change_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
   const Change command{job.job->id};
-  VCP_CO_TRY_ASSIGN(auto changed, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(auto changed, co_await api.coordinator.send(command));
   co_return co_await show_fl_job(api, request, changed);
 }
 
@@ -58,7 +58,7 @@ Async<Handled> extend_fl_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   VCP_CO_TRY_ASSIGN(const auto asked, protocol::read_message<FlExtension>(body));
   const server::ExtendFlJob command{.id = job.job->id, .rounds = asked.rounds};
-  VCP_CO_TRY_ASSIGN(auto changed, co_await api.coordinator().send(command));
+  VCP_CO_TRY_ASSIGN(auto changed, co_await api.coordinator.send(command));
   co_return co_await show_fl_job(api, request, changed);
 }
 
@@ -66,7 +66,7 @@ Async<Handled> extend_fl_job(State& api, Request& request) {
 /// they need for it.
 Async<Result<>> prepare_trainer(State& api, const std::string& owner, FlTerms& terms) {
   if (!terms.trainer) co_return Result<>();
-  if (!api.views().modules.find_usable(owner, terms.trainer->module)) {
+  if (!api.views.modules.find_usable(owner, terms.trainer->module)) {
     co_return fail_field("/client/module_id", "there is no such module");
   }
   VCP_CO_TRY_ASSIGN(const auto info, co_await module_info(api, terms.trainer->module));
@@ -77,7 +77,7 @@ Async<Result<>> prepare_trainer(State& api, const std::string& owner, FlTerms& t
 
 Async<Result<server::CreateFlJob>> prepare_fl_job(State& api, const std::string& owner,
                                                   json::Value body) {
-  VCP_CO_TRY_ASSIGN(auto asked, parse_fl_job(body, api.services.limits));
+  VCP_CO_TRY_ASSIGN(auto asked, parse_fl_job(body, api.limits));
   VCP_CO_TRY(co_await prepare_trainer(api, owner, asked.terms));
   co_return server::CreateFlJob{
       .owner = owner, .terms = std::move(asked.terms), .plan = std::move(asked.plan)};
@@ -93,8 +93,8 @@ Async<Handled> post_fl_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   auto command = co_await prepare_fl_job(api, request.principal.owner, body);
   VCP_CO_TRY_ASSIGN(const auto created,
-                    co_await api.coordinator().create(
-                        command, render_new_job, token_of(request.principal), idempotency_key));
+                    co_await api.coordinator.create(command, render_new_job,
+                                                    token_of(request.principal), idempotency_key));
   co_return created_response(created, "/api/v1/fl/jobs/");
 }
 
@@ -107,14 +107,14 @@ Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
     if (!before) co_return fail_field("?cursor", "is not a valid cursor");
   }
   auto jobs =
-      api.services.fl_jobs.list(visible_owner(request.principal), state, before, asked.limit + 1);
+      api.views.fl_jobs.list(visible_owner(request.principal), state, before, asked.limit + 1);
   std::uint64_t newest = 0;
   auto holders = fl_token_holders(api);
   for (FlJobView& job : jobs) {
-    api.services.fl_jobs.add_awaited(job, holders[job.job->id]);
+    api.views.fl_jobs.add_awaited(job, holders[job.job->id]);
     newest = std::max(newest, job.commit);
   }
-  VCP_CO_TRY(co_await api.coordinator().durable(newest));
+  VCP_CO_TRY(co_await api.coordinator.durable(newest));
 
   std::optional<std::string> next;
   if (jobs.size() > asked.limit) {
@@ -142,7 +142,7 @@ Async<Handled> get_fl_job(State& api, Request& request) {
 Async<Handled> delete_fl_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
   const server::DeleteFlJob command{job.job->id};
-  VCP_CO_TRY(co_await api.coordinator().send(command));
+  VCP_CO_TRY(co_await api.coordinator.send(command));
   co_return no_content();
 }
 

@@ -5,9 +5,9 @@
 #include <charconv>
 
 #include "access.hpp"
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "training/commands.hpp"
@@ -52,11 +52,11 @@ Async<Handled> put_fl_model(State& api, Exchange& exchange) {
   fl::IncomingModel incoming(job.job->terms.tensors);
   VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive_model(api, exchange, job.job->owner, std::move(incoming),
-                                           api.services.limits.fl_model_bytes));
+                                           api.limits.fl_model_bytes));
   const server::SetFlModel command{
       .id = job.job->id, .model = received.file(), .parameters = received.layout.parameters()};
-  VCP_CO_TRY_ASSIGN(auto started, co_await api.coordinator().send(
-                                      command, token_of(exchange.request().principal)));
+  VCP_CO_TRY_ASSIGN(auto started,
+                    co_await api.coordinator.send(command, token_of(exchange.request().principal)));
   VCP_CO_TRY_ASSIGN(auto response, co_await show_fl_job(api, exchange.request(), started));
   response.status = 201;
   response.headers.emplace_back("Location", exchange.request().path);
@@ -68,7 +68,7 @@ Async<Result<>> get_fl_model(State& api, Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(const auto round, query.get(kModelRound));
   const FlModel* const model = view.job->model(round == 0 ? view.job->round : round);
   if (model == nullptr) co_return not_found("model: it does not exist yet, or is no longer kept");
-  VCP_CO_TRY(co_await api.coordinator().durable(view.commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
   ContentHead head{.media_type = kSafetensors,
                    .headers = {{std::string(kRoundHeader), std::to_string(model->round)}}};
   co_return co_await send_content(api, exchange, model->file.digest, model->file.size,

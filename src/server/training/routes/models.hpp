@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/api.hpp"
+#include "rest/state.hpp"
 #include "vcp/fl/incoming.hpp"
 
 namespace vcp::rest {

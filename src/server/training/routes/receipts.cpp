@@ -4,10 +4,10 @@
 #include <memory>
 
 #include "access.hpp"
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "receipts/routes/evidence.hpp"
 #include "records/training/kept_round.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -36,19 +36,19 @@ Async<Result<ClosedRound>> find_round_with_receipt(State& api, const http::Reque
   if (!view.job->receipts || *number < view.job->receipts->first_round) {
     co_return fail(Code::not_found, name + " was opened by a release without receipts of rounds");
   }
-  VCP_CO_TRY(co_await api.coordinator().durable(view.commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
   co_return ClosedRound{.job = view.job, .number = *number};
 }
 
 Async<Result<std::shared_ptr<const server::FlKeptRound>>> find_kept_round(
     State& api, const http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto round, co_await find_round_with_receipt(api, request));
-  auto kept = api.services.fl_jobs.kept_round(round.job->id, round.number);
+  auto kept = api.views.fl_jobs.kept_round(round.job->id, round.number);
   if (!kept) co_return fail(Code::conflict, "the job was created without keep_updates");
   co_return kept;
 }
 
-Async<Handled> get_round_receipt(State& api, http::Request& request, Query query) {
+Async<Handled> get_round_receipt(ReceiptState& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const bool witnessed, query.get(kWitnessedReceipt));
   VCP_CO_TRY_ASSIGN(const auto round, co_await find_round_with_receipt(api, request));
   std::string key = server::fl_round_key(round.job->id, round.number);

@@ -3,10 +3,10 @@
 #include <cmath>
 
 #include "access.hpp"
-#include "api/all_endpoints.hpp"
 #include "models.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -92,7 +92,7 @@ Result<FlUpdate> parse_update(const Request& request, const Query& query, const 
 /// to clip.
 Result<double> measure_norm(State& api, const FlUpdate& update, const StoredFile& model,
                             const server::FlTerms& terms) {
-  const ContentStore& files = api.coordinator().contents().files();
+  const ContentStore& files = api.contents.files();
   const fl::Update measured{.client_id = update.client,
                             .file = files.path(update.file.digest),
                             .num_samples = update.num_samples,
@@ -115,11 +115,10 @@ Async<Result<ReceivedUpdate>> receive_update(State& api, Exchange& exchange, con
                                              const FlJob& job, FlUpdate& update) {
   const FlModel* const model = job.model(update.round);
   if (model == nullptr) co_return fail(Code::conflict, "the model of this round is not stored");
-  server::Pool& pool = api.coordinator().pools().quick;
-  std::move_only_function<Result<fl::Layout>()> read = [&api, &job, &file = model->file] {
-    return read_layout(api.coordinator().contents().files(), file, job.terms.tensors);
-  };
-  VCP_CO_TRY_ASSIGN(auto expected, co_await pool.run(std::move(read)));
+  server::Pool& pool = api.pools.quick;
+  VCP_CO_TRY_ASSIGN(auto expected, co_await pool.run([&] {
+    return read_layout(api.contents.files(), model->file, job.terms.tensors);
+  }));
   fl::IncomingModel incoming(std::move(expected));
   VCP_CO_TRY_ASSIGN(auto received,
                     co_await receive_model(api, exchange, job.owner, std::move(incoming),
@@ -131,10 +130,9 @@ Async<Result<ReceivedUpdate>> receive_update(State& api, Exchange& exchange, con
   }
   server::ReportedMetrics metrics = server::read_metrics(received.layout.metadata);
   if (job.terms.takes_metrics()) update.metrics = std::move(metrics.kept);
-  std::move_only_function<Result<double>()> measure = [&api, &job, &update, &file = model->file] {
-    return measure_norm(api, update, file, job.terms);
-  };
-  VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.run(std::move(measure)));
+  VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.run([&] {
+    return measure_norm(api, update, model->file, job.terms);
+  }));
   update.norm = norm;
   co_return ReceivedUpdate{.pin = std::move(received.pin),
                            .ignored_metrics = std::move(metrics.ignored)};
@@ -155,7 +153,7 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const Query
   VCP_CO_TRY(update);
   if (!request.has_header("Idempotency-Key")) {
     // Fail early. A request with a key may be a repeat, which is only known once the body is read.
-    VCP_CO_TRY(api.services.fl_jobs.may_send(view.job->id, round, update->client));
+    VCP_CO_TRY(api.views.fl_jobs.may_send(view.job->id, round, update->client));
   }
   VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive_update(api, exchange, query, *view.job, *update));
@@ -169,8 +167,8 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const Query
                           .body = render_fl_update(job, stored.record, received.ignored_metrics),
                           .subject = stored.record.client};
   };
-  co_return co_await api.coordinator().create(command, render, token_of(request.principal),
-                                              idempotency_key);
+  co_return co_await api.coordinator.create(command, render, token_of(request.principal),
+                                            idempotency_key);
 }
 
 /// Returns the problem response for an update. A conflict also reports which round is open.
@@ -190,7 +188,7 @@ Async<Handled> post_fl_update(State& api, Exchange& exchange, Query query) {
   if (!round) co_return not_found("round");
   const auto created = co_await accept_update(api, exchange, query, view, *round);
   if (created) co_return created_response(*created, "");
-  co_return refuse_update(created.error(), api.services.fl_jobs.find(view.job->id));
+  co_return refuse_update(created.error(), api.views.fl_jobs.find(view.job->id));
 }
 
 /// Returns `open` if round `number` is still open, and otherwise reads the closed round from the
@@ -200,7 +198,7 @@ Result<FlRound> find_round(State& api, const FlJobView& view, std::optional<FlRo
   const server::FlJob& job = *view.job;
   const bool is_open = job.state == FlState::running || job.state == FlState::paused;
   if (is_open && number == job.round && open && open->round == number) return std::move(*open);
-  VCP_TRY_ASSIGN(auto closed, api.services.fl_jobs.closed_round(job.id, number));
+  VCP_TRY_ASSIGN(auto closed, api.views.fl_jobs.closed_round(job.id, number));
   if (!closed) return not_found("round");
   return std::move(*closed);
 }
@@ -209,18 +207,18 @@ Async<Handled> get_fl_round(State& api, Request& request) {
   const auto number = kRoundNumber.in_path(request);
   if (!number) co_return not_found("round");
   VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
-  auto open = api.services.fl_jobs.open_round(job.job->id);
+  auto open = api.views.fl_jobs.open_round(job.job->id);
   // Fetch the job again after the open round, so that its commit covers that round too.
-  const auto view = api.services.fl_jobs.find(job.job->id);
+  const auto view = api.views.fl_jobs.find(job.job->id);
   if (!view) co_return not_found("FL job");
-  VCP_CO_TRY(co_await api.coordinator().durable(view->commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(view->commit));
   VCP_CO_TRY_ASSIGN(auto round, find_round(api, *view, std::move(open), *number));
-  std::move_only_function<Result<std::string>()> render = [&]() -> Result<std::string> {
-    VCP_TRY_ASSIGN(auto evaluations, api.services.fl_jobs.evaluations(job.job->id, *number));
+  const auto render = [&]() -> Result<std::string> {
+    VCP_TRY_ASSIGN(auto evaluations, api.views.fl_jobs.evaluations(job.job->id, *number));
     return render_fl_round(*view, std::move(round), std::move(evaluations),
                            only_client(request.principal));
   };
-  VCP_CO_TRY_ASSIGN(auto body, co_await api.coordinator().pools().quick.run(std::move(render)));
+  VCP_CO_TRY_ASSIGN(auto body, co_await api.pools.quick.run(render));
   co_return json_response(std::move(body));
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Relays the messages of secure aggregation.
 #include "access.hpp"
-#include "api/all_endpoints.hpp"
 #include "content/routes/content.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -66,7 +66,7 @@ void describe(Visitor& visit, const PromptResponse& r) {
 Async<Handled> get_fl_charter(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto view, find_fl_job(api, request));
   VCP_CO_TRY(server::check_has_charter(*view.job));
-  VCP_CO_TRY(co_await api.coordinator().durable(view.commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
   co_return json_response(protocol::to_json(CharterResponse{view.job->secure->charter}));
 }
 
@@ -75,9 +75,9 @@ Async<Handled> get_fl_prompt(State& api, Request& request, Query query) {
   VCP_CO_TRY(server::check_has_charter(*view.job));
   VCP_CO_TRY_ASSIGN(const auto client, sender_of(request, query));
   PromptResponse response;
-  VCP_CO_TRY_ASSIGN(response.prompt, api.services.fl_jobs.prompt(view.job->id, client));
+  VCP_CO_TRY_ASSIGN(response.prompt, api.views.fl_jobs.prompt(view.job->id, client));
   response.model = response.prompt.job->models.back().file.digest;
-  VCP_CO_TRY(co_await api.coordinator().durable(response.prompt.commit));
+  VCP_CO_TRY(co_await api.coordinator.durable(response.prompt.commit));
   co_return json_response(protocol::to_json(response, Empty::written));
 }
 
@@ -97,7 +97,7 @@ Result<AcceptSecureMessage> parse_secure_message(const Request& request, const s
 Async<Handled> put_fl_message(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto view, find_fl_job(api, request));
   VCP_CO_TRY_ASSIGN(const auto command, parse_secure_message(request, *view.job, request.body));
-  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(request.principal)));
+  VCP_CO_TRY(co_await api.coordinator.send(command, token_of(request.principal)));
   co_return no_content();
 }
 
@@ -117,7 +117,7 @@ Async<Handled> put_fl_masked_update(State& api, Exchange& exchange, Query query)
   VCP_CO_TRY_ASSIGN(const auto received,
                     co_await receive_content(api, exchange, view.job->owner, std::move(check)));
   command.file = server::StoredFile{.digest = received.pin.digest(), .size = received.size};
-  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(request.principal)));
+  VCP_CO_TRY(co_await api.coordinator.send(command, token_of(request.principal)));
   co_return no_content();
 }
 

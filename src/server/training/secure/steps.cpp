@@ -25,7 +25,7 @@ void FlJobEditor::add_message(const SecureMessage& message, const std::optional<
   } else {
     advance();
   }
-  jobs_.arm_timer(transaction_.now);
+  rounds_.watch_deadlines();
 }
 
 void FlJobEditor::advance_step() {

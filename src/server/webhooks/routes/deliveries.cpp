@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
@@ -50,33 +50,33 @@ std::string render_delivery(const server::Delivery& delivery) {
   return protocol::to_json(DeliveryView{delivery}, Empty::written);
 }
 
-Async<Handled> ping_webhook(State& api, http::Request& request) {
+Async<Handled> ping_webhook(WebhookState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
   const server::PingWebhook command{webhook->id};
   VCP_CO_TRY_ASSIGN(const auto delivery,
-                    co_await api.coordinator().send(command, token_of(request.principal)));
+                    co_await api.coordinator.send(command, token_of(request.principal)));
   co_return json_response(render_delivery(*delivery));
 }
 
-Async<Handled> list_deliveries(State& api, http::Request& request, Query query) {
+Async<Handled> list_deliveries(WebhookState& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   VCP_CO_TRY_ASSIGN(const auto status, query.get(kDeliveryStatus));
   const auto before = asked.cursor.and_then(server::DeliveryId::parse);
   if (asked.cursor && !before) co_return fail_field("?cursor", "is not a valid cursor");
   VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
-  const auto deliveries = api.coordinator().webhooks().registry().deliveries(
-      webhook->id, status, before, asked.limit + 1);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  const auto deliveries =
+      api.webhooks.registry().deliveries(webhook->id, status, before, asked.limit + 1);
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   co_return page_by_id(request, deliveries, asked.limit, render_delivery);
 }
 
-Async<Handled> retry_delivery(State& api, http::Request& request) {
+Async<Handled> retry_delivery(WebhookState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
   const auto id = kDeliveryId.in_path(request);
   if (!id) co_return not_found("delivery");
   const server::RetryDelivery command{.webhook = webhook->id, .id = *id};
   VCP_CO_TRY_ASSIGN(const auto delivery,
-                    co_await api.coordinator().send(command, token_of(request.principal)));
+                    co_await api.coordinator.send(command, token_of(request.principal)));
   co_return json_response(render_delivery(*delivery));
 }
 

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <array>
 
-#include "api/all_endpoints.hpp"
 #include "rest/authorization.hpp"
+#include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
@@ -60,8 +60,8 @@ void describe(Visitor& visit, const WebhookView& r) {
   visit(webhook.last_attempt, {.name = "last_attempt", .schema = "DeliveryAttempt"});
 }
 
-std::string render_webhook(State& api, const server::Webhook& webhook) {
-  const server::WebhookOutbox& outbox = api.coordinator().webhooks();
+std::string render_webhook(WebhookState& api, const server::Webhook& webhook) {
+  const server::WebhookOutbox& outbox = api.webhooks;
   const WebhookView view{
       .webhook = webhook,
       .why_disabled = outbox.why_disabled(webhook, api.now()),
@@ -107,17 +107,17 @@ server::CreateWebhook read_webhook(protocol::Fields& fields, const server::Webho
   return {std::move(webhook)};
 }
 
-Async<Handled> post_webhook(State& api, http::Request& request) {
+Async<Handled> post_webhook(WebhookState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(const auto* sender, api.coordinator().webhooks().sender());
+  VCP_CO_TRY_ASSIGN(const auto* sender, api.webhooks.sender());
   auto command = protocol::read_object(body, [&](protocol::Fields& fields) {
-    return read_webhook(fields, *sender, request.principal, api.coordinator().random());
+    return read_webhook(fields, *sender, request.principal, api.random);
   });
   VCP_CO_TRY_ASSIGN(auto created,
-                    co_await api.coordinator().create(
-                        command, render_new_webhook, token_of(request.principal), idempotency_key));
+                    co_await api.coordinator.create(command, render_new_webhook,
+                                                    token_of(request.principal), idempotency_key));
   if (!created.replayed)
     log_change(request, "webhook " + created.response.subject + " was created");
   http::Response response = created_response(std::move(created), "/api/v1/webhooks/");
@@ -125,47 +125,47 @@ Async<Handled> post_webhook(State& api, http::Request& request) {
   co_return response;
 }
 
-Async<Handled> list_webhooks(State& api, http::Request& request, Query query) {
+Async<Handled> list_webhooks(WebhookState& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   const auto after = asked.cursor ? server::WebhookId::parse(*asked.cursor) : server::WebhookId{};
   if (!after) co_return fail_field("?cursor", "is not a valid cursor");
-  const auto webhooks = api.coordinator().webhooks().registry().list(
-      visible_owner(request.principal), *after, asked.limit + 1);
+  const auto webhooks =
+      api.webhooks.registry().list(visible_owner(request.principal), *after, asked.limit + 1);
   http::Response response =
       page_by_id(request, webhooks, asked.limit,
                  [&api](const server::Webhook& webhook) { return render_webhook(api, webhook); });
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   co_return response;
 }
 
-Async<Handled> get_webhook(State& api, http::Request& request) {
+Async<Handled> get_webhook(WebhookState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
   std::string body = render_webhook(api, *webhook);
-  VCP_CO_TRY(co_await api.coordinator().durable_now());
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
   co_return json_response(std::move(body));
 }
 
-Async<Handled> delete_webhook(State& api, http::Request& request) {
+Async<Handled> delete_webhook(WebhookState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
   const server::DeleteWebhook command{webhook->id};
-  VCP_CO_TRY(co_await api.coordinator().send(command, token_of(request.principal)));
+  VCP_CO_TRY(co_await api.coordinator.send(command, token_of(request.principal)));
   log_change(request, "webhook " + webhook->id.to_string() + " was deleted");
   co_return no_content();
 }
 
-Async<Handled> enable_webhook(State& api, http::Request& request) {
+Async<Handled> enable_webhook(WebhookState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
   const server::EnableWebhook command{.id = webhook->id, .token = token_of(request.principal)};
-  VCP_CO_TRY_ASSIGN(const auto enabled, co_await api.coordinator().send(command, command.token));
+  VCP_CO_TRY_ASSIGN(const auto enabled, co_await api.coordinator.send(command, command.token));
   log_change(request, "webhook " + webhook->id.to_string() + " was enabled");
   co_return json_response(render_webhook(api, *enabled));
 }
 
 }  // namespace
 
-Result<server::WebhookPtr> find_webhook(State& api, const http::Request& request) {
+Result<server::WebhookPtr> find_webhook(WebhookState& api, const http::Request& request) {
   const auto id = kWebhookId.in_path(request);
-  server::WebhookPtr webhook = id ? api.coordinator().webhooks().registry().find(*id) : nullptr;
+  server::WebhookPtr webhook = id ? api.webhooks.registry().find(*id) : nullptr;
   if (!webhook || !can_see(request.principal, webhook->owner)) return not_found("webhook");
   return webhook;
 }

@@ -11,7 +11,8 @@ namespace vcp::rest {
 inline constexpr Parameter kWebhookId{"id", param::Id<server::WebhookId>{}, "The webhook's id."};
 
 /// Returns the webhook in the request's path. Fails with `not_found` unless the caller may see it.
-[[nodiscard]] Result<server::WebhookPtr> find_webhook(State& api, const http::Request& request);
+[[nodiscard]] Result<server::WebhookPtr> find_webhook(WebhookState& api,
+                                                      const http::Request& request);
 
 /// Returns a page of a list whose cursor is an id. If another page follows, `records` must have
 /// more than `limit` elements.

@@ -253,10 +253,9 @@ server::Observer Metrics::observer() {
               }};
 }
 
-std::string Metrics::render(server::Coordinator& coordinator, const server::FlJobs& fl_jobs,
-                            std::size_t connections,
+std::string Metrics::render(const server::Assembly& parts, std::size_t connections,
                             std::span<const WitnessStatus> witnesses) const {
-  const server::Statistics now = coordinator.statistics();
+  const server::Statistics now = parts.consumers.statistics.read();
   const auto set = [](Family<Gauge>& family, const char* label, std::string_view value,
                       double number) { family.Add({{label, std::string(value)}}).Set(number); };
   set(state_->tasks, "state", "pending", static_cast<double>(now.active.pending));
@@ -273,9 +272,10 @@ std::string Metrics::render(server::Coordinator& coordinator, const server::FlJo
         static_cast<double>(now.active.nodes[static_cast<std::size_t>(status)]));
   }
   state_->on_probation.Set(static_cast<double>(now.active.on_probation));
-  set(state_->queued, "queue", "commands", static_cast<double>(coordinator.queued_commands()));
-  set(state_->queued, "queue", "commits", static_cast<double>(coordinator.queued_commits()));
-  set(state_->queued, "queue", "pool", static_cast<double>(coordinator.pools().quick.load()));
+  set(state_->queued, "queue", "commands",
+      static_cast<double>(parts.coordinator.queued_commands()));
+  set(state_->queued, "queue", "commits", static_cast<double>(parts.coordinator.queued_commits()));
+  set(state_->queued, "queue", "pool", static_cast<double>(parts.services.pools.quick.load()));
   const std::scoped_lock one_at_a_time(state_->carrying);
   const scheduler::TrustCounts& trust = now.active.trust;
   for (const auto& [event, count] :
@@ -286,7 +286,7 @@ std::string Metrics::render(server::Coordinator& coordinator, const server::FlJo
         std::pair("audit_by_node", trust.audits_by_nodes), std::pair("redraw", trust.redraws)}) {
     carry(state_->trust.Add({{"event", event}}), static_cast<double>(count));
   }
-  state_->log_leaves.Set(static_cast<double>(coordinator.receipts().published()->tree.size()));
+  state_->log_leaves.Set(static_cast<double>(parts.services.receipts.published()->tree.size()));
   for (const WitnessStatus& witness : witnesses) {
     set(state_->witness_up, "witness", witness.name, witness.up ? 1 : 0);
     set(state_->witness_alarm, "witness", witness.name, witness.alarm ? 1 : 0);
@@ -294,10 +294,10 @@ std::string Metrics::render(server::Coordinator& coordinator, const server::FlJo
     set(state_->witness_leaves, "witness", witness.name,
         static_cast<double>(witness.cosigned_leaves));
   }
-  const server::EventLog& events = coordinator.views().events;
+  const server::EventLog& events = parts.services.views.events;
   state_->event_streams.Set(static_cast<double>(events.subscriptions()));
   carry(state_->dropped_event_streams, static_cast<double>(events.dropped_readers()));
-  const server::FlJobs::Statistics fl = fl_jobs.statistics();
+  const server::FlJobs::Statistics fl = parts.services.views.fl_jobs.statistics();
   using server::FlState;
   for (const FlState state :
        {FlState::waiting, FlState::running, FlState::paused, FlState::completed}) {

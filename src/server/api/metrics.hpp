@@ -6,9 +6,8 @@
 #include <span>
 #include <string>
 
-#include "engine/coordinator.hpp"
+#include "assembly/assembly.hpp"
 #include "rest/witnessing.hpp"
-#include "state/training/jobs.hpp"
 #include "vcp/http/server.hpp"
 
 namespace vcp::rest {
@@ -26,8 +25,7 @@ class Metrics {
   [[nodiscard]] server::Observer observer();
 
   /// Renders all metrics in Prometheus text format, after updating the gauges from the arguments.
-  [[nodiscard]] std::string render(server::Coordinator& coordinator, const server::FlJobs& fl_jobs,
-                                   std::size_t connections,
+  [[nodiscard]] std::string render(const server::Assembly& parts, std::size_t connections,
                                    std::span<const WitnessStatus> witnesses) const;
 
  private:
