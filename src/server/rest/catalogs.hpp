@@ -58,32 +58,21 @@ template <class T>
   if (asked.cursor) {
     const std::string_view cursor = *asked.cursor;
     auto& [owner, digest] = after.emplace();
-    if (cursor.size() < digest.bytes.size())
-      co_return fail_field("?cursor", "is not a valid cursor");
+    if (cursor.size() < digest.bytes.size()) co_return bad_cursor();
     owner = cursor.substr(0, cursor.size() - digest.bytes.size());
     std::ranges::copy(cursor.substr(owner.size()), digest.bytes.begin());
   }
 
-  auto entries = catalog.list(visible_owner(request.principal), after, asked.limit + 1);
+  const auto entries = catalog.list(visible_owner(request.principal), after, asked.limit + 1);
   VCP_CO_TRY(co_await api.coordinator.durable_now());
 
-  std::optional<std::string> next;
-  if (entries.size() > asked.limit) {
-    entries.pop_back();
-    next = entries.back()->owner + std::string(entries.back()->digest.view());
-  }
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
+  Pager pager(asked.limit);
   for (const auto& entry : entries) {
+    if (pager.end_if_full()) break;
     VCP_CO_TRY_ASSIGN(const std::string rendered, render(*entry));
-    writer.raw(rendered);
-    if (items.size() < kPageBytes || entry == entries.back()) continue;
-    next = entry->owner + std::string(entry->digest.view());
-    break;
+    pager.add(rendered, entry->owner + std::string(entry->digest.view()));
   }
-  writer.end_array();
-  co_return list_response(request, std::move(items), next);
+  co_return pager.response(request);
 }
 
 }  // namespace vcp::rest

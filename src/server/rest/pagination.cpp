@@ -5,6 +5,7 @@
 
 #include "responses.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/append.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 
@@ -15,8 +16,12 @@ using http::Response;
 
 Parsed<std::string> Cursor::parse(std::string_view text) {
   std::optional<std::string> position = from_hex(text);
-  if (!position || position->empty()) return std::unexpected("is not a valid cursor");
+  if (!position || position->empty()) return std::unexpected(std::string(kInvalidCursor));
   return std::move(*position);
+}
+
+std::unexpected<Error> bad_cursor(std::string_view complaint) {
+  return fail_field("?cursor", std::string(complaint));
 }
 
 Result<Page> page_of(const Query& query) {
@@ -26,12 +31,24 @@ Result<Page> page_of(const Query& query) {
   return page;
 }
 
-Response list_response(const Request& request, std::string items,
-                       const std::optional<std::string>& next) {
-  const std::optional<std::string> cursor = next ? std::optional(to_hex(*next)) : std::nullopt;
+bool Pager::end_if_full() {
+  if (is_full()) continue_at(last_);
+  return is_full();
+}
+
+void Pager::add(std::string_view item, std::string_view position, std::uint64_t commit) {
+  if (items_.size() > 1) items_ += ',';
+  items_ += item;
+  last_ = position;
+  commit_ = std::max(commit_, commit);
+  --room_;
+}
+
+Response Pager::response(const Request& request) const {
+  const std::optional<std::string> cursor = next_ ? std::optional(to_hex(*next_)) : std::nullopt;
   std::string body;
-  json::Writer writer(body);
-  writer.begin_object().key("items").raw(items).member("next_cursor", cursor).end_object();
+  append(body, R"({"items":)", items_, R"(],"next_cursor":)",
+         cursor ? json::quote(*cursor) : "null", '}');
   Response response = json_response(std::move(body));
   if (cursor) {
     std::string link = "<" + std::string(request.path) + "?";

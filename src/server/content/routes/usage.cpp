@@ -76,29 +76,18 @@ Async<Handled> list_usage(State& api, http::Request& request, Query query) {
   }
   VCP_CO_TRY(co_await api.coordinator.durable_now());
 
-  std::string items;
-  std::optional<std::string> next;
-  std::string last;
-  std::size_t count = 0;
-  json::Writer writer(items);
-  writer.begin_array();
-  for (auto at = asked.cursor ? all.upper_bound(*asked.cursor) : all.begin(); at != all.end();
-       ++at) {
-    if (count++ == asked.limit) {
-      next = last;
-      break;
-    }
-    const auto& [owner, bytes] = *at;
-    last = owner;
+  Pager pager(asked.limit);
+  for (const auto& [owner, bytes] : all) {
+    if (asked.cursor && owner <= *asked.cursor) continue;
+    if (pager.end_if_full()) break;
     const UsageResponse response{.owner = owner,
                                  .stored = bytes,
                                  .objects = views.count_objects(owner),
                                  .active_tasks = active[owner],
                                  .policy = views.policy(owner)};
-    protocol::write_value(writer, response, Text::any, Empty::written);
+    pager.add(protocol::to_json(response, Empty::written), owner);
   }
-  writer.end_array();
-  co_return list_response(request, std::move(items), next);
+  co_return pager.response(request);
 }
 
 }  // namespace

@@ -192,21 +192,15 @@ Async<Handled> post_invitation(InstallerState& api, http::Request& request) {
 
 Async<Handled> list_invitations(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  const auto after = asked.cursor ? InvitationId::parse(*asked.cursor) : InvitationId{};
-  if (!after) co_return fail_field("?cursor", "is not a valid cursor");
-  auto invitations = api.views.invitations.list(*after, asked.limit + 1);
+  VCP_CO_TRY_ASSIGN(const auto after, asked.id<InvitationId>());
+  const auto found = api.views.invitations.list(after.value_or(InvitationId{}), asked.limit + 1);
   VCP_CO_TRY(co_await api.coordinator.durable_now());
-  std::optional<std::string> next;
-  if (invitations.size() > asked.limit) {
-    invitations.pop_back();
-    next = invitations.back()->id.to_string();
+  Pager pager(asked.limit);
+  for (const auto& invitation : found) {
+    if (pager.end_if_full()) break;
+    pager.add(render_invitation(*invitation, api.now()), invitation->id.to_string());
   }
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
-  for (const auto& each : invitations) writer.raw(render_invitation(*each, api.now()));
-  writer.end_array();
-  co_return list_response(request, std::move(items), next);
+  co_return pager.response(request);
 }
 
 Async<Handled> delete_invitation(State& api, http::Request& request) {

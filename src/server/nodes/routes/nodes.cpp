@@ -174,41 +174,30 @@ Async<Handled> list_nodes(State& api, Request& request, Query query) {
   std::optional<Position> after;
   if (asked.cursor) {
     after = read_position(*asked.cursor, order);
-    if (!after) co_return fail_field("?cursor", "is from a list with a different sort order");
+    if (!after) co_return bad_cursor("is from a list with a different sort order");
   }
 
   std::vector<NodePtr> nodes = api.views.nodes.all();
-  std::uint64_t commit = 0;
   std::erase_if(nodes, [&](const NodePtr& node) {
     return (after && position_of(*node, order) <= *after) ||
            (status && node->status() != *status) || (type && node->registration.type != *type) ||
            (region && node->registration.region != *region) ||
            (on_probation && !node->is_on_probation());
   });
-  bool more = nodes.size() > asked.limit;
   const std::size_t shown = std::min(nodes.size(), asked.limit);
   const auto middle = nodes.begin() + static_cast<std::ptrdiff_t>(shown);
   std::ranges::partial_sort(nodes, middle, {},
                             [order](const NodePtr& node) { return position_of(*node, order); });
-  nodes.resize(shown);
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
-  std::string last;
+  Pager pager(asked.limit);
   for (const NodePtr& node : nodes) {
-    commit = std::max(commit, node->commit);
-    writer.raw(render_node(*node));
+    if (pager.end_if_full()) break;
     const auto [rank, id] = position_of(*node, order);
-    last = order == NodeOrder::id ? std::string(id) : fmt::format("{} {}", rank, id);
-    if (items.size() < kPageBytes || node == nodes.back()) continue;
-    more = true;
-    break;
+    pager.add(render_node(*node),
+              order == NodeOrder::id ? std::string(id) : fmt::format("{} {}", rank, id),
+              node->commit);
   }
-  writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator.durable(commit));
-  std::optional<std::string> next;
-  if (more) next = std::move(last);
-  co_return list_response(request, std::move(items), next);
+  VCP_CO_TRY(co_await api.coordinator.durable(pager.commit()));
+  co_return pager.response(request);
 }
 
 Async<Handled> get_node(State& api, Request& request) {

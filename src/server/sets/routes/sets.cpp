@@ -126,14 +126,14 @@ Async<Handled> respond_once(State& api, const http::Principal& who,
   co_return created_response(std::move(created), "");
 }
 
+constexpr std::string_view kForeignCursor = "is not a cursor from this list";
+
 Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
   if (!cursor) return 0;
   const std::string& text = *cursor;
   std::uint32_t index = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), index);
-  if (error != std::errc{} || end != text.data() + text.size()) {
-    return fail_field("?cursor", "is not a cursor from this list");
-  }
+  if (error != std::errc{} || end != text.data() + text.size()) return bad_cursor(kForeignCursor);
   return index;
 }
 
@@ -176,28 +176,15 @@ Result<std::vector<SetPtr>> find_sets(State& api, const http::Principal& who, co
 
 Async<Handled> list_sets(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  std::optional<SetId> before;
-  if (asked.cursor) {
-    before = SetId::parse(*asked.cursor);
-    if (!before) co_return fail_field("?cursor", "is not a cursor from this list");
-  }
+  VCP_CO_TRY_ASSIGN(const auto before, asked.id<SetId>(kForeignCursor));
   VCP_CO_TRY_ASSIGN(auto sets, find_sets(api, request.principal, query, before, asked.limit + 1));
-  std::optional<std::string> next;
-  if (sets.size() > asked.limit) {
-    sets.pop_back();
-    next = sets.back()->id.to_string();
-  }
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
-  std::uint64_t commit = 0;
+  Pager pager(asked.limit, Pager::kAnySize);
   for (const SetPtr& set : sets) {
-    commit = std::max(commit, set->commit);
-    writer.raw(render_set(*set));
+    if (pager.end_if_full()) break;
+    pager.add(render_set(*set), set->id.to_string(), set->commit);
   }
-  writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator.durable(commit));
-  co_return list_response(request, std::move(items), next);
+  VCP_CO_TRY(co_await api.coordinator.durable(pager.commit()));
+  co_return pager.response(request);
 }
 
 Async<Handled> get_set(WatchState& api, Request& request, Query query) {
@@ -232,9 +219,10 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto status, query.get(kTaskStatus));
   VCP_CO_TRY_ASSIGN(const auto first, first_index(asked.cursor));
   VCP_CO_TRY_ASSIGN(const bool with_outputs, query.get(kWithOutputs));
+  Pager pager(asked.limit);
   if (status && !status->intersects(statuses_in(*set))) {
     VCP_CO_TRY(co_await api.coordinator.durable(set->commit));
-    co_return list_response(request, "[]", std::nullopt);
+    co_return pager.response(request);
   }
   const auto read_from = [&api, id = set->id, status, limit = asked.limit](std::uint32_t index) {
     return api.views.tasks.list_set(id, index, status, limit);
@@ -242,12 +230,9 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(auto nearest, read_from(first));
   VCP_CO_TRY_ASSIGN(const auto page, co_await skip_empty_pages(api, std::move(nearest), read_from));
 
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
-  std::uint64_t commit = 0;
-  std::optional<std::uint32_t> next = page.next;
+  if (page.next) pager.continue_at(std::to_string(*page.next));
   for (const TaskPtr& task : page.tasks) {
+    if (pager.end_if_full()) break;
     Result<std::string> shown;
     if (with_outputs) {
       shown = co_await render_with_output(api, task);
@@ -256,16 +241,10 @@ Async<Handled> list_set_tasks(State& api, Request& request, Query query) {
     }
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     VCP_CO_TRY(shown);
-    commit = std::max(commit, task->commit);
-    writer.raw(*shown);
-    if (items.size() < kPageBytes || task == page.tasks.back()) continue;
-    next = task->spec->set->index + 1;
-    break;
+    pager.add(*shown, std::to_string(task->spec->set->index + 1), task->commit);
   }
-  writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator.durable(commit));
-  co_return list_response(request, std::move(items),
-                          next ? std::optional(std::to_string(*next)) : std::nullopt);
+  VCP_CO_TRY(co_await api.coordinator.durable(pager.commit()));
+  co_return pager.response(request);
 }
 
 Async<Handled> cancel_set(State& api, Request& request) {

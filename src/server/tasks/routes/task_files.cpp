@@ -144,15 +144,11 @@ Async<Handled> list_files(State& api, http::Request& request, Query query) {
   const auto begin = asked.cursor
                          ? std::ranges::upper_bound(all, *asked.cursor, {}, &TaskFile::path)
                          : all.begin();
-  const auto count =
-      std::min<std::ptrdiff_t>(all.end() - begin, static_cast<std::ptrdiff_t>(asked.limit));
-  const std::span<const TaskFile> page(begin, begin + count);
-  std::string items;
-  json::Writer writer(items);
-  protocol::write_value(writer, page, Text::any, Empty::written);
-  std::optional<std::string> next;
-  if (begin + count != all.end()) next = page.back().path;
-  co_return list_response(request, std::move(items), next);
+  Pager pager(asked.limit, Pager::kAnySize);
+  for (auto file = begin; file != all.end() && !pager.end_if_full(); ++file) {
+    pager.add(protocol::to_json(*file, Empty::written), file->path);
+  }
+  co_return pager.response(request);
 }
 
 Async<Result<>> get_file(State& api, http::Exchange& exchange, Query query) {

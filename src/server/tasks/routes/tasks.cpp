@@ -68,9 +68,7 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   std::optional<TaskId> before;
   if (asked.cursor) {
     before.emplace();
-    if (asked.cursor->size() != before->bytes.size()) {
-      co_return fail_field("?cursor", "is not a valid cursor");
-    }
+    if (asked.cursor->size() != before->bytes.size()) co_return bad_cursor();
     std::ranges::copy(*asked.cursor, before->bytes.begin());
   }
   VCP_CO_TRY_ASSIGN(filter.owner, listed_owner(request.principal, query));
@@ -88,23 +86,14 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
     VCP_CO_TRY_ASSIGN(auto found, co_await skip_empty_pages(api, std::move(page), read_from));
     page = std::move(found);
   }
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
-  std::uint64_t commit = 0;
-  std::optional<TaskId> next_id = page.next;
+  Pager pager(asked.limit);
+  if (page.next) pager.continue_at(page.next->view());
   for (const TaskPtr& task : page.tasks) {
-    commit = std::max(commit, task->commit);
-    writer.raw(render_task(api.views, *task, nullptr));
-    if (items.size() < kPageBytes || task == page.tasks.back()) continue;
-    next_id = task->id;
-    break;
+    if (pager.end_if_full()) break;
+    pager.add(render_task(api.views, *task, nullptr), task->id.view(), task->commit);
   }
-  writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator.durable(commit));
-  std::optional<std::string> next;
-  if (next_id) next = next_id->view();
-  co_return list_response(request, std::move(items), next);
+  VCP_CO_TRY(co_await api.coordinator.durable(pager.commit()));
+  co_return pager.response(request);
 }
 
 /// Returns the cursor that follows the first `count` ids: their number, and a checksum of them. A
@@ -125,30 +114,21 @@ Async<Handled> list_by_ids(State& api, Request& request) {
   // A cursor from release 0.2.0 has no checksum.
   if (asked.cursor &&
       (next > ids.size() || !cursor_after_ids(ids, next).starts_with(*asked.cursor))) {
-    co_return fail_field("?cursor",
-                         "is not a cursor from this list; send the same ids for every page");
+    co_return bad_cursor("is not a cursor from this list; send the same ids for every page");
   }
 
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
-  std::uint64_t commit = 0;
-  std::size_t room = query.find(kLimit.name) ? asked.limit : ids.size();
-  for (; next < ids.size() && room > 0 && items.size() < kPageBytes; ++next) {
+  Pager pager(query.find(kLimit.name) ? asked.limit : ids.size());
+  for (; next < ids.size() && !pager.is_full(); ++next) {
     VCP_CO_TRY_ASSIGN(const auto task, api.views.tasks.find(ids[next]));
     if (!task || !can_see(request.principal, task->spec->owner)) continue;
     const auto shown = co_await render_with_output(api, task);
     if (!shown && shown.error().code == Code::not_found) continue;  // It was deleted meanwhile.
     VCP_CO_TRY(shown);
-    commit = std::max(commit, task->commit);
-    writer.raw(*shown);
-    --room;
+    pager.add(*shown, {}, task->commit);
   }
-  writer.end_array();
-  VCP_CO_TRY(co_await api.coordinator.durable(commit));
-  std::optional<std::string> rest;
-  if (next < ids.size()) rest = cursor_after_ids(ids, next);
-  co_return list_response(request, std::move(items), rest);
+  if (next < ids.size()) pager.continue_at(cursor_after_ids(ids, next));
+  VCP_CO_TRY(co_await api.coordinator.durable(pager.commit()));
+  co_return pager.response(request);
 }
 
 Async<Handled> list_tasks(State& api, Request& request, Query query) {

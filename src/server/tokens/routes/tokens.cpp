@@ -183,29 +183,17 @@ Async<Handled> post_token(State& api, http::Request& request) {
 
 Async<Handled> list_tokens(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-
   VCP_CO_TRY_ASSIGN(const auto roles, query.get(kListedRoles));
   const std::vector<TokenPtr> tokens = managed_tokens(api, request.principal);
   VCP_CO_TRY(co_await api.coordinator.durable_now());
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
-  std::optional<std::string> last;
-  std::optional<std::string> next;
-  std::size_t count = 0;
+  Pager pager(asked.limit);
   for (const TokenPtr& token : tokens) {
     if (asked.cursor && token->id.view() <= std::string_view(*asked.cursor)) continue;
     if (roles && !roles->contains(role_of(*token))) continue;
-    if (count == asked.limit) {
-      next = last;
-      break;
-    }
-    ++count;
-    last = token->id.view();
-    writer.raw(render_token(*token));
+    if (pager.end_if_full()) break;
+    pager.add(render_token(*token), token->id.view());
   }
-  writer.end_array();
-  co_return list_response(request, std::move(items), next);
+  co_return pager.response(request);
 }
 
 Async<Handled> delete_token(State& api, http::Request& request) {

@@ -60,17 +60,12 @@ Async<Handled> list_fl_clients(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto later, find_fl_job(api, request));
   VCP_CO_TRY(co_await api.coordinator.durable(later.commit));
 
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
+  Pager pager(page.limit);
   auto site = sites.begin();
-  for (std::size_t count = 0; count < page.limit && site != sites.end(); ++count, ++site) {
-    writer.raw(render_fl_site(site->second));
-  }
-  writer.end_array();
-  std::optional<std::string> next;
-  if (site != sites.end()) next = site->first;
-  co_return list_response(request, std::move(items), next);
+  for (; site != sites.end() && !pager.is_full(); ++site)
+    pager.add(render_fl_site(site->second), {});
+  if (site != sites.end()) pager.continue_at(site->first);
+  co_return pager.response(request);
 }
 
 }  // namespace

@@ -101,11 +101,7 @@ Async<Handled> post_fl_job(State& api, Request& request) {
 Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto state, query.get(kFlState));
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  std::optional<FlJobId> before;
-  if (asked.cursor) {
-    before = FlJobId::parse(*asked.cursor);
-    if (!before) co_return fail_field("?cursor", "is not a valid cursor");
-  }
+  VCP_CO_TRY_ASSIGN(const auto before, asked.id<FlJobId>());
   auto jobs =
       api.views.fl_jobs.list(visible_owner(request.principal), state, before, asked.limit + 1);
   std::uint64_t newest = 0;
@@ -116,22 +112,12 @@ Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
   }
   VCP_CO_TRY(co_await api.coordinator.durable(newest));
 
-  std::optional<std::string> next;
-  if (jobs.size() > asked.limit) {
-    jobs.pop_back();
-    next = jobs.back().job->id.to_string();
-  }
-  std::string items;
-  json::Writer writer(items);
-  writer.begin_array();
+  Pager pager(asked.limit);
   for (const FlJobView& job : jobs) {
-    writer.raw(render_fl_job(job));
-    if (items.size() < kPageBytes || &job == &jobs.back()) continue;
-    next = job.job->id.to_string();
-    break;
+    if (pager.end_if_full()) break;
+    pager.add(render_fl_job(job), job.job->id.to_string());
   }
-  writer.end_array();
-  co_return list_response(request, std::move(items), next);
+  co_return pager.response(request);
 }
 
 Async<Handled> get_fl_job(State& api, Request& request) {

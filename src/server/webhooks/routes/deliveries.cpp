@@ -61,13 +61,17 @@ Async<Handled> ping_webhook(WebhookState& api, http::Request& request) {
 Async<Handled> list_deliveries(WebhookState& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   VCP_CO_TRY_ASSIGN(const auto status, query.get(kDeliveryStatus));
-  const auto before = asked.cursor.and_then(server::DeliveryId::parse);
-  if (asked.cursor && !before) co_return fail_field("?cursor", "is not a valid cursor");
+  VCP_CO_TRY_ASSIGN(const auto before, asked.id<server::DeliveryId>());
   VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
   const auto deliveries =
       api.webhooks.registry().deliveries(webhook->id, status, before, asked.limit + 1);
   VCP_CO_TRY(co_await api.coordinator.durable_now());
-  co_return page_by_id(request, deliveries, asked.limit, render_delivery);
+  Pager pager(asked.limit);
+  for (const auto& delivery : deliveries) {
+    if (pager.end_if_full()) break;
+    pager.add(render_delivery(*delivery), delivery->id.to_string());
+  }
+  co_return pager.response(request);
 }
 
 Async<Handled> retry_delivery(WebhookState& api, http::Request& request) {

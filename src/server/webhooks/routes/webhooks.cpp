@@ -127,15 +127,16 @@ Async<Handled> post_webhook(WebhookState& api, http::Request& request) {
 
 Async<Handled> list_webhooks(WebhookState& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
-  const auto after = asked.cursor ? server::WebhookId::parse(*asked.cursor) : server::WebhookId{};
-  if (!after) co_return fail_field("?cursor", "is not a valid cursor");
-  const auto webhooks =
-      api.webhooks.registry().list(visible_owner(request.principal), *after, asked.limit + 1);
-  http::Response response =
-      page_by_id(request, webhooks, asked.limit,
-                 [&api](const server::Webhook& webhook) { return render_webhook(api, webhook); });
+  VCP_CO_TRY_ASSIGN(const auto after, asked.id<server::WebhookId>());
+  const auto webhooks = api.webhooks.registry().list(
+      visible_owner(request.principal), after.value_or(server::WebhookId{}), asked.limit + 1);
+  Pager pager(asked.limit);
+  for (const auto& webhook : webhooks) {
+    if (pager.end_if_full()) break;
+    pager.add(render_webhook(api, *webhook), webhook->id.to_string());
+  }
   VCP_CO_TRY(co_await api.coordinator.durable_now());
-  co_return response;
+  co_return pager.response(request);
 }
 
 Async<Handled> get_webhook(WebhookState& api, http::Request& request) {
