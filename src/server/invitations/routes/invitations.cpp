@@ -12,6 +12,7 @@
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "system/routes/page.hpp"
@@ -19,7 +20,6 @@
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -213,9 +213,7 @@ Async<Handled> delete_invitation(State& api, http::Request& request) {
 }
 
 Async<Handled> inspect_invitation(State& api, http::Request& request) {
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(const Digest secret, protocol::read_object(body, read_invitation_secret));
+  VCP_CO_TRY_ASSIGN(const Digest secret, read_body(request.body, read_invitation_secret));
   const auto invitation = api.views.invitations.find(secret);
   VCP_CO_TRY(co_await api.coordinator.durable_now());
   if (!invitation) co_return server::unknown_invitation();
@@ -229,10 +227,8 @@ Async<Handled> inspect_invitation(State& api, http::Request& request) {
 }
 
 Async<Handled> redeem_invitation(State& api, http::Request& request) {
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   Digest secret;
-  auto command = protocol::read_object(body, [&secret](protocol::Fields& fields) {
+  auto command = read_body(request.body, [&secret](protocol::Fields& fields) {
     secret = read_invitation_secret(fields);
     return server::RedeemInvitation{.id = {}, .registration = read_registration(fields, {})};
   });

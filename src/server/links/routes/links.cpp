@@ -13,12 +13,12 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "tasks/routes/download.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -140,9 +140,7 @@ LinkRequest read_link_request(protocol::Fields& fields) {
 }
 
 Async<Handled> post_link(State& api, http::Request& request) {
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(const auto asked, protocol::read_object(body, read_link_request));
+  VCP_CO_TRY_ASSIGN(const auto asked, read_body(request.body, read_link_request));
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
   VCP_CO_TRY_ASSIGN(const auto download, linked_download(task, asked.file));
   VCP_CO_TRY(co_await api.coordinator.durable(task->commit));

@@ -7,11 +7,11 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -55,9 +55,7 @@ Async<Handled> post_logs(PollState& api, http::Request& request, Query query) {
   NodeId id = node_in_path(request);
   VCP_CO_TRY(check_acts_for(request.principal, id.value));
   VCP_CO_TRY_ASSIGN(const auto wait, query.get(kPollWait));
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(auto sent, protocol::read_message<protocol::LogParts>(body));
+  VCP_CO_TRY_ASSIGN(auto sent, read_body<protocol::LogParts>(request.body));
   if (!api.views.nodes.find(id)) co_return not_found("node");
 
   protocol::FollowedLogs response;

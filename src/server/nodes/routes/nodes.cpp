@@ -13,12 +13,12 @@
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -89,10 +89,9 @@ Async<Handled> set_draining(State& api, const Request& request, bool draining) {
 }
 
 Async<Handled> post_node(State& api, Request& request) {
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  auto command = protocol::read_object(
-      body, [&request](Fields& fields) { return read_registration(fields, request.principal); });
+  auto command = read_body(request.body, [&request](Fields& fields) {
+    return read_registration(fields, request.principal);
+  });
   VCP_CO_TRY(command);
   const NodeId id = command->node.id;
   VCP_CO_TRY_ASSIGN(const auto idempotency_key,
@@ -235,9 +234,7 @@ Async<Handled> undrain_node(State& api, Request& request) {
 Async<Handled> put_heartbeat(State& api, Request& request) {
   const NodeId id = node_in_path(request);
   VCP_CO_TRY(check_acts_for(request.principal, id.value));
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(const auto beat, protocol::read_message<protocol::Heartbeat>(body));
+  VCP_CO_TRY_ASSIGN(const auto beat, read_body<protocol::Heartbeat>(request.body));
 
   VCP_CO_TRY_ASSIGN(auto reply, co_await server::handle_heartbeat(api, id, beat));
   reply.version = kVersion;

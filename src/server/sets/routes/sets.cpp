@@ -11,6 +11,7 @@
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "retry_members.hpp"
@@ -23,7 +24,6 @@
 #include "tasks/watches.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -139,9 +139,7 @@ Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
 
 Async<Handled> post_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(auto spec, protocol::read_message<model::SetSpec>(body));
+  VCP_CO_TRY_ASSIGN(auto spec, read_body<model::SetSpec>(request.body));
   spec.owner = request.principal.owner;
   Result<server::CreateSet> command = server::CreateSet{std::move(spec)};
   const SetRenderer render{.status = 201};

@@ -6,12 +6,12 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "tokens.hpp"
 #include "tokens/commands.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
@@ -59,9 +59,7 @@ void describe(Visitor& visit, Is<SignInSecret> auto& r) {
 }
 
 Async<Handled> post_sign_in(State& api, http::Request& request) {
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(const auto asked, protocol::read_message<SignInRequest>(body));
+  VCP_CO_TRY_ASSIGN(const auto asked, read_body<SignInRequest>(request.body));
   const http::Principal& who = request.principal;
   if (!who.token_id) {
     co_return fail(Code::conflict, "this server needs no token, so its page needs no sign-in link");
@@ -82,9 +80,7 @@ Async<Handled> post_sign_in(State& api, http::Request& request) {
 }
 
 Async<Handled> redeem_sign_in(State& api, http::Request& request) {
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(const auto given, protocol::read_message<SignInSecret>(body));
+  VCP_CO_TRY_ASSIGN(const auto given, read_body<SignInSecret>(request.body));
   if (!given.secret.starts_with(kSignInPrefix) ||
       given.secret.size() != kSignInPrefix.size() + 2 * kSecretBytes) {
     co_return fail_field("/secret", "is not the secret of a sign-in link; copy the whole link");

@@ -6,12 +6,12 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "state/training/metrics.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::rest {
 
@@ -64,9 +64,7 @@ server::FlMetrics read_evaluated_metrics(protocol::Fields& fields) {
 Result<server::FlEvaluation> parse_evaluation(const Request& request, const Query& query,
                                               const server::FlTerms& terms) {
   VCP_TRY_ASSIGN(const auto client, sender_of(request, query));
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto body, document.parse(request.body));
-  return protocol::read_object(body, [&](protocol::Fields& fields) {
+  return read_body(request.body, [&](protocol::Fields& fields) {
     FlSampleCount samples{.greatest = terms.max_samples.value_or(fl::kMaxSamples)};
     protocol::read_members(fields, samples);
     return server::FlEvaluation{

@@ -9,13 +9,13 @@
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "terms.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::rest {
 
@@ -54,9 +54,7 @@ Async<Handled> change_job(State& api, Request& request) {
 
 Async<Handled> extend_fl_job(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto job, find_fl_job(api, request));
-  json::Document document;
-  VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
-  VCP_CO_TRY_ASSIGN(const auto asked, protocol::read_message<FlExtension>(body));
+  VCP_CO_TRY_ASSIGN(const auto asked, read_body<FlExtension>(request.body));
   const server::ExtendFlJob command{.id = job.job->id, .rounds = asked.rounds};
   VCP_CO_TRY_ASSIGN(auto changed, co_await api.coordinator.send(command));
   co_return co_await show_fl_job(api, request, changed);

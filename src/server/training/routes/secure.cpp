@@ -5,11 +5,11 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "training/secure/commands.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::rest {
 
@@ -85,9 +85,7 @@ Result<AcceptSecureMessage> parse_secure_message(const Request& request, const s
                                                  std::string_view text) {
   const auto attempt = kSecureAttempt.in_path(request);
   if (!attempt) return not_found("attempt");
-  json::Document document;
-  VCP_TRY_ASSIGN(const auto value, document.parse(text));
-  VCP_TRY_ASSIGN(auto message, protocol::read_message<SecureMessage>(value));
+  VCP_TRY_ASSIGN(auto message, read_body<SecureMessage>(text));
   if (only_client(request.principal).value_or(message.client) != message.client) {
     return fail(Code::forbidden, "this token is for another client");
   }
