@@ -10,6 +10,7 @@
 #include "rest/catalogs.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
@@ -69,23 +70,29 @@ constexpr Parameter kModuleOwner{"owner",
 
 using ModulePtr = server::Catalog<Module>::Ptr;
 
+/// The members of a module that do not come from its binary.
+struct ModuleResponse {
+  const Module& module;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const ModuleResponse& r) {
+  const bool published = r.module.is_published();
+  visit(r.module.digest, {.name = "module_id"});
+  visit(r.module.size, {.name = "size", .help = "The size of the binary in bytes.", .least = 1});
+  visit(r.module.created_at, {.name = "created_at"});
+  visit(r.module.name, {.name = "name", .help = "The name it was given, if any."});
+  visit(published ? nullptr : &r.module.owner,
+        {.name = "owner", .help = "Absent if the module is published.", .schema = "Owner"});
+  visit(published,
+        {.name = "published", .help = "True if all owners can run it; absent otherwise."});
+}
+
 /// Renders a module. `description` is passed separately because catalog entries may lack it.
 std::string render(const Module& module, std::string_view description) {
-  std::string body;
-  json::Writer writer(body);
-  writer.begin_object()
-      .member("module_id", module.digest.to_string())
-      .member("size", module.size)
-      .member("created_at", to_rfc3339(module.created_at));
-  if (!module.name.empty()) writer.member("name", module.name);
-  if (module.is_published()) {
-    writer.member("published", true);
-  } else {
-    writer.member("owner", module.owner);
-  }
-  body.append(",").append(description);
-  writer.end_object();
-  return body;
+  std::string body = protocol::to_json(ModuleResponse{module});
+  body.back() = ',';
+  return body.append(description) + '}';
 }
 
 Result<std::string> show(State& api, const Module& module) {
@@ -236,14 +243,7 @@ Async<Handled> delete_module(State& api, http::Request& request, Query query) {
 
 Schema module_schema() {
   constexpr std::array<std::string_view, 3> kAbis{"wasi-command", "reactor", "scalar"};
-  return Schema::object()
-      .required("module_id", Schema::named("Digest"))
-      .required("size", Schema::integer().at_least(1).help("The size of the binary in bytes."))
-      .required("created_at", Schema::named("Time"))
-      .optional("name", Schema::string().help("The name it was given, if any."))
-      .optional("owner", Schema::named("Owner").help("Absent if the module is published."))
-      .optional("published",
-                Schema::boolean().help("True if all owners can run it; absent otherwise."))
+  return response_schema("", ModuleResponse{.module = {}}, Empty::left_out)
       .required("abi", Schema::choice(kAbis).help("How tasks call the module."))
       .required("exports", Schema::array(Schema::string()))
       .required("functions", Schema::object()

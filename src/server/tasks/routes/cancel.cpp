@@ -3,6 +3,7 @@
 #include "filter.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
 #include "rest/state.hpp"
 #include "tasks.hpp"
@@ -24,6 +25,15 @@ Async<Handled> cancel_task(State& api, Request& request) {
   co_return json_response(std::move(shown));
 }
 
+struct CancelledTasks {
+  std::span<const TaskId> ids = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const CancelledTasks& r) {
+  visit(r.ids, {.name = "cancelled"});
+}
+
 Async<Handled> cancel_tasks(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto ids, query.require(kTaskIds));
   server::CancelTasks command;
@@ -33,12 +43,7 @@ Async<Handled> cancel_tasks(State& api, Request& request, Query query) {
     if (seen && !is_final(task->status)) command.ids.push_back(id);
   }
   VCP_CO_TRY_ASSIGN(const auto cancelled, co_await api.coordinator.send(std::move(command)));
-  std::string body;
-  json::Writer writer(body);
-  writer.begin_object().key("cancelled").begin_array();
-  for (const TaskId& id : cancelled) writer.value(id.to_string());
-  writer.end_array().end_object();
-  co_return json_response(std::move(body));
+  co_return json_response(protocol::to_json(CancelledTasks{cancelled}, Empty::written));
 }
 
 }  // namespace
@@ -66,9 +71,7 @@ void add_cancel_endpoints(Endpoints& endpoints) {
        .success = {.schema = "CancelledTasks"},
        .handler = cancel_tasks});
 
-  endpoints.define(
-      "CancelledTasks",
-      Schema::object().required("cancelled", Schema::array(Schema::string().format("uuid"))));
+  endpoints.define("CancelledTasks", response_schema("", CancelledTasks{}));
 }
 
 }  // namespace vcp::rest
