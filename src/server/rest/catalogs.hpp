@@ -14,9 +14,7 @@
 #include "endpoint.hpp"
 #include "pagination.hpp"
 #include "responses.hpp"
-#include "state.hpp"
 #include "state/catalog.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {

@@ -6,7 +6,6 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 

@@ -11,10 +11,8 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "retention/deletion.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

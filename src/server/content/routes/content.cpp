@@ -6,7 +6,6 @@
 #include "nodes/commands.hpp"
 #include "rest/authorization.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/http_date.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"

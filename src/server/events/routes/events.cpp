@@ -7,7 +7,6 @@
 
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
-#include "rest/state.hpp"
 #include "rest/streams/event_stream.hpp"
 #include "tasks/routes/filter.hpp"
 #include "vcp/base/json.hpp"

@@ -8,14 +8,11 @@
 
 #include "download_slots.hpp"
 #include "invitations/addresses.hpp"
-#include "node_programs.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
 #include <chrono>
 
 #include "installer.hpp"
@@ -14,13 +13,11 @@
 #include "rest/pagination.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "system/routes/page.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

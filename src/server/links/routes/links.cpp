@@ -15,11 +15,9 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "tasks/routes/download.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

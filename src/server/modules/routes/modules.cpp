@@ -13,7 +13,6 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 

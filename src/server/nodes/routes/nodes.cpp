@@ -15,11 +15,9 @@
 #include "rest/pagination.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

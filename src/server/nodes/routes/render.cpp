@@ -4,7 +4,6 @@
 
 #include "nodes.hpp"
 #include "rest/openapi/member_schemas.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

@@ -5,7 +5,6 @@
 #include "nodes/node_protocol.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
-#include "rest/state.hpp"
 #include "rest/streams/ndjson.hpp"
 #include "results.hpp"
 #include "vcp/base/json.hpp"

@@ -6,7 +6,6 @@
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"

@@ -9,7 +9,6 @@
 #include "rest/catalogs.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/circom/witness.hpp"
 #include "vcp/wasm2r1cs/call.hpp"

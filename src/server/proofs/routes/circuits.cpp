@@ -6,17 +6,14 @@
 #include "content/routes/content.hpp"
 #include "proofs/commands.hpp"
 #include "rest/authorization.hpp"
-#include "rest/catalogs.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "tasks/routes/proved_calls.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

@@ -12,7 +12,6 @@
 #include "rest/catalogs.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/fields.hpp"

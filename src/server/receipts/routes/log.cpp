@@ -3,7 +3,6 @@
 
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {

@@ -3,7 +3,6 @@
 #include "evidence.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
 

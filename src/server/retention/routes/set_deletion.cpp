@@ -4,10 +4,8 @@
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "sets/routes/sets.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

@@ -11,14 +11,12 @@
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "retry_members.hpp"
 #include "sets.hpp"
 #include "tasks/retries.hpp"
 #include "tasks/routes/submission.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

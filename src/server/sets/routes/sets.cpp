@@ -2,7 +2,6 @@
 // Handlers for sets: groups of tasks that are submitted, watched, cancelled and retried together.
 #include "sets.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <vector>
 
@@ -13,7 +12,6 @@
 #include "rest/pagination.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "retry_members.hpp"
 #include "sets/commands.hpp"
 #include "tasks/routes/filter.hpp"
@@ -22,9 +20,7 @@
 #include "tasks/routes/tasks.hpp"
 #include "tasks/short_ids.hpp"
 #include "tasks/watches.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

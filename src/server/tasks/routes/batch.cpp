@@ -8,7 +8,6 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
-#include "rest/state.hpp"
 #include "rest/streams/ndjson.hpp"
 #include "submission.hpp"
 #include "vcp/base/json.hpp"

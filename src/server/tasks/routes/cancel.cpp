@@ -5,10 +5,8 @@
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "tasks.hpp"
 #include "tasks/commands.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {

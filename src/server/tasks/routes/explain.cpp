@@ -6,11 +6,9 @@
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "tasks.hpp"
 #include "tasks/commands.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

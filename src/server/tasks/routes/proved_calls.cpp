@@ -5,7 +5,6 @@
 #include "records/payload.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "tasks.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"

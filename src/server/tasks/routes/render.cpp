@@ -7,7 +7,6 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "tasks/retries.hpp"
 #include "vcp/base/text/encoding.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 #include "vcp/model/replication.hpp"
 
 namespace vcp::rest {

@@ -8,7 +8,6 @@
 #include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "submission.hpp"
 #include "tasks.hpp"
 #include "tasks/retries.hpp"

@@ -6,7 +6,6 @@
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "submission.hpp"
 #include "tasks.hpp"
 #include "vcp/base/json.hpp"

@@ -6,7 +6,6 @@
 #include "render.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
-#include "rest/state.hpp"
 #include "rest/streams/event_stream.hpp"
 #include "tasks.hpp"
 #include "vcp/base/json.hpp"

@@ -11,15 +11,12 @@
 #include "filter.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
-#include "rest/endpoint.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "search.hpp"
 #include "tasks/short_ids.hpp"
 #include "tasks/watches.hpp"
 #include "vcp/base/hash.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {

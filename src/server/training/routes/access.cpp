@@ -6,7 +6,6 @@
 #include "render.hpp"
 #include "rest/authorization.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {

@@ -6,7 +6,6 @@
 #include "rest/endpoint.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/try.hpp"
 

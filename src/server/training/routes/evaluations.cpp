@@ -8,7 +8,6 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "state/training/metrics.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/try.hpp"

@@ -11,7 +11,6 @@
 #include "rest/pagination.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "terms.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/json.hpp"

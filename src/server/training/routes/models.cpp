@@ -9,7 +9,6 @@
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/try.hpp"
 

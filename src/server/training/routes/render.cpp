@@ -7,7 +7,6 @@
 
 #include "rest/openapi/member_schemas.hpp"
 #include "state/training/metrics.hpp"
-#include "vcp/model/protocol/member_writer.hpp"
 
 namespace vcp::rest {
 

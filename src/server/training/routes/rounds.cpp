@@ -9,7 +9,6 @@
 #include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "state/training/metrics.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/try.hpp"

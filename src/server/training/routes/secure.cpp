@@ -7,7 +7,6 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "training/secure/commands.hpp"
 #include "vcp/base/try.hpp"
 

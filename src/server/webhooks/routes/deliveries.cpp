@@ -4,7 +4,6 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/try.hpp"
 #include "webhooks.hpp"
 #include "webhooks/commands.hpp"
