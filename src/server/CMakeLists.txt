@@ -43,3 +43,8 @@ vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::confi
 if(TARGET PkgConfig::TCMALLOC)
   target_link_libraries(vcpd PRIVATE PkgConfig::TCMALLOC)
 endif()
+
+# Clang checks the use of locks; see vcp/base/system/mutex.hpp.
+foreach(target vcp_server vcp_rest vcpd)
+  target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
+endforeach()

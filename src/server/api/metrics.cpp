@@ -8,8 +8,8 @@
 #include <prometheus/text_serializer.h>
 
 #include <map>
-#include <mutex>
-#include <shared_mutex>
+
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::rest {
 
@@ -106,23 +106,24 @@ struct Metrics::State {
       BuildGauge().Name("vcp_queue_depth").Help("Queue lengths").Register(registry);
   Family<Gauge>& fl_jobs =
       BuildGauge().Name("vcp_fl_jobs").Help("Federated learning jobs by state").Register(registry);
-  Counter& fl_updates = BuildCounter()
-                            .Name("vcp_fl_updates_accepted_total")
-                            .Help("Accepted updates")
-                            .Register(registry)
-                            .Add({});
-  Counter& fl_rounds = BuildCounter()
-                           .Name("vcp_fl_rounds_closed_total")
-                           .Help("Rounds that produced a model")
-                           .Register(registry)
-                           .Add({});
+  Counter& fl_updates VCP_GUARDED_BY(carrying) = BuildCounter()
+                                                     .Name("vcp_fl_updates_accepted_total")
+                                                     .Help("Accepted updates")
+                                                     .Register(registry)
+                                                     .Add({});
+  Counter& fl_rounds VCP_GUARDED_BY(carrying) = BuildCounter()
+                                                    .Name("vcp_fl_rounds_closed_total")
+                                                    .Help("Rounds that produced a model")
+                                                    .Register(registry)
+                                                    .Add({});
   Gauge& connections =
       BuildGauge().Name("vcp_http_connections").Help("Open connections").Register(registry).Add({});
 
-  Family<Counter>& trust = BuildCounter()
-                               .Name("vcp_answers_judged_total")
-                               .Help("Verification of results since startup, by event")
-                               .Register(registry);
+  Family<Counter>& trust VCP_GUARDED_BY(carrying) =
+      BuildCounter()
+          .Name("vcp_answers_judged_total")
+          .Help("Verification of results since startup, by event")
+          .Register(registry);
   Gauge& log_leaves = BuildGauge()
                           .Name("vcp_log_leaves")
                           .Help("Receipts in the published log")
@@ -153,7 +154,7 @@ struct Metrics::State {
                              .Help("Clients following events")
                              .Register(registry)
                              .Add({});
-  Counter& dropped_event_streams =
+  Counter& dropped_event_streams VCP_GUARDED_BY(carrying) =
       BuildCounter()
           .Name("vcp_event_streams_dropped_total")
           .Help("Event streams dropped because the client was too slow")
@@ -173,26 +174,26 @@ struct Metrics::State {
                                  .Add({}, kSeconds);
 
   // Serializes the updates of counters that mirror totals kept elsewhere.
-  std::mutex carrying;
+  Mutex carrying;
 
   // The metrics for one route and status, cached to avoid building label maps for each request.
   struct Series {
     Counter* count;
     Histogram* seconds;
   };
-  std::shared_mutex mutex;
-  std::map<std::pair<const http::Route*, unsigned>, Series> series;
+  SharedMutex mutex;
+  std::map<std::pair<const http::Route*, unsigned>, Series> series VCP_GUARDED_BY(mutex);
 
   Series& find(const http::Observation& request) {
     const std::pair key{request.route, request.status};
     {
-      const std::shared_lock lock(mutex);
+      const SharedLock lock(mutex);
       const auto found = series.find(key);
       if (found != series.end()) return found->second;
     }
     const std::string route = request.route ? std::string(request.route->pattern) : "none";
     const std::string method(request.route ? method_name(request.route->method) : "other");
-    const std::unique_lock lock(mutex);
+    const MutexLock lock(mutex);
     Counter& count = requests.Add(
         {{"route", route}, {"method", method}, {"status", std::to_string(request.status)}});
     Histogram& seconds = request_seconds.Add({{"route", route}, {"method", method}}, kSeconds);
@@ -276,7 +277,7 @@ std::string Metrics::render(const server::Assembly& parts, std::size_t connectio
       static_cast<double>(parts.coordinator.queued_commands()));
   set(state_->queued, "queue", "commits", static_cast<double>(parts.coordinator.queued_commits()));
   set(state_->queued, "queue", "pool", static_cast<double>(parts.services.pools.quick.load()));
-  const std::scoped_lock one_at_a_time(state_->carrying);
+  const MutexLock one_at_a_time(state_->carrying);
   const scheduler::TrustCounts& trust = now.active.trust;
   for (const auto& [event, count] :
        {std::pair("confirmed", trust.confirmed), std::pair("disputed", trust.disputed),

@@ -67,7 +67,7 @@ Supervisor::Supervisor(std::shared_ptr<http::Certificate> certificate,
 }
 
 void Supervisor::report_ready(std::string_view status) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (is_stopping()) return;
   was_ready_ = true;
   is_busy_ = false;
@@ -76,7 +76,7 @@ void Supervisor::report_ready(std::string_view status) {
 }
 
 void Supervisor::report_busy(std::string_view status) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (is_stopping()) return;
   is_busy_ = true;
   if (watchdog_.count() > 0) set_watchdog(std::max(watchdog_, kBusyWatchdog));
@@ -84,7 +84,7 @@ void Supervisor::report_busy(std::string_view status) {
 }
 
 void Supervisor::report_alive(std::string_view status) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const bool keeps_status = is_busy_ || is_stopping();
   systemd::notify(keeps_status ? "WATCHDOG=1" : "WATCHDOG=1\n" + status_assignment(status));
 }
@@ -124,7 +124,7 @@ void Supervisor::watch_signals(const std::stop_token& ended) {
 }
 
 void Supervisor::reload() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   // A reload ends with READY=1, which must not cut the start short. SteadyClock is CLOCK_MONOTONIC.
   const auto now =
       std::chrono::floor<std::chrono::microseconds>(SteadyClock::now().time_since_epoch());
@@ -142,7 +142,7 @@ void Supervisor::reload() {
 /// Must be called only for a signal: systemd treats STOPPING=1 as final, and kills a process that
 /// keeps running.
 void Supervisor::begin_stop() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   systemd::notify("STOPPING=1\n" + status_assignment("stopping"));
   if (!was_ready_) {
     spdlog::info("stopped while starting");

@@ -4,13 +4,13 @@
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <thread>
 
 #include "vcp/base/async.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/http/tls.hpp"
 
 namespace vcp::daemon {
@@ -55,9 +55,9 @@ class Supervisor {
   const std::chrono::microseconds watchdog_;  ///< zero if the watchdog is disabled
   std::stop_source stop_;
 
-  std::mutex mutex_;  ///< guards the flags, and keeps the reports in order
-  bool was_ready_ = false;
-  bool is_busy_ = false;
+  Mutex mutex_;  ///< also keeps the reports in order
+  bool was_ready_ VCP_GUARDED_BY(mutex_) = false;
+  bool is_busy_ VCP_GUARDED_BY(mutex_) = false;
 
   std::jthread thread_;
 };

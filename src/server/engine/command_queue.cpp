@@ -9,7 +9,7 @@ namespace vcp::server {
 
 void CommandQueue::push(Step step) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (steps_.size() < capacity_) {
       steps_.push_back(std::move(step));
       return schedule();
@@ -21,29 +21,29 @@ void CommandQueue::push(Step step) {
 }
 
 void CommandQueue::push_internal(Step step) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   steps_.push_back(std::move(step));
   schedule();
 }
 
 void CommandQueue::wake() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   woken_ = true;
   schedule();
 }
 
 void CommandQueue::discard_steps() {
   std::vector<Step> discarded;  // Destroyed after the lock is released.
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   discarded.swap(steps_);
 }
 
 std::size_t CommandQueue::size() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return steps_.size();
 }
 
-/// Posts a cycle unless one is scheduled already. The caller must hold the lock.
+/// Posts a cycle unless one is scheduled already.
 void CommandQueue::schedule() {
   if (!std::exchange(scheduled_, true)) asio::post(io_, [this] { run(); });
 }
@@ -51,14 +51,14 @@ void CommandQueue::schedule() {
 void CommandQueue::run() {
   std::vector<Step> steps;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     VCP_CHECK(scheduled_);
     steps.swap(steps_);
     steps_.reserve(steps.size());
     woken_ = false;
   }
   run_cycle_(std::move(steps));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   scheduled_ = false;
   if (woken_ || !steps_.empty()) schedule();
 }

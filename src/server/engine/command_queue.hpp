@@ -5,13 +5,13 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <stop_token>
 #include <utility>
 #include <vector>
 
 #include "commit_cycle.hpp"
 #include "suspend.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::server {
 
@@ -70,17 +70,18 @@ class CommandQueue {
   [[nodiscard]] std::size_t size() const;
 
  private:
-  void schedule();
+  void schedule() VCP_REQUIRES(mutex_);
   void run();
 
   asio::io_context& io_;
   const std::size_t capacity_;
   RunCycle run_cycle_;
 
-  mutable std::mutex mutex_;
-  std::vector<Step> steps_;
-  bool scheduled_ = false;  ///< whether a cycle is running or has been posted
-  bool woken_ = false;
+  mutable Mutex mutex_;
+  std::vector<Step> steps_ VCP_GUARDED_BY(mutex_);
+  /// Whether a cycle is running or has been posted.
+  bool scheduled_ VCP_GUARDED_BY(mutex_) = false;
+  bool woken_ VCP_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace vcp::server

@@ -8,12 +8,12 @@
 #include <functional>
 #include <iterator>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::server {
 
@@ -27,23 +27,23 @@ class DurableGate {
 
   /// Returns whether `commit` is on disk.
   [[nodiscard]] bool passed(std::uint64_t commit) const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return commit <= durable_;
   }
 
   [[nodiscard]] std::uint64_t durable() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return durable_;
   }
 
   [[nodiscard]] std::optional<Error> failure() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return failure_;
   }
 
   /// Marks `commit` as begun. Readers may see its changes from now on.
   void begin(std::uint64_t commit) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     VCP_CHECK(commit == begun_ + 1);
     begun_ = commit;
   }
@@ -53,7 +53,7 @@ class DurableGate {
     std::vector<Resume> waiting;
     std::uint64_t before = 0;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       VCP_CHECK(begun_ > durable_);
       before = begun_ - 1;
       auto those = waiting_.extract(begun_);
@@ -67,7 +67,7 @@ class DurableGate {
   /// waiter that receives the error can safely continue reading.
   void roll_back() {
     std::vector<Resume> failed;
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     VCP_CHECK(failure_.has_value());
     begun_ = durable_;
     rolled_back_ = true;
@@ -80,17 +80,14 @@ class DurableGate {
 
   /// Runs the callbacks once `commit` is on disk or has failed. Never runs them inside this call.
   void wait(std::uint64_t commit, std::vector<Resume> resumes) {
-    if (resumes.empty()) return;
-    std::unique_lock lock(mutex_);
-    settle(lock, commit, std::move(resumes));
+    if (!resumes.empty()) settle(commit, std::move(resumes));
   }
 
   /// Like `wait`, but waits for everything that readers may have seen so far.
   void wait_for_begun(Resume resume) {
     std::vector<Resume> resumes;
     resumes.push_back(std::move(resume));
-    std::unique_lock lock(mutex_);
-    settle(lock, begun_, std::move(resumes));
+    settle(std::nullopt, std::move(resumes));
   }
 
   /// Records the outcome of a commit. After a failure, `roll_back` must be called.
@@ -98,7 +95,7 @@ class DurableGate {
     std::vector<Resume> freed;
     bool disk_is_idle = false;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (!outcome) {
         if (!failure_) failure_ = outcome.error();
         return;
@@ -118,7 +115,7 @@ class DurableGate {
   /// Destroys the waiting callbacks without running them.
   void discard_waits() {
     decltype(waiting_) discarded;  // Destroyed after the lock is released.
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     discarded.swap(waiting_);
   }
 
@@ -138,9 +135,11 @@ class DurableGate {
     std::ranges::move(more, std::back_inserter(all));
   }
 
-  void settle(std::unique_lock<std::mutex>& lock, std::uint64_t commit,
-              std::vector<Resume> resumes) {
+  /// Queues or releases the callbacks. Without `awaited`, they wait for the commit begun last.
+  void settle(std::optional<std::uint64_t> awaited, std::vector<Resume> resumes) {
     Result<> outcome;
+    MutexLock lock(mutex_);
+    const std::uint64_t commit = awaited.value_or(begun_);
     if (commit > durable_) {
       if (!rolled_back_) {
         add(waiting_[commit], std::move(resumes));
@@ -172,12 +171,12 @@ class DurableGate {
   }
 
   boost::asio::io_context& io_;
-  mutable std::mutex mutex_;
-  std::uint64_t durable_;
-  std::uint64_t begun_;
-  std::optional<Error> failure_;
-  bool rolled_back_ = false;
-  std::map<std::uint64_t, std::vector<Resume>> waiting_;
+  mutable Mutex mutex_;
+  std::uint64_t durable_ VCP_GUARDED_BY(mutex_);
+  std::uint64_t begun_ VCP_GUARDED_BY(mutex_);
+  std::optional<Error> failure_ VCP_GUARDED_BY(mutex_);
+  bool rolled_back_ VCP_GUARDED_BY(mutex_) = false;
+  std::map<std::uint64_t, std::vector<Resume>> waiting_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

@@ -48,14 +48,14 @@ Result<InFlightKeys::Hold> InFlightKeys::hold(const server::IdempotencyKey& idem
 }
 
 Result<InFlightKeys::Hold> InFlightKeys::hold(std::string key, std::string message) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!held_.insert(key).second) return fail(Code::conflict, std::move(message));
   return Hold(*this, std::move(key));
 }
 
 InFlightKeys::Hold::~Hold() {
   if (!keys_) return;
-  const std::lock_guard lock(keys_->mutex_);
+  const MutexLock lock(keys_->mutex_);
   keys_->held_.erase(key_);
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -9,6 +8,7 @@
 #include <utility>
 
 #include "engine/idempotency_key.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::rest {
@@ -47,8 +47,8 @@ class InFlightKeys {
   [[nodiscard]] Result<Hold> hold(std::string key, std::string message);
 
  private:
-  std::mutex mutex_;
-  std::set<std::string> held_;
+  Mutex mutex_;
+  std::set<std::string> held_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::rest

@@ -18,14 +18,14 @@ std::size_t bytes_of(const wasm::ModuleInfo& info) {
 }  // namespace
 
 ModuleInfoCache::Ptr ModuleInfoCache::find(const Digest& digest) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = infos_.find(digest);
   return found == infos_.end() ? nullptr : found->second;
 }
 
 ModuleInfoCache::Ptr ModuleInfoCache::put(const Digest& digest, wasm::ModuleInfo info) {
   auto record = std::make_shared<const wasm::ModuleInfo>(std::move(info));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto [entry, fresh] = infos_.try_emplace(digest, std::move(record));
   Ptr kept = entry->second;
   if (fresh) {

@@ -3,10 +3,10 @@
 
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 
 #include "vcp/base/hash.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/wasm/module_info.hpp"
 
 namespace vcp::rest {
@@ -24,10 +24,10 @@ class ModuleInfoCache {
   static constexpr std::size_t kMaxEntries = 1'000;
   static constexpr std::size_t kMaxBytes = 64 << 20;
 
-  mutable std::mutex mutex_;
-  std::unordered_map<Digest, Ptr> infos_;
-  std::deque<Digest> oldest_;
-  std::size_t bytes_ = 0;
+  mutable Mutex mutex_;
+  std::unordered_map<Digest, Ptr> infos_ VCP_GUARDED_BY(mutex_);
+  std::deque<Digest> oldest_ VCP_GUARDED_BY(mutex_);
+  std::size_t bytes_ VCP_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vcp::rest

@@ -3,19 +3,19 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
-#include <shared_mutex>
 #include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "records/records.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::server {
 
@@ -30,7 +30,7 @@ class Catalog {
   static constexpr bool kCanBePublished = requires(const T& entry) { entry.is_published(); };
 
   [[nodiscard]] Ptr find(const std::string& owner, const Digest& digest) const {
-    const std::shared_lock lock(mutex_);
+    const SharedLock lock(mutex_);
     const auto found = entries_.find({owner, digest});
     return found == entries_.end() ? nullptr : found->second;
   }
@@ -39,7 +39,7 @@ class Catalog {
   [[nodiscard]] Ptr find_named(const std::string& owner, const std::string& name) const
     requires kHasNames
   {
-    const std::shared_lock lock(mutex_);
+    const SharedLock lock(mutex_);
     const auto found = names_.find({owner, name});
     return found == names_.end() ? nullptr : entries_.at({owner, found->second});
   }
@@ -68,7 +68,7 @@ class Catalog {
 
   [[nodiscard]] std::vector<Ptr> find_all(const Digest& digest) const {
     std::vector<Ptr> found;
-    const std::shared_lock lock(mutex_);
+    const SharedLock lock(mutex_);
     for (const auto& [key, entry] : entries_) {
       if (key.second == digest) found.push_back(entry);
     }
@@ -77,7 +77,7 @@ class Catalog {
 
   /// Returns the number of entries that the owner has.
   [[nodiscard]] std::size_t count(const std::string& owner) const {
-    const std::shared_lock lock(mutex_);
+    const SharedLock lock(mutex_);
     const auto found = counts_.find(owner);
     return found == counts_.end() ? 0 : found->second;
   }
@@ -88,8 +88,8 @@ class Catalog {
                                       const std::optional<std::pair<std::string, Digest>>& after,
                                       std::size_t limit) const {
     std::vector<Ptr> page;
-    const std::shared_lock lock(mutex_);
-    const auto append = [&](const std::optional<std::string>& only) {
+    const SharedLock lock(mutex_);
+    const auto append = [&](const std::optional<std::string>& only) VCP_REQUIRES_SHARED(mutex_) {
       const Key first{only.value_or(""), Digest{}};
       auto at =
           after && *after >= first ? entries_.upper_bound(*after) : entries_.lower_bound(first);
@@ -106,9 +106,33 @@ class Catalog {
   // Only the writer may call the following methods.
 
   void put(T entry) {
-    std::pair key{entry.owner, entry.digest};
+    const MutexLock lock(mutex_);
+    insert(std::move(entry));
+  }
+
+  void erase(const std::string& owner, const Digest& digest) {
+    const MutexLock lock(mutex_);
+    forget_name({owner, digest});
+    if (entries_.erase({owner, digest}) == 0) return;
+    VCP_CHECK(counts_[owner] > 0);
+    --counts_[owner];
+  }
+
+  /// Replaces all entries.
+  void assign(std::vector<T> entries) {
+    const MutexLock lock(mutex_);
+    entries_.clear();
+    counts_.clear();
+    names_.clear();
+    for (T& entry : entries) insert(std::move(entry));
+  }
+
+ private:
+  using Key = std::pair<std::string, Digest>;
+
+  void insert(T entry) VCP_REQUIRES(mutex_) {
+    Key key{entry.owner, entry.digest};
     auto record = std::make_shared<const T>(std::move(entry));
-    const std::unique_lock lock(mutex_);
     forget_name(key);
     if constexpr (kHasNames) {
       if (!record->name.empty()) names_[{record->owner, record->name}] = record->digest;
@@ -117,36 +141,18 @@ class Catalog {
     if (is_new) ++counts_[at->first.first];
   }
 
-  void erase(const std::string& owner, const Digest& digest) {
-    const std::unique_lock lock(mutex_);
-    forget_name({owner, digest});
-    if (entries_.erase({owner, digest}) > 0) --counts_[owner];
-  }
-
-  /// Replaces all entries.
-  void assign(std::vector<T> entries) {
-    Catalog fresh;
-    for (T& entry : entries) fresh.put(std::move(entry));
-    const std::unique_lock lock(mutex_);
-    entries_.swap(fresh.entries_);
-    counts_.swap(fresh.counts_);
-    names_.swap(fresh.names_);
-  }
-
- private:
-  using Key = std::pair<std::string, Digest>;
-
-  void forget_name(const Key& key) {
+  void forget_name(const Key& key) VCP_REQUIRES(mutex_) {
     if constexpr (kHasNames) {
       const auto known = entries_.find(key);
       if (known != entries_.end()) names_.erase({key.first, known->second->name});
     }
   }
 
-  mutable std::shared_mutex mutex_;
-  std::map<Key, Ptr> entries_;
-  std::map<std::pair<std::string, std::string>, Digest> names_;  ///< keyed by owner and name
-  std::unordered_map<std::string, std::size_t> counts_;          ///< entries per owner
+  mutable SharedMutex mutex_;
+  std::map<Key, Ptr> entries_ VCP_GUARDED_BY(mutex_);
+  /// Maps an owner and a name to a digest.
+  std::map<std::pair<std::string, std::string>, Digest> names_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<std::string, std::size_t> counts_ VCP_GUARDED_BY(mutex_);  ///< per owner
 };
 
 /// An in-memory index of all tokens that have not been revoked.
@@ -177,12 +183,15 @@ class TokenRegistry {
   void assign(std::vector<Token> tokens);  ///< replaces all tokens
 
  private:
-  mutable std::shared_mutex mutex_;
-  std::map<TokenId, Ptr> by_id_;
-  std::unordered_map<Digest, Ptr> by_secret_;
-  std::unordered_map<std::string, Ptr> by_node_;
-  std::set<std::pair<TokenId, TokenId>> children_;        ///< pairs of a parent and its child
-  std::unordered_map<std::string, std::size_t> clients_;  ///< FL client tokens per owner
+  void insert(Token token) VCP_REQUIRES(mutex_);
+
+  mutable SharedMutex mutex_;
+  std::map<TokenId, Ptr> by_id_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<Digest, Ptr> by_secret_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<std::string, Ptr> by_node_ VCP_GUARDED_BY(mutex_);
+  std::set<std::pair<TokenId, TokenId>> children_ VCP_GUARDED_BY(mutex_);  ///< parent and child
+  /// FL client tokens per owner.
+  std::unordered_map<std::string, std::size_t> clients_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

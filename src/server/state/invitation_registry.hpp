@@ -4,11 +4,11 @@
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <shared_mutex>
 #include <unordered_map>
 #include <vector>
 
 #include "records/invitation.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::server {
 
@@ -31,9 +31,11 @@ class InvitationRegistry {
   void assign(std::vector<Invitation> invitations);  ///< replaces all invitations
 
  private:
-  mutable std::shared_mutex mutex_;
-  std::map<InvitationId, Ptr> by_id_;
-  std::unordered_map<Digest, Ptr> by_secret_;
+  void insert(Invitation invitation) VCP_REQUIRES(mutex_);
+
+  mutable SharedMutex mutex_;
+  std::map<InvitationId, Ptr> by_id_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<Digest, Ptr> by_secret_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -44,7 +45,7 @@ Result<zk::Circuit> ProofVerifier::read(const json::Value& body) {
 
 Result<zk::Circuit> ProofVerifier::load(const Digest& id) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (const auto found = by_id_.find(id); found != by_id_.end()) {
       kept_.splice(kept_.begin(), kept_, found->second);
       return found->second->circuit;
@@ -75,7 +76,7 @@ std::vector<zk::Outcome> ProofVerifier::verify_batch(
 }
 
 void ProofVerifier::keep(const zk::Circuit& circuit) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (by_id_.contains(circuit.id())) return;
   kept_.push_front({.circuit = circuit, .bytes = bytes_of(circuit)});
   by_id_.emplace(circuit.id(), kept_.begin());
@@ -85,6 +86,7 @@ void ProofVerifier::keep(const zk::Circuit& circuit) {
     by_id_.erase(kept_.back().circuit.id());
     kept_.pop_back();
   }
+  VCP_CHECK(by_id_.size() == kept_.size());
 }
 
 }  // namespace vcp::server

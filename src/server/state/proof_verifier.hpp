@@ -5,7 +5,6 @@
 #include <functional>
 #include <list>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <unordered_map>
 #include <vector>
@@ -13,6 +12,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/content.hpp"
 #include "vcp/zk/circuit.hpp"
 #include "vcp/zk/receipts.hpp"
@@ -63,10 +63,10 @@ class ProofVerifier {
   Random& random_;
   const ObserveProofs observe_;
 
-  std::mutex mutex_;
-  Order kept_;
-  std::unordered_map<Digest, Order::iterator> by_id_;
-  std::size_t kept_bytes_ = 0;
+  Mutex mutex_;
+  Order kept_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<Digest, Order::iterator> by_id_ VCP_GUARDED_BY(mutex_);
+  std::size_t kept_bytes_ VCP_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vcp::server

@@ -6,7 +6,7 @@
 namespace vcp::server {
 
 TokenRegistry::Ptr TokenRegistry::authenticate(const Digest& secret, Time now) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = by_secret_.find(secret);
   if (found == by_secret_.end()) return nullptr;
   const Ptr& token = found->second;
@@ -14,7 +14,7 @@ TokenRegistry::Ptr TokenRegistry::authenticate(const Digest& secret, Time now) c
 }
 
 TokenRegistry::Ptr TokenRegistry::find(const TokenId& id) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = by_id_.find(id);
   return found == by_id_.end() ? nullptr : found->second;
 }
@@ -29,13 +29,13 @@ Result<> TokenRegistry::check(const TokenId& id, Time now) const {
 }
 
 TokenRegistry::Ptr TokenRegistry::find_for_node(const NodeId& node) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = by_node_.find(node.value);
   return found == by_node_.end() ? nullptr : found->second;
 }
 
 std::vector<TokenRegistry::Ptr> TokenRegistry::all() const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto tokens = by_id_ | std::views::values;
   return {tokens.begin(), tokens.end()};
 }
@@ -43,7 +43,7 @@ std::vector<TokenRegistry::Ptr> TokenRegistry::all() const {
 std::vector<TokenRegistry::Ptr> TokenRegistry::descendants(const TokenId& id) const {
   std::vector<Ptr> found;
   std::vector<TokenId> parents{id};
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   while (!parents.empty()) {
     const TokenId parent = parents.back();
     parents.pop_back();
@@ -57,14 +57,18 @@ std::vector<TokenRegistry::Ptr> TokenRegistry::descendants(const TokenId& id) co
 }
 
 std::size_t TokenRegistry::count_clients(const std::string& owner) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = clients_.find(owner);
   return found == clients_.end() ? 0 : found->second;
 }
 
 void TokenRegistry::put(Token token) {
+  const MutexLock lock(mutex_);
+  insert(std::move(token));
+}
+
+void TokenRegistry::insert(Token token) {
   const auto record = std::make_shared<const Token>(std::move(token));
-  const std::unique_lock lock(mutex_);
   const bool is_new = by_id_.insert_or_assign(record->id, record).second;
   if (is_new && record->fl) ++clients_[record->owner];
   by_secret_.insert_or_assign(record->secret, record);
@@ -73,7 +77,7 @@ void TokenRegistry::put(Token token) {
 }
 
 void TokenRegistry::erase(const TokenId& id) {
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = by_id_.find(id);
   if (found == by_id_.end()) return;
   const Ptr token = found->second;
@@ -86,14 +90,13 @@ void TokenRegistry::erase(const TokenId& id) {
 }
 
 void TokenRegistry::assign(std::vector<Token> tokens) {
-  TokenRegistry fresh;
-  for (Token& token : tokens) fresh.put(std::move(token));
-  const std::unique_lock lock(mutex_);
-  by_id_.swap(fresh.by_id_);
-  by_secret_.swap(fresh.by_secret_);
-  by_node_.swap(fresh.by_node_);
-  children_.swap(fresh.children_);
-  clients_.swap(fresh.clients_);
+  const MutexLock lock(mutex_);
+  by_id_.clear();
+  by_secret_.clear();
+  by_node_.clear();
+  children_.clear();
+  clients_.clear();
+  for (Token& token : tokens) insert(std::move(token));
 }
 
 }  // namespace vcp::server

@@ -9,7 +9,7 @@ namespace vcp::server {
 using model::TaskStatus;
 
 Statistics TaskStatistics::read() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return published_;
 }
 
@@ -60,7 +60,7 @@ void TaskStatistics::roll_back(RecoveredState& stored) {
 }
 
 void TaskStatistics::publish(const scheduler::Counts& active) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   published_ = {active, ended_};
 }
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <mutex>
-
 #include "engine/consumer.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::server {
 
@@ -36,8 +35,8 @@ class TaskStatistics final : public Consumer {
   const scheduler::Scheduler& scheduler_;
   EndedCounts ended_;
 
-  mutable std::mutex mutex_;
-  Statistics published_;
+  mutable Mutex mutex_;
+  Statistics published_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

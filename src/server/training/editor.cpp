@@ -46,22 +46,24 @@ FlJobEditor::FlJobEditor(Transaction& transaction, FlJobEntry& entry)
       job_(*entry.job) {}
 
 Result<FlJobEditor> FlJobEditor::open(Transaction& transaction, const FlJobId& id) {
-  auto& entries = transaction.views.fl_jobs.entries_;
-  const auto found = entries.find(id);
-  if (found == entries.end()) return not_found("FL job");
+  FlJobs& jobs = transaction.views.fl_jobs;
+  SharedLock lock(jobs.mutex_);
+  const auto found = jobs.entries_.find(id);
+  if (found == jobs.entries_.end()) return not_found("FL job");
+  lock.unlock();  // Only the writer erases jobs, so `found` stays valid.
   return FlJobEditor(transaction, found->second);
 }
 
 FlJobView FlJobEditor::create(Transaction& transaction, FlJob job,
                               std::optional<fl::PrivacyPlan> plan) {
-  FlJobs& jobs = transaction.views.fl_jobs;
   job.id = transaction.consumer<FlRounds>().next_id(transaction.now);
   FlJobEntry entry;
   entry.job = std::make_shared<const FlJob>(std::move(job));
   if (plan) entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
   FlJobEditor editor(transaction, entry);
   editor.save();
-  jobs.entries_.emplace(entry.job->id, entry);
+  editor.check_locked();
+  editor.jobs_.entries_.emplace(entry.job->id, entry);
   return entry.view();
 }
 
@@ -135,6 +137,7 @@ void FlJobEditor::erase() {
   if (job_.secure) erase_secure_records();
   transaction_.batch.erase(Table::fl_jobs, job_.id.view());
   announce(job_.round, "deleted");
+  check_locked();
   jobs_.entries_.erase(job_.id);
 }
 
@@ -182,6 +185,7 @@ void FlJobEditor::add_update(FlUpdate update) {
   entry_.roster.note_sent(update);
   save(std::move(update));
   ++entry_.accepted;
+  check_locked();
   ++jobs_.updates_accepted_;
   advance();
 }
@@ -299,6 +303,7 @@ void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& 
   drop_old_models();
   open_next_round();
   save();
+  check_locked();
   ++jobs_.rounds_closed_;
 }
 

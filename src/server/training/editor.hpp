@@ -2,9 +2,7 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 #include <string_view>
 
@@ -13,6 +11,8 @@
 #include "on_commit.hpp"
 #include "state/training/entry.hpp"
 #include "state/training/jobs.hpp"
+#include "vcp/base/check.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::server {
 
@@ -73,6 +73,9 @@ class FlJobEditor {
  private:
   FlJobEditor(Transaction& transaction, FlJobEntry& entry);
 
+  /// Tells Clang that `lock_` is held, because it cannot follow a lock that is a member.
+  void check_locked() const VCP_ASSERTS_HELD(jobs_.mutex_) { VCP_CHECK(lock_.owns_lock()); }
+
   void open_next_round();
   void start_receipts();
   void restart_timeout();
@@ -105,7 +108,7 @@ class FlJobEditor {
   Transaction& transaction_;
   FlJobs& jobs_;
   FlRounds& rounds_;
-  std::unique_lock<std::shared_mutex> lock_;
+  std::unique_lock<SharedMutex> lock_;
   FlJobEntry& entry_;
   FlJob job_;  // a working copy, which `save` stores and publishes
 };

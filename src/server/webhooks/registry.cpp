@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <mutex>
 
 #include "records/read_table.hpp"
 #include "vcp/base/try.hpp"
@@ -31,13 +30,13 @@ std::string delivery_key(const DeliveryId& id) {
 // --- Reading
 
 WebhookPtr WebhookRegistry::find(const WebhookId& id) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto entry = entries_.find(id);
   return entry == entries_.end() ? nullptr : entry->second.webhook;
 }
 
 DeliveryPtr WebhookRegistry::find(const WebhookId& webhook, const DeliveryId& id) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto entry = entries_.find(webhook);
   if (entry == entries_.end()) return nullptr;
   for (const auto& group : entry->second.by_status) {
@@ -49,7 +48,7 @@ DeliveryPtr WebhookRegistry::find(const WebhookId& webhook, const DeliveryId& id
 std::vector<WebhookPtr> WebhookRegistry::list(const std::optional<std::string>& owner,
                                               const WebhookId& after, std::size_t limit) const {
   std::vector<WebhookPtr> page;
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   if (owner) {
     for (auto at = by_owner_.upper_bound({*owner, after});
          at != by_owner_.end() && at->first == *owner && page.size() < limit; ++at) {
@@ -68,7 +67,7 @@ std::vector<DeliveryPtr> WebhookRegistry::deliveries(const WebhookId& webhook,
                                                      const std::optional<DeliveryId>& before,
                                                      std::size_t limit) const {
   std::vector<DeliveryPtr> page;
-  std::shared_lock lock(mutex_);
+  SharedLock lock(mutex_);
   const auto entry = entries_.find(webhook);
   if (entry == entries_.end()) return page;
   std::span<const std::map<DeliveryId, DeliveryPtr>> groups = entry->second.by_status;
@@ -86,9 +85,14 @@ std::vector<DeliveryPtr> WebhookRegistry::deliveries(const WebhookId& webhook,
 }
 
 std::size_t WebhookRegistry::count(const WebhookId& webhook, DeliveryStatus status) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto entry = entries_.find(webhook);
   return entry == entries_.end() ? 0 : entry->second.by_status[std::to_underlying(status)].size();
+}
+
+bool WebhookRegistry::empty() const {
+  const SharedLock lock(mutex_);
+  return entries_.empty();
 }
 
 // --- Writing
@@ -100,31 +104,32 @@ Result<> WebhookRegistry::load(const store::Backend& backend) {
       read_table(backend, Table::meta, decode_webhook, webhooks, kWebhookKeys, kWebhookKeysEnd));
   VCP_TRY(
       read_table(backend, Table::meta, decode_delivery, stored, kDeliveryKeys, kDeliveryKeysEnd));
-  WebhookRegistry fresh;
-  for (Webhook& webhook : webhooks) fresh.insert(std::move(webhook));
+  const MutexLock lock(mutex_);
+  entries_.clear();
+  by_owner_.clear();
+  for (Webhook& webhook : webhooks) insert(std::move(webhook));
   for (Delivery& delivery : stored) {
     // A store that was opened with `accept_data_loss` may have lost the webhook.
-    if (fresh.entries_.contains(delivery.webhook)) fresh.insert(std::move(delivery));
+    if (entries_.contains(delivery.webhook)) insert(std::move(delivery));
   }
-  const std::unique_lock lock(mutex_);
-  entries_.swap(fresh.entries_);
-  by_owner_.swap(fresh.by_owner_);
   return {};
 }
 
 WebhookPtr WebhookRegistry::put(store::Batch& batch, Webhook webhook) {
   batch.put(Table::meta, webhook_key(webhook.id), encode(webhook));
+  const MutexLock lock(mutex_);
   return insert(std::move(webhook));
 }
 
 DeliveryPtr WebhookRegistry::put(store::Batch& batch, Delivery delivery) {
   batch.put(Table::meta, delivery_key(delivery.id), encode(delivery));
+  const MutexLock lock(mutex_);
   return insert(std::move(delivery));
 }
 
 void WebhookRegistry::trim(store::Batch& batch, const WebhookId& webhook, DeliveryStatus status,
                            std::size_t keep) {
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   auto& group = entries_.at(webhook).by_status[std::to_underlying(status)];
   while (group.size() > keep) {
     batch.erase(Table::meta, delivery_key(group.begin()->first));
@@ -133,19 +138,18 @@ void WebhookRegistry::trim(store::Batch& batch, const WebhookId& webhook, Delive
 }
 
 void WebhookRegistry::erase(store::Batch& batch, const WebhookId& id) {
+  const MutexLock lock(mutex_);
   const Entry& entry = entries_.at(id);
   for (const auto& group : entry.by_status) {
     for (const auto& [delivery, record] : group) batch.erase(Table::meta, delivery_key(delivery));
   }
   batch.erase(Table::meta, webhook_key(id));
-  const std::unique_lock lock(mutex_);
   by_owner_.erase({entry.webhook->owner, id});
   entries_.erase(id);
 }
 
 WebhookPtr WebhookRegistry::insert(Webhook webhook) {
   auto record = std::make_shared<const Webhook>(std::move(webhook));
-  const std::unique_lock lock(mutex_);
   entries_[record->id].webhook = record;
   by_owner_.emplace(record->owner, record->id);
   return record;
@@ -153,7 +157,6 @@ WebhookPtr WebhookRegistry::insert(Webhook webhook) {
 
 DeliveryPtr WebhookRegistry::insert(Delivery delivery) {
   auto record = std::make_shared<const Delivery>(std::move(delivery));
-  const std::unique_lock lock(mutex_);
   auto& groups = entries_.at(record->webhook).by_status;
   for (auto& group : groups) group.erase(record->id);
   groups[std::to_underlying(record->status)].emplace(record->id, record);

@@ -7,12 +7,12 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <shared_mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "records/webhooks.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::server {
@@ -39,9 +39,9 @@ class WebhookRegistry {
 
   [[nodiscard]] std::size_t count(const WebhookId& webhook, DeliveryStatus status) const;
 
-  // --- Only the writer may call the following methods.
+  [[nodiscard]] bool empty() const;
 
-  [[nodiscard]] bool empty() const { return entries_.empty(); }
+  // --- Only the writer may call the following methods.
 
   /// Replaces everything with the stored records.
   [[nodiscard]] Result<> load(const store::Backend& backend);
@@ -61,12 +61,12 @@ class WebhookRegistry {
     std::array<std::map<DeliveryId, DeliveryPtr>, 3> by_status;
   };
 
-  WebhookPtr insert(Webhook webhook);
-  DeliveryPtr insert(Delivery delivery);
+  WebhookPtr insert(Webhook webhook) VCP_REQUIRES(mutex_);
+  DeliveryPtr insert(Delivery delivery) VCP_REQUIRES(mutex_);
 
-  mutable std::shared_mutex mutex_;
-  std::map<WebhookId, Entry> entries_;
-  std::set<std::pair<std::string, WebhookId>> by_owner_;
+  mutable SharedMutex mutex_;
+  std::map<WebhookId, Entry> entries_ VCP_GUARDED_BY(mutex_);
+  std::set<std::pair<std::string, WebhookId>> by_owner_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

@@ -36,7 +36,7 @@ Result<Digest> AutoTls::open(const std::optional<Digest>& recorded, const MeshId
   VCP_TRY_ASSIGN(const AuthorityKeys keys, open_authority(options_.data_dir, recorded, mesh));
   const Digest fingerprint = keys.current().fingerprint;
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     const bool is_in_use = authority_ && authority_->fingerprint == fingerprint &&
                            keys.keys.size() == keys_.keys.size();
     if (is_in_use) return fingerprint;
@@ -55,14 +55,14 @@ Result<Digest> AutoTls::open(const std::optional<Digest>& recorded, const MeshId
 }
 
 std::optional<rest::Authority> AutoTls::authority() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return authority_;
 }
 
 Result<http::TlsPem> AutoTls::issue() {
   const ServerNames names = current_names();
   const Time now = SystemClock().now();
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   if (keys_.keys.empty()) return fail(Code::unavailable, "the authority's key is not loaded yet");
   VCP_TRY_ASSIGN(IssuedCertificates issued, issue_certificates(keys_, names, now));
   authority_ = {.fingerprint = keys_.current().fingerprint, .certificate = issued.authority};
@@ -95,7 +95,7 @@ ServerNames AutoTls::current_names() {
 
 bool AutoTls::is_due() {
   const ServerNames names = current_names();
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const Duration age = SystemClock().now() - issued_at_;
   return names != issued_for_ || age >= kRenewalAge || age < -kClockSetBack;
 }

@@ -13,6 +13,7 @@
 #include "rest/state.hpp"
 #include "server_names.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/http/tls.hpp"
 
@@ -55,11 +56,11 @@ class AutoTls {
   const std::shared_ptr<http::Certificate> certificate_;
   std::once_flag warned_of_addresses_;
 
-  mutable std::mutex mutex_;  ///< guards the next four
-  AuthorityKeys keys_;
-  std::optional<rest::Authority> authority_;
-  ServerNames issued_for_;
-  Time issued_at_ = {};
+  mutable Mutex mutex_;
+  AuthorityKeys keys_ VCP_GUARDED_BY(mutex_);
+  std::optional<rest::Authority> authority_ VCP_GUARDED_BY(mutex_);
+  ServerNames issued_for_ VCP_GUARDED_BY(mutex_);
+  Time issued_at_ VCP_GUARDED_BY(mutex_) = {};
 
   std::jthread renewal_;
 };

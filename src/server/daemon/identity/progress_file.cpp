@@ -55,7 +55,7 @@ void ProgressFile::try_to_remember(const Progress& progress) {
 }
 
 void ProgressFile::offer(Checkpoint checkpoint) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   offer_ = std::move(checkpoint);
   offered_.notify_one();
 }
@@ -89,8 +89,9 @@ Result<> ProgressFile::write(const std::string& text) const {
 }
 
 ProgressFile::Checkpoint ProgressFile::wait_for_offer(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
-  offered_.wait_for(lock, stop, kCommitInterval, [this] { return offer_ != nullptr; });
+  MutexLock lock(mutex_);
+  offered_.wait_for(lock, stop, kCommitInterval,
+                    [this]() VCP_REQUIRES(mutex_) { return offer_ != nullptr; });
   return std::exchange(offer_, nullptr);
 }
 

@@ -4,7 +4,6 @@
 #include <condition_variable>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <thread>
@@ -12,6 +11,7 @@
 #include "formats.hpp"
 #include "state/receipts/receipt_log.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::daemon {
@@ -50,9 +50,9 @@ class ProgressFile {
   bool is_written_ = true;  ///< whether the file contains `seen_`
   bool has_logged_failure_ = false;
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable_any offered_;
-  Checkpoint offer_;
+  Checkpoint offer_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::daemon

@@ -25,12 +25,12 @@ CosignedSizes::CosignedSizes(std::filesystem::path path, std::string log_name,
 }
 
 std::uint64_t CosignedSizes::get(std::size_t witness) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return known_.lines[witness].size;
 }
 
 void CosignedSizes::set(std::size_t witness, std::uint64_t size) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (std::exchange(known_.lines[witness].size, size) == size && !has_write_failed_) return;
   const Result<> written = replace_file(path_, to_text(known_));
   if (!written && !has_write_failed_) {
@@ -44,6 +44,7 @@ Result<> CosignedSizes::load() {
   if (!content) return {};
   const Result<Witnessed> saved = parse_witnessed(*content);
   if (!saved) return fail(Code::corrupt, path_.string() + " is damaged");
+  const MutexLock lock(mutex_);
   if (saved->log_name != known_.log_name) return {};
   for (Witnessed::Line& line : known_.lines) {
     const auto found = std::ranges::find(saved->lines, line.key, &Witnessed::Line::key);

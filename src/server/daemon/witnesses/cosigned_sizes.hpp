@@ -4,12 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
-#include <mutex>
 #include <span>
 #include <string>
 
 #include "daemon/identity/formats.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "witness_client.hpp"
 
 namespace vcp::daemon {
@@ -35,9 +35,9 @@ class CosignedSizes {
 
   const std::filesystem::path path_;
 
-  mutable std::mutex mutex_;
-  Witnessed known_;
-  bool has_write_failed_ = false;
+  mutable Mutex mutex_;
+  Witnessed known_ VCP_GUARDED_BY(mutex_);
+  bool has_write_failed_ VCP_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace vcp::daemon

@@ -58,6 +58,7 @@ Result<std::unique_ptr<Witnesses>> Witnesses::start(const WitnessOptions& option
   VCP_CHECK(options.clients.size() == options.addresses.size());
   for (std::size_t index = 0; index < options.addresses.size(); ++index) {
     const std::uint64_t must_know = started->sizes_.get(index);
+    const MutexLock lock(started->mutex_);
     started->witnesses_.push_back({.client = options.clients[index],
                                    .status = {.name = options.addresses[index].key.name},
                                    .must_know = must_know});
@@ -78,7 +79,7 @@ Witnesses::~Witnesses() {
 }
 
 std::vector<rest::WitnessStatus> Witnesses::status() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<rest::WitnessStatus> all;
   for (const Witness& witness : witnesses_) all.push_back(witness.status);
   return all;
@@ -86,11 +87,11 @@ std::vector<rest::WitnessStatus> Witnesses::status() const {
 
 rest::Witnessing Witnesses::services() const {
   const auto most_cosigned = [this](std::uint64_t leaves) {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     return checkpoints_.most_cosigned(leaves);
   };
   const auto latest_agreed = [this] {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     return witnesses_.empty() ? log_.published() : checkpoints_.latest_agreed();
   };
   return {.most_cosigned = most_cosigned, .latest_agreed = latest_agreed, .status = [this] {
@@ -107,7 +108,7 @@ void Witnesses::run(std::size_t index, const std::stop_token& stop) {
 
     const bool is_cosigned = response && !response->old_size;
     if (is_cosigned) sizes_.set(index, entry->size());
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     if (is_cosigned) {
       record_cosignature(index, entry, std::move(response->cosignature));
       backoff.reset();
@@ -126,7 +127,7 @@ void Witnesses::run(std::size_t index, const std::stop_token& stop) {
 /// wake at the same time, so they get the same checkpoint.
 std::shared_ptr<Witnesses::Entry> Witnesses::wait_for_checkpoint(std::size_t index,
                                                                  const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   while (!stop.stop_requested()) {
     const Clock::time_point now = Clock::now();
     if (now >= next_offer_) {
@@ -143,19 +144,18 @@ std::shared_ptr<Witnesses::Entry> Witnesses::wait_for_checkpoint(std::size_t ind
 
 Result<WitnessClient::Response> Witnesses::send(std::size_t index, const Entry& entry,
                                                 const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const std::uint64_t old_size = checkpoints_.old_size(index);
+  WitnessClient& client = *witnesses_[index].client;
   lock.unlock();
   Result<log::Proof> proof = consistency_proof(log_, old_size, entry.size());
   if (!proof) return fail(Code::internal, "cannot read the log: " + proof.error().message);
-  return witnesses_[index].client->add_checkpoint({.old_size = old_size,
-                                                   .size = entry.size(),
-                                                   .proof = std::move(*proof),
-                                                   .checkpoint = entry.plain->checkpoint},
-                                                  stop);
+  return client.add_checkpoint({.old_size = old_size,
+                                .size = entry.size(),
+                                .proof = std::move(*proof),
+                                .checkpoint = entry.plain->checkpoint},
+                               stop);
 }
-
-// --- The following functions require the mutex to be held.
 
 Result<> Witnesses::record_old_size(std::size_t index, std::uint64_t size) {
   // Use the published size, not the one sent: a third party may have sent a newer checkpoint.

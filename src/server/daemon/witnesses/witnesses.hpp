@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -20,6 +19,7 @@
 #include "rest/witnessing.hpp"
 #include "state/receipts/receipt_log.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "witness_client.hpp"
 
 namespace vcp::daemon {
@@ -83,10 +83,12 @@ class Witnesses {
                                                            const std::stop_token& stop);
   [[nodiscard]] Result<WitnessClient::Response> send(std::size_t index, const Entry& entry,
                                                      const std::stop_token& stop);
-  [[nodiscard]] Result<> record_old_size(std::size_t index, std::uint64_t size);
-  void record_cosignature(std::size_t index, const std::shared_ptr<Entry>& entry, std::string line);
-  void record_memory(std::size_t index, std::uint64_t size);
-  void record_failure(std::size_t index, const Error& error);
+  [[nodiscard]] Result<> record_old_size(std::size_t index, std::uint64_t size)
+      VCP_REQUIRES(mutex_);
+  void record_cosignature(std::size_t index, const std::shared_ptr<Entry>& entry, std::string line)
+      VCP_REQUIRES(mutex_);
+  void record_memory(std::size_t index, std::uint64_t size) VCP_REQUIRES(mutex_);
+  void record_failure(std::size_t index, const Error& error) VCP_REQUIRES(mutex_);
 
   const server::ReceiptLog& log_;
   const std::function<bool()> leads_;
@@ -94,11 +96,11 @@ class Witnesses {
   const bool is_shared_;
   CosignedSizes sizes_;  ///< waits for the disk, so it is not used with `mutex_` held
 
-  mutable std::mutex mutex_;
+  mutable Mutex mutex_;
   std::condition_variable_any sleep_;  ///< never notified; only a stop ends a wait early
-  CosignedCheckpoints checkpoints_;
-  Clock::time_point next_offer_;
-  std::vector<Witness> witnesses_;
+  CosignedCheckpoints checkpoints_ VCP_GUARDED_BY(mutex_);
+  Clock::time_point next_offer_ VCP_GUARDED_BY(mutex_);
+  std::vector<Witness> witnesses_ VCP_GUARDED_BY(mutex_);
 
   std::vector<std::jthread> threads_;
 };

@@ -2,13 +2,13 @@
 #pragma once
 
 #include <cstddef>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::rest {
 
@@ -29,7 +29,7 @@ class DownloadSlots {
     Slot& operator=(Slot&&) = delete;
     ~Slot() {
       if (slots_ == nullptr) return;
-      const std::lock_guard lock(slots_->mutex_);
+      const MutexLock lock(slots_->mutex_);
       slots_->peers_.erase(peer_);
     }
 
@@ -40,7 +40,7 @@ class DownloadSlots {
 
   /// Takes a slot for the client at `address`. Fails with `rate_limited` if it may not have one.
   [[nodiscard]] Result<Slot> take(std::string_view address) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (peers_.size() >= kSlots || peers_.count(address) >= kSlotsPerAddress) {
       return fail(Code::rate_limited, "too many downloads are in progress; try again soon");
     }
@@ -48,8 +48,8 @@ class DownloadSlots {
   }
 
  private:
-  std::mutex mutex_;
-  Peers peers_;
+  Mutex mutex_;
+  Peers peers_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::rest

@@ -78,13 +78,13 @@ Result<NodePrograms::Ptr> NodePrograms::read_folder() {
     installer->programs.push_back(std::move(program));
   }
   installer->script = script_for(installer->programs);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   last_read_ = std::move(installer);
   return last_read_;
 }
 
 NodePrograms::Ptr NodePrograms::last_read() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return last_read_;
 }
 

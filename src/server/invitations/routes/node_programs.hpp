@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::rest {
 
@@ -52,8 +52,8 @@ class NodePrograms {
 
  private:
   const std::filesystem::path folder_;
-  mutable std::mutex mutex_;
-  Ptr last_read_;
+  mutable Mutex mutex_;
+  Ptr last_read_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::rest

@@ -5,12 +5,12 @@
 #include <boost/asio/this_coro.hpp>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <stdexcept>
 
 #include "spool.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/system/signal.hpp"
 #include "vcp/base/try.hpp"
 
@@ -99,7 +99,7 @@ class ResponseQueue {
   /// Adds the response for group `number`.
   void put(std::uint64_t number, std::string text) {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       early_.emplace(number, std::move(text));
       for (auto next = early_.find(next_); next != early_.end(); next = early_.find(++next_)) {
         if (!failure_ && !unwanted_) push(next->second);
@@ -112,7 +112,7 @@ class ResponseQueue {
   /// Records that a group failed to produce a response.
   void fail(Error error) {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (!failure_) failure_ = std::move(error);
     }
     changed_.set();
@@ -120,19 +120,19 @@ class ResponseQueue {
 
   /// Discards all further responses, because they can no longer be sent.
   void drop() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     unwanted_ = true;
   }
 
   [[nodiscard]] bool failed() {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return failure_.has_value();
   }
 
   /// Marks the end of the responses. Call it after the last group has finished.
   void close() {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       closed_ = true;
     }
     changed_.set();
@@ -143,7 +143,7 @@ class ResponseQueue {
   Async<Result<std::string>> next() {
     while (true) {
       {
-        const std::lock_guard lock(mutex_);
+        const MutexLock lock(mutex_);
         if (!spool_.empty()) co_return spool_.pop();
         if (failure_) co_return std::unexpected(*failure_);
         if (closed_) co_return std::string();
@@ -154,17 +154,18 @@ class ResponseQueue {
   }
 
  private:
-  void push(std::string_view text) {
+  void push(std::string_view text) VCP_REQUIRES(mutex_) {
     if (const Result<> pushed = spool_.push(text); !pushed) failure_ = pushed.error();
   }
 
-  std::mutex mutex_;
-  Spool spool_;
-  std::map<std::uint64_t, std::string> early_;  // responses that wait for an earlier group
-  std::uint64_t next_ = 0;
-  bool closed_ = false;
-  bool unwanted_ = false;
-  std::optional<Error> failure_;
+  Mutex mutex_;
+  Spool spool_ VCP_GUARDED_BY(mutex_);
+  // Responses that wait for an earlier group.
+  std::map<std::uint64_t, std::string> early_ VCP_GUARDED_BY(mutex_);
+  std::uint64_t next_ VCP_GUARDED_BY(mutex_) = 0;
+  bool closed_ VCP_GUARDED_BY(mutex_) = false;
+  bool unwanted_ VCP_GUARDED_BY(mutex_) = false;
+  std::optional<Error> failure_ VCP_GUARDED_BY(mutex_);
   Signal changed_;
 };
 
@@ -172,14 +173,14 @@ class ResponseQueue {
 class InFlightGroups {
  public:
   void begin(std::size_t bytes) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     ++count_;
     bytes_ += bytes;
   }
 
   void end(std::size_t bytes) {
     // Signal under the lock: once the last group has ended, the waiter may destroy this object.
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     --count_;
     bytes_ -= bytes;
     fewer_.set();
@@ -189,7 +190,7 @@ class InFlightGroups {
   Async<void> below(std::size_t groups, std::size_t bytes) {
     while (true) {
       {
-        const std::lock_guard lock(mutex_);
+        const MutexLock lock(mutex_);
         if (count_ < groups && bytes_ < bytes) co_return;
         fewer_.reset();
       }
@@ -198,9 +199,9 @@ class InFlightGroups {
   }
 
  private:
-  std::mutex mutex_;
-  std::size_t count_ = 0;
-  std::size_t bytes_ = 0;
+  Mutex mutex_;
+  std::size_t count_ VCP_GUARDED_BY(mutex_) = 0;
+  std::size_t bytes_ VCP_GUARDED_BY(mutex_) = 0;
   Signal fewer_;
 };
 

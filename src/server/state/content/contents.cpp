@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -21,23 +23,24 @@ constexpr std::uint64_t kUncountable = std::uint64_t{1} << 62;
 // --- Pins
 
 struct Contents::Pins {
-  std::mutex mutex;
-  std::unordered_map<Digest, std::size_t> counts;
-  bool held = false;
-  std::vector<Digest> unused;  // content whose removal the hold deferred
-  Unpinned unpinned;           // empty once the Contents is destroyed
+  Mutex mutex;
+  std::unordered_map<Digest, std::size_t> counts VCP_GUARDED_BY(mutex);
+  bool held VCP_GUARDED_BY(mutex) = false;
+  std::vector<Digest> unused VCP_GUARDED_BY(mutex);  // content whose removal the hold deferred
+  Unpinned unpinned VCP_GUARDED_BY(mutex);           // empty once the Contents is destroyed
 };
 
 Contents::Pin::Pin(std::shared_ptr<Pins> pins, const Digest& digest)
     : pins_(std::move(pins)), digest_(digest) {
-  const std::lock_guard lock(pins_->mutex);
+  const MutexLock lock(pins_->mutex);
   ++pins_->counts[digest_];
 }
 
 Contents::Pin::~Pin() {
   if (!pins_) return;
-  const std::lock_guard lock(pins_->mutex);
+  const MutexLock lock(pins_->mutex);
   const auto pin = pins_->counts.find(digest_);
+  VCP_CHECK(pin != pins_->counts.end());
   if (--pin->second > 0) return;
   pins_->counts.erase(pin);
   if (pins_->unpinned) pins_->unpinned(digest_);
@@ -45,7 +48,7 @@ Contents::Pin::~Pin() {
 
 Contents::Hold::~Hold() {
   if (!pins_) return;
-  const std::lock_guard lock(pins_->mutex);
+  const MutexLock lock(pins_->mutex);
   pins_->held = false;
   for (const Digest& digest : std::exchange(pins_->unused, {})) {
     if (pins_->unpinned) pins_->unpinned(digest);
@@ -62,14 +65,14 @@ Contents::Contents(store::ContentStore& files, const store::Backend& backend, Un
 }
 
 Contents::~Contents() {
-  const std::lock_guard lock(pins_->mutex);
+  const MutexLock lock(pins_->mutex);
   pins_->unpinned = nullptr;
 }
 
 // --- Files
 
 Result<Contents::Pin> Contents::finish(store::ContentStore::Writer writer) {
-  const std::shared_lock no_removal(removal_);
+  const SharedLock no_removal(removal_);
   VCP_TRY_ASSIGN(const auto digest, writer.finish());
   return Pin(pins_, digest);
 }
@@ -81,20 +84,20 @@ Result<Contents::Pin> Contents::put(std::string_view bytes) {
 }
 
 Result<Contents::Pin> Contents::pin(const Digest& digest) {
-  const std::shared_lock no_removal(removal_);
+  const SharedLock no_removal(removal_);
   VCP_TRY(files_.size(digest));
   return Pin(pins_, digest);
 }
 
 Result<Contents::Pin> Contents::adopt(const std::filesystem::path& file) {
-  const std::shared_lock no_removal(removal_);
+  const SharedLock no_removal(removal_);
   VCP_TRY_ASSIGN(const auto digest, files_.adopt(file));
   return Pin(pins_, digest);
 }
 
 Result<Contents::Hold> Contents::hold() {
-  const std::unique_lock no_removal(removal_);  // waits for any removal in progress
-  const std::lock_guard lock(pins_->mutex);
+  const MutexLock no_removal(removal_);  // waits for any removal in progress
+  const MutexLock lock(pins_->mutex);
   if (std::exchange(pins_->held, true)) {
     return fail(Code::conflict, "a backup is already in progress; only one at a time is allowed");
   }
@@ -103,7 +106,7 @@ Result<Contents::Hold> Contents::hold() {
 
 void Contents::remove_if_unused(const Digest& digest) {
   if (in_use(digest)) return;  // the common case; avoids blocking uploads
-  const std::unique_lock no_arrival(removal_);
+  const MutexLock no_arrival(removal_);
   if (in_use(digest) || is_held(digest)) return;
   if (const auto removed = files_.remove(digest); !removed) {
     spdlog::warn("cannot remove content {}: {}", digest.to_string(), removed.error().message);
@@ -112,7 +115,7 @@ void Contents::remove_if_unused(const Digest& digest) {
 
 /// Returns whether a hold prevents removal. If so, the content is rechecked when the hold ends.
 bool Contents::is_held(const Digest& digest) {
-  const std::lock_guard lock(pins_->mutex);
+  const MutexLock lock(pins_->mutex);
   if (pins_->held) pins_->unused.push_back(digest);
   return pins_->held;
 }
@@ -121,10 +124,10 @@ bool Contents::is_held(const Digest& digest) {
 bool Contents::in_use(const Digest& digest) const {
   {
     // Check pins first: a reference is always counted before its pin is released.
-    const std::lock_guard lock(pins_->mutex);
+    const MutexLock lock(pins_->mutex);
     if (pins_->counts.contains(digest)) return true;
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   // Until a change is durable, a crash may revert to an earlier state that refers to this content.
   if (fresh_.contains(digest)) return true;
   const Result<ContentRecord> counted = stored(digest);
@@ -163,7 +166,7 @@ std::optional<std::filesystem::space_info> Contents::disk() const {
   constexpr std::uintmax_t kPlenty = std::uintmax_t{8} << 30;
   constexpr std::chrono::milliseconds kGoodFor{100};
   const auto now = std::chrono::steady_clock::now();
-  const std::lock_guard lock(disk_mutex_);
+  const MutexLock lock(disk_mutex_);
   if (disk_.available >= kPlenty && now < disk_seen_ + kGoodFor) return disk_;
   std::error_code unknown;
   disk_ = std::filesystem::space(files_.directory(), unknown);
@@ -179,7 +182,7 @@ std::optional<std::filesystem::space_info> Contents::disk() const {
 
 void Contents::refer(store::Batch& batch, std::uint64_t commit, const Digest& digest,
                      std::uint64_t size) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ContentRecord counted = record(digest).value_or(ContentRecord{.references = kUncountable});
   counted.size = size;
   ++counted.references;
@@ -188,7 +191,7 @@ void Contents::refer(store::Batch& batch, std::uint64_t commit, const Digest& di
 
 Contents::Released Contents::release(store::Batch& batch, std::uint64_t commit,
                                      const Digest& digest) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Result<ContentRecord> counted = record(digest);
   if (!counted) return {};
   if (counted->references > 0) --counted->references;
@@ -197,11 +200,11 @@ Contents::Released Contents::release(store::Batch& batch, std::uint64_t commit,
 }
 
 void Contents::forget(std::uint64_t commit) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(fresh_, [commit](const auto& entry) { return entry.second.commit <= commit; });
 }
 
-/// Returns the latest record for the content, durable or not. The caller must hold the lock.
+/// Returns the latest record for the content, durable or not.
 Result<ContentRecord> Contents::record(const Digest& digest) const {
   if (const auto found = fresh_.find(digest); found != fresh_.end()) return found->second.record;
   return stored(digest);

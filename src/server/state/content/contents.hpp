@@ -7,15 +7,14 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 #include <unordered_map>
 
 #include "records/records.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/backend.hpp"
 #include "vcp/store/content.hpp"
 
@@ -124,10 +123,10 @@ class Contents {
   [[nodiscard]] std::optional<std::filesystem::space_info> disk() const;
   [[nodiscard]] bool in_use(const Digest& digest) const;
   [[nodiscard]] bool is_held(const Digest& digest);
-  [[nodiscard]] Result<ContentRecord> record(const Digest& digest) const;
+  [[nodiscard]] Result<ContentRecord> record(const Digest& digest) const VCP_REQUIRES(mutex_);
   [[nodiscard]] Result<ContentRecord> stored(const Digest& digest) const;
   void write(store::Batch& batch, std::uint64_t commit, const Digest& digest,
-             const ContentRecord& record);
+             const ContentRecord& record) VCP_REQUIRES(mutex_);
 
   store::ContentStore& files_;
   const store::Backend& backend_;
@@ -135,13 +134,14 @@ class Contents {
   mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
 
   std::shared_ptr<Pins> pins_;
-  mutable std::mutex mutex_;
-  std::unordered_map<Digest, Fresh> fresh_;  // counts that may not be in the store yet
-  std::shared_mutex removal_;                // shared to add content, exclusive to remove it
+  mutable Mutex mutex_;
+  // Counts that may not be in the store yet.
+  std::unordered_map<Digest, Fresh> fresh_ VCP_GUARDED_BY(mutex_);
+  SharedMutex removal_;  // shared to add content, exclusive to remove it
 
-  mutable std::mutex disk_mutex_;  // guards the cached result of `disk`
-  mutable std::filesystem::space_info disk_{};
-  mutable std::chrono::steady_clock::time_point disk_seen_;
+  mutable Mutex disk_mutex_;
+  mutable std::filesystem::space_info disk_ VCP_GUARDED_BY(disk_mutex_) = {};  // cached by `disk`
+  mutable std::chrono::steady_clock::time_point disk_seen_ VCP_GUARDED_BY(disk_mutex_);
 };
 
 }  // namespace vcp::server

@@ -51,20 +51,20 @@ void put_total(store::Batch& batch, std::string_view owner, std::uint64_t bytes)
 // --- Usage
 
 std::uint64_t Usage::of(std::string_view owner) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = bytes_.find(owner);
   return found == bytes_.end() ? 0 : found->second;
 }
 
 Usage::ByOwner Usage::all() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return bytes_;
 }
 
 Holding Usage::holding(std::string_view owner, const Digest& digest) const {
   const std::string key = holding_key(owner, digest);
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (const auto found = fresh_.find(key); found != fresh_.end()) return found->second.holding;
   }
   const Result<Holding> stored = read_holding(backend_, key);
@@ -88,7 +88,7 @@ Result<> Usage::load() {
     return true;
   };
   VCP_TRY(backend_.scan(Table::meta, kTotalPrefix, "", store::Order::ascending, visit));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   bytes_ = std::move(stored);
   fresh_.clear();
   changed_.clear();
@@ -100,7 +100,7 @@ void Usage::put(store::Batch& batch, std::uint64_t commit, const std::string& ow
                 const Digest& digest, const Holding& before, const Holding& after) {
   std::string key = holding_key(owner, digest);
   put_holding(batch, key, after);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   fresh_.insert_or_assign(std::move(key), Fresh{after, commit});
   if ((before.references == 0) == (after.references == 0)) return;
   std::uint64_t& total = bytes_[owner];
@@ -109,7 +109,7 @@ void Usage::put(store::Batch& batch, std::uint64_t commit, const std::string& ow
 }
 
 void Usage::record(store::Batch& batch) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const std::string& owner : changed_) {
     const auto found = bytes_.find(owner);
     if (found != bytes_.end() && found->second == 0) {
@@ -123,7 +123,7 @@ void Usage::record(store::Batch& batch) {
 }
 
 void Usage::forget(std::uint64_t commit) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(fresh_, [commit](const auto& entry) { return entry.second.commit <= commit; });
 }
 

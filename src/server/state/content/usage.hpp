@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
@@ -11,6 +10,7 @@
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/store/backend.hpp"
 
@@ -63,10 +63,11 @@ class Usage {
   };
 
   const store::Backend& backend_;
-  mutable std::mutex mutex_;
-  ByOwner bytes_;
-  std::set<std::string> changed_;
-  std::unordered_map<std::string, Fresh> fresh_;  // by key; may not be in the store yet
+  mutable Mutex mutex_;
+  ByOwner bytes_ VCP_GUARDED_BY(mutex_);
+  std::set<std::string> changed_ VCP_GUARDED_BY(mutex_);
+  // By key; may not be in the store yet.
+  std::unordered_map<std::string, Fresh> fresh_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

@@ -42,7 +42,7 @@ EventLog::EventLog(std::size_t keep) : keep_(std::max<std::size_t>(keep, 1)) {}
 
 EventLog::Page EventLog::read(std::uint64_t after, const EventFilter& filter,
                               std::size_t max) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const std::uint64_t first = std::max(after + 1, first_);
   Page page{.events = {}, .reached = first - 1, .first = first};
   std::size_t examined = 0;
@@ -56,25 +56,25 @@ EventLog::Page EventLog::read(std::uint64_t after, const EventFilter& filter,
 }
 
 std::uint64_t EventLog::newest() const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   return shown_;
 }
 
 EventLog::Subscription::Subscription(const EventLog& log, std::shared_ptr<Signal> more)
     : readers_(log.readers_), more_(std::move(more)) {
-  const std::lock_guard lock(readers_->mutex);
+  const MutexLock lock(readers_->mutex);
   readers_->signals.insert(more_);
 }
 
 EventLog::Subscription::~Subscription() {
-  const std::lock_guard lock(readers_->mutex);
+  const MutexLock lock(readers_->mutex);
   readers_->signals.erase(more_);
 }
 
 void EventLog::Subscription::count_dropped() { ++readers_->dropped; }
 
 std::size_t EventLog::subscriptions() const {
-  const std::lock_guard lock(readers_->mutex);
+  const MutexLock lock(readers_->mutex);
   return readers_->signals.size();
 }
 
@@ -86,6 +86,7 @@ Result<> EventLog::load(const store::Backend& backend) {
   Result<> damage;
   const auto visit = [&](std::string_view key, std::string_view bytes) {
     auto events = decode_events(bytes);
+    const MutexLock lock(mutex_);
     const bool follows = key.size() == sizeof first_ &&
                          (events_.empty() || read_u64(key) == first_ + events_.size());
     if (!events || events->empty() || !follows) {
@@ -98,6 +99,7 @@ Result<> EventLog::load(const store::Backend& backend) {
     return true;
   };
   VCP_TRY(backend.scan(Table::events, "", "", store::Order::ascending, visit));
+  const MutexLock lock(mutex_);
   shown_ = first_ + events_.size() - 1;
   return damage;
 }
@@ -113,7 +115,7 @@ Result<> EventLog::renumber(const store::Backend& backend, store::Batch& batch, 
 
 std::uint64_t EventLog::append(store::Batch& batch, Events events) {
   const std::string record = encode(events);
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const std::uint64_t number = first_ + events_.size();
   batch.put(Table::events, key_of(number), record);
   records_.push_back(number);
@@ -128,11 +130,11 @@ std::uint64_t EventLog::append(store::Batch& batch, Events events) {
 
 void EventLog::show(std::uint64_t newest) {
   {
-    const std::unique_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     if (newest <= shown_) return;
     shown_ = newest;
   }
-  const std::lock_guard lock(readers_->mutex);
+  const MutexLock lock(readers_->mutex);
   for (const auto& more : readers_->signals) more->set();
 }
 

@@ -6,10 +6,8 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
-#include <shared_mutex>
 #include <span>
 #include <string>
 #include <utility>
@@ -17,6 +15,7 @@
 
 #include "records/records.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/system/signal.hpp"
 #include "vcp/store/backend.hpp"
 
@@ -96,22 +95,22 @@ class EventLog {
 
  private:
   struct Readers {
-    std::mutex mutex;
-    std::set<std::shared_ptr<Signal>> signals;
+    Mutex mutex;
+    std::set<std::shared_ptr<Signal>> signals VCP_GUARDED_BY(mutex);
     std::atomic<std::uint64_t> dropped = 0;
   };
 
-  void add(Events events);
+  void add(Events events) VCP_REQUIRES(mutex_);
 
   const std::size_t keep_;
   const std::shared_ptr<Readers> readers_ = std::make_shared<Readers>();
 
-  mutable std::shared_mutex mutex_;
-  std::deque<Event> events_;
-  std::uint64_t first_ = 1;  ///< the number of the first event
-  std::uint64_t shown_ = 0;
-
-  std::deque<std::uint64_t> records_;  ///< stored records, by the number of their first event
+  mutable SharedMutex mutex_;
+  std::deque<Event> events_ VCP_GUARDED_BY(mutex_);
+  std::uint64_t first_ VCP_GUARDED_BY(mutex_) = 1;  ///< the number of the first event
+  std::uint64_t shown_ VCP_GUARDED_BY(mutex_) = 0;
+  /// Stored records, by the number of their first event.
+  std::deque<std::uint64_t> records_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

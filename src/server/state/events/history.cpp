@@ -26,12 +26,12 @@ void add_interval(History::Interval& sum, const History::Interval& part) {
 }  // namespace
 
 void History::submitted(Time at) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ++this->at(at).submitted;
 }
 
 void History::started(Time at, Duration waited) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Interval& interval = this->at(at);
   ++interval.started;
   interval.waited += waited;
@@ -39,7 +39,7 @@ void History::started(Time at, Duration waited) {
 }
 
 void History::ended(Time at, model::TaskStatus status) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Interval& interval = this->at(at);
   switch (status) {
     case model::TaskStatus::completed:
@@ -71,7 +71,7 @@ History::Series History::read(Time now, std::size_t hours) const {
   const std::int64_t first = std::clamp(number_of(begun_) / width, earliest, last);
   Series series{
       .from = Time(first * width * kInterval), .intervals = {}, .length = width * kInterval};
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (std::int64_t number = first * width; number < (last + 1) * width; ++number) {
     if (number % width == 0) series.intervals.emplace_back();
     const Slot& slot = slots_[place_of(number)];

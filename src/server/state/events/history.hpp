@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <mutex>
 #include <vector>
 
 #include "vcp/base/description.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/model/task.hpp"
 
@@ -51,12 +51,12 @@ class History {
     Interval interval;
   };
 
-  /// Returns the interval that contains `time`. The caller must hold the lock.
-  Interval& at(Time time);
+  /// Returns the interval that contains `time`.
+  Interval& at(Time time) VCP_REQUIRES(mutex_);
 
   const Time begun_;
-  mutable std::mutex mutex_;
-  std::vector<Slot> slots_ = std::vector<Slot>(kIntervals * kHours);
+  mutable Mutex mutex_;
+  std::vector<Slot> slots_ VCP_GUARDED_BY(mutex_) = std::vector<Slot>(kIntervals * kHours);
 };
 
 template <class Visitor>

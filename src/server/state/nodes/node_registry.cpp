@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node_registry.hpp"
 
-#include <mutex>
-
 namespace vcp::server {
 
 using model::NodePtr;
 
 NodePtr NodeRegistry::find(const NodeId& id) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = index_.find(id);
   return found == index_.end() ? nullptr : nodes_[found->second];
 }
@@ -22,7 +20,7 @@ std::vector<NodePtr> NodeRegistry::all() const {
   const CopyTimer timer;
   std::vector<NodePtr> copy;
   {
-    const std::shared_lock lock(mutex_);
+    const SharedLock lock(mutex_);
     copy = nodes_;
   }
   observe_(timer.finish("nodes", copy));
@@ -32,7 +30,7 @@ std::vector<NodePtr> NodeRegistry::all() const {
 void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
                          std::span<const NodeId> removed) {
   if (changes.empty() && removed.empty()) return;
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   // A node that was removed and registered again in one batch appears in both lists.
   for (const NodeId& id : removed) {
     const auto found = index_.find(id);
@@ -58,7 +56,7 @@ void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
 void NodeRegistry::assign(std::vector<NodePtr> nodes) {
   std::unordered_map<NodeId, std::size_t> index;
   for (std::size_t i = 0; i < nodes.size(); ++i) index.emplace(nodes[i]->id(), i);
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   nodes_.swap(nodes);
   index_.swap(index);
 }

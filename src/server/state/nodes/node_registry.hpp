@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <shared_mutex>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "state/copy_out.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::server {
@@ -37,9 +37,9 @@ class NodeRegistry {
 
  private:
   ObserveCopy observe_;
-  mutable std::shared_mutex mutex_;
-  std::vector<model::NodePtr> nodes_;  // dense, so that copying is quick
-  std::unordered_map<NodeId, std::size_t> index_;
+  mutable SharedMutex mutex_;
+  std::vector<model::NodePtr> nodes_ VCP_GUARDED_BY(mutex_);  // dense, so that copying is quick
+  std::unordered_map<NodeId, std::size_t> index_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

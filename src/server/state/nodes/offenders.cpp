@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
-#include <mutex>
 #include <utility>
 
 #include "vcp/model/replication.hpp"
@@ -13,14 +12,14 @@ namespace vcp::server {
 
 void Offenders::add(const model::Node& node) {
   if (node.contradicted() == 0) return;
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Time& caught_at = caught_[node.id()][node.registered_at];
   caught_at = std::max(caught_at, node.caught_at);
   has_any_ = true;
 }
 
 bool Offenders::any_of(const std::function<bool(const NodeId&)>& matches) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   return std::ranges::any_of(caught_, [&](const auto& entry) { return matches(entry.first); });
 }
 
@@ -33,27 +32,28 @@ bool Offenders::is_suspect(const model::Task& task) const {
   // Nobody could repeat a training run, and an anonymous one must not reveal its nodes.
   if (policy.pools()) return false;
 
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto is_accepted = [](const model::NodeResult& answer) {
     return answer.judgement == model::Judgement::accepted;
   };
-  const auto was_needed = [&](std::uint32_t rank) {
-    const auto is_sound = [&](const model::NodeResult& answer) {
+  const auto was_needed = [&](std::uint32_t rank) VCP_REQUIRES_SHARED(mutex_) {
+    const auto is_sound = [&](const model::NodeResult& answer) VCP_REQUIRES_SHARED(mutex_) {
       return is_accepted(answer) && answer.lease.rank == rank && !answer.on_probation &&
              !was_caught_after(answer.lease);
     };
     return task.coordinator_run(rank) == nullptr &&
            std::cmp_less(std::ranges::count_if(task.node_results, is_sound), policy.replicas);
   };
-  return std::ranges::any_of(task.node_results, [&](const model::NodeResult& answer) {
+  const auto is_doubtful = [&](const model::NodeResult& answer) VCP_REQUIRES_SHARED(mutex_) {
     // A task without verification takes the word even of a node that is on probation.
     const bool was_known = answer.on_probation && caught_.contains(answer.lease.node);
     return is_accepted(answer) && (was_known || was_caught_after(answer.lease)) &&
            was_needed(answer.lease.rank);
-  });
+  };
+  return std::ranges::any_of(task.node_results, is_doubtful);
 }
 
-/// Returns whether the holder of the lease was caught later. The caller must hold the lock.
+/// Returns whether the holder of the lease was caught later.
 bool Offenders::was_caught_after(const model::Lease& lease) const {
   const auto named = caught_.find(lease.node);
   if (named == caught_.end()) return false;

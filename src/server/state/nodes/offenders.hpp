@@ -4,9 +4,9 @@
 #include <atomic>
 #include <functional>
 #include <map>
-#include <shared_mutex>
 #include <unordered_map>
 
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/model/node.hpp"
 #include "vcp/model/task.hpp"
 
@@ -28,12 +28,12 @@ class Offenders {
   [[nodiscard]] bool is_suspect(const model::Task& task) const;
 
  private:
-  [[nodiscard]] bool was_caught_after(const model::Lease& lease) const;
+  [[nodiscard]] bool was_caught_after(const model::Lease& lease) const VCP_REQUIRES_SHARED(mutex_);
 
-  mutable std::shared_mutex mutex_;
+  mutable SharedMutex mutex_;
   /// For each name, maps the time at which a node registered to its `caught_at`. Several nodes can
   /// have had the same name, one after the other.
-  std::unordered_map<NodeId, std::map<Time, Time>> caught_;
+  std::unordered_map<NodeId, std::map<Time, Time>> caught_ VCP_GUARDED_BY(mutex_);
   std::atomic<bool> has_any_ = false;  // Spares an honest mesh the lock.
 };
 

@@ -41,21 +41,20 @@ ReceiptLog::ReceiptLog(const store::Backend& backend, Random& random, Options op
 // --- Readers
 
 std::shared_ptr<const ReceiptLog::Published> ReceiptLog::published() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return published_;
 }
 
 Async<std::shared_ptr<const ReceiptLog::Published>> ReceiptLog::covering(std::uint64_t leaf,
                                                                          Duration wait) {
   const auto covered = std::make_shared<Signal>();
-  std::multimap<std::uint64_t, std::shared_ptr<Signal>>::iterator place;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (leaf < published_->tree.size()) co_return published_;
-    place = waiting_.emplace(leaf, covered);
+    waiting_.emplace(leaf, covered);
   }
   co_await wait_until(covered, std::chrono::steady_clock::now() + wait);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto [first, last] = waiting_.equal_range(leaf);
   const auto still = std::find_if(first, last, [&](const auto& w) { return w.second == covered; });
   if (still != last) waiting_.erase(still);
@@ -190,7 +189,7 @@ void ReceiptLog::make_public(std::shared_ptr<const Published> next) {
 void ReceiptLog::publish(std::shared_ptr<const Published> next) {
   std::vector<std::shared_ptr<Signal>> covered;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     published_ = std::move(next);
     const auto end = waiting_.lower_bound(published_->tree.size());
     for (auto waiter = waiting_.begin(); waiter != end; waiter = waiting_.erase(waiter)) {

@@ -5,7 +5,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,6 +13,7 @@
 #include "vcp/base/async.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/system/signal.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/log/note.hpp"
@@ -138,9 +138,10 @@ class ReceiptLog {
   const Options options_;
   std::vector<Ended> ended_;
 
-  mutable std::mutex mutex_;
-  std::shared_ptr<const Published> published_;
-  std::multimap<std::uint64_t, std::shared_ptr<Signal>> waiting_;  ///< keyed by the awaited leaf
+  mutable Mutex mutex_;
+  std::shared_ptr<const Published> published_ VCP_GUARDED_BY(mutex_);
+  /// Keyed by the awaited leaf.
+  std::multimap<std::uint64_t, std::shared_ptr<Signal>> waiting_ VCP_GUARDED_BY(mutex_);
 
   // --- Only for the writer.
   bool is_named_ = false;  ///< whether the name is in the store

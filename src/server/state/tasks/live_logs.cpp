@@ -4,11 +4,12 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <unordered_map>
 #include <utility>
+
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::server {
 
@@ -49,17 +50,27 @@ struct LiveLogs::Shared {
     }
   };
 
-  std::mutex mutex;
-  std::unordered_map<TaskId, Log> logs;
-  std::set<std::pair<NodeId, std::shared_ptr<Signal>>> listeners;
-  bool closed = false;
+  Mutex mutex;
+  std::unordered_map<TaskId, Log> logs VCP_GUARDED_BY(mutex);
+  std::set<std::pair<NodeId, std::shared_ptr<Signal>>> listeners VCP_GUARDED_BY(mutex);
+  bool closed VCP_GUARDED_BY(mutex) = false;
 
-  /// Wakes the node's listeners. The caller must hold the lock.
-  void wake(const NodeId& node) {
+  /// Wakes the node's listeners.
+  void wake(const NodeId& node) VCP_REQUIRES(mutex) {
     for (auto at = listeners.lower_bound({node, nullptr});
          at != listeners.end() && at->first == node; ++at) {
       at->second->set();
     }
+  }
+
+  /// Drops logs that have had no followers for kKeepUnfollowed.
+  void drop_unfollowed(Time now) VCP_REQUIRES(mutex) {
+    for (auto& [id, log] : logs) {
+      if (log.followers.empty() && !log.left_at) log.left_at = now;
+    }
+    std::erase_if(logs, [now](const auto& entry) {
+      return entry.second.left_at && now - *entry.second.left_at > kKeepUnfollowed;
+    });
   }
 };
 
@@ -69,8 +80,8 @@ LiveLogs::LiveLogs(const Clock& clock) : clock_(clock), logs_(std::make_shared<S
 
 Result<std::unique_ptr<LiveLogs::Follower>> LiveLogs::follow(const model::Task& task,
                                                              std::shared_ptr<Signal> more) {
-  const std::scoped_lock lock(logs_->mutex);
-  drop_unfollowed();
+  const MutexLock lock(logs_->mutex);
+  logs_->drop_unfollowed(clock_.steady());
   const std::string& owner = task.spec->owner;
   std::size_t all = 0;
   std::size_t of_owner = 0;
@@ -94,12 +105,12 @@ LiveLogs::Follower::Follower(std::shared_ptr<Shared> logs, const TaskId& task,
     : logs_(std::move(logs)), task_(task), more_(std::move(more)) {}
 
 LiveLogs::Follower::~Follower() {
-  const std::scoped_lock lock(logs_->mutex);
+  const MutexLock lock(logs_->mutex);
   logs_->logs.at(task_).followers.erase(more_);
 }
 
 std::string LiveLogs::Follower::read(const model::Task& task, std::size_t position) {
-  const std::scoped_lock lock(logs_->mutex);
+  const MutexLock lock(logs_->mutex);
   Shared::Log& log = logs_->logs.at(task_);
   const bool still_runs = std::ranges::any_of(task.leases, [&log](const model::Lease& lease) {
     return log.is_of(lease.node, lease.epoch);
@@ -114,7 +125,7 @@ std::string LiveLogs::Follower::read(const model::Task& task, std::size_t positi
 }
 
 void LiveLogs::notify(std::span<const scheduler::TaskChange> changes) {
-  const std::scoped_lock lock(logs_->mutex);
+  const MutexLock lock(logs_->mutex);
   if (logs_->logs.empty()) return;
   for (const scheduler::TaskChange& change : changes) {
     const auto found = logs_->logs.find(change.record->id);
@@ -130,14 +141,14 @@ class LiveLogs::Listener {
  public:
   Listener(std::shared_ptr<Shared> logs, NodeId node, std::shared_ptr<Signal> wanted)
       : logs_(std::move(logs)), place_(std::move(node), std::move(wanted)) {
-    const std::scoped_lock lock(logs_->mutex);
+    const MutexLock lock(logs_->mutex);
     logs_->listeners.insert(place_);
     if (logs_->closed) place_.second->set();
   }
   Listener(const Listener&) = delete;
   Listener& operator=(const Listener&) = delete;
   ~Listener() {
-    const std::scoped_lock lock(logs_->mutex);
+    const MutexLock lock(logs_->mutex);
     logs_->listeners.erase(place_);
   }
 
@@ -160,7 +171,7 @@ Async<std::vector<protocol::FollowedLog>> LiveLogs::exchange(NodeId node,
 
 std::vector<protocol::FollowedLog> LiveLogs::take(const NodeId& node,
                                                   std::span<const protocol::LogPart> parts) {
-  const std::scoped_lock lock(logs_->mutex);
+  const MutexLock lock(logs_->mutex);
   for (const protocol::LogPart& part : parts) {
     const auto id = TaskId::parse(part.task_id);
     const auto found = id ? logs_->logs.find(*id) : logs_->logs.end();
@@ -170,7 +181,7 @@ std::vector<protocol::FollowedLog> LiveLogs::take(const NodeId& node,
     log.append(part);
     for (const auto& more : log.followers) more->set();
   }
-  drop_unfollowed();
+  logs_->drop_unfollowed(clock_.steady());
   std::vector<protocol::FollowedLog> wanted;
   for (const auto& [id, log] : logs_->logs) {
     if (log.node != node || log.full) continue;
@@ -180,25 +191,14 @@ std::vector<protocol::FollowedLog> LiveLogs::take(const NodeId& node,
 }
 
 void LiveLogs::wake(const NodeId& node) {
-  const std::scoped_lock lock(logs_->mutex);
+  const MutexLock lock(logs_->mutex);
   logs_->wake(node);
 }
 
 void LiveLogs::close() {
-  const std::scoped_lock lock(logs_->mutex);
+  const MutexLock lock(logs_->mutex);
   logs_->closed = true;
   for (const auto& [node, wanted] : logs_->listeners) wanted->set();
-}
-
-/// Drops logs that have had no followers for kKeepUnfollowed. The caller must hold the lock.
-void LiveLogs::drop_unfollowed() {
-  const Time now = clock_.steady();
-  for (auto& [id, log] : logs_->logs) {
-    if (log.followers.empty() && !log.left_at) log.left_at = now;
-  }
-  std::erase_if(logs_->logs, [now](const auto& entry) {
-    return entry.second.left_at && now - *entry.second.left_at > kKeepUnfollowed;
-  });
 }
 
 }  // namespace vcp::server

@@ -73,7 +73,6 @@ class LiveLogs {
 
   std::vector<protocol::FollowedLog> take(const NodeId& node,
                                           std::span<const protocol::LogPart> parts);
-  void drop_unfollowed();
 
   const Clock& clock_;
   std::shared_ptr<Shared> logs_;

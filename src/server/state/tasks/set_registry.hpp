@@ -4,12 +4,12 @@
 #include <cstddef>
 #include <map>
 #include <optional>
-#include <shared_mutex>
 #include <span>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::server {
@@ -35,11 +35,11 @@ class SetRegistry {
  private:
   using Sets = std::map<model::SetId, model::SetPtr>;
 
-  void put(const model::SetPtr& set);
+  void put(const model::SetPtr& set) VCP_REQUIRES(mutex_);
 
-  mutable std::shared_mutex mutex_;
-  Sets sets_;
-  std::unordered_map<std::string, Sets> by_owner_;
+  mutable SharedMutex mutex_;
+  Sets sets_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<std::string, Sets> by_owner_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

@@ -2,10 +2,10 @@
 #include "task_store.hpp"
 
 #include <algorithm>
-#include <mutex>
 #include <unordered_set>
 
 #include "records/records.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -72,7 +72,7 @@ Result<std::optional<TaskId>> find_zone_end(const store::Backend& backend, const
 
 Result<TaskPtr> TaskStore::find(const TaskId& id) const {
   {
-    const std::shared_lock lock(mutex_);
+    const SharedLock lock(mutex_);
     const auto found = by_id_.find(id);
     if (found != by_id_.end()) return found->second;
   }
@@ -179,10 +179,10 @@ TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,
   const CopyTimer timer;
   Walk all;
   {
-    const std::shared_lock lock(mutex_);
+    const SharedLock lock(mutex_);
     for (const auto& [owner, tasks] : by_owner_) {
       if (filter.owner && *filter.owner != owner) continue;
-      Walk walk = walk_owner(tasks, filter, before, limit);
+      Walk walk = walk_owner(by_id_, tasks, filter, before, limit);
       if (!walk.exhausted && (all.exhausted || walk.reached > all.reached)) {
         all.exhausted = false;
         all.reached = walk.reached;
@@ -194,10 +194,9 @@ TaskStore::Walk TaskStore::walk_memory(const TaskFilter& filter,
   return all;
 }
 
-/// Scans one owner's tasks in memory. The caller must hold the shared lock.
-TaskStore::Walk TaskStore::walk_owner(const Ids& tasks, const TaskFilter& filter,
-                                      const std::optional<TaskId>& before,
-                                      std::size_t limit) const {
+/// Scans one owner's tasks in memory.
+TaskStore::Walk TaskStore::walk_owner(const ById& by_id, const Ids& tasks, const TaskFilter& filter,
+                                      const std::optional<TaskId>& before, std::size_t limit) {
   Walk walk;
   std::size_t examined = 0;
   tasks.descend(before ? &*before : nullptr, [&](const TaskId& id) {
@@ -206,7 +205,7 @@ TaskStore::Walk TaskStore::walk_owner(const Ids& tasks, const TaskFilter& filter
       return false;
     }
     walk.reached = id;
-    const TaskPtr& task = by_id_.at(id);
+    const TaskPtr& task = by_id.at(id);
     if (filter.admits(*task)) walk.tasks.push_back(task);
     return true;
   });
@@ -245,7 +244,7 @@ Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter, const Id
     if (!record) damage = std::unexpected(record.error());
     return record && (!*record || consider(id, **record));
   };
-  std::shared_lock lock(mutex_);
+  SharedLock lock(mutex_);
   const std::vector<IdRange> parts = zones_.candidates(filter, range);
   lock.unlock();
   for (const IdRange& part : parts) {
@@ -263,7 +262,7 @@ Result<TaskStore::Walk> TaskStore::walk_store(const TaskFilter& filter, const Id
 Result<bool> TaskStore::summarise_zone() const {
   const std::unique_lock only_one(summarising_, std::try_to_lock);
   if (!only_one) return false;
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const TaskId begin = zones_.prepare_next();
   lock.unlock();
   VCP_TRY_ASSIGN(const auto end, find_zone_end(backend_, begin));
@@ -291,7 +290,7 @@ Result<bool> TaskStore::summarise_zone() const {
 
 std::map<std::string, std::size_t> TaskStore::count_active() const {
   std::map<std::string, std::size_t> counts;
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   for (const auto& [owner, tasks] : by_owner_) counts[owner] = tasks.size();
   for (const TaskPtr& task : ended_) --counts[task->spec->owner];
   std::erase_if(counts, [](const auto& entry) { return entry.second == 0; });
@@ -301,7 +300,7 @@ std::map<std::string, std::size_t> TaskStore::count_active() const {
 void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint64_t durable) {
   std::erase_if(deleted_, [durable](const auto& entry) { return entry.second <= durable; });
   if (changes.empty()) return;
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& change : changes) {
     put(change.record);
     if (is_final(change.record->status)) ended_.push_back(change.record);
@@ -316,14 +315,14 @@ void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint6
 
 Result<bool> TaskStore::is_kept(const TaskId& id) const {
   if (deleted_.contains(id)) return false;
-  if (by_id_.contains(id)) return true;  // Only the writer modifies the map: no lock needed.
+  if (const SharedLock lock(mutex_); by_id_.contains(id)) return true;
   VCP_TRY_ASSIGN(const auto stored, backend_.get(store::Table::finished, id.view()));
   return stored.has_value();
 }
 
 void TaskStore::forget(std::span<const TaskId> ids, std::uint64_t commit) {
   for (const TaskId& id : ids) deleted_.emplace(id, commit);
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::unordered_set<TaskPtr> gone;
   for (const TaskId& id : ids) {
     if (const auto found = by_id_.find(id); found != by_id_.end()) gone.insert(found->second);
@@ -334,7 +333,7 @@ void TaskStore::forget(std::span<const TaskId> ids, std::uint64_t commit) {
 }
 
 void TaskStore::assign(const std::vector<TaskPtr>& active) {
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   by_id_.clear();
   by_owner_.clear();
   for (const TaskPtr& task : ended_) zones_.add(*task);
@@ -342,16 +341,17 @@ void TaskStore::assign(const std::vector<TaskPtr>& active) {
   for (const TaskPtr& task : active) put(task);
 }
 
-/// Adds or replaces a task in memory. The caller must hold the exclusive lock.
+/// Adds or replaces a task in memory.
 void TaskStore::put(const TaskPtr& task) {
   const bool fresh = by_id_.insert_or_assign(task->id, task).second;
   if (fresh) by_owner_[task->spec->owner].insert(task->id);
 }
 
-/// Removes a task from memory. The caller must hold the exclusive lock.
+/// Removes a task from memory.
 void TaskStore::drop(const TaskPtr& task) {
   by_id_.erase(task->id);
   const auto owned = by_owner_.find(task->spec->owner);
+  VCP_CHECK(owned != by_owner_.end());
   owned->second.erase(task->id);
   if (owned->second.empty()) by_owner_.erase(owned);
 }

@@ -5,9 +5,7 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -20,6 +18,7 @@
 #include "vcp/base/id_sequence.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 #include "vcp/store/backend.hpp"
 #include "zone_map.hpp"
@@ -93,29 +92,31 @@ class TaskStore {
     TaskId reached;  ///< the last task scanned
     bool exhausted = true;
   };
+  using ById = std::unordered_map<TaskId, model::TaskPtr>;
   using Ids = IdSequence<TaskId>;
 
   [[nodiscard]] Result<model::TaskPtr> find_member(const TaskId& id) const;
-  void put(const model::TaskPtr& task);
-  void drop(const model::TaskPtr& task);
+  void put(const model::TaskPtr& task) VCP_REQUIRES(mutex_);
+  void drop(const model::TaskPtr& task) VCP_REQUIRES(mutex_);
   [[nodiscard]] Walk walk_memory(const TaskFilter& filter, const std::optional<TaskId>& before,
                                  std::size_t limit) const;
-  [[nodiscard]] Walk walk_owner(const Ids& tasks, const TaskFilter& filter,
-                                const std::optional<TaskId>& before, std::size_t limit) const;
+  [[nodiscard]] static Walk walk_owner(const ById& by_id, const Ids& tasks,
+                                       const TaskFilter& filter,
+                                       const std::optional<TaskId>& before, std::size_t limit);
   [[nodiscard]] Result<Walk> walk_store(const TaskFilter& filter, const IdRange& range,
                                         std::size_t limit) const;
 
   const store::Backend& backend_;
   std::size_t keep_ended_;
   ObserveCopy observe_;
-  mutable std::shared_mutex mutex_;
-  std::unordered_map<TaskId, model::TaskPtr> by_id_;
-  std::map<std::string, Ids, std::less<>> by_owner_;
-  std::deque<model::TaskPtr> ended_;  // ended tasks in memory, in the order they ended
-  std::unordered_map<TaskId, std::uint64_t> deleted_;  // deleting commits; writer only
+  mutable SharedMutex mutex_;
+  ById by_id_ VCP_GUARDED_BY(mutex_);
+  std::map<std::string, Ids, std::less<>> by_owner_ VCP_GUARDED_BY(mutex_);
+  std::deque<model::TaskPtr> ended_ VCP_GUARDED_BY(mutex_);  // in the order they ended
+  std::unordered_map<TaskId, std::uint64_t> deleted_;        // deleting commits; writer only
   // A cache, which covers every stored task in its zones that is not also in memory.
-  mutable ZoneMap zones_;
-  mutable std::mutex summarising_;  // taken before `mutex_`
+  mutable ZoneMap zones_ VCP_GUARDED_BY(mutex_);
+  mutable Mutex summarising_;  // admits one `summarise_zone`; taken before `mutex_`
 };
 
 }  // namespace vcp::server

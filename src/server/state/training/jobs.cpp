@@ -2,7 +2,6 @@
 #include "jobs.hpp"
 
 #include <algorithm>
-#include <mutex>
 #include <ranges>
 
 #include "records/read_table.hpp"
@@ -92,7 +91,7 @@ Result<> FlJobs::load(Time now) {
                         }));
   VCP_TRY(restored);
   for (auto& [id, entry] : entries) VCP_TRY(restore_details(backend_, entry, now));
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   entries_.swap(entries);
   return {};
 }
@@ -100,7 +99,7 @@ Result<> FlJobs::load(Time now) {
 // --- Reading
 
 std::optional<FlJobView> FlJobs::find(const FlJobId& id) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = entries_.find(id);
   if (found == entries_.end()) return std::nullopt;
   return found->second.view();
@@ -110,7 +109,7 @@ std::vector<FlJobView> FlJobs::list(const std::optional<std::string>& owner,
                                     std::optional<FlState> state,
                                     const std::optional<FlJobId>& before, std::size_t limit) const {
   std::vector<FlJobView> page;
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   auto at = before ? entries_.lower_bound(*before) : entries_.end();
   while (at != entries_.begin() && page.size() < limit) {
     --at;
@@ -122,13 +121,13 @@ std::vector<FlJobView> FlJobs::list(const std::optional<std::string>& owner,
 }
 
 std::uint64_t FlJobs::count(const std::string& owner) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   return static_cast<std::uint64_t>(std::ranges::count_if(
       entries_, [&](const auto& each) { return each.second.job->owner == owner; }));
 }
 
 std::optional<FlRound> FlJobs::open_round(const FlJobId& id) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = entries_.find(id);
   if (found == entries_.end()) return std::nullopt;
   return summarize(*found->second.job, found->second.pending());
@@ -147,7 +146,7 @@ Result<std::vector<FlEvaluation>> FlJobs::evaluations(const FlJobId& id,
 
 std::map<std::string, FlSite> FlJobs::sites(const FlJobId& id, const std::string& first,
                                             std::size_t limit) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = entries_.find(id);
   if (found == entries_.end()) return {};
   const auto& all = found->second.roster.sites();
@@ -156,7 +155,7 @@ std::map<std::string, FlSite> FlJobs::sites(const FlJobId& id, const std::string
 }
 
 void FlJobs::add_awaited(FlJobView& view, const FlRoster::Names& token_holders) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = entries_.find(view.job->id);
   if (found == entries_.end() || found->second.job->round != view.job->round) return;
   view.awaited = found->second.awaited(token_holders);
@@ -165,14 +164,14 @@ void FlJobs::add_awaited(FlJobView& view, const FlRoster::Names& token_holders) 
 
 std::shared_ptr<const FlKeptRound> FlJobs::kept_round(const FlJobId& id,
                                                       std::uint64_t round) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = entries_.find(id);
   if (found == entries_.end() || !found->second.kept.contains(round)) return nullptr;
   return found->second.kept.at(round);
 }
 
 Result<SecurePrompt> FlJobs::prompt(const FlJobId& id, const std::string& client) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = entries_.find(id);
   if (found == entries_.end()) return not_found("FL job");
   const FlJobEntry& entry = found->second;
@@ -183,7 +182,7 @@ Result<SecurePrompt> FlJobs::prompt(const FlJobId& id, const std::string& client
 }
 
 Result<> FlJobs::may_send(const FlJobId& id, std::uint64_t round, const std::string& client) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = entries_.find(id);
   if (found == entries_.end()) return not_found("FL job");
   if (found->second.updates.contains({round, client})) return {};
@@ -191,7 +190,7 @@ Result<> FlJobs::may_send(const FlJobId& id, std::uint64_t round, const std::str
 }
 
 FlJobs::Statistics FlJobs::statistics() const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   Statistics statistics{
       .jobs = {}, .updates_accepted = updates_accepted_, .rounds_closed = rounds_closed_};
   for (const auto& [id, entry] : entries_) ++statistics.jobs[entry.job->state];
@@ -199,7 +198,7 @@ FlJobs::Statistics FlJobs::statistics() const {
 }
 
 bool FlJobs::uses_module(const Module& module) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   return std::ranges::any_of(entries_, [&](const auto& each) {
     const FlJob& job = *each.second.job;
     return (module.is_published() || job.owner == module.owner) &&
@@ -211,12 +210,14 @@ bool FlJobs::uses_module(const Module& module) const {
 // --- For the writer
 
 std::vector<FlJobId> FlJobs::ids() const {
+  const SharedLock lock(mutex_);
   const auto keys = std::views::keys(entries_);
   return {keys.begin(), keys.end()};
 }
 
 std::vector<FlJobId> FlJobs::due_jobs(Time now) const {
   std::vector<FlJobId> ids;
+  const SharedLock lock(mutex_);
   for (const auto& [id, entry] : entries_) {
     if (entry.is_due(now)) ids.push_back(id);
   }
@@ -224,6 +225,7 @@ std::vector<FlJobId> FlJobs::due_jobs(Time now) const {
 }
 
 Time FlJobs::next_deadline() const {
+  const SharedLock lock(mutex_);
   Time next = Time::max();
   for (const auto& [id, entry] : entries_) next = std::min(next, entry.deadline());
   return next;

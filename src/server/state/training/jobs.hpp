@@ -6,11 +6,11 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 #include <vector>
 
 #include "entry.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::server {
@@ -93,10 +93,10 @@ class FlJobs {
 
   const store::Backend& backend_;
 
-  mutable std::shared_mutex mutex_;  // only the writer makes changes, so it reads without this
-  std::map<FlJobId, FlJobEntry> entries_;
-  std::uint64_t updates_accepted_ = 0;
-  std::uint64_t rounds_closed_ = 0;
+  mutable SharedMutex mutex_;
+  std::map<FlJobId, FlJobEntry> entries_ VCP_GUARDED_BY(mutex_);
+  std::uint64_t updates_accepted_ VCP_GUARDED_BY(mutex_) = 0;
+  std::uint64_t rounds_closed_ VCP_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vcp::server

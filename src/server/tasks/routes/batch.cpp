@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <mutex>
 
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
@@ -11,6 +10,7 @@
 #include "rest/streams/ndjson.hpp"
 #include "submission.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/system/signal.hpp"
 #include "vcp/base/text/append.hpp"
 #include "vcp/base/try.hpp"
@@ -36,7 +36,7 @@ class Sequencer {
   Async<void> wait_for_turn(std::uint64_t first) {
     std::shared_ptr<Signal> turn;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       if (next_ >= first) co_return;
       turn = std::make_shared<Signal>();
       waiting_.emplace(first, turn);
@@ -46,7 +46,7 @@ class Sequencer {
 
   /// Marks every line before `next` as passed. Idempotent.
   void pass(std::uint64_t next) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     next_ = std::max(next_, next);
     while (!waiting_.empty() && waiting_.begin()->first <= next_) {
       waiting_.begin()->second->set();
@@ -55,9 +55,9 @@ class Sequencer {
   }
 
  private:
-  std::mutex mutex_;
-  std::uint64_t next_ = 0;
-  std::map<std::uint64_t, std::shared_ptr<Signal>> waiting_;
+  Mutex mutex_;
+  std::uint64_t next_ VCP_GUARDED_BY(mutex_) = 0;
+  std::map<std::uint64_t, std::shared_ptr<Signal>> waiting_ VCP_GUARDED_BY(mutex_);
 };
 
 /// A scope guard that lets the next group through even if this one throws.
