@@ -43,7 +43,8 @@ using RunBody = std::function<Result<>(std::size_t run, std::span<const Tile> ti
                                     std::size_t max_runs, const RunBody& body);
 
 /// Reads tiles from a safetensors file, whose tensors may be in any order. Tensors that are not
-/// combined may be missing from the file, and must not be read in that case. Thread-safe.
+/// combined may be missing from the file, and must not be read in that case. The file is not
+/// mapped, so that a bad sector fails one round instead of killing the server. Thread-safe.
 class ModelFile {
  public:
   /// Opens a file with any layout.

@@ -45,8 +45,8 @@ class Rerunning : public CoordinatorTest {
 TEST_F(Rerunning, KeepsNobodyWaitingForThePool) {
   for (std::size_t i = 0; i < 2 * options_.pool_threads; ++i) verify_one();
   run_until_running(options_.pool_threads);
-  std::move_only_function<Result<int>()> work = [] { return 7; };
-  EXPECT_EQ(await(parts_->services.pools.quick.run(std::move(work))).value(), 7);
+  const auto work = [] { return Result<int>(7); };
+  EXPECT_EQ(await(parts_->services.pools.quick.run(work)).value(), 7);
 }
 
 TEST_F(Rerunning, EndsWithTheCoordinator) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decodes what clients/python/src/ambient_vcp/secure/encoding.py encodes.
+// Decodes what clients/python/src/ambient_vcp/fl/secure/encoding.py encodes.
 #include "masked_mean.hpp"
 
 #include <fcntl.h>

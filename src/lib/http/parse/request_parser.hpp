@@ -10,9 +10,10 @@
 
 namespace vcp::http {
 
-/// Parses requests according to RFC 9112 and rejects what it forbids. Uses a fast path for plain
-/// heads, and otherwise Boost.Beast's parser with additional checks. It copies no bytes, and only
-/// stores the offsets of the parts of the head.
+/// Parses requests according to RFC 9112 and rejects all that it forbids, because a proxy could
+/// read such bytes differently (request smuggling). Uses a fast path for plain heads, and otherwise
+/// Boost.Beast's parser with additional checks. It copies no bytes, and only stores the offsets of
+/// the parts of the head.
 class RequestParser {
  public:
   /// Size limits for all chunk extensions of a body, and for its last chunk line plus trailers.
