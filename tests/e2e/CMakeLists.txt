@@ -13,7 +13,7 @@ set(slow client_failover clients cmake compiled_circuits database_faults docs_ex
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared client_failover database_faults database_settings lost_commits
-                     outages ownership secure_takeover service startup_matrix takeover
+                     outages ownership secure_takeover service startup_matrix stopping takeover
                      webhook_takeover witnesses_takeover)
 set(also_with_tls circuits cli fl_nodes)
 # These boot machines. They share one ctest entry, so that the packages are made once.
