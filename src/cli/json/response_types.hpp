@@ -95,7 +95,7 @@ struct TaskExplanation {
   std::uint64_t nodes_total = 0;
   std::optional<std::vector<ExplainedConstraint>> constraints;
   std::optional<std::vector<std::string>> preparing;
-  std::optional<std::int64_t> nodes_missing;
+  std::optional<std::uint64_t> nodes_missing;
   void describe(auto visit) { visit("waiting_for", waiting_for, "explanation", explanation,
     "nodes_total", nodes_total, "constraints", constraints, "preparing", preparing, "nodes_missing",
     nodes_missing); }
