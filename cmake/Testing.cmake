@@ -2,6 +2,7 @@
 # Unit tests, fuzz targets and benchmarks. docs/internals/contributing.md lists the ctest labels.
 
 add_custom_target(unit_tests)
+add_custom_target(threaded_tests)
 add_custom_target(long_tests)
 add_custom_target(benchmarks)
 add_custom_target(fuzz_targets)
@@ -11,6 +12,10 @@ set(VCP_UNIT_TIMEOUT 1800)
 if(VCP_SANITIZE)
   set(VCP_UNIT_TIMEOUT 7200)
 endif()
+
+# The unit tests of code that starts threads or is shared between them. Only these run with
+# ThreadSanitizer.
+set(VCP_THREADED_TESTS base client fl http node rest server store store_postgresql wasm zk)
 
 # vcp_test_program(NAME [LONG] SOURCES file... LINKS library...): the GoogleTest program test_NAME, as
 # one ctest entry. A LONG test is built only for `scripts/test --long`; a plain ctest excludes it.
@@ -25,6 +30,10 @@ function(vcp_test_program name)
     add_dependencies(unit_tests test_${name})
     add_test(NAME unit.${name} COMMAND test_${name} --gtest_brief=1)
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
+    if(name IN_LIST VCP_THREADED_TESTS)
+      add_dependencies(threaded_tests test_${name})
+      set_property(TEST unit.${name} APPEND PROPERTY LABELS threads)
+    endif()
   endif()
 endfunction()
 

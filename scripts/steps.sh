@@ -4,10 +4,11 @@
 # finding. Since a step may be interrupted, it also reports each finding immediately, either in a
 # line that begins with "FAILED: " or in a file in the directory $VCP_FINDINGS.
 
-plain_steps=(build quick slow)
-all_steps=(sources build quick tidy slow compile instructions asan fuzz package tsan)
-long_steps=("${all_steps[@]}" cmake suites browsers peers calls models learning wheels science
-  release asan-api tsan-api pgo)
+plain_steps=(build quick)
+# The sanitizers come early, so that a slow machine reaches them within the time limit.
+all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package)
+long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
+  science release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -23,6 +24,7 @@ declare -A titles=(
   [fuzz]='Fuzzing'
   [package]='Packages and systemd'
   [tsan]='ThreadSanitizer'
+  [repeats]='Black-box tests again, over TLS and on PostgreSQL'
   [cmake]='A plain CMake build without optional libraries'
   [suites]="WebAssembly's own test suites"
   [browsers]='The sandbox in Chromium and Firefox'
@@ -76,7 +78,7 @@ step_build() {
 }
 
 step_quick() {
-  run_ctest release --label-exclude 'slow|systemd'
+  run_ctest release --label-exclude 'slow|systemd|repeat'
 }
 
 step_tidy() {
@@ -99,8 +101,8 @@ step_instructions() {
 
 # The fuzz targets have these sanitizers too, so one build serves both.
 step_asan() {
-  build fuzz unit_tests
-  sanitized fuzz --label-regex unit
+  build fuzz unit_tests vcpd vcp vcp-node
+  sanitized fuzz --label-regex 'unit|lifetimes'
 }
 
 step_fuzz() {
@@ -113,8 +115,13 @@ step_package() {
 }
 
 step_tsan() {
-  build tsan unit_tests
-  sanitized tsan --label-regex unit
+  build tsan threaded_tests vcpd vcp vcp-node
+  sanitized tsan --label-regex 'threads|lifetimes'
+}
+
+step_repeats() {
+  build release
+  run_ctest release --label-regex repeat
 }
 
 step_cmake() {
@@ -268,12 +275,12 @@ step_wheels() {
 
 step_asan-api() {
   build fuzz
-  sanitized fuzz --label-regex api --label-exclude 'slow|durability|systemd'
+  sanitized fuzz --label-regex api --label-exclude 'slow|durability|systemd|repeat'
 }
 
 step_tsan-api() {
   build tsan
-  sanitized tsan --label-regex api --label-exclude 'slow|durability|systemd'
+  sanitized tsan --label-regex api --label-exclude 'slow|durability|systemd|repeat'
 }
 
 step_pgo() {

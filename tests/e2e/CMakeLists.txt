@@ -15,7 +15,8 @@ set(durability backup database_faults disk fl_crash kill outages restart takeove
 set(needs_postgresql authority_shared client_failover database_faults database_settings lost_commits
                      outages ownership secure_takeover service startup_matrix stopping takeover
                      webhook_takeover witnesses_takeover)
-set(also_with_tls circuits cli fl_nodes)
+# These also run with AddressSanitizer and ThreadSanitizer.
+set(lifetimes abandoned_waits blobs modules stopping takeover webhook_delivery webhooks)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.
@@ -31,7 +32,7 @@ function(api_test name)
                    --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
   # The limit only ends a test that hangs; the tests bound their own waits.
   set(timeout 1200)
-  if(VCP_SANITIZE OR arg_LABELS MATCHES "slow|systemd")
+  if(VCP_SANITIZE OR arg_LABELS MATCHES "slow|systemd|repeat")
     set(timeout 3600)
   endif()
   set_tests_properties(api.${name} PROPERTIES TIMEOUT ${timeout} LABELS "api;${arg_LABELS}")
@@ -49,24 +50,26 @@ endif()
 
 foreach(subject IN LISTS subjects)
   set(labels "")
-  foreach(label slow durability)
+  foreach(label slow durability lifetimes)
     if(subject IN_LIST ${label})
       list(APPEND labels ${label})
     endif()
   endforeach()
   api_test(${subject} LABELS ${labels} SUBJECTS ${subject})
-  if(subject IN_LIST also_with_tls)
-    api_test(${subject}.tls LABELS ${labels} SUBJECTS ${subject} OPTIONS --tls)
-  endif()
 endforeach()
+
+# Some tests run again over TLS and on PostgreSQL; all others can, by hand. The label `repeat` leaves
+# an entry to scripts/test --long.
+api_test(cli.tls SUBJECTS cli OPTIONS --tls)
+api_test(more.tls LABELS repeat SUBJECTS circuits fl_nodes OPTIONS --tls)
 
 # Both run `cmake --install`, which writes scratch files into the build directory.
 set_tests_properties(api.installed api.manual_slow PROPERTIES RESOURCE_LOCK install)
 
 if(VCP_WITH_POSTGRESQL)
-  # With a database in place of the store. All other tests may run like this too, by hand.
-  api_test(postgresql LABELS slow OPTIONS --postgresql
-           SUBJECTS tasks leases results sets segments files retention receipts)
+  api_test(postgresql LABELS slow SUBJECTS results OPTIONS --postgresql)
+  api_test(more.postgresql LABELS repeat OPTIONS --postgresql
+           SUBJECTS tasks leases sets segments files retention receipts)
 endif()
 if(VCP_WITH_SYSTEMD AND VCP_WITH_POSTGRESQL)
   api_test(systemd LABELS systemd SUBJECTS ${systemd})

@@ -18,7 +18,11 @@ add_executable(
   world.cpp)
 target_include_directories(sim PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/store" "${CMAKE_SOURCE_DIR}/tests")
 target_link_libraries(sim PRIVATE vcp::server CLI11::CLI11 spdlog::spdlog)
-add_test(NAME sim.seeds COMMAND sim --seeds 200)
+set(seeds 200)
+if(VCP_SANITIZE) # A few seeds reach the same code.
+  set(seeds 20)
+endif()
+add_test(NAME sim.seeds COMMAND sim --seeds ${seeds})
 add_test(NAME sim.replays COMMAND sim --seeds 10 --twice)
 set_tests_properties(sim.seeds sim.replays PROPERTIES LABELS unit TIMEOUT ${VCP_UNIT_TIMEOUT})
 add_dependencies(unit_tests sim)
