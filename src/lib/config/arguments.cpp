@@ -167,9 +167,22 @@ class Arrangement {
 
 bool takes_several(const CLI::Option& option) { return option.get_items_expected_max() > 1; }
 
+Kind kind_of(const CLI::Option& option) {
+  // An option keeps only the name of its C++ type, followed by descriptions of its checks.
+  const std::string described = option.get_type_name();
+  const std::string type = described.substr(0, described.find(':'));
+  using CLI::detail::type_name;
+  if (!takes_value(option) || type == type_name<bool>()) return Kind::boolean;
+  if (type == type_name<int>()) return Kind::integer;
+  if (type == type_name<unsigned>()) return Kind::natural;
+  if (type == type_name<double>()) return Kind::real;
+  if (type == type_name<std::string>()) return Kind::text;
+  return type == "JSON" ? Kind::json : Kind::other;
+}
+
 bool is_number(const CLI::Option& option) {
-  const std::string type = option.get_type_name();
-  return type.starts_with("INT") || type.starts_with("UINT") || type.starts_with("FLOAT");
+  const Kind kind = kind_of(option);
+  return kind == Kind::integer || kind == Kind::natural || kind == Kind::real;
 }
 
 Result<Texts> arrange_arguments(const CLI::App& app, const Texts& arguments) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,11 @@ class Option;
 namespace vcp {
 
 [[nodiscard]] bool takes_several(const CLI::Option& option);
+
+/// The type of an option's values. `other` is a custom type name, which hides the underlying type.
+enum class Kind : std::uint8_t { boolean, integer, natural, real, text, json, other };
+
+[[nodiscard]] Kind kind_of(const CLI::Option& option);
 
 /// Returns whether the option's values are integers or floating-point numbers.
 [[nodiscard]] bool is_number(const CLI::Option& option);

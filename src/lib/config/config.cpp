@@ -47,40 +47,29 @@ std::string shortest(double value) {
   return {digits.data(), end};
 }
 
-/// Returns CLI11's name for the option's type, without the validator descriptions appended to it.
-std::string type_name(const CLI::Option& option) {
-  const std::string name = option.get_type_name();
-  return name.substr(0, name.find(':'));
-}
-
-bool is_boolean(const CLI::Option& option) {
-  return option.get_items_expected_max() == 0 || type_name(option) == "BOOLEAN";
-}
-
 bool is_integer(const CLI::Option& option) {
-  const std::string type = type_name(option);
-  return type == "INT" || type == "UINT";
+  return is_number(option) && kind_of(option) != Kind::real;
 }
 
 /// Describes the values that the option accepts, for error messages.
 std::string wanted(const CLI::Option& option) {
-  if (is_boolean(option)) return "true or false";
-  const std::string type = type_name(option);
-  if (type == "INT") return "an integer";
-  if (type == "UINT") return "a non-negative integer";
-  if (type == "FLOAT") return "a number";
-  return type == "TEXT" ? "a string" : option.get_type_name();
+  const Kind kind = kind_of(option);
+  if (kind == Kind::boolean) return "true or false";
+  if (kind == Kind::integer) return "an integer";
+  if (kind == Kind::natural) return "a non-negative integer";
+  if (kind == Kind::real) return "a number";
+  return kind == Kind::text ? "a string" : option.get_type_name();
 }
 
 /// Rejects invalid numbers that CLI11 accepts: "nan" and "inf", which no range check excludes;
 /// negative unsigned values, which wrap around; and values that are too large, which it clamps.
 Result<> check_numbers(const CLI::Option& option, std::string_view subject) {
-  const std::string type = type_name(option);
+  const Kind kind = kind_of(option);
   for (const std::string& value : option.results()) {
-    if (type == "FLOAT" && !std::isfinite(std::strtod(value.c_str(), nullptr))) {
+    if (kind == Kind::real && !std::isfinite(std::strtod(value.c_str(), nullptr))) {
       return invalid(subject, "'" + value + "' is not a finite number");
     }
-    if (type != "UINT") continue;
+    if (kind != Kind::natural) continue;
     if (value.find('-') != std::string::npos && std::strtoll(value.c_str(), nullptr, 0) < 0) {
       return invalid(subject, "'" + value + "' is not " + wanted(option));
     }
@@ -425,12 +414,8 @@ class SettingsFile {
       } else {
         writer.string(value);
       }
-    } else if (const auto* integer = node.as_integer()) {
-      writer.raw(std::to_string(integer->get()));
-    } else if (const auto* real = node.as_floating_point(); real && std::isfinite(real->get())) {
-      writer.raw(shortest(real->get()));
-    } else if (const auto* boolean = node.as_boolean()) {
-      writer.raw(boolean->get() ? "true" : "false");
+    } else if (node.is_boolean() || (node.is_number() && std::isfinite(node.value_or(0.0)))) {
+      writer.raw(text_of(node).value_or(""));
     } else if (const auto* array = node.as_array()) {
       writer.begin_array();
       for (const toml::node& element : *array) {
@@ -446,7 +431,7 @@ class SettingsFile {
   static Result<Texts> read_values(const toml::node& node, const CLI::Option& option,
                                    const std::string& subject) {
     Texts values;
-    if (node.is_array() && type_name(option) == "JSON") {
+    if (node.is_array() && kind_of(option) == Kind::json) {
       json::Writer writer(values.emplace_back());
       if (write_json(writer, node)) return values;
       return invalid(subject, "expected strings, numbers and booleans in the list");
@@ -459,7 +444,7 @@ class SettingsFile {
     }
     for (const toml::node& element : *array) {
       Result<std::string> value = read_scalar(element, option, item_of(subject, values.size()));
-      if (!value && element.is_number() && type_name(option) == "TEXT") {
+      if (!value && element.is_number() && kind_of(option) == Kind::text) {
         value.error().message += " (text needs quotes: \"" + text_of(element).value_or("") + "\")";
       }
       VCP_TRY(value);
@@ -471,19 +456,14 @@ class SettingsFile {
   /// Converts a value to the text that a flag would supply. Its TOML type must suit the option.
   static Result<std::string> read_scalar(const toml::node& node, const CLI::Option& option,
                                          const std::string& subject) {
-    // A custom type name does not reveal the underlying type.
-    const bool may_be_number = type_name(option) != "TEXT";
-    if (is_boolean(option)) {
-      if (const auto* boolean = node.as_boolean()) return boolean->get() ? "true" : "false";
-    } else if (const auto* integer = node.as_integer(); integer != nullptr && may_be_number) {
-      return std::to_string(integer->get());
-    } else if (const auto* real = node.as_floating_point();
-               real != nullptr && may_be_number && !is_integer(option)) {
-      return shortest(real->get());
-    } else if (const auto* text = node.as_string(); text != nullptr && !is_number(option)) {
-      return text->get();
-    }
-    return invalid(subject, "expected " + wanted(option));
+    const Kind kind = kind_of(option);
+    const bool may_be_number = kind != Kind::boolean && kind != Kind::text;
+    const bool suits = (node.is_boolean() && kind == Kind::boolean) ||
+                       (node.is_integer() && may_be_number) ||
+                       (node.is_floating_point() && may_be_number && !is_integer(option)) ||
+                       (node.is_string() && kind != Kind::boolean && !is_number(option));
+    if (!suits) return invalid(subject, "expected " + wanted(option));
+    return text_of(node).value_or("");
   }
 
   [[nodiscard]] std::string at(const toml::source_region& source) const {
@@ -501,7 +481,7 @@ class SettingsFile {
 toml::array to_toml(const CLI::Option& option, const Texts& values) {
   toml::array array;
   for (const std::string& value : values) {
-    if (is_boolean(option)) {
+    if (kind_of(option) == Kind::boolean) {
       array.push_back(CLI::detail::to_flag_value(value) > 0);
     } else if (is_integer(option)) {
       array.push_back(static_cast<std::int64_t>(std::strtoll(value.c_str(), nullptr, 0)));
@@ -530,12 +510,9 @@ Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
   if (!outcome) hide_passwords_in_arguments(outcome.error(), arguments);
   if (outcome != Outcome::run) return outcome;
 
-  Result<> done = read_environment(settings, environment);
-  if (const std::optional<std::string> path = settings.file(); done && path) {
-    done = SettingsFile(*path, settings).apply();
-  }
-  if (done && app.get_subcommands().empty()) done = requirements.check();
-  VCP_TRY(done);
+  VCP_TRY(read_environment(settings, environment));
+  if (const auto path = settings.file()) VCP_TRY(SettingsFile(*path, settings).apply());
+  if (app.get_subcommands().empty()) VCP_TRY(requirements.check());
   return Outcome::run;
 }
 
