@@ -27,113 +27,100 @@ constexpr std::uint32_t kDefaultSlots = 1024;
 
 }  // namespace
 
-void declare(CLI::App& app, Settings& settings) {
+void declare(CLI::App& app, Settings& s) {
+  using CLI::IsMember, CLI::Range, CLI::Validator;
   app.set_version_flag("--version", "vcp-node " + std::string(kVersion));
-  app.add_option("--config", settings.config,
+  app.add_option("--config", s.config,
                  "TOML file to read settings from; flags and environment variables override it");
+  // An empty or zero default is not shown: the help text says what it stands for, if anything.
+  const auto option = [&app]<class T>(const char* name, T& field, const char* help,
+                                      const Validator& check = {}) {
+    CLI::Option* const added = app.add_option(name, field, help)->check(check);
+    return field == T() ? added : added->capture_default_str();
+  };
+  const auto repeated = [&](const char* name, auto& field, const char* help) {
+    option(name, field, help)->allow_extra_args(false);
+  };
+
   auto is_url = [](const std::string& text) {
     auto urls = client::parse_urls(text);
     return urls ? std::string() : urls.error().message;
   };
-  app.add_option("--coordinator", settings.coordinator,
-                 "URL of the coordinator, or comma-separated URLs if the mesh has several")
-      ->check(CLI::Validator(is_url, "URL"))
+  option("--coordinator", s.coordinator,
+         "URL of the coordinator, or comma-separated URLs if the mesh has several",
+         Validator(is_url, "URL"))
       ->required();
-  app.add_option("--token-file", settings.token_file,
-                 "file containing a join or admin token; needed only for the first registration");
+  option("--token-file", s.token_file,
+         "file containing a join or admin token; needed only for the first registration");
   auto is_node_id = [](const std::string& text) -> std::string {
     bool is_good = !text.empty() && text.size() <= 64 && std::ranges::all_of(text, is_id_character);
     return is_good ? "" : "'" + text + "' is not 1 to 64 letters, digits, _ and -";
   };
-  app.add_option("--node-id", settings.node_id,
-                 "name of this node in the mesh (default: the name stored in the data directory, "
-                 "or the host name on the first start)")
-      ->check(CLI::Validator(is_node_id, "ID"));
-  app.add_option("--region", settings.region,
-                 "region that this machine is in, which tasks can require")
-      ->capture_default_str();
-  app.add_option("--node-type", settings.node_type, "node type to report, which tasks can require")
-      ->check(CLI::IsMember({"compute", "gateway", "storage", "validator", "any"}))
-      ->capture_default_str();
-  app.add_option("--slots", settings.slots,
-                 "maximum number of leases to hold, including tasks that are waiting for a thread "
-                 "(default: 1024)")
-      ->check(CLI::Range(1U, kMaxSlots));
-  app.add_option(
-         "--threads", settings.threads,
-         "maximum number of tasks to run in parallel (default: the number of cores, up to --slots)")
-      ->check(CLI::Range(1U, kMaxSlots));
-  app.add_option("--label", settings.labels,
-                 "label that tasks can require, as KEY=VALUE; can be repeated")
-      ->allow_extra_args(false);
-  app.add_flag("--gpu", settings.gpu, "report that the machine has a GPU");
-  app.add_option("--data-dir", settings.data_dir, "directory for the node's token and caches");
-  app.add_option("--ca-file", settings.ca_file,
-                 "PEM file with certificate authorities to trust in addition to the system's");
-  app.add_option("--ca-fingerprint", settings.ca_fingerprint,
-                 "trust only the mesh's own authority with this fingerprint (default: the one in "
-                 "the token, or the one that the node last registered with)")
-      ->check(CLI::Validator(client::fingerprint_problem, "FINGERPRINT"));
-  app.add_option("--bandwidth-mbps", settings.bandwidth_mbps,
-                 "network bandwidth to report to the coordinator, in Mbit/s")
-      ->check(CLI::Range(0.0, 100000.0))
-      ->capture_default_str();
-  app.add_option("--memory-mb", settings.memory_mb,
-                 "total memory for running tasks (default: half of the machine's memory)")
-      ->check(CLI::Range(kMinMemoryMb, std::uint64_t{10'000'000}));
-  app.add_option("--cpu-percent", settings.cpu_percent,
-                 "limit on average CPU usage, as a percentage of all cores")
-      ->check(CLI::Range(1.0, 100.0))
-      ->capture_default_str();
-  app.add_option("--disk-mb", settings.disk_mb,
-                 "disk space for cached modules, inputs and compiled code")
-      ->check(CLI::Range(std::uint64_t{16}, std::uint64_t{100'000'000}))
-      ->capture_default_str();
-  app.add_option("--max-module-mb", settings.max_module_mb,
-                 "maximum size of a module that this node will run")
-      ->check(CLI::Range(1, 1'024))
-      ->capture_default_str();
-  app.add_option("--max-compile-sec", settings.max_compile_sec,
-                 "CPU time limit for compiling one module (default: derived from the module's size "
-                 "and the machine's speed)")
-      ->check(CLI::Range(1, 86'400));
-  app.add_option("--only-when", settings.only_when,
-                 "accept tasks only while a condition holds: idle, mains (not on battery), or "
-                 "local hours such as 22:00-06:30; can be repeated")
-      ->allow_extra_args(false);
-  app.add_option("--fl-data", settings.fl_data,
-                 "training data, as NAME=DIR; federated learning modules can read DIR at "
-                 "/data/NAME, and also at /data if there is only one; can be repeated")
-      ->allow_extra_args(false);
-  app.add_option("--fl-owner", settings.fl_owners,
-                 "owner whose modules may read the training data; can be repeated (default: the "
-                 "owner named default)")
-      ->allow_extra_args(false);
-  app.add_option("--heartbeat-sec", settings.heartbeat_sec, "maximum time between heartbeats")
-      ->check(CLI::Range(1, 3600))
-      ->capture_default_str();
-  app.add_option("--grace-sec", settings.grace_sec,
-                 "time allowed for running tasks to finish on shutdown")
-      ->check(CLI::Range(0, 3600))
-      ->capture_default_str();
-  app.add_option("--max-temperature-c", settings.max_temperature_c,
-                 "stop accepting tasks above this temperature, in degrees Celsius (default: 85)")
-      ->check(CLI::Range(0.0, 150.0));
-  app.add_option("--sensor", settings.sensors,
-                 "temperature sensor to monitor, by chip or sensor name, such as coretemp; can be "
-                 "repeated (default: all reliable sensors)")
-      ->allow_extra_args(false);
-  app.add_option("--max-latency-ms", settings.max_latency_ms,
-                 "stop accepting tasks while heartbeat latency exceeds this value (default: 5000)")
-      ->check(CLI::Range(0.0, 1e6));
-  app.add_option("--max-consecutive-errors", settings.max_consecutive_errors,
-                 "pause after this many consecutive node errors; failures of the tasks themselves "
-                 "do not count (default: 25)")
-      ->check(CLI::Range(1, 1'000'000));
-  app.add_option("--log-level", settings.log_level,
-                 "minimum level of log messages: debug, info, warn or error")
-      ->check(CLI::IsMember({"debug", "info", "warn", "error"}))
-      ->capture_default_str();
+  option("--node-id", s.node_id,
+         "name of this node in the mesh (default: the name stored in the data directory, or the "
+         "host name on the first start)",
+         Validator(is_node_id, "ID"));
+  option("--region", s.region, "region that this machine is in, which tasks can require");
+  option("--node-type", s.node_type, "node type to report, which tasks can require",
+         IsMember({"compute", "gateway", "storage", "validator", "any"}));
+  option("--slots", s.slots,
+         "maximum number of leases to hold, including tasks that are waiting for a thread "
+         "(default: 1024)",
+         Range(1U, kMaxSlots));
+  option("--threads", s.threads,
+         "maximum number of tasks to run in parallel (default: the number of cores, up to --slots)",
+         Range(1U, kMaxSlots));
+  repeated("--label", s.labels, "label that tasks can require, as KEY=VALUE; can be repeated");
+  app.add_flag("--gpu", s.gpu, "report that the machine has a GPU");
+  option("--data-dir", s.data_dir, "directory for the node's token and caches");
+  option("--ca-file", s.ca_file,
+         "PEM file with certificate authorities to trust in addition to the system's");
+  option("--ca-fingerprint", s.ca_fingerprint,
+         "trust only the mesh's own authority with this fingerprint (default: the one in the "
+         "token, or the one that the node last registered with)",
+         Validator(client::fingerprint_problem, "FINGERPRINT"));
+  option("--bandwidth-mbps", s.bandwidth_mbps,
+         "network bandwidth to report to the coordinator, in Mbit/s", Range(0.0, 100000.0));
+  option("--memory-mb", s.memory_mb,
+         "total memory for running tasks (default: half of the machine's memory)",
+         Range(kMinMemoryMb, std::uint64_t{10'000'000}));
+  option("--cpu-percent", s.cpu_percent, "limit on average CPU usage, as a percentage of all cores",
+         Range(1.0, 100.0));
+  option("--disk-mb", s.disk_mb, "disk space for cached modules, inputs and compiled code",
+         Range(std::uint64_t{16}, std::uint64_t{100'000'000}));
+  option("--max-module-mb", s.max_module_mb, "maximum size of a module that this node will run",
+         Range(1, 1'024));
+  option("--max-compile-sec", s.max_compile_sec,
+         "CPU time limit for compiling one module (default: derived from the module's size and the "
+         "machine's speed)",
+         Range(1, 86'400));
+  repeated("--only-when", s.only_when,
+           "accept tasks only while a condition holds: idle, mains (not on battery), or local "
+           "hours such as 22:00-06:30; can be repeated");
+  repeated("--fl-data", s.fl_data,
+           "training data, as NAME=DIR; federated learning modules can read DIR at /data/NAME, and "
+           "also at /data if there is only one; can be repeated");
+  repeated("--fl-owner", s.fl_owners,
+           "owner whose modules may read the training data; can be repeated (default: the owner "
+           "named default)");
+  option("--heartbeat-sec", s.heartbeat_sec, "maximum time between heartbeats", Range(1, 3600));
+  option("--grace-sec", s.grace_sec, "time allowed for running tasks to finish on shutdown",
+         Range(0, 3600));
+  option("--max-temperature-c", s.max_temperature_c,
+         "stop accepting tasks above this temperature, in degrees Celsius (default: 85)",
+         Range(0.0, 150.0));
+  repeated("--sensor", s.sensors,
+           "temperature sensor to monitor, by chip or sensor name, such as coretemp; can be "
+           "repeated (default: all reliable sensors)");
+  option("--max-latency-ms", s.max_latency_ms,
+         "stop accepting tasks while heartbeat latency exceeds this value (default: 5000)",
+         Range(0.0, 1e6));
+  option("--max-consecutive-errors", s.max_consecutive_errors,
+         "pause after this many consecutive node errors; failures of the tasks themselves do not "
+         "count (default: 25)",
+         Range(1, 1'000'000));
+  option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error",
+         IsMember({"debug", "info", "warn", "error"}));
 }
 
 Result<TrainingData> training_data(const Settings& settings) {

@@ -25,26 +25,26 @@ struct Settings {
   std::string node_id;
   std::string region = "default";
   std::string node_type = "compute";
-  std::uint32_t slots = 0;    // 0 means 1024
-  std::uint32_t threads = 0;  // 0 means one per core, up to `slots`
+  std::uint32_t slots = 0;
+  std::uint32_t threads = 0;
   std::vector<std::string> labels;
   bool gpu = false;
   std::string data_dir;
   std::string ca_file;
   std::string ca_fingerprint;
   double bandwidth_mbps = 100;
-  std::uint64_t memory_mb = 0;  // 0 means half of the machine's memory
+  std::uint64_t memory_mb = 0;
   double cpu_percent = 100;
   std::uint64_t disk_mb = 4096;
   std::uint64_t max_module_mb = 1024;
-  std::uint32_t max_compile_sec = 0;  ///< 0 derives it from module size and machine speed
+  std::uint32_t max_compile_sec = 0;
   std::vector<std::string> only_when;
   std::vector<std::string> fl_data;
-  std::vector<std::string> fl_owners;  // empty means the owner named "default"
+  std::vector<std::string> fl_owners;
   std::uint32_t heartbeat_sec = 10;
   std::uint32_t grace_sec = 20;
   std::optional<double> max_temperature_c;
-  std::vector<std::string> sensors;  // empty means all sensors
+  std::vector<std::string> sensors;
   std::optional<double> max_latency_ms;
   std::optional<std::uint32_t> max_consecutive_errors;
   std::string log_level = "info";

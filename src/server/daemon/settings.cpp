@@ -148,12 +148,14 @@ Result<> check_auto_tls(const Settings& settings) {
 }  // namespace
 
 void declare(CLI::App& app, Settings& s) {
+  using CLI::IsMember, CLI::Range, CLI::Validator;
   app.set_version_flag("--version", "vcpd " + std::string(kVersion));
   app.add_option("--config", s.config,
                  "TOML file to read settings from; flags and environment variables override it");
   app.add_flag("--check-config", s.check_config, "validate the settings and exit");
-  const auto option = [&app](const char* name, auto& field, const char* help) {
-    return app.add_option(name, field, help)->capture_default_str();
+  const auto option = [&app](const char* name, auto& field, const char* help,
+                             const Validator& check = {}) {
+    return app.add_option(name, field, help)->check(check)->capture_default_str();
   };
 
   option("--data-dir", s.data_dir, "directory in which the coordinator keeps its data and keys");
@@ -193,12 +195,12 @@ void declare(CLI::App& app, Settings& s) {
       });
   option("--replace-authority", s.replace_authority,
          "add a key that succeeds the authority with this fingerprint, print the new fingerprint, "
-         "then exit; the key is used from the next start")
-      ->check(CLI::Validator(client::fingerprint_problem, "FINGERPRINT"));
+         "then exit; the key is used from the next start",
+         Validator(client::fingerprint_problem, "FINGERPRINT"));
   option("--retire-authority", s.retire_authority,
          "remove the key of the replaced authority with this fingerprint, then exit; from the next "
-         "start, clients that trust only it cannot connect")
-      ->check(CLI::Validator(client::fingerprint_problem, "FINGERPRINT"));
+         "start, clients that trust only it cannot connect",
+         Validator(client::fingerprint_problem, "FINGERPRINT"));
   option("--tls-certificate", s.tls_certificate,
          "PEM file with the TLS certificate chain; reloaded on SIGHUP");
   option("--tls-key", s.tls_key, "PEM file with the TLS private key; reloaded on SIGHUP");
@@ -207,15 +209,14 @@ void declare(CLI::App& app, Settings& s) {
   app.add_flag(
       "--insecure-no-auth", s.insecure_no_auth,
       "give requests without a token administrator rights; allowed only on a loopback address");
-  option("--max-connections", s.max_connections, "maximum number of open connections")
-      ->check(CLI::Range(1, 1'000'000));
-  option("--header-timeout-ms", s.header_timeout_ms, "time limit for receiving a request's headers")
-      ->check(CLI::Range(100, 600'000));
-  option("--idle-timeout-ms", s.idle_timeout_ms, "time after which an idle connection is closed")
-      ->check(CLI::Range(100, 3'600'000));
+  option("--max-connections", s.max_connections, "maximum number of open connections",
+         Range(1, 1'000'000));
+  option("--header-timeout-ms", s.header_timeout_ms, "time limit for receiving a request's headers",
+         Range(100, 600'000));
+  option("--idle-timeout-ms", s.idle_timeout_ms, "time after which an idle connection is closed",
+         Range(100, 3'600'000));
   option("--drain-timeout-ms", s.drain_timeout_ms,
-         "time allowed for in-flight requests to finish on shutdown")
-      ->check(CLI::Range(0, 600'000));
+         "time allowed for in-flight requests to finish on shutdown", Range(0, 600'000));
   option("--rate-per-token", s.rate_per_token,
          "maximum requests per second for each token; 0 means no limit");
   option("--rate-per-address", s.rate_per_address,
@@ -228,83 +229,76 @@ void declare(CLI::App& app, Settings& s) {
       });
 
   option("--io-threads", s.io_threads,
-         "number of threads that handle connections; 0 means one per core, up to 8")
-      ->check(CLI::Range(0, 64));
+         "number of threads that handle connections; 0 means one per core, up to 8", Range(0, 64));
   option("--pool-threads", s.pool_threads,
-         "number of threads for CPU-heavy work; 0 means one per core, but at least 2")
-      ->check(CLI::Range(0, 1'024));
+         "number of threads for CPU-heavy work; 0 means one per core, but at least 2",
+         Range(0, 1'024));
   option("--pool-queue", s.pool_queue,
-         "maximum number of jobs waiting for a pool thread; further requests get 503")
-      ->check(CLI::Range(1, 1'000'000));
+         "maximum number of jobs waiting for a pool thread; further requests get 503",
+         Range(1, 1'000'000));
 
-  option("--max-body-mb", s.max_body_mb, "maximum size of a JSON request body")
-      ->check(CLI::Range(1, 1'024));
-  option("--max-module-mb", s.max_module_mb, "maximum size of a WebAssembly module")
-      ->check(CLI::Range(1, 1'024));
+  option("--max-body-mb", s.max_body_mb, "maximum size of a JSON request body", Range(1, 1'024));
+  option("--max-module-mb", s.max_module_mb, "maximum size of a WebAssembly module",
+         Range(1, 1'024));
   option("--max-compile-sec", s.max_compile_sec,
          "CPU time limit for compiling one module; 0 derives it from the module's size and the "
-         "machine's speed")
-      ->check(CLI::Range(0, 86'400));
-  option("--max-batch-mb", s.max_batch_mb, "maximum size of a batch request")
-      ->check(CLI::Range(1, 1'000'000));
-  option("--max-blob-mb", s.max_blob_mb, "maximum size of a blob")->check(CLI::Range(1, 1'000'000));
-  option("--max-scratch-mb", s.max_scratch_mb, "maximum scratch space of a task; 0 allows none")
-      ->check(CLI::Range(0, 16'384));
-  option("--max-fl-model-mb", s.max_fl_model_mb, "maximum size of a federated learning model")
-      ->check(CLI::Range(1, 1'000'000));
-  option("--max-proving-key-mb", s.max_proving_key_mb, "maximum size of a proving key (.zkey)")
-      ->check(CLI::Range(1, 1'000'000));
+         "machine's speed",
+         Range(0, 86'400));
+  option("--max-batch-mb", s.max_batch_mb, "maximum size of a batch request", Range(1, 1'000'000));
+  option("--max-blob-mb", s.max_blob_mb, "maximum size of a blob", Range(1, 1'000'000));
+  option("--max-scratch-mb", s.max_scratch_mb, "maximum scratch space of a task; 0 allows none",
+         Range(0, 16'384));
+  option("--max-fl-model-mb", s.max_fl_model_mb, "maximum size of a federated learning model",
+         Range(1, 1'000'000));
+  option("--max-proving-key-mb", s.max_proving_key_mb, "maximum size of a proving key (.zkey)",
+         Range(1, 1'000'000));
   option("--disk-reserve-mb", s.disk_reserve_mb,
          "free disk space reserved for results and deletions; capped at 5% of the disk");
   option("--fl-keep-models", s.fl_keep_models,
-         "number of recent models to keep for each federated learning job")
-      ->check(CLI::Range(1, 100'000));
+         "number of recent models to keep for each federated learning job", Range(1, 100'000));
   option("--fl-keep-model-mb", s.fl_keep_model_mb,
          "maximum total size of the models kept for each federated learning job; the newest is "
-         "always kept")
-      ->check(CLI::Range(1, 100'000'000));
+         "always kept",
+         Range(1, 100'000'000));
 
   option("--lease-ttl-ms", s.lease_ttl_ms,
-         "time after which a lease expires unless a heartbeat renews it")
-      ->check(CLI::Range(1'000, 3'600'000));
+         "time after which a lease expires unless a heartbeat renews it", Range(1'000, 3'600'000));
   option("--heartbeat-interval-ms", s.heartbeat_interval_ms,
          "expected time between heartbeats; a node is marked offline after three intervals without "
-         "one")
-      ->check(CLI::Range(100, 3'600'000));
+         "one",
+         Range(100, 3'600'000));
   option("--strategy", s.strategy, "placement strategy for tasks that do not specify one")
       ->check(
           CLI::IsMember({"weighted", "round_robin", "least_loaded", "latency_aware", "spread"}));
   option("--keep-ended-in-memory", s.keep_ended_in_memory,
-         "number of ended tasks to keep in memory; older ones are read from the store")
-      ->check(CLI::Range(0, 10'000'000));
+         "number of ended tasks to keep in memory; older ones are read from the store",
+         Range(0, 10'000'000));
   option("--retain-ended-days", s.retain_ended_days,
-         "delete tasks this many days after they end; 0 means no age limit")
-      ->check(CLI::Range(0, 36'500));
+         "delete tasks this many days after they end; 0 means no age limit", Range(0, 36'500));
   option("--retain-ended-tasks", s.retain_ended_tasks,
          "maximum number of ended tasks to keep, deleting the oldest first; 0 means no limit");
   option("--retain-nodes-days", s.retain_nodes_days,
-         "remove nodes that have sent no heartbeat for this many days; 0 keeps them forever")
-      ->check(CLI::Range(0, 36'500));
+         "remove nodes that have sent no heartbeat for this many days; 0 keeps them forever",
+         Range(0, 36'500));
   option("--retain-blobs-days", s.retain_blobs_days,
          "delete blobs that no task refers to this many days after their last upload or use; 0 "
-         "keeps them forever")
-      ->check(CLI::Range(0, 36'500));
+         "keeps them forever",
+         Range(0, 36'500));
   option("--retain-events", s.retain_events,
-         "number of recent events to keep for clients that reconnect")
-      ->check(CLI::Range(1, 10'000'000));
+         "number of recent events to keep for clients that reconnect", Range(1, 10'000'000));
 
   option(
       "--gang-patience-ms", s.gang_patience_ms,
-      "time that a gang (a task that needs several nodes) waits before nodes are reserved for it")
-      ->check(CLI::Range(0, 3'600'000));
+      "time that a gang (a task that needs several nodes) waits before nodes are reserved for it",
+      Range(0, 3'600'000));
   option("--audit-percent", s.audit_percent,
          "most refereed tasks out of 100 that are run once more although their nodes agree; a "
          "quarter of these are picked among all, and the rest among newcomers and suspects; 0 "
-         "turns audits off")
-      ->check(CLI::Range(0.0, 100.0));
+         "turns audits off",
+         Range(0.0, 100.0));
   option("--owner-weight", s.owner_weight,
-         "default weight of an owner; owners share the nodes in proportion to their weights")
-      ->check(CLI::Range(0.001, 1'000'000.0));
+         "default weight of an owner; owners share the nodes in proportion to their weights",
+         Range(0.001, 1'000'000.0));
   option("--max-pending-per-owner", s.max_pending_per_owner,
          "maximum number of pending tasks per owner; 0 means no limit");
   option("--max-running-per-owner", s.max_running_per_owner,
@@ -334,15 +328,14 @@ void declare(CLI::App& app, Settings& s) {
                "end the transparency log and begin one with a new name and key, for example after "
                "lost commits, then exit");
   option("--checkpoint-interval-ms", s.checkpoint_interval_ms,
-         "time between checkpoints of the transparency log while tasks are completing")
-      ->check(CLI::Range(1, 1'000));
+         "time between checkpoints of the transparency log while tasks are completing",
+         Range(1, 1'000));
   option("--witnesses", s.witnesses,
          "witnesses that cosign the log's checkpoints, each as 'URL KEY'");
   option("--witness-interval-ms", s.witness_interval_ms,
-         "time between sending checkpoints to witnesses")
-      ->check(CLI::Range(10, 60'000));
-  option("--witness-timeout-ms", s.witness_timeout_ms, "time limit for a request to a witness")
-      ->check(CLI::Range(100, 600'000));
+         "time between sending checkpoints to witnesses", Range(10, 60'000));
+  option("--witness-timeout-ms", s.witness_timeout_ms, "time limit for a request to a witness",
+         Range(100, 600'000));
   option("--ca-file", s.ca_file,
          "PEM file with additional certificate authorities to trust when connecting to witnesses "
          "and webhooks");
@@ -352,19 +345,19 @@ void declare(CLI::App& app, Settings& s) {
   option("--webhook-hosts", s.webhook_hosts,
          "hosts that webhooks may call: names, *.DOMAIN, * for all public hosts, addresses or "
          "networks, each with an optional :PORT; without any, webhooks are off");
-  option("--webhook-timeout-ms", s.webhook_timeout_ms, "time limit for one call of a webhook")
-      ->check(CLI::Range(100, 600'000));
+  option("--webhook-timeout-ms", s.webhook_timeout_ms, "time limit for one call of a webhook",
+         Range(100, 600'000));
   option("--webhook-retry-ms", s.webhook_retry_ms,
-         "delay before a failed call of a webhook is repeated; it doubles with each failure")
-      ->check(CLI::Range(1, 3'600'000));
+         "delay before a failed call of a webhook is repeated; it doubles with each failure",
+         Range(1, 3'600'000));
   option("--webhook-queue", s.webhook_queue,
-         "maximum number of pending deliveries for each webhook; further events are dropped")
-      ->check(CLI::Range(1, 1'000'000));
+         "maximum number of pending deliveries for each webhook; further events are dropped",
+         Range(1, 1'000'000));
 
   option(
       "--node-programs", s.node_programs,
-      "folder with vcp-node-linux-amd64 and vcp-node-linux-arm64, which invited machines "
-      "download; vcp-node stands in for this machine's architecture (default: the folder of vcpd)")
+      "folder with vcp-node-linux-amd64 and vcp-node-linux-arm64, which invited machines download; "
+      "vcp-node stands in for this machine's architecture (default: the folder of vcpd)")
       ->check([](const std::string& folder) {
         std::error_code ignored;
         const bool is_usable = folder.empty() || std::filesystem::is_directory(folder, ignored);
@@ -373,18 +366,17 @@ void declare(CLI::App& app, Settings& s) {
 
   option("--local-slots", s.local_slots,
          "maximum number of leases held by the local node, which runs tasks inside vcpd; 0 "
-         "disables it")
-      ->check(CLI::Range(0, 4'096));
+         "disables it",
+         Range(0, 4'096));
   option("--local-memory-mb", s.local_memory_mb,
-         "total memory for the tasks running on the local node")
-      ->check(CLI::Range(64, 10'000'000));
-  option("--local-disk-mb", s.local_disk_mb, "disk space for the local node's caches")
-      ->check(CLI::Range(16, 100'000'000));
+         "total memory for the tasks running on the local node", Range(64, 10'000'000));
+  option("--local-disk-mb", s.local_disk_mb, "disk space for the local node's caches",
+         Range(16, 100'000'000));
 
-  option("--log-format", s.log_format, "format of log messages: text or json")
-      ->check(CLI::IsMember({"text", "json"}));
-  option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error")
-      ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
+  option("--log-format", s.log_format, "format of log messages: text or json",
+         IsMember({"text", "json"}));
+  option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error",
+         IsMember({"debug", "info", "warn", "error"}));
 }
 
 Result<http::ServerOptions> server_options(const Settings& settings) {

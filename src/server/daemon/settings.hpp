@@ -26,16 +26,16 @@ struct Settings {
 
   std::string data_dir = "vcp-data";
   bool accept_data_loss = false;
-  std::string store = "rocksdb";  ///< or the URL of a PostgreSQL database
-  std::string url;                ///< this coordinator's public URL; if empty, the listen address
+  std::string store = "rocksdb";
+  std::string url;
   bool move_in = false;
   bool move_out = false;
 
   std::string listen = "127.0.0.1:8080";
   bool auto_tls = false;
   std::vector<std::string> tls_names;
-  std::string replace_authority;  ///< a fingerprint
-  std::string retire_authority;   ///< a fingerprint
+  std::string replace_authority;
+  std::string retire_authority;
   std::string tls_certificate;
   std::string tls_key;
   bool behind_proxy = false;
@@ -46,21 +46,21 @@ struct Settings {
   std::uint32_t drain_timeout_ms = 20'000;
   std::uint32_t rate_per_token = 0;
   std::uint32_t rate_per_address = 0;
-  std::vector<std::string> cors_origins;  ///< such as "https://mesh.example.org"
+  std::vector<std::string> cors_origins;
 
-  std::uint32_t io_threads = 0;    ///< 0 means one per core, up to 8
-  std::uint32_t pool_threads = 0;  ///< 0 means one per core, but at least 2
+  std::uint32_t io_threads = 0;
+  std::uint32_t pool_threads = 0;
   std::uint32_t pool_queue = 1'000;
 
   std::uint64_t max_body_mb = 16;
   std::uint64_t max_module_mb = 64;
-  std::uint32_t max_compile_sec = 0;  ///< 0 derives it from module size and machine speed
+  std::uint32_t max_compile_sec = 0;
   std::uint64_t max_batch_mb = 256;
   std::uint64_t max_blob_mb = 1'024;
   std::uint64_t max_scratch_mb = 1'024;
   std::uint64_t max_fl_model_mb = 4'096;
   std::uint64_t max_proving_key_mb = 4'096;
-  std::uint64_t disk_reserve_mb = 1'024;  ///< capped at 5% of the disk
+  std::uint64_t disk_reserve_mb = 1'024;
   std::uint32_t fl_keep_models = 100;
   std::uint64_t fl_keep_model_mb = 4'096;
 
@@ -68,37 +68,37 @@ struct Settings {
   std::uint32_t heartbeat_interval_ms = 10'000;
   std::string strategy = "weighted";
   std::uint32_t keep_ended_in_memory = 10'000;
-  std::uint32_t retain_ended_days = 30;          ///< 0 means no age limit
-  std::uint64_t retain_ended_tasks = 1'000'000;  ///< 0 means no limit
-  std::uint32_t retain_nodes_days = 365;  ///< days without a heartbeat; 0 keeps nodes forever
-  std::uint32_t retain_blobs_days = 0;    ///< days without use; 0 keeps blobs forever
+  std::uint32_t retain_ended_days = 30;
+  std::uint64_t retain_ended_tasks = 1'000'000;
+  std::uint32_t retain_nodes_days = 365;
+  std::uint32_t retain_blobs_days = 0;
   std::uint32_t retain_events = 100'000;
   std::uint32_t gang_patience_ms = 2'000;
   double audit_percent = 10;
   double owner_weight = 1;
-  std::uint64_t max_pending_per_owner = 1'000'000;  ///< for all five quotas, 0 means no limit
+  std::uint64_t max_pending_per_owner = 1'000'000;
   std::uint64_t max_running_per_owner = 0;
   std::uint64_t max_stored_mb_per_owner = 0;
   std::uint64_t max_objects_per_owner = 1'000'000;
   std::uint64_t max_fl_jobs_per_owner = 10'000;
-  std::vector<std::string> owners;  ///< overrides, such as "ann:weight=4,max_running=200"
+  std::vector<std::string> owners;
 
-  std::string log_name;  ///< name for a new transparency log; if empty, a random name
+  std::string log_name;
   bool new_log_key = false;
   bool new_log = false;
   std::uint32_t checkpoint_interval_ms = 100;
-  std::vector<std::string> witnesses;  ///< each as "URL KEY"
+  std::vector<std::string> witnesses;
   std::uint32_t witness_interval_ms = 1'000;
   std::uint32_t witness_timeout_ms = 10'000;
   std::string ca_file;
-  std::vector<std::string> allow_withdrawn_receipts;  ///< zkVM releases, such as "risc0 2.0"
+  std::vector<std::string> allow_withdrawn_receipts;
 
-  std::vector<std::string> webhook_hosts;  ///< if empty, webhooks are off
+  std::vector<std::string> webhook_hosts;
   std::uint32_t webhook_timeout_ms = 15'000;
   std::uint32_t webhook_retry_ms = 5'000;
   std::uint32_t webhook_queue = 10'000;
 
-  std::string node_programs;  ///< if empty, the folder of vcpd
+  std::string node_programs;
 
   std::uint32_t local_slots = 0;
   std::uint64_t local_memory_mb = 1'024;
