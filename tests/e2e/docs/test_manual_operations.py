@@ -192,12 +192,12 @@ def test_a_coordinator_is_installed_and_configured(blocks, terminal):
         tasks.completed(shell.admin().using(token.strip()), modules.echo(), wait=TIMEOUT_SEC)
         waiting = tasks.park(shell.admin())["task_id"]
     assert "placed" in shell.run(quoted(COORDINATOR, "vcp tasks explain").replace("ID", waiting))
-    assert "alice" in shell.run(quoted(COORDINATOR, "vcp usage"))
-    assert "alice" in shell.run(quoted(COORDINATOR, "vcp tokens list"))
+    assert "physics" in shell.run(quoted(COORDINATOR, "vcp usage"))
+    assert "physics" in shell.run(quoted(COORDINATOR, "vcp tokens list"))
     assert "127.0.0.1:8080" in shell.run(quoted(COORDINATOR, "ss -"))
     log = shell.run(quoted(COORDINATOR, "sudo journalctl -u vcpd"))
     assert "settings other than the defaults:" in log
-    assert "was created: submitter of alice by=admin" in log
+    assert "was created: submitter of physics by=admin" in log
 
 
 @examples(NODES, "Invite a machine")
@@ -256,11 +256,11 @@ def test_a_node_runs_by_hand_and_shows_its_work(blocks, coordinator, garage, cer
     garage.run_block(start)
 
     admin = coordinator.admin(443, certificate)
-    for owner, program in [("bob", modules.echo())] + 3 * [("alice", modules.late_echo())]:
+    for owner, program in [("surveys", modules.echo())] + 3 * [("physics", modules.late_echo())]:
         token = ok(admin.post("tokens", json={"role": "submitter", "owner": owner}), 201)["token"]
         tasks.completed(admin.using(token), program, wait=TIMEOUT_SEC,
                         requirements=tasks.requirements(max_execution_time_sec=TIMEOUT_SEC))
-    garage.machine.wait_until("vcp-node status | grep '^alice  *3 '")
+    garage.machine.wait_until("vcp-node status | grep '^physics  *3 '")
     garage.run_block(show_status)
     assert "--only-when" in garage.run(quoted(NODES, "vcp-node --help"))
     garage.interrupt()
