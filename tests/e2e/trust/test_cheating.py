@@ -49,7 +49,9 @@ def explanation(client: Client, task: str) -> str:
 
 
 def test_nodes_that_lie_at_once_get_no_more_than_their_share(start_daemon: StartDaemon) -> None:
-    daemon = start_daemon(args=["--audit-percent", "0"])
+    # Played nodes send no heartbeats, and must stay online however long a busy machine takes.
+    patient = ["--heartbeat-interval-ms", "3600000", "--lease-ttl-ms", "3600000"]
+    daemon = start_daemon(args=["--audit-percent", "0", *patient])
     client = daemon.submitter()
     honest = [node_of(daemon, f"honest{i}") for i in range(18)]
     liars = [node_of(daemon, f"liar{i}", slots=64, threads=64) for i in range(2)]
