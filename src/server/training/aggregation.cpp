@@ -1,12 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregation.hpp"
 
+#include <unistd.h>
+
 #include <cmath>
 #include <filesystem>
 
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
+
+namespace {
+
+/// Removes an output that the content store has not taken. Each retry of a round writes new files,
+/// so those of failed attempts could otherwise fill the disk.
+struct RemoveOnExit {
+  const std::filesystem::path& file;
+  ~RemoveOnExit() { ::unlink(file.c_str()); }
+};
+
+}  // namespace
 
 FlAggregation plan_aggregation(const FlJobEntry& entry, Contents& contents) {
   const FlJob& job = *entry.job;
@@ -54,6 +67,8 @@ Result<FlAggregated> aggregate(const FlAggregation& aggregation, Contents& conte
   // Fetch the files. If the database cannot deliver one now, closing is retried later.
   for (const Digest& file : aggregation.files) VCP_TRY(contents.files().size(file));
   const fl::Round& round = aggregation.round;
+  const RemoveOnExit unused_model{round.next_model};
+  const RemoveOnExit unused_state{round.next_state};
   VCP_TRY_ASSIGN(const auto outcome, fl::close_round(round, random, fl::on_threads(threads)));
   const auto take = [&contents](const std::filesystem::path& path) -> Result<FlAggregated::File> {
     std::error_code error;
