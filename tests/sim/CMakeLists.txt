@@ -4,6 +4,8 @@ add_executable(
   sim
   site/database.cpp
   site/disk.cpp
+  jobs/job_clients.cpp
+  jobs/job_promises.cpp
   link.cpp
   machine.cpp
   program.cpp
@@ -15,6 +17,8 @@ add_executable(
   site/single_site.cpp
   submitter.cpp
   trust_promises.cpp
+  webhooks/receivers.cpp
+  webhooks/webhook_promises.cpp
   world.cpp)
 target_include_directories(sim PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/store" "${CMAKE_SOURCE_DIR}/tests")
 target_link_libraries(sim PRIVATE vcp::server CLI11::CLI11 spdlog::spdlog)

@@ -107,6 +107,7 @@ void Promises::started(server::Assembly& parts, const store::Backend& stored) {
     }
   }
   before_ = now_;
+  for (Watcher* watcher : watchers_) watcher->started(parts);
 }
 
 /// Readers see the active tasks that the disk has, as it has them.
@@ -158,6 +159,7 @@ Promises::End Promises::end_of(const Task& task) {
 
 void Promises::look(const server::Assembly& parts, bool disk_failed) {
   if (&parts != parts_) return;
+  for (Watcher* watcher : watchers_) watcher->look(*parts_, disk_failed);
   now_ = take();
   check_counts();
   if (disk_failed) {  // until a restart nothing else may be shown than what it has
@@ -383,6 +385,11 @@ std::vector<Digest> Promises::stored_leaves() const {
 void Promises::check_log() {
   const std::vector<Digest> leaves = stored_leaves();
   std::set<std::uint64_t> taken;
+  for (const auto& [leaf, receipt] : other_receipts_) {
+    require(leaf < leaves.size() && leaves[leaf] == log::leaf_hash(receipt.view()),
+            "the receipt of a round is not in its leaf");
+    taken.insert(leaf);
+  }
   for_each_task(*disk_, Table::finished, [&](const Task& task) {
     if (task.status != TaskStatus::completed) return;
     const auto issued = parts_->services.receipts.find(task.id);

@@ -13,9 +13,11 @@
 
 #include "assembly/assembly.hpp"
 #include "engine/transaction.hpp"
+#include "paths.hpp"
 #include "schedule.hpp"
 #include "vcp/log/merkle.hpp"
 #include "vcp/store/backend.hpp"
+#include "watcher.hpp"
 
 namespace vcp::sim {
 
@@ -38,6 +40,19 @@ class Promises {
   template <class... Words>
   void require(bool holds, const Words&... words) {
     if (!holds && !broken_) broken_ = (std::string() + ... + word(words));
+  }
+
+  /// Adds the promises of a feature. `watcher` must outlive all calls.
+  void add(Watcher& watcher) { watchers_.push_back(&watcher); }
+
+  /// Shows the watchers a batch that has just become durable.
+  void became_durable(const store::Batch& batch, const Durable& durable) {
+    for (Watcher* watcher : watchers_) watcher->stored(batch, durable);
+  }
+
+  /// Notes a durable receipt that is not a task's, and must have this leaf of the log.
+  void expect_leaf(std::uint64_t leaf, const Digest& receipt) {
+    require(other_receipts_.emplace(leaf, receipt).second, "two receipts have one leaf");
   }
 
   /// The server was started on what is in `stored`, and has done nothing yet.
@@ -75,6 +90,12 @@ class Promises {
   /// From now on owners with tasks that any node could run must get their shares.
   void expect_fairness() { fair_ = true; }
   void note_liar(const NodeId& node) { liars_.insert(node); }
+
+  void reach(Path path, std::size_t times = 1) { reached_[std::to_underlying(path)] += times; }
+  [[nodiscard]] const PathCounts& reached() const { return reached_; }
+
+  /// Adds a fact to the fingerprint.
+  void note(std::uint64_t fact);
 
   /// Of everything that happened so far: equal for equal runs.
   [[nodiscard]] std::uint64_t fingerprint() const { return fingerprint_; }
@@ -132,7 +153,6 @@ class Promises {
   [[nodiscard]] bool waits_for_others(const model::Task& task) const;
   [[nodiscard]] bool waits_needlessly(const model::Task& task) const;
   void check_shares();
-  void note(std::uint64_t fact);
 
   const Schedule& schedule_;
   const store::Backend* disk_ = nullptr;
@@ -143,6 +163,9 @@ class Promises {
   bool saw_failure_ = false;  ///< of the disk
   std::uint64_t fingerprint_ = 0;
   CopyCounts copies_;
+  PathCounts reached_{};
+  std::vector<Watcher*> watchers_;
+  std::map<std::uint64_t, Digest> other_receipts_;  ///< by leaf
 
   Snapshot before_;
   Snapshot now_;

@@ -59,6 +59,9 @@ class Server {
     settle();
   }
 
+  /// Returns a function that runs `action` on the server, unless the server has crashed since.
+  [[nodiscard]] std::function<void()> in_this_life(std::function<void()> action);
+
   /// How long a commit takes at most, from when its turn is done.
   static constexpr Duration kSlowestCommit{500};
 
@@ -68,7 +71,6 @@ class Server {
   void plan_work();
   void plan_wake();
   void committed();
-  [[nodiscard]] std::function<void()> in_this_life(std::function<void()> action);
 
   Schedule& schedule_;
   Random& random_;

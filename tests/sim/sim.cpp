@@ -6,7 +6,10 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
+#include <cstdlib>
+#include <functional>
 #include <string>
 
 #include "lib/store/directory.hpp"
@@ -22,10 +25,24 @@ void say_seed(int /*signal*/) {
   static_cast<void>(written);
 }
 
-bool run(std::uint64_t seed, bool twice, bool talkative) {
-  last_words = "sim: seed " + std::to_string(seed) + " ended by an assertion\n";
+/// This many seeds reach every path several times.
+constexpr std::uint64_t kSeedsForAllPaths = 200;
+
+vcp::sim::Verdict simulate(std::uint64_t seed) {
   const vcp::store::TemporaryDirectory directory;
-  const vcp::sim::Verdict verdict = vcp::sim::simulate(seed, directory.path());
+  return vcp::sim::simulate(seed, directory.path());
+}
+
+void print_paths(const vcp::sim::PathCounts& reached) {
+  for (std::size_t path = 0; path < reached.size(); ++path) {
+    std::printf("%7zu %s\n", reached[path], std::string(vcp::sim::kPathNames[path]).c_str());
+  }
+}
+
+bool run(std::uint64_t seed, bool twice, bool talkative, vcp::sim::PathCounts& reached) {
+  last_words = "sim: seed " + std::to_string(seed) + " ended by an assertion\n";
+  const vcp::sim::Verdict verdict = simulate(seed);
+  std::ranges::transform(reached, verdict.reached, reached.begin(), std::plus());
   if (talkative) {
     std::printf(
         "seed %llu: %zu steps, %zu crashes, %zu ends told, %zu copies, %zu won, "
@@ -41,7 +58,7 @@ bool run(std::uint64_t seed, bool twice, bool talkative) {
     return false;
   }
   if (!twice) return true;
-  const bool equal = vcp::sim::simulate(seed, directory.path()).fingerprint == verdict.fingerprint;
+  const bool equal = simulate(seed).fingerprint == verdict.fingerprint;
   if (!equal) std::printf("seed %llu: two runs differ\n", static_cast<unsigned long long>(seed));
   return equal;
 }
@@ -66,8 +83,16 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   spdlog::set_level(spdlog::level::off);
   static_cast<void>(::signal(SIGABRT, say_seed));
+  // Content files are synced, which on a real disk would take longer than the rest of a run.
+  if (::access("/dev/shm", W_OK) == 0) ::setenv("TMPDIR", "/dev/shm", 1);
+  vcp::sim::PathCounts reached{};
   for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
-    if (!run(seed, twice, one->count() > 0)) return 1;
+    if (!run(seed, twice, one->count() > 0, reached)) return 1;
+  }
+  print_paths(reached);
+  if (seeds >= kSeedsForAllPaths && std::ranges::count(reached, 0U) > 0) {
+    std::printf("a path was never reached, so its promises were not tested\n");
+    return 1;
   }
   std::printf("%llu seeds: every promise was kept\n", static_cast<unsigned long long>(seeds));
   return 0;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "world.hpp"
 
+#include "jobs/job_clients.hpp"
+#include "jobs/model.hpp"
 #include "nodes/commands.hpp"
 #include "program.hpp"
 #include "vcp/model/protocol/node.hpp"
+#include "webhooks/receivers.hpp"
 
 namespace vcp::sim {
 namespace {
@@ -21,6 +24,8 @@ struct Scenario {
   Duration between_crashes{20'000};
   std::size_t machines = 5;
   Tastes tastes;
+  bool jobs = false;
+  bool webhooks = false;
 };
 
 Scenario make_scenario(Random& random, std::uint64_t seed) {
@@ -31,6 +36,9 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.between_crashes = Duration(5'000 + random.below(60'000));
   made.machines = 2 + random.below(6);
   made.tastes.pause = Duration(300 + random.below(3'000));
+  // Only some runs have these, so that they add little to the time that all runs take.
+  made.jobs = seed % 7 < 2;
+  made.webhooks = seed % 7 == 1;
   if (made.fair) {
     made.tastes.pause = Duration(200);
     return made;
@@ -71,6 +79,8 @@ server::Options make_options(const scheduler::Settings& settings, Random& random
   options.receipts.keys = {log::SignerKey::generate("log.example", random).value()};
   options.mesh = settings;
   options.keep_ended_in_memory = 10;  // most of those that ended are read from the disk
+  options.training = {.keep_models = 2, .threads = 1};
+  options.webhooks.retry_delay = Duration(50);  // The longest delay must fit into the calm.
   options.stepped = true;
   options.rerun = [](const model::Task& task, std::uint32_t rank,
                      const std::stop_token& /*stop*/) -> Result<scheduler::Report> {
@@ -87,7 +97,7 @@ std::vector<std::string> all_features() {
 
 class World {
  public:
-  World(std::uint64_t seed, bool shared, store::ContentStore& files)
+  World(std::uint64_t seed, bool shared, const std::filesystem::path& directory)
       : chance_(seed),
         server_chance_(~seed),
         random_(chance_),
@@ -99,14 +109,20 @@ class World {
                                            .random = random_,
                                            .server_random = server_chance_,
                                            .promises = promises_,
-                                           .files = files,
-                                           .options = make_options(settings_, server_chance_)})),
+                                           .directory = directory,
+                                           .options = make_options(settings_, server_chance_),
+                                           .booted =
+                                               [this](Server& server) {
+                                                 if (receivers_) receivers_->attach(server);
+                                               }})),
         network_(schedule_, random_, *site_) {
     if (scenario_.fair) promises_.expect_fairness();
     network_.set(scenario_.weather);
   }
 
   Verdict run() {
+    if (scenario_.jobs) add_jobs();
+    if (scenario_.webhooks) add_webhooks();
     site_->start();
     for (std::size_t i = 0; i < scenario_.machines; ++i) add_machine(i);
     for (const auto& [owner, policy] : settings_.owners) {
@@ -125,7 +141,8 @@ class World {
                     .steps = steps_,
                     .tasks = promises_.ended(),
                     .crashes = site_->crashes(),
-                    .copies = promises_.copies()};
+                    .copies = promises_.copies(),
+                    .reached = promises_.reached()};
     if (verdict.broken) {
       const auto since = std::chrono::duration<double>(schedule_.steady() - started_).count();
       *verdict.broken += " (after " + std::to_string(since) + " s)";
@@ -141,6 +158,19 @@ class World {
       site_->fail();
       plan_crash();
     });
+  }
+
+  void add_jobs() {
+    promises_.add(job_promises_);
+    job_clients_.emplace(stage_, job_promises_, [this] { site_->fail(); });
+    job_clients_->start();
+  }
+
+  void add_webhooks() {
+    promises_.add(webhook_promises_);
+    receivers_.emplace(stage_, webhook_promises_);
+    receivers_->subscribe("ada");
+    receivers_->subscribe(kJobOwner);
   }
 
   // --- The machines'
@@ -244,23 +274,31 @@ class World {
     site_->calm_down();
     network_.set({});
     for (const auto& submitter : submitters_) submitter->stop();
+    if (job_clients_) job_clients_->calm_down();
+    if (receivers_) receivers_->calm_down();
     for (const auto& machine : machines_) {
       machine->turn_honest();
       machine->switch_on();
     }
     add_saviours();
     schedule_.after(Duration(15'000), [this] { look_for_end(); });
-    schedule_.after(kCalm, [this] { promises_.require_all_ended(); });
+    schedule_.after(kCalm, [this] {
+      promises_.require_all_ended();
+      promises_.require(job_promises_.unfinished() == 0, "a job never completes");
+      promises_.require(webhook_promises_.unfinished() == 0, "an ending is never delivered");
+    });
   }
 
   void look_for_end() {
     Server* const server = site_->serving();
     const bool idle = server != nullptr && server->parts().coordinator.queued_commits() == 0;
-    if (!idle || promises_.unfinished() > 0) {
+    if (!idle ||
+        promises_.unfinished() + job_promises_.unfinished() + webhook_promises_.unfinished() > 0) {
       return schedule_.after(Duration(1'000), [this] { look_for_end(); });
     }
     promises_.check_records();
     if (std::exchange(looked_twice_, true)) {
+      job_promises_.check_files(server->parts());
       over_ = true;
       return;
     }
@@ -276,11 +314,15 @@ class World {
   Schedule schedule_;
   const Time started_ = schedule_.steady();
   Promises promises_;
+  JobPromises job_promises_{schedule_, promises_};
+  WebhookPromises webhook_promises_{promises_};
   std::unique_ptr<Site> site_;
   Network network_;
   const Stage stage_{schedule_, random_, network_, promises_};
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Submitter>> submitters_;
+  std::optional<JobClients> job_clients_;
+  std::optional<Receivers> receivers_;
   bool calm_ = false;
   bool looked_twice_ = false;
   bool over_ = false;
@@ -290,10 +332,7 @@ class World {
 }  // namespace
 
 Verdict simulate(std::uint64_t seed, const std::filesystem::path& directory) {
-  SeededRandom names(seed + 1);
-  auto files = store::ContentStore::open(directory, names);
-  if (!files) return {.broken = "no content files: " + files.error().message};
-  World world(seed / 2, seed % 2 == 1, *files);
+  World world(seed / 2, seed % 2 == 1, directory);
   try {
     return world.run();
   } catch (const std::exception& thrown) {

@@ -19,9 +19,10 @@ struct Verdict {
   std::size_t tasks = 0;    ///< whose ends somebody was told of
   std::size_t crashes = 0;  ///< of the server
   Promises::CopyCounts copies = {};
+  PathCounts reached = {};
 };
 
-/// A server with its disk, or with odd seeds two that share a database, nodes and submitters, and
+/// A server with its disk, or with odd seeds two that share a database, nodes and clients, and
 /// all that goes wrong with them, as the seed has it: some minutes of faults, then calm, in which
 /// everything must come to its end. `directory` is for the content files.
 [[nodiscard]] Verdict simulate(std::uint64_t seed, const std::filesystem::path& directory);

@@ -65,7 +65,9 @@ Database::Outcome Database::changed() {
 void Database::replicate() {
   safe_leader_ = leader_;
   for (; safe_rows_ < log_.size(); ++safe_rows_) {
-    static_cast<void>(safe_.commit(*store::Batch::decode(log_[safe_rows_].batch)));
+    const store::Batch batch = *store::Batch::decode(log_[safe_rows_].batch);
+    static_cast<void>(safe_.commit(batch));
+    stored_(batch);
   }
 }
 

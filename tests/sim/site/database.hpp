@@ -2,11 +2,14 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "postgresql/shared_tables.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/store/memory.hpp"
 
 namespace vcp::sim {
@@ -19,10 +22,15 @@ class Database {
   using Outcome = store::SharedTables::Outcome;
   using Position = store::Position;
 
+  using Content = std::map<Digest, std::string>;
+
   struct Row {
     Position position;
     std::string batch;
   };
+
+  /// `stored` is called with each batch that has reached the standby.
+  explicit Database(std::function<void(const store::Batch&)> stored) : stored_(std::move(stored)) {}
 
   /// Starts or stops the database. It does not respond while it is down.
   void set_up(bool up) { up_ = up; }
@@ -36,6 +44,10 @@ class Database {
 
   /// Returns the records that have reached the standby, which can never be lost.
   [[nodiscard]] const store::Backend& safe_records() const { return safe_; }
+
+  /// Returns the content, which may be changed only while there is a standby.
+  [[nodiscard]] Content& content() { return content_; }
+  [[nodiscard]] bool has_standby() const { return has_standby_; }
 
   [[nodiscard]] const Leader& leader() const { return leader_; }
   [[nodiscard]] const std::vector<Row>& log() const { return log_; }
@@ -51,6 +63,8 @@ class Database {
   [[nodiscard]] Outcome changed();
   void replicate();
 
+  const std::function<void(const store::Batch&)> stored_;
+  Content content_;
   Leader leader_;
   std::uint64_t beats_ = 0;  ///< never decreases
   std::vector<Row> log_ = {Row{}};

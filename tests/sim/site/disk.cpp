@@ -69,14 +69,18 @@ Result<> Disk::commit(const store::Batch& batch) {
     return fail(Code::io, "the disk refused to sync");
   }
   unsynced_.clear();
-  return synced_.commit(batch);
+  keep(batch);
+  return {};
+}
+
+void Disk::keep(const store::Batch& batch) {
+  static_cast<void>(synced_.commit(batch));
+  stored_(batch);
 }
 
 void Disk::restart(bool power_lost) {
   if (power_lost) lose_sectors();
-  if (const auto record = from_log(std::exchange(unsynced_, {}))) {
-    static_cast<void>(synced_.commit(*record));
-  }
+  if (const auto record = from_log(std::exchange(unsynced_, {}))) keep(*record);
   failed_ = sync_fails_ = false;
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "vcp/base/random.hpp"
 #include "vcp/store/memory.hpp"
@@ -16,7 +17,9 @@ namespace vcp::sim {
 /// any of its sectors and no others, and recovery takes the record only if all of it is there.
 class Disk final : public store::Backend {
  public:
-  explicit Disk(Random& random) : random_(random) {}
+  /// `stored` is called with each batch that has become durable.
+  Disk(Random& random, std::function<void(const store::Batch&)> stored)
+      : random_(random), stored_(std::move(stored)) {}
 
   /// The next commit is written, but its sync fails; so does everything after it until `restart`.
   void fail_next_sync() { sync_fails_ = true; }
@@ -40,8 +43,10 @@ class Disk final : public store::Backend {
 
  private:
   void lose_sectors();
+  void keep(const store::Batch& batch);
 
   Random& random_;
+  const std::function<void(const store::Batch&)> stored_;
   store::MemoryBackend synced_;
   std::string unsynced_;  ///< a record of the log
   bool sync_fails_ = false;

@@ -18,7 +18,9 @@ LinkWeather make_weather(Random& random) {
 class SharedSite final : public Site {
  public:
   explicit SharedSite(const Ground& ground)
-      : ground_(ground), weather_(make_weather(ground.random)) {
+      : ground_(ground),
+        weather_(make_weather(ground.random)),
+        database_([this](const store::Batch& batch) { stored(batch); }) {
     ground_.promises.allow_commits(kSlowestCommit);
     for (auto& sharer : sharers_) {
       sharer = std::make_unique<Sharer>(ground_, &sharer == sharers_.data() ? "a" : "b", database_,
@@ -80,6 +82,15 @@ class SharedSite final : public Site {
   [[nodiscard]] std::size_t crashes() const override { return crashes_; }
 
  private:
+  void stored(const store::Batch& batch) {
+    const auto read = [this](const Digest& digest) -> Result<std::string> {
+      if (!database_.content().contains(digest)) return server::not_found("content");
+      return database_.content().at(digest);
+    };
+    ground_.promises.became_durable(batch,
+                                    {.records = database_.safe_records(), .read_content = read});
+  }
+
   void check_leaders() {
     ground_.promises.require(!sharers_[0]->answers() || !sharers_[1]->answers(),
                              "two coordinators lead");

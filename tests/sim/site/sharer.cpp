@@ -25,8 +25,17 @@ Sharer::Sharer(const Ground& ground, std::string name, Database& database,
                      [this](Duration) { return lease_->holds(); }),
       committing_link_(ground.schedule, ground.random, database, weather, outage_, committing_,
                        [this](Duration silence) { return retrier_->keeps_waiting(silence); }),
+      content_link_(database, ground.random, weather,
+                    [this, &database] {
+                      return lease_->holds() && !log_->has_failed() && database.is_up() &&
+                             database.has_standby() &&
+                             ground_.schedule.steady() >= outage_.cut_until;
+                    }),
+      files_(
+          store::ContentStore::open(ground.directory / name_, ground.server_random, &content_link_)
+              .value()),
       server_(
-          ground.schedule, ground.server_random, ground.files, ground.options,
+          ground.schedule, ground.server_random, files_, ground.options,
           [this] {
             if (!server_.parts().coordinator.failure()) ground_.promises.look(server_.parts());
           },
@@ -75,6 +84,7 @@ void Sharer::lead(std::uint64_t term, store::BootClock::time_point begun) {
   const Result<> booted = server_.boot(*log_);
   ground_.promises.require(booted.has_value(), "the next leader does not start");
   if (!booted) return;
+  ground_.booted(server_);
   // The lease may have expired during catch-up, in which case the other coordinator may lead.
   if (answers()) told_(*this);
   watch_lead();

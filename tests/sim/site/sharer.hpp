@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "content_link.hpp"
 #include "postgresql/election/leader_lease.hpp"
 #include "postgresql/follower.hpp"
 #include "postgresql/health.hpp"
@@ -90,6 +91,8 @@ class Sharer {
   std::optional<store::Health> health_;
   std::optional<store::Retrier> retrier_;
   std::optional<store::SharedLog> log_;
+  ContentLink content_link_;
+  store::ContentStore files_;
   Server server_;
   bool up_ = false;
   std::uint64_t life_ = 0;

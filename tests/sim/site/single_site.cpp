@@ -9,9 +9,14 @@ class SingleSite final : public Site {
  public:
   explicit SingleSite(const Ground& ground)
       : ground_(ground),
-        disk_(ground.random),
+        files_(store::ContentStore::open(ground.directory, ground.server_random).value()),
+        disk_(ground.random,
+              [this](const store::Batch& batch) {
+                const auto read = [this](const Digest& digest) { return files_.read(digest); };
+                ground_.promises.became_durable(batch, {.records = disk_, .read_content = read});
+              }),
         server_(
-            ground.schedule, ground.server_random, ground.files, ground.options,
+            ground.schedule, ground.server_random, files_, ground.options,
             [this] { ground_.promises.look(server_.parts(), disk_.failed()); },
             [this] {
               if (disk_.failed()) disk_failed();
@@ -22,7 +27,9 @@ class SingleSite final : public Site {
   void start() override {
     const Result<> booted = server_.boot(disk_);
     ground_.promises.require(booted.has_value(), "the server does not start");
-    if (booted) ground_.promises.started(server_.parts(), disk_);
+    if (!booted) return;
+    ground_.booted(server_);
+    ground_.promises.started(server_.parts(), disk_);
   }
 
   void deliver(std::function<void(Server&)> act) override {
@@ -60,6 +67,7 @@ class SingleSite final : public Site {
   }
 
   const Ground ground_;
+  store::ContentStore files_;
   Disk disk_;
   Server server_;
   bool calm_ = false;

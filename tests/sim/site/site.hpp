@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <memory>
 
@@ -43,8 +44,9 @@ struct Ground {
   Random& random;         ///< for fault injection
   Random& server_random;  ///< for the server's random choices
   Promises& promises;
-  store::ContentStore& files;
+  std::filesystem::path directory;  ///< for content files
   server::Options options;
+  std::function<void(Server&)> booted;  ///< called before a server runs its first command
 
   [[nodiscard]] Duration up_to(std::uint64_t milliseconds) const {
     return Duration(1 + random.below(milliseconds));
