@@ -9,7 +9,6 @@ import socket
 
 import pytest
 
-from harness import models, zk
 from harness.wait import eventually
 from manual import contents, links, mentions, pages
 from manual.pages import ROOT
@@ -28,11 +27,6 @@ def reader(programs, start_daemon, start_node, tmp_path):
 
 def prepare_rest(reader):
     reader.has_programs("report")
-    reader.has_circuit()
-    for name in ("proof.json", "public.json"):
-        reader.has(name, zk.file("product", name))
-    reader.has("first.safetensors", models.model(w=[0, 0]))
-    reader.has("update.safetensors", models.model(w=[1, 2]))
 
 
 def prepare_many_tasks(reader):

@@ -71,7 +71,7 @@ def test_python(reader):
 
     # The repository to install from.
     for arguments in (["init"], ["add", "clients"], ["commit", "-m", "Begin"]):
-        succeed("git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org", *arguments,
+        succeed("git", "-c", "user.name=reader", "-c", "user.email=reader@example.org", *arguments,
                 cwd=reader.checkout, env=reader.env)
     reader.replacements["/srv/ambient-vcp"] = reader.checkout
     reader.follow("docs/guides/python.md")
