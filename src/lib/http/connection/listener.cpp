@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "listener.hpp"
 
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -68,6 +69,18 @@ Async<void> run_connection(std::unique_ptr<Connection> connection) {
   }
 }
 
+/// Lets the system find clients that have vanished without a word, within three minutes. Otherwise
+/// their long polls would stay for up to an hour. Accepted sockets inherit these options.
+void enable_keepalive(int listener) {
+  const auto set = [listener](int level, int option, int value) {
+    ::setsockopt(listener, level, option, &value, sizeof value);
+  };
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 15);
+  set(IPPROTO_TCP, TCP_KEEPCNT, 8);
+}
+
 }  // namespace
 
 Listener::Listener(Executor executor, std::shared_ptr<Context> context)
@@ -86,6 +99,7 @@ Result<> Listener::open() {
   if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
   if (!error) endpoint_ = acceptor_.local_endpoint(error);
   if (error) return fail(Code::io, "cannot listen on " + where + ": " + error.message());
+  enable_keepalive(acceptor_.native_handle());
   return {};
 }
 

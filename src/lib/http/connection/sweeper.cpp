@@ -132,6 +132,12 @@ void Sweeper::drain() {
 void Sweeper::shutdown_all() {
   const std::scoped_lock lock(mutex_);
   for (Watch* watch : watches_) {
+    if (!watch->idle) {
+      // Close with a reset, or a client whose upload has filled the window would wait for it to
+      // open.
+      const linger reset{.l_onoff = 1, .l_linger = 0};
+      ::setsockopt(watch->descriptor_, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    }
     ::shutdown(watch->descriptor_, SHUT_RDWR);
     watch->closing.set();
   }
