@@ -143,6 +143,7 @@ def test_vcp_submit_takes_the_settings_of_a_quorum(vcp: Any, wat: Any) -> None:
     assert settings.items() <= task["verification"].items()
 
 
+@pytest.mark.clock
 def test_the_referee_gets_longer_than_the_time_limit(start_daemon: StartDaemon) -> None:
     daemon = start_daemon()
     client = daemon.submitter()
