@@ -9,7 +9,6 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/release.hpp"
 #include "vcp/wasm/decoder.hpp"
 #include "vcp/zk/setup.hpp"
 
@@ -64,7 +63,8 @@ std::string describe(std::string_view binary, const Options& options, bool is_re
   out.begin_object().member("module", sha256(binary).to_string());
   out.member("function", options.function);
   write_options(out, options, built.revision, is_reactor);
-  out.member("compiler", "ambient-vcp " VCP_RELEASE);
+  // Users compare manifests, so this stays as it was when both revisions were first released.
+  out.member("compiler", "ambient-vcp 0.2.0");
   out.member("r1cs", sha256(circuit.r1cs).to_string());
   out.member("witness_generator", sha256(circuit.witness_generator).to_string());
   out.key("input_signals").begin_array();
