@@ -9,7 +9,6 @@ namespace vcp::server {
 // --- Writing
 
 void Coordinator::enqueue(std::unique_ptr<Envelope> envelope) {
-  const bool is_internal = envelope->is_internal;
   Step step = [envelope = std::move(envelope)](Result<CommitCycle*> cycle) mutable {
     if (!cycle) {
       envelope->refuse(cycle.error());
@@ -26,7 +25,6 @@ void Coordinator::enqueue(std::unique_ptr<Envelope> envelope) {
       envelope->resume();
     });
   };
-  if (is_internal) return writer_.queue().push_internal(std::move(step));
   writer_.queue().push(std::move(step));
 }
 

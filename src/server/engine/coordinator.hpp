@@ -37,11 +37,6 @@ class Coordinator {
   template <Command C>
   [[nodiscard]] Async<OutcomeOf<C>> send(C command, std::optional<TokenId> token = std::nullopt);
 
-  /// Like `send`, but for the server's own work, which nobody would retry. A full queue does not
-  /// refuse it.
-  template <Command C>
-  [[nodiscard]] Async<OutcomeOf<C>> send_internal(C command);
-
   /// Like `send`, but returns the rendered response, or the one stored for `idempotency_key`. See
   /// Creation for the arguments.
   template <Command C, class Renderer>
@@ -85,7 +80,6 @@ class Coordinator {
     virtual void resume() = 0;
 
     std::optional<TokenId> token;
-    bool is_internal = false;
   };
   template <Command C>
   struct EnvelopeOf;
@@ -139,13 +133,6 @@ template <Command C>
 Async<OutcomeOf<C>> Coordinator::send(C command, std::optional<TokenId> token) {
   auto envelope = std::make_unique<EnvelopeOf<C>>(std::move(command));
   envelope->token = token;
-  return deliver(std::move(envelope));
-}
-
-template <Command C>
-Async<OutcomeOf<C>> Coordinator::send_internal(C command) {
-  auto envelope = std::make_unique<EnvelopeOf<C>>(std::move(command));
-  envelope->is_internal = true;
   return deliver(std::move(envelope));
 }
 
