@@ -21,7 +21,7 @@ from .logs import with_cut_shown
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
-# What to do, by the start of the last line of Python's traceback.
+# Advice for the user, keyed by how the last line of a Python traceback begins.
 ADVICE = {
     r"[\w.]*MemoryError\b": MORE_MEMORY,
     r"FileNotFoundError: ": "A task does not see this machine's files. Send them with files=[...].",
