@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "vcp/base/random.hpp"
+#include "vcp/model/replication.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::scheduler {
@@ -90,11 +91,7 @@ class World {
       }
       ASSERT_EQ(task->status == TaskStatus::failed || task->status == TaskStatus::cancelled,
                 task->reason.has_value());
-      if (task->reason != RunStatus::no_agreement) {
-        // When its retries went to the same few nodes, a verified task has them again on others.
-        const bool verified = task->spec->verification.mode != VerificationMode::none;
-        ASSERT_LE(task->failures.size(), task->spec->max_retries * (verified ? 2 : 1) + 2);
-      }
+      check_attempts(*task);
     }
     ASSERT_EQ(scheduler_->counts().pending, counted.pending);
     ASSERT_EQ(scheduler_->counts().running, counted.running);
@@ -116,6 +113,25 @@ class World {
       ASSERT_TRUE(nodes.insert(lease.node).second) << "two runs on one node";
       ASSERT_LT(lease.rank, task.spec->requirements.min_nodes);
     }
+  }
+
+  /// Checks that a task is not tried without end. Runs that gave no result use up its retries, and
+  /// refuted results use up the replicas or retries of their rank.
+  static void check_attempts(const Task& task) {
+    const auto has_result = [&task](const Attempt& attempt) {
+      return std::ranges::any_of(task.node_results, [&attempt](const NodeResult& result) {
+        return result.lease.epoch == attempt.epoch;
+      });
+    };
+    const auto answered =
+        static_cast<std::size_t>(std::ranges::count_if(task.failures, has_result));
+    const Replication policy = replication_of(task);
+    // When its retries went to the same few nodes, a verified task has them again on others.
+    const std::size_t retries = task.spec->max_retries;
+    const std::size_t more = policy.is_verified() ? std::max<std::size_t>(retries, 1) : 0;
+    const std::size_t attempts = 1 + retries + more;
+    ASSERT_LE(task.failures.size() - answered, attempts);
+    ASSERT_LE(answered, policy.ranks * std::max<std::size_t>(policy.max_replicas, attempts));
   }
 
   /// What was accepted is what the task asked for: an answer to every rank, none of them disputed,
@@ -240,7 +256,9 @@ class World {
                                    RunStatus::trap,        RunStatus::node_error,
                                    RunStatus::handed_back, RunStatus::timeout};
     const std::string answer = random_.below(5) == 0 ? "lie" : "truth";
-    finish(random_.below(held_.size()), kOutcomes[random_.below(kOutcomes.size())], answer);
+    // Each draw is a statement, because compilers evaluate arguments in different orders.
+    const RunStatus outcome = kOutcomes[random_.below(kOutcomes.size())];
+    finish(random_.below(held_.size()), outcome, answer);
   }
 
   /// What the coordinator does with a task in verification: runs it again, puts it together.
