@@ -2,6 +2,7 @@
 #include "gangs.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "vcp/base/check.hpp"
@@ -72,6 +73,7 @@ const Reservation* Gangs::serve(std::size_t& at) {
       }
       reservation.review_at = clock_.now() + settings_.gang_patience;
       release_unusable(reservation);
+      if (!reservation.complete_since) release_incomplete_after(at);
     }
     fill(reservation);
     candidates_.refresh();
@@ -123,6 +125,16 @@ void Gangs::release_unusable(Reservation& reservation) {
     const bool unusable = !accepts_work(nodes_[node]) || !meets(nodes_[node], wanted);
     if (unusable || (timed_out && !polls_.is_polling(node))) release(reservation, node);
   }
+}
+
+/// Empties the incomplete reservations that are served after position `at`. They may have been
+/// opened earlier and hold the very slots that this one needs, while it holds the ones they need.
+void Gangs::release_incomplete_after(std::size_t at) {
+  for (Reservation& later : std::span(reservations_).subspan(at + 1)) {
+    if (later.complete_since) continue;
+    while (!later.nodes.empty()) release(later, later.nodes.back());
+  }
+  candidates_.refresh();
 }
 
 void Gangs::release(Reservation& reservation, Handle node) {

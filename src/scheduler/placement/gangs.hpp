@@ -25,9 +25,9 @@ struct Reservation {
 
 /// Reserves nodes for gangs. A gang that has waited too long reserves nodes as they become free
 /// until it has enough, so that small tasks cannot starve it. Gangs cannot deadlock: they are
-/// served in a fixed order, each slot is reserved for at most one gang, and a gang that cannot get
-/// enough nodes reserves none. A node's unreserved slots remain available to other tasks
-/// (backfilling).
+/// served in a fixed order, a gang takes over the slots of later ones that cannot start either, and
+/// a gang that cannot get enough nodes reserves none. A node's unreserved slots remain available to
+/// other tasks (backfilling).
 class Gangs {
  public:
   Gangs(const Settings& settings, const StepClock& clock, const Nodes& nodes, const Polls& polls,
@@ -65,6 +65,7 @@ class Gangs {
   [[nodiscard]] bool can_start(const Reservation& reservation) const;
   void fill(Reservation& reservation);
   void release_unusable(Reservation& reservation);
+  void release_incomplete_after(std::size_t at);
   void release(Reservation& reservation, Handle node);
 
   const Settings& settings_;

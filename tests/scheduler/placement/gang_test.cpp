@@ -153,6 +153,26 @@ TEST(Gang, ThatHasWaitedKeepsNodesSoThatSmallTasksCannotStarveIt) {
   EXPECT_NE(mesh.task(task)->status, TaskStatus::pending);
 }
 
+TEST(Gang, TakesTheSlotsThatALessUrgentGangReservedBeforeIt) {
+  Mesh mesh;
+  mesh.add_node("a");
+  mesh.add_node("b");
+  const auto busy = (mesh.submit(), mesh.lease("b"));
+  ASSERT_EQ(busy.size(), 1U);
+  const TaskPtr early = mesh.submit(gang(2));
+  mesh.wait_for_lease("a");
+  mesh.pass(Duration(2'000));
+  TaskSpec spec = gang(2);
+  ++spec.priority;
+  const TaskPtr urgent = mesh.submit(spec);
+  mesh.pass(Duration(2'000));
+  ASSERT_TRUE(mesh.report(busy[0], RunStatus::ok).has_value());
+  mesh.wait_for_lease("b");
+  mesh.pass(Duration(2'000));
+  EXPECT_EQ(mesh.task(urgent)->status, TaskStatus::running);
+  EXPECT_EQ(mesh.task(early)->status, TaskStatus::pending);
+}
+
 TEST(Gang, KeepsOneSlotOfANodeAndLeavesTheOthers) {
   Mesh mesh;
   mesh.add_node("a", 2);
