@@ -27,7 +27,7 @@ class OldStore final : public Backend {
       : path_(directory / "rocksdb"),
         mark_((std::filesystem::create_directories(path_),
                CommitMarker::open(directory / "acknowledged").value())),
-        database_(open_new(path_)) {
+        database_(create_database(path_).value()) {
     Batch batch;
     batch.put(Table::meta, kFormatKey, "\7");
     EXPECT_TRUE(commit(batch));
@@ -67,12 +67,6 @@ class OldStore final : public Backend {
   }
 
  private:
-  static Database open_new(const std::filesystem::path& path) {
-    rocksdb::DBOptions options = database_options();
-    options.create_if_missing = true;
-    return std::move(open_database(path, options).value());
-  }
-
   std::filesystem::path path_;
   CommitMarker mark_;
   Database database_;

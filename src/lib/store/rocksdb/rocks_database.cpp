@@ -142,6 +142,24 @@ rocksdb::DBOptions database_options() {
   return options;
 }
 
+Result<Database> create_database(const std::filesystem::path& path) {
+  rocksdb::DBOptions options = database_options();
+  options.create_if_missing = true;
+  const std::vector<rocksdb::ColumnFamilyDescriptor> families = column_families();
+  Database database;
+  // Open would add the tables one by one, and write and parse all their options after each.
+  rocksdb::Status status = open_into(database.db, [&](auto* db) {
+    return rocksdb::DB::Open(options, path, {families.front()}, &database.tables, db);
+  });
+  if (status.ok()) {
+    std::vector<rocksdb::ColumnFamilyHandle*> others;
+    status = database.db->CreateColumnFamilies({families.begin() + 1, families.end()}, &others);
+    database.tables.insert(database.tables.end(), others.begin(), others.end());
+  }
+  if (!status.ok()) return std::unexpected(not_opened(status, path));
+  return database;
+}
+
 Result<Database> open_database(const std::filesystem::path& path,
                                const rocksdb::DBOptions& options) {
   Database database;

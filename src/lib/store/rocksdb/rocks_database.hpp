@@ -34,6 +34,9 @@ struct Database {
 /// and strict consistency checks.
 [[nodiscard]] rocksdb::DBOptions database_options();
 
+/// Creates a database with all tables in the empty directory `path`.
+[[nodiscard]] Result<Database> create_database(const std::filesystem::path& path);
+
 [[nodiscard]] Result<Database> open_database(const std::filesystem::path& path,
                                              const rocksdb::DBOptions& options);
 

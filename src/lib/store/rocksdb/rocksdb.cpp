@@ -39,9 +39,7 @@ LogSecret new_secret() {
 
 /// Creates an empty store of the current format in the empty directory `path`.
 Result<> create_in(const fs::path& path) {
-  rocksdb::DBOptions options = database_options();
-  options.create_if_missing = true;
-  VCP_TRY_ASSIGN(Database database, open_database(path, options));
+  VCP_TRY_ASSIGN(Database database, create_database(path));
   return write_format(database, new_secret());
 }
 
