@@ -41,9 +41,11 @@ declare -A titles=(
 
 # run_ctest PRESET OPTION...: prints a line for each test program, and the output of those that fail.
 run_ctest() {
-  local directory=$root/build/$1 status=0
+  local directory=$root/build/$1 status=0 at_once=$jobs
+  # Black-box tests wait for half of their time, unless a sanitizer slows the programs down.
+  [ "$1" != release ] || at_once=$((jobs + (jobs + 1) / 2))
   shift
-  ctest --test-dir "$directory" --parallel "$jobs" --output-on-failure --no-tests=error \
+  ctest --test-dir "$directory" --parallel "$at_once" --output-on-failure --no-tests=error \
     --no-label-summary "$@" |
     sed -uE '/^ +Start +[0-9]+: |^Internal ctest|^Test project/d
       s/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: (.*\*\*\*)/FAILED: \1/

@@ -63,6 +63,13 @@ endforeach()
 api_test(cli.tls SUBJECTS cli OPTIONS --tls)
 api_test(more.tls LABELS repeat SUBJECTS circuits fl_nodes OPTIONS --tls)
 
+# The longest entries start first, so that no core is idle at the end of a step.
+foreach(subject manual_slow outages database_faults lost_commits cheating witnesses python_exit)
+  if(subject IN_LIST subjects)
+    set_tests_properties(api.${subject} PROPERTIES COST 100)
+  endif()
+endforeach()
+
 # Both run `cmake --install`, which writes scratch files into the build directory.
 set_tests_properties(api.installed api.manual_slow PROPERTIES RESOURCE_LOCK install)
 
