@@ -17,6 +17,15 @@ endif()
 # ThreadSanitizer.
 set(VCP_THREADED_TESTS base client fl http node rest server store store_postgresql wasm zk)
 
+# Cases that would take minutes with a sanitizer and show it nothing new. The release build runs them.
+set(VCP_CASES_LEFT_OUT "")
+if(VCP_SANITIZE) # Its time goes to the test's own slow arithmetic.
+  string(APPEND VCP_CASES_LEFT_OUT "PairingOn/*.AgreesWithReferenceUpToTheKnownPower")
+endif()
+if(VCP_SANITIZE MATCHES "thread") # These open a store over and over, with one more damaged file.
+  string(APPEND VCP_CASES_LEFT_OUT ":*/AnyFile.*:*/LogDamageTest.*:CorruptionTest.*:TornManifestTest.*")
+endif()
+
 # vcp_test_program(NAME [LONG] SOURCES file... LINKS library...): the GoogleTest program test_NAME, as
 # one ctest entry. A LONG test is built only for `scripts/test --long`; a plain ctest excludes it.
 function(vcp_test_program name)
@@ -28,7 +37,8 @@ function(vcp_test_program name)
     add_dependencies(long_tests test_${name})
   else()
     add_dependencies(unit_tests test_${name})
-    add_test(NAME unit.${name} COMMAND test_${name} --gtest_brief=1)
+    add_test(NAME unit.${name} COMMAND test_${name} --gtest_brief=1
+                                       "--gtest_filter=*-${VCP_CASES_LEFT_OUT}")
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
     if(name IN_LIST VCP_THREADED_TESTS)
       add_dependencies(threaded_tests test_${name})
