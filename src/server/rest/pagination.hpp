@@ -18,8 +18,8 @@ struct Cursor {
 
 inline constexpr Parameter kLimit{
     "limit", param::Integer{.least = 1, .greatest = 1'000, .fallback = 100},
-    "The maximum number of items per page. A page also ends at 4 MiB, so it can have fewer items "
-    "and still be followed by another."};
+    "The maximum number of items per page. A page may also end at 4 MiB, so it can have fewer "
+    "items and still be followed by another."};
 inline constexpr Parameter kCursor{"cursor", Cursor{}, "The `next_cursor` of the previous page."};
 
 /// A page of a list ends once it reaches this size, even if it has fewer items than its limit.
