@@ -59,6 +59,11 @@ const sourceOf = (circuit) =>
 /** @param {Api.Circuit} circuit */
 const nameOf = (circuit) => sourceOf(circuit)?.name ?? shortHash(circuit.circuit_id);
 
+/** @param {{unsafe_development_key?: boolean}} subject A circuit, a task or a verdict. */
+export const developmentWarning = (subject) =>
+  subject.unsafe_development_key &&
+  make("p", { class: "warning" }, "Unsafe development key: anyone can forge its proofs.");
+
 /** @type {(field: HTMLInputElement, isJson: boolean) => Promise<unknown>} */
 async function contentOf(field, isJson) {
   const file = chosenFile(field);
@@ -123,17 +128,19 @@ function verify({ circuit_id, format }) {
     ],
     verb: "Verify",
     async act() {
-      /** @type {{valid: boolean, reason?: string}} */
-      const { valid, reason } = await post("proofs/verify", {
+      /** @type {{valid: boolean, reason?: string, unsafe_development_key?: boolean}} */
+      const verdict = await post("proofs/verify", {
         circuit_id,
         proof: await contentOf(proof, format === "snarkjs"),
         [zkVm?.bytes ?? "public_signals"]: await contentOf(claim, !zkVm),
       });
-      return make(
+      const { valid, reason } = verdict;
+      const finding = make(
         "p",
         { class: !valid && "bad" },
         valid ? "✓ The coordinator finds the proof valid." : `✗ The proof is invalid: ${reason}`,
       );
+      return make("div", {}, finding, developmentWarning(verdict));
     },
   });
 }
@@ -172,7 +179,10 @@ export function openCircuits(place) {
     {
       name: "Circuit",
       kind: "wraps",
-      cell: (each) => itemLink("circuits", each.circuit_id, nameOf(each)),
+      cell: (each) => [
+        itemLink("circuits", each.circuit_id, nameOf(each)),
+        each.unsafe_development_key && make("div", { class: "bad" }, "unsafe development key"),
+      ],
     },
     { name: "Format", cell: (each) => each.format },
     { name: "Public signals", aside: true, cell: (each) => each.n_public },
@@ -218,7 +228,7 @@ export function openCircuit({ id, session, rename }) {
     /** @type {Api.Circuit} */
     const circuit = await get(path("circuits", id));
     rename(`Circuit ${nameOf(circuit)}`);
-    show(about, circuit, describe);
+    show(about, circuit, (shown) => [developmentWarning(shown), describe(shown)]);
     show(
       actions,
       canProve(circuit),

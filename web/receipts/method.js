@@ -73,6 +73,7 @@ const hasDispute = ({ answers }) =>
 /** @param {Check.Json} receipt */
 export function levelOf(receipt) {
   const method = methodOf(receipt);
+  if (method.unsafe_development_key === true) return "unchecked";
   if (receipt.verification?.mode === "proof") return "proof";
   if (method.rechecked === true) return "rechecked";
   if (method.mode !== "quorum") return "unchecked";

@@ -126,6 +126,8 @@ async function verify(id, task, pinned) {
         "Not compared, or compared only with the server’s claims: ",
         report.notCompared.map(inWords).join(", "),
       ),
+    task.unsafe_development_key &&
+      open("The proof rests on an unsafe development key, so it may be forged"),
     weakestLink(id, report.chain),
   ];
 }

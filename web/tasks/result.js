@@ -5,6 +5,7 @@ import { download, path } from "../api.js";
 import { bytes, count, make, makeButton, note, saveBlob, section, textBlock } from "../dom.js";
 import { decode, encode } from "../hashes.js";
 import { follow } from "../live.js";
+import { developmentWarning } from "../programs/circuits.js";
 import { fileTable, shareButton, writtenFiles } from "./files.js";
 import { renderLog } from "./terminal.js";
 
@@ -60,12 +61,13 @@ function outputSection(task, { output: encoded = "", output_text: text }) {
   );
 }
 
-/** @param {string} id */
-function proofSection(id) {
+/** @type {(id: string, task: Api.TaskInfo) => Content} */
+function proofSection(id, task) {
   const save = async () => saveBlob(await download(path("proofs", id)), "proof.json");
   return section(
     "Proof",
     note("The coordinator accepted the result with a proof."),
+    developmentWarning(task),
     makeButton("Save the proof", save),
   );
 }
@@ -76,7 +78,7 @@ export function resultSections(task, result) {
   const results = [
     outputSection(task, result),
     filesSection(task),
-    task.proof_id && proofSection(task.proof_id),
+    task.proof_id && proofSection(task.proof_id, task),
   ];
   return task.failure ? [log, results] : [results, log];
 }

@@ -64,6 +64,7 @@ struct ProofRequirement {
   std::vector<std::string> bind;  ///< The required value of each public signal. Empty for a zkVM.
   std::optional<ProvingFiles> files = {};  ///< If unset, nodes need their own proving files.
   BoxedOptional<ProvedCall> call = {};
+  bool development_key = false;  ///< Whether anyone can forge proofs under the circuit's key.
 
   friend bool operator==(const ProofRequirement&, const ProofRequirement&) = default;
 };
@@ -80,6 +81,7 @@ void describe(Visitor& visit, Is<ProofRequirement> auto& r) {
                  .schema = "Binding"});
   visit(r.files);
   visit(r.call, {.since = 3});
+  visit(r.development_key, {.since = 6});
 }
 
 /// Specifies how a result is verified before it is accepted.

@@ -70,11 +70,12 @@ struct TaskInfo {
   std::vector<TaskAnswer> answers;
   std::optional<TaskResultInfo> result;
   TaskFailure failure;
+  bool unsafe_development_key = false;
   void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
     "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
     retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",
     segment_index, "parameters", parameters, "assigned_nodes", assigned_nodes, "answers", answers,
-    "result", result, "failure", failure); }
+    "result", result, "failure", failure, "unsafe_development_key", unsafe_development_key); }
 };
 
 struct TaskPage {

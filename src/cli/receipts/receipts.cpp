@@ -81,6 +81,7 @@ Result<Exit> get_receipt(Session& session, const GetReceiptArguments& arguments)
 
   // A receipt that fails its check is evidence against the server, so it is still printed.
   Result<Exit> printed = print((has_chain ? with_chain(object, chain) : evidence) + "\n");
+  warn_if_forgeable(receipt.source());
   if (receipt_wants_next(receipt)) print_task_notes(session, task);
   if (report) return printed;
   if (has_log_key(arguments.trust) || !policy->witnesses.empty()) {

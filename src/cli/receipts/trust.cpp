@@ -245,6 +245,14 @@ Result<log::ReceiptReport> run_receipt_check(const std::string& evidence,
   return report;
 }
 
+void warn_if_forgeable(std::string_view receipt) {
+  json::Document document;
+  const auto object = read(document, receipt);
+  if (object && text_at(*object, "verification.unsafe_development_key") == "true") {
+    warn_of_development_key();
+  }
+}
+
 void print_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy) {
   if (!policy.witnesses.empty()) {
     std::cerr << "cosigned by " << report.cosigners << " of "
@@ -253,6 +261,7 @@ void print_assurance(const log::ReceiptReport& report, const log::TrustPolicy& p
   if (report.bounded) {
     std::cerr << "the chain is longer than the " << report.links << " receipts that are followed\n";
   }
+  warn_if_forgeable(report.verified.receipt);
   const log::WeakestLink& weakest = report.weakest;
   std::cerr << "weakest link: " << log::to_string(weakest.level) << ", task "
             << terminal::strip_controls(weakest.task_id) << (weakest.reason.empty() ? "" : ": ")

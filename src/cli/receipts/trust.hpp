@@ -78,6 +78,9 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
                                                            const log::Expectation& expectation,
                                                            const log::FetchReceipt& fetch);
 
+/// Warns if the receipt's proof is under a development key.
+void warn_if_forgeable(std::string_view receipt);
+
 /// Prints the number of cosigning witnesses and the weakest link to standard error.
 void print_assurance(const log::ReceiptReport& report, const log::TrustPolicy& policy);
 

@@ -84,7 +84,7 @@ Result<> require_run_result(const std::vector<RunSegment>& segments) {
 
 void print_task_notes(Session& session, const std::string& task, bool or_last) {
   const auto info = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
-  if (info) warn_if_suspect(*info);
+  if (info) warn_if_doubtful(*info);
   if (!info || !info->segments) return;
   const std::uint64_t number = segment_number(*info);
   const bool continues = task_wants_next(*info);

@@ -130,7 +130,7 @@ Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLo
 Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog* printed) {
   while (true) {
     VCP_TRY_ASSIGN(ReceivedTask ended, wait_for_one(session, std::move(task), printed));
-    warn_if_suspect(ended.info);
+    warn_if_doubtful(ended.info);
     if (ended.info.next_segment.empty()) return ended;
     if (printed != nullptr) {
       std::cerr << printed->next(shown_log(ended.info)) << std::flush;
@@ -140,7 +140,8 @@ Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog
   }
 }
 
-void warn_if_suspect(const TaskInfo& task) {
+void warn_if_doubtful(const TaskInfo& task) {
+  if (task.unsafe_development_key) warn_of_development_key();
   if (!task.suspect) return;
   const std::string remedy = task.retry_id.empty() ? "`vcp tasks retry --suspect` runs it again"
                                                    : "task " + task.retry_id + " runs it again";

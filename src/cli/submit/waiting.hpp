@@ -32,8 +32,8 @@ struct ReceivedTask {
 [[nodiscard]] Result<ReceivedTask> wait_for_end(Session& session, std::string task,
                                                 PrintedLog* printed = nullptr);
 
-/// Warns if the task's result rests on the word of a node that was caught.
-void warn_if_suspect(const TaskInfo& task);
+/// Warns if the task's result rests on the word of a node that was caught, or on a development key.
+void warn_if_doubtful(const TaskInfo& task);
 
 /// Returns whether the task needs a further node that the mesh does not have.
 [[nodiscard]] bool lacks_nodes(const TaskExplanation& explanation);

@@ -150,6 +150,7 @@ Result<> check_consistency(Member receipt) {
 Assurance level_of(Member receipt) {
   using enum Assurance;
   const Member method = method_of(receipt);
+  if (method["unsafe_development_key"].is_true()) return unchecked;
   if (receipt["verification"]["mode"].is_text("proof")) return proof;
   if (method["rechecked"].is_true()) return rechecked;
   if (!method["mode"].is_text("quorum")) return unchecked;

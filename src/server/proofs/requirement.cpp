@@ -27,6 +27,7 @@ Result<> resolve_proof(const Views& views, const std::string& owner, model::Task
                       "there is no such circuit");
   }
   demand.files = proving_files(*circuit);
+  demand.development_key = circuit->development_key;
   if (proves) {
     if (!demand.files) {
       return fail_field("/circuit_id",

@@ -160,6 +160,7 @@ struct Circuit {
   std::optional<StoredFile> witness_generator = {};        ///< circom's `.wasm`
   std::uint32_t proving_mb = 0;                            ///< memory needed to prove with that key
   std::optional<wasm2r1cs::ProvedFunction> function = {};  ///< source, as declared by the owner
+  bool development_key = false;                            ///< see zk::is_development
 
   friend bool operator==(const Circuit&, const Circuit&) = default;
 };
@@ -178,6 +179,11 @@ void describe(Visitor& visit, Is<Circuit> auto& r) {
   visit(r.witness_generator, {.name = "witness_generator", .schema = "CircuitFile"});
   visit(r.proving_mb);
   visit(r.function, {.since = 3});
+  visit(r.development_key,
+        {.name = "unsafe_development_key",
+         .help = "Present if the key is a development key, under which anyone can forge proofs.",
+         .since = 6,
+         .empty = Empty::left_out});
 }
 
 /// The response to a creation request. It is stored if the request had an Idempotency-Key.

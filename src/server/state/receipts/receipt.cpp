@@ -153,6 +153,7 @@ void write_verification(json::Writer& writer, const Task& task) {
   if (held.proof && held.proof->call && held.proof->files) {
     writer.member("proving_key_sha256", held.proof->files->proving_key.text());
   }
+  if (held.proof && held.proof->development_key) writer.member("unsafe_development_key", true);
   writer.end_object();
 }
 

@@ -199,6 +199,11 @@ void describe(Visitor& visit, const TaskResponse& r) {
   visit(result_of(task, r.outputs), {.name = "result", .schema = "TaskResult"});
   visit(proof ? &proof->id : nullptr,
         {.name = "proof_id", .help = "The proof with which the result was accepted."});
+  visit(spec.verification.proof && spec.verification.proof->development_key,
+        {.name = "unsafe_development_key",
+         .help = "Present if the task's circuit has a development key, so that its proof may be "
+                 "forged.",
+         .empty = Empty::left_out});
   visit(VerificationResponse{.asked = spec.verification, .plan = task.plan ? &*task.plan : nullptr},
         {.name = "verification", .help = "As submitted."});
   visit(answers, {.name = "answers",

@@ -75,6 +75,8 @@ class Receipt(Row):
             names = ", ".join(sorted(missing))
             advice = ADVICE_ON_PROGRAM if self._context.module_from_server else ""
             warn(f"a receipt is valid, but was not compared on: {names}{advice}")
+        if self.record["verification"].get("unsafe_development_key"):
+            warn(f"task {self.task_id} has an unsafe development key: anyone can forge its proof")
         if found.weakest != found.level:
             warn(
                 f"the result of task {self.task_id} is {found.level}, but its weakest link is "

@@ -97,9 +97,11 @@ def level_of(receipt: Json) -> str:
 
 
 def _level_of(receipt: Json) -> str:
+    method = _method(receipt)
+    if _has(method, "unsafe_development_key"):
+        return "unchecked"
     if receipt["verification"]["mode"] == "proof":
         return "proof"
-    method = _method(receipt)
     if _has(method, "rechecked"):
         return "rechecked"
     is_quorum = method["mode"] == "quorum"
