@@ -7,6 +7,7 @@ import shutil
 import socket
 import subprocess
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -30,6 +31,7 @@ MISTYPED = [
     "postgresql://vcp:Sesame127.0.0.1/vcp",
     "postgresql://vcp@127.0.0.1/vcp?sslpassword=x&password=Sesame",
     "postgresql://vcp@127.0.0.1/vcp?password=k3&Sesame",
+    "postgresql://vcp@127.0.0.1/vcp?password=k3&Sesame=x",
     "postgresql://vcp@127.0.0.1/vcp?pasword=Sesame",
     "postgresql://vcp@127.0.0.1/vcp?sslmode=disable;password%3DSesame",
     "postgresql+psycopg://vcp:Sesame@127.0.0.1/vcp",
@@ -74,6 +76,37 @@ def test_the_password_in_a_wrong_line_of_the_settings_is_not_printed(
     said = said_by(programs, tmp_path, "--config", tmp_path / "vcpd.toml", "--check-config")
     assert "vcpd.toml:1" in said
     assert "Sesame" not in said
+
+
+@pytest.mark.parametrize(("rest", "cause"), [
+    ("/vcp?pool_size=5", "does not know the parameter pool_size"),
+    ("/vcp?currentSchema=vcp", "does not know one of its parameters"),
+    ("/vcp?sslmode=required", "invalid sslmode value"),
+    (":65536/vcp", "a port is not a number"),
+])
+def test_a_fault_elsewhere_in_the_url_is_not_blamed_on_the_password(
+        programs: Programs, tmp_path: Path, rest: str, cause: str) -> None:
+    for check in ([], ["--check-config"]):
+        said = said_by(programs, tmp_path, f"--store=postgresql://vcp:Sesame@127.0.0.1{rest}", *check)
+        assert cause in said
+        assert "password" not in said
+
+
+def test_a_server_that_is_too_old_is_named(programs: Programs, tmp_path: Path) -> None:
+    def greet(server: socket.socket) -> None:
+        with server.accept()[0] as client:
+            client.recv(4096)
+            for kind, body in ((b"R", bytes(4)), (b"S", b"server_version\x0013.9\x00"), (b"Z", b"I")):
+                client.sendall(kind + (len(body) + 4).to_bytes(4, "big") + body)
+            client.recv(4096)
+
+    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor() as pool:
+        server.settimeout(20)
+        pool.submit(greet, server)
+        url = f"postgresql://vcp@127.0.0.1:{server.getsockname()[1]}/vcp"
+        said = said_by(programs, tmp_path, f"--store={url}?sslmode=disable&gssencmode=disable")
+    assert "PostgreSQL 13, which is too old" in said
+    assert "search_path" not in said
 
 
 def test_a_password_that_the_shell_has_split_is_not_printed(programs: Programs,

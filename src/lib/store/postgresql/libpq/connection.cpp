@@ -21,6 +21,9 @@ namespace {
 constexpr int kPollIntervalMs = 50;
 constexpr int kBinary = 1;
 
+/// Older servers cannot create the tables. Version 14 is not supported, but meshes may run on it.
+constexpr int kOldestUsableVersion = 14;
+
 // Sets every parameter that this code relies on, overriding the server, the database, the role, the
 // URL and PGOPTIONS. Parameters that the server's version does not support are skipped.
 constexpr const char* kSetParameters =
@@ -116,6 +119,11 @@ Result<Connection> Connection::open(const std::string& url, WaitPolicy wait_poli
 }
 
 Result<> Connection::set_up() {
+  const int version = PQserverVersion(connection_.get()) / 10'000;  // 0 if the server did not say
+  if (version != 0 && version < kOldestUsableVersion) {
+    return fail(Code::invalid, "the database is PostgreSQL " + std::to_string(version) +
+                                   ", which is too old: vcpd needs version 15 or newer");
+  }
   PQsetNoticeReceiver(connection_.get(), note_warning, warned_.get());
   if (PQsetnonblocking(connection_.get(), 1) != 0) return failure();
   // Send this first and separately, because a short timeout could cancel the longer statement.

@@ -44,10 +44,42 @@ constexpr std::array<std::string_view, 12> kConnectionCauses = {"Connection refu
                                                                 "certificate",
                                                                 "invalid"};
 
-std::unexpected<Error> invalid_url(std::string_view problem) {
-  return fail(Code::invalid, "the database's URL is invalid: " + std::string(problem) +
-                                 ". It is not shown, because it may contain a password; " +
-                                 std::string(kEscapingAdvice));
+/// Returns whether the URL may have a password with characters that needed escaping.
+bool may_need_escaping(std::string_view url) {
+  if (const std::size_t slashes = url.find("://"); slashes != std::string_view::npos) {
+    url.remove_prefix(slashes + 3);
+  }
+  const std::size_t at = url.rfind('@');
+  return url.contains("password") ||
+         (at != std::string_view::npos && url.find_first_of("@/?% ") < at);
+}
+
+std::unexpected<Error> invalid_url(std::string_view url, std::string_view problem) {
+  std::string message = "the database's URL is invalid: " + std::string(problem);
+  if (may_need_escaping(url)) {
+    message +=
+        ". It is not shown, because it may contain a password; " + std::string(kEscapingAdvice);
+  }
+  return fail(Code::invalid, std::move(message));
+}
+
+/// Explains libpq's `complaint` about a URL, which itself may quote the password.
+std::unexpected<Error> unparsed_url(std::string_view url, std::string_view complaint) {
+  constexpr std::string_view kUnknownKey = "invalid URI query parameter: \"";
+  if (!complaint.starts_with(kUnknownKey)) {
+    return invalid_url(url, "expected postgresql://USER:PASSWORD@HOST:PORT/NAME?KEY=VALUE&…");
+  }
+  complaint.remove_prefix(kUnknownKey.size());
+  const std::string key(complaint.substr(0, complaint.rfind('"')));
+  const std::string problem =
+      "libpq " + std::to_string(PQlibVersion() / 10'000) + " does not know ";
+  // What follows `password=` or comes before an @ may be a piece of the password.
+  const std::size_t at = url.rfind(key + "=");
+  const bool is_safe = at != std::string_view::npos && !url.substr(at).contains('@') &&
+                       !url.substr(0, at).contains("password") &&
+                       key.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") == std::string::npos;
+  if (!is_safe) return invalid_url(url, problem + "one of its parameters");
+  return invalid_url("", problem + "the parameter " + key + "; correct or remove it");
 }
 
 /// Converts `options`, which may be null, to a map and frees it.
@@ -71,10 +103,17 @@ std::string as_parameter(std::string_view key, std::string_view value) {
 
 /// Adds the defaults from the environment and the service file. libpq applies them only when it
 /// connects, so this starts a connection with an option that fails before any network access.
-UrlParameters with_defaults(const std::string& parameters) {
+/// Fails if libpq refuses a value before it comes to that option.
+Result<UrlParameters> with_defaults(const std::string& parameters) {
   const std::string failing = parameters + " target_session_attrs=none";
   const std::unique_ptr<PGconn, decltype(&PQfinish)> unused(PQconnectStart(failing.c_str()),
                                                             PQfinish);
+  const std::string_view complaint = PQerrorMessage(unused.get());
+  const std::string_view cause = complaint.substr(0, complaint.find(':'));  // without the value
+  if (cause.starts_with("invalid ") && cause.ends_with(" value") &&
+      !cause.contains("target_session_attrs")) {
+    return fail(Code::invalid, "the database's URL or environment has an " + std::string(cause));
+  }
   return take_parameters(PQconninfo(unused.get()));
 }
 
@@ -108,7 +147,7 @@ bool is_host(const std::string& text) {
          ::inet_pton(AF_INET6, text.substr(0, text.find('%')).c_str(), &ignored) == 1;
 }
 
-Result<std::vector<Endpoint>> endpoints_of(UrlParameters parameters) {
+Result<std::vector<Endpoint>> endpoints_of(std::string_view url, UrlParameters parameters) {
   std::vector<std::string> hosts = split_at_commas(parameters["host"]);
   std::vector<std::string> addresses = split_at_commas(parameters["hostaddr"]);
   std::vector<std::string> ports = split_at_commas(parameters["port"]);
@@ -117,10 +156,11 @@ Result<std::vector<Endpoint>> endpoints_of(UrlParameters parameters) {
   if (parameters["hostaddr"].empty()) addresses.resize(hosts.size());
   if (ports.size() == 1) ports.resize(hosts.size(), std::string(ports.front()));
   if (!std::ranges::all_of(ports, is_port))
-    return invalid_url("a port is not a number up to 65535");
-  if (!std::ranges::all_of(hosts, is_host)) return invalid_url("a host is not a name or address");
+    return invalid_url(url, "a port is not a number up to 65535");
+  if (!std::ranges::all_of(hosts, is_host))
+    return invalid_url(url, "a host is not a name or address");
   if (addresses.size() != hosts.size() || ports.size() != hosts.size()) {
-    return invalid_url("its lists of hosts, addresses and ports differ in length");
+    return invalid_url(url, "its lists of hosts, addresses and ports differ in length");
   }
   std::vector<Endpoint> endpoints;
   endpoints.reserve(hosts.size());
@@ -137,6 +177,7 @@ bool has_separator(const UrlParameters::value_type& parameter) {
   if (key == "password" || key == "sslpassword") return false;
   std::string_view separators = "@:?#&=; ";
   if (key == "host" || key == "hostaddr") separators = "@?#&=; ";
+  if (key == "application_name" || key == "sslrootcert") separators = "@?#&=;";
   if (key == "options") separators = "@:?#&;";
   if (key == "user" || key == "dbname") separators = "@:?#&=; /";
   return value.find_first_of(separators) != std::string::npos || value.contains("password");
@@ -145,21 +186,19 @@ bool has_separator(const UrlParameters::value_type& parameter) {
 }  // namespace
 
 Result<DatabaseUrl> DatabaseUrl::parse(const std::string& text) {
-  PQconninfoOption* const options = PQconninfoParse(text.c_str(), nullptr);
-  if (options == nullptr) {
-    return invalid_url(
-        "expected postgresql://USER:PASSWORD@HOST:PORT/NAME?KEY=VALUE&… with keys "
-        "that libpq supports");
-  }
+  char* complaint = nullptr;
+  PQconninfoOption* const options = PQconninfoParse(text.c_str(), &complaint);
+  const std::unique_ptr<char, decltype(&PQfreemem)> owned(complaint, PQfreemem);
+  if (options == nullptr) return unparsed_url(text, complaint == nullptr ? "" : complaint);
   const UrlParameters given = take_parameters(options);
   DatabaseUrl url;
   url.parameters_ = kDefaultParameters;
   for (const auto& [key, value] : given) url.parameters_ += as_parameter(key, value);
   url.may_be_misread_ =
       std::ranges::any_of(given, has_separator) || std::ranges::count(text, '@') > 1;
-  UrlParameters all = with_defaults(url.parameters_);
+  VCP_TRY_ASSIGN(UrlParameters all, with_defaults(url.parameters_));
   all.insert(given.begin(), given.end());  // libpq fills in nothing if a service file is missing
-  VCP_TRY_ASSIGN(std::vector<Endpoint> endpoints, endpoints_of(std::move(all)));
+  VCP_TRY_ASSIGN(std::vector<Endpoint> endpoints, endpoints_of(text, std::move(all)));
   url.endpoints_ = std::move(endpoints);
   return url;
 }

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <string>
+#include <utility>
 
 #include "vcp/base/try.hpp"
 
@@ -35,9 +36,12 @@ Result<> create(Connection& connection) {
   for (const char* statement : kStatements) {
     if (const auto done = connection.run(statement); !done) {
       if (done.error().code == Code::no_space) return std::unexpected(done.error());
-      return fail(Code::forbidden,
-                  "cannot create the tables: " + done.error().message +
-                      " (the role needs its own schema, first in its search_path)");
+      std::string message = "cannot create the tables: " + done.error().message;
+      // The role may not create tables in the first schema, or there is no schema.
+      if (message.contains("SQLSTATE 42501") || message.contains("SQLSTATE 3F000")) {
+        message += " (the role needs its own schema, first in its search_path)";
+      }
+      return fail(Code::forbidden, std::move(message));
     }
   }
   VCP_TRY(connection.run("insert into vcp_mesh values (0, 0, $1, '', '', 0)", {kSchema}));
