@@ -3,13 +3,15 @@
 
 #include <cstdlib>
 
+#include "vcp/config/paths.hpp"
+
 namespace vcp::cli {
 
 namespace fs = std::filesystem;
 
 Result<fs::path> cache_directory() {
   if (const char* cache = std::getenv("XDG_CACHE_HOME"); cache != nullptr && *cache != '\0') {
-    return fs::path(cache) / "ambient-vcp";
+    return expand_home(fs::path(cache) / "ambient-vcp");
   }
   if (const char* home = std::getenv("HOME"); home != nullptr && *home != '\0') {
     return fs::path(home) / ".cache" / "ambient-vcp";

@@ -10,6 +10,7 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/authority.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/config/paths.hpp"
 
 namespace vcp::cli {
 
@@ -42,13 +43,13 @@ Result<std::filesystem::path> login_file() {
     const char* const value = std::getenv(name);
     return std::filesystem::path(value == nullptr ? "" : value);
   };
-  if (auto file = variable("VCP_LOGIN_FILE"); !file.empty()) return file;
+  if (auto file = variable("VCP_LOGIN_FILE"); !file.empty()) return expand_home(file);
   std::filesystem::path directory = variable("XDG_CONFIG_HOME");
   if (directory.empty() && !variable("HOME").empty()) directory = variable("HOME") / ".config";
   if (directory.empty()) {
     return fail(Code::io, "cannot locate the login file: set HOME or VCP_LOGIN_FILE");
   }
-  return directory / "ambient-vcp" / "login.json";
+  return expand_home(directory / "ambient-vcp" / "login.json");
 }
 
 Result<std::optional<client::SessionOptions>> read_login() {

@@ -25,6 +25,7 @@
 #include "vcp/client/authority.hpp"
 #include "vcp/client/token.hpp"
 #include "vcp/config/config.hpp"
+#include "vcp/config/paths.hpp"
 #include "vcp/node/agent.hpp"
 #include "vcp/node/http_link.hpp"
 #include "vcp/node/machine.hpp"
@@ -64,6 +65,17 @@ void warn_of_missing_sensors(const node::Settings& settings) {
       "--sensor: none of these sensors exist, so the node will not pause when it overheats; "
       "available sensors:{}",
       known.empty() ? " none" : known);
+}
+
+/// Replaces a data directory that was given with the path that it stands for.
+Result<> settle_data_dir(const CLI::App& app, node::Settings& settings) {
+  if (settings.data_dir.empty()) return {};
+  VCP_TRY_ASSIGN(const vcp::DataDirChoice choice,
+                 vcp::choose_data_dir(app, settings.data_dir,
+                                      {"lock", "node.id", "node.token", "registration.nonce"}));
+  if (!choice.warning.empty()) spdlog::warn("{}", choice.warning);
+  settings.data_dir = choice.path;
+  return {};
 }
 
 Result<> enter_data_dir(const node::Settings& settings) {
@@ -198,6 +210,11 @@ int main(int argc, char** argv) {
   app.require_subcommand(0, 1);
   auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (outcome == vcp::Outcome::exit) return 0;
+  if (outcome) {
+    if (const auto settled = settle_data_dir(app, settings); !settled) {
+      return report(settled.error(), 2);
+    }
+  }
   if (outcome && !app.get_subcommands().empty()) {
     Result<> done;
     if (status->parsed()) done = node::print_status(settings, as_json, std::cout);

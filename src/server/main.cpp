@@ -4,7 +4,9 @@
 #include <CLI/CLI.hpp>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
+#include <system_error>
 
 #include "daemon/authority/authority_file.hpp"
 #include "daemon/authority/auto_tls.hpp"
@@ -23,6 +25,7 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/authority.hpp"
 #include "vcp/config/config.hpp"
+#include "vcp/config/paths.hpp"
 #include "vcp/http/tls.hpp"
 #include "vcp/service/ownership.hpp"
 #include "vcp/service/systemd.hpp"
@@ -126,6 +129,14 @@ Result<> load_certificates(const daemon_::Settings& settings, vcp::http::ServerO
   return daemon_::open_witness_clients(witnesses);
 }
 
+/// Fails if a file is in the way. Permissions are not checked, since a service is another user.
+Result<> check_can_be_directory(const std::string& data_dir) {
+  std::error_code error;
+  static_cast<void>(std::filesystem::status(data_dir + "/.", error));
+  if (error != std::errc::not_a_directory) return {};
+  return vcp::fail(vcp::Code::invalid, "data_dir: " + data_dir + ": " + error.message());
+}
+
 int report(const vcp::Error& error, int status) {
   vcp::systemd::print_error("vcpd: " + vcp::wasm::with_limit_hint(error.message));
   return status;
@@ -142,6 +153,13 @@ int main(int argc, char** argv) {
   const auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (!outcome) return report(outcome.error(), 2);
   if (*outcome == vcp::Outcome::exit) return 0;
+  const auto data_dir = vcp::choose_data_dir(
+      app, settings.data_dir,
+      {"store", "replica", "backup", "log.key", "admin.token", "authority.key"});
+  if (!data_dir) return report(data_dir.error(), 2);
+  settings.data_dir = data_dir->path;
+  daemon_::set_up_log(settings);
+  if (!data_dir->warning.empty()) spdlog::warn("{}", data_dir->warning);
   auto server_options = daemon_::server_options(settings);
   if (!server_options) return report(server_options.error(), 2);
   const auto options = daemon_::coordinator_options(settings);
@@ -151,6 +169,8 @@ int main(int argc, char** argv) {
   auto webhooks = daemon_::webhook_options(settings);
   if (!webhooks) return report(webhooks.error(), 2);
   if (settings.check_config) {
+    const Result<> possible = check_can_be_directory(settings.data_dir);
+    if (!possible) return report(possible.error(), 2);
     const Result<> usable = load_certificates(settings, *server_options, *witnesses, *webhooks);
     if (!usable) return report(usable.error(), 2);
     const Result<> parsed = daemon_::is_shared(settings)
@@ -162,7 +182,6 @@ int main(int argc, char** argv) {
     return printed ? 0 : report(printed.error(), 1);
   }
   std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
-  daemon_::set_up_log(settings);
   const auto entered = vcp::ownership::enter_data_dir(
       settings.data_dir,
       {"store", "replica", "content", "backup", "rechecked", "local-node", "log.key", "admin.token",

@@ -61,6 +61,7 @@ void declare_model(CLI::App& app, ModelArguments& arguments) {
   }
   app.get_option("--memory-mb")->description("memory limit in MiB (default: enough for the model)");
   app.add_option("--model", arguments.model, "the model's name on huggingface.co, or its folder")
+      ->type_name("MODEL")
       ->capture_default_str();
   app.add_option("--program", task.module, "the inference program: a file, a name or an id")
       ->type_name("FILE")
@@ -150,6 +151,7 @@ void add_classify(CLI::App& models, Commands& commands) {
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
   app->add_option("--labels", arguments->labels, "file with the name of each class on a line")
+      ->type_name("FILE")
       ->check(CLI::ExistingFile);
   commands.push_back({app, [app, arguments](Session& s) {
                         const std::string top = "--top=" + std::to_string(arguments->top);

@@ -92,14 +92,18 @@ void add_circuits(CLI::App& app, Commands& commands) {
           "key", arguments->key,
           "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
       ->required();
-  add_app->add_option("--proving-key", arguments->proving_key,
-                      ".zkey file from snarkjs, so that nodes can create proofs");
-  add_app->add_option(
-      "--witness-generator", arguments->witness_generator,
-      ".wasm file from circom, or NAME.witness.wasm, so that nodes can create proofs");
-  add_app->add_option(
-      "--manifest", arguments->manifest,
-      "NAME.json from vcp circuits compile, so that proofs of calls need no bindings");
+  add_app
+      ->add_option("--proving-key", arguments->proving_key,
+                   ".zkey file from snarkjs, so that nodes can create proofs")
+      ->type_name("FILE");
+  add_app
+      ->add_option("--witness-generator", arguments->witness_generator,
+                   ".wasm file from circom, or NAME.witness.wasm, so that nodes can create proofs")
+      ->type_name("FILE");
+  add_app
+      ->add_option("--manifest", arguments->manifest,
+                   "NAME.json from vcp circuits compile, so that proofs of calls need no bindings")
+      ->type_name("FILE");
   add_app
       ->add_flag("--replace", arguments->replace,
                  "replace a witness generator and a manifest that were registered by mistake")

@@ -65,7 +65,8 @@ void add_compile(CLI::App& circuits, Commands& commands) {
                    "contains only a commitment to them")
       ->delimiter(',');
   verb->add_option("-o,--output", arguments->out,
-                   "NAME of the output files (default: the function's name)");
+                   "NAME of the output files (default: the function's name)")
+      ->type_name("FILE");
   verb->add_option(
           "--max-rounds", options.max_rounds,
           "maximum iterations of a loop whose end depends on the arguments; without this flag, a "

@@ -198,7 +198,8 @@ void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& 
   verify->add_option("PUBLIC", arguments->statement,
                      "the proof's public signals, journal or public values");
   CLI::Option* const batch =
-      verify->add_option("--batch", arguments->batch, "JSON file with many proofs for this key");
+      verify->add_option("--batch", arguments->batch, "JSON file with many proofs for this key")
+          ->type_name("FILE");
   CLI::Option* const commitment =
       add_text(*verify, "--commitment", arguments->commitment,
                "accept the proof only if it has this commitment to the private arguments");

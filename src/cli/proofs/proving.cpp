@@ -138,8 +138,11 @@ void add_prove(CLI::App& proofs, Commands& commands) {
   auto arguments = std::make_shared<ProveArguments>();
   verb->add_option("ZKEY", arguments->zkey, "the circuit's proving key")->required();
   verb->add_option("WTNS", arguments->wtns, "the witness, or - for standard input")->required();
-  verb->add_option("--proof", arguments->proof, "file for the proof")->capture_default_str();
+  verb->add_option("--proof", arguments->proof, "file for the proof")
+      ->type_name("FILE")
+      ->capture_default_str();
   verb->add_option("--public", arguments->statement, "file for the public signals")
+      ->type_name("FILE")
       ->capture_default_str();
   verb->add_option("--threads", arguments->threads, "maximum number of threads")
       ->check(CLI::Range(1U, 1024U))

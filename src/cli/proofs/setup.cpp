@@ -115,6 +115,7 @@ void add_setup(CLI::App& circuits, Commands& commands) {
                    "file for the key, which needs a contribution before it can be used")
       ->required();
   setup->add_option("--ptau", arguments->ptau, "powers of tau from snarkjs, prepared for phase 2")
+      ->type_name("FILE")
       ->required();
   add_threads(*setup, *arguments);
   commands.push_back(offline_command(setup, [arguments] { return run_set_up(*arguments); }));

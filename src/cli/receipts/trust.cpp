@@ -118,6 +118,7 @@ void declare_trust(CLI::App& verb, TrustArguments& arguments) {
   const auto not_empty = [](const std::string& key) { return key.empty() ? "is empty" : ""; };
   verb.add_option("--key", arguments.key,
                   "the log's verifier key, or a file with such keys (default: VCP_LOG_KEY)")
+      ->type_name("KEYS")
       ->check(not_empty);
   CLI::Option* const witness =
       verb.add_option("--witness", arguments.witnesses,

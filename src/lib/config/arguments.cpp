@@ -167,10 +167,14 @@ class Arrangement {
 
 bool takes_several(const CLI::Option& option) { return option.get_items_expected_max() > 1; }
 
-Kind kind_of(const CLI::Option& option) {
+std::string type_of(const CLI::Option& option) {
   // An option keeps only the name of its C++ type, followed by descriptions of its checks.
   const std::string described = option.get_type_name();
-  const std::string type = described.substr(0, described.find(':'));
+  return described.substr(0, described.find(':'));
+}
+
+Kind kind_of(const CLI::Option& option) {
+  const std::string type = type_of(option);
   using CLI::detail::type_name;
   if (!takes_value(option) || type == type_name<bool>()) return Kind::boolean;
   if (type == type_name<int>()) return Kind::integer;

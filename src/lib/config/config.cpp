@@ -28,11 +28,16 @@
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/text/utf8.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/config/paths.hpp"
 
 namespace vcp {
 namespace {
 
 constexpr std::size_t kMaxFileBytes = 1 << 20;
+
+/// The type names of options whose value is a path, or may be one.
+constexpr std::array<std::string_view, 6> kPathTypes{"FILE",   "FOLDER", "DIR",
+                                                     "MODULE", "MODEL",  "KEYS"};
 
 using Texts = std::vector<std::string>;
 
@@ -101,13 +106,18 @@ std::string without_leading_zeros(std::string number) {
   return number;
 }
 
-/// Makes all integer options of the program and of its subcommands decimal.
-void read_as_decimal(CLI::App& app) {
+/// Makes the options of the program and of its subcommands read integers as decimal, and find the
+/// home directory in paths.
+void add_conversions(CLI::App& app) {
   for (CLI::Option* option : app.get_options()) {
     if (is_integer(*option)) option->transform(without_leading_zeros);
+    const std::string type = type_of(*option);
+    const bool may_be_path = std::ranges::find(kPathTypes, type) != kPathTypes.end();
+    if (may_be_path || option->check_lname("config")) as_path(option);
+    if (type == "PATH") as_named_path(option);
   }
   for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
-    read_as_decimal(*command);
+    add_conversions(*command);
   }
 }
 
@@ -502,7 +512,7 @@ Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
     const std::string program = *argv;
     app.name(program.substr(program.rfind('/') + 1));
   }
-  read_as_decimal(app);
+  add_conversions(app);
   const Settings settings(app);
   const Requirements requirements(settings);
   const Texts arguments(argv + std::min(argc, 1), argv + argc);

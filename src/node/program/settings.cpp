@@ -10,6 +10,7 @@
 #include "vcp/base/version.hpp"
 #include "vcp/client/authority.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/config/paths.hpp"
 
 namespace vcp::node {
 
@@ -121,6 +122,10 @@ void declare(CLI::App& app, Settings& s) {
          Range(1, 1'000'000));
   option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error",
          IsMember({"debug", "info", "warn", "error"}));
+
+  as_path(app.get_option("--token-file"));
+  as_path(app.get_option("--ca-file"));
+  as_named_path(app.get_option("--fl-data"));
 }
 
 Result<TrainingData> training_data(const Settings& settings) {

@@ -17,10 +17,12 @@
 #include "lifecycle.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/client/authority.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/config/paths.hpp"
 #include "vcp/service/plain_formatter.hpp"
 #include "vcp/store/shared.hpp"
 
@@ -30,10 +32,10 @@ namespace {
 bool is_loopback(const std::string& host) {
   boost::system::error_code no_address;
   const auto address = boost::asio::ip::make_address(host, no_address);
-  return no_address ? host == "localhost" : address.is_loopback();
+  return !no_address && address.is_loopback();
 }
 
-/// Parses HOST:PORT. An IPv6 address must be in brackets.
+/// Parses HOST:PORT, where HOST is localhost or an IP address, which may be in brackets.
 Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& listen) {
   const auto refused = fail(Code::invalid, "'" + listen + "' is not HOST:PORT");
   const std::size_t colon = listen.rfind(':');
@@ -44,7 +46,25 @@ Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& li
   const char* const end = listen.data() + listen.size();
   const auto [stop, error] = std::from_chars(listen.data() + colon + 1, end, port);
   if (error != std::errc{} || stop != end || host.empty()) return refused;
+  if (host == "localhost") host = "127.0.0.1";
+  boost::system::error_code no_address;
+  static_cast<void>(boost::asio::ip::make_address(host, no_address));
+  if (no_address) {
+    return fail(Code::invalid, "'" + listen + "' is not HOST:PORT with an IP address as its " +
+                                   "host, such as 0.0.0.0:8080 or [::1]:8080");
+  }
   return std::pair(std::move(host), port);
+}
+
+/// Trims the setting `url`. Returns why others could not use it, or "" if they can.
+std::string tidy_own_url(std::string& text) {
+  text = std::string(trim<is_white_space>(text));
+  if (text.empty()) return {};
+  const auto urls = client::parse_urls(text);
+  if (!urls) return urls.error().message;
+  const bool names_api = std::ranges::any_of(
+      *urls, [](const client::Url& url) { return url.path.ends_with("/api/v1"); });
+  return names_api ? text + ": leave out /api/v1, which clients add themselves" : "";
 }
 
 /// Returns true if `text` is an origin as browsers send it: lower case, and without a path.
@@ -56,6 +76,15 @@ bool is_origin(std::string_view text) {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789.-_:[]";
   return (scheme == "http" || scheme == "https") && !host.empty() &&
          host.find_first_not_of(kAllowed) == std::string_view::npos;
+}
+
+/// Removes a default port, with which no browser's origin would match. Returns what is wrong, or
+/// "".
+std::string tidy_origin(std::string& text) {
+  const auto url = client::parse_url(text);
+  if (!is_origin(text) || !url) return "'" + text + "' is not SCHEME://HOST[:PORT]";
+  text = url->origin();
+  return {};
 }
 
 std::uint64_t quota(std::uint64_t most) { return most == 0 ? UINT64_MAX : most; }
@@ -176,7 +205,8 @@ void declare(CLI::App& app, Settings& s) {
                "move the mesh from the PostgreSQL database into the data directory, then exit");
   option("--url", s.url,
          "URL of this coordinator, for invitations and for standbys to report while it is the "
-         "leader (default: the listen address)");
+         "leader (default: the listen address)")
+      ->transform(Validator(tidy_own_url, ""));
 
   option("--listen", s.listen, "address to listen on, as HOST:PORT; port 0 picks a free port")
       ->check([](const std::string& listen) {
@@ -224,9 +254,7 @@ void declare(CLI::App& app, Settings& s) {
 
   option("--cors-origins", s.cors_origins,
          "origins whose web pages may call the API, such as https://mesh.example.org")
-      ->check([](const std::string& origin) {
-        return is_origin(origin) ? std::string() : "'" + origin + "' is not SCHEME://HOST[:PORT]";
-      });
+      ->transform(Validator(tidy_origin, ""));
 
   option("--io-threads", s.io_threads,
          "number of threads that handle connections; 0 means one per core, up to 8", Range(0, 64));
@@ -377,6 +405,10 @@ void declare(CLI::App& app, Settings& s) {
          IsMember({"text", "json"}));
   option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error",
          IsMember({"debug", "info", "warn", "error"}));
+
+  for (const char* name : {"--tls-certificate", "--tls-key", "--ca-file", "--node-programs"}) {
+    as_path(app.get_option(name));
+  }
 }
 
 Result<http::ServerOptions> server_options(const Settings& settings) {
@@ -515,8 +547,9 @@ AutoTlsOptions auto_tls_options(const Settings& settings) {
   AutoTlsOptions options{
       .data_dir = settings.data_dir, .names = {}, .adds_host_name = !is_shared(settings)};
   for (const std::string& name : settings.tls_names) options.names.add(name);
-  const auto url = client::parse_url(settings.url);
-  if (url && options.adds_host_name) options.names.add(url->host);
+  if (const auto urls = client::parse_urls(settings.url); urls && options.adds_host_name) {
+    for (const client::Url& url : *urls) options.names.add(url.host);
+  }
   return options;
 }
 
