@@ -86,8 +86,9 @@ def test_the_password_in_a_wrong_line_of_the_settings_is_not_printed(
 ])
 def test_a_fault_elsewhere_in_the_url_is_not_blamed_on_the_password(
         programs: Programs, tmp_path: Path, rest: str, cause: str) -> None:
+    store = f"--store=postgresql://vcp:Sesame@127.0.0.1{rest}"
     for check in ([], ["--check-config"]):
-        said = said_by(programs, tmp_path, f"--store=postgresql://vcp:Sesame@127.0.0.1{rest}", *check)
+        said = said_by(programs, tmp_path, store, *check)
         assert cause in said
         assert "password" not in said
 
@@ -96,7 +97,8 @@ def test_a_server_that_is_too_old_is_named(programs: Programs, tmp_path: Path) -
     def greet(server: socket.socket) -> None:
         with server.accept()[0] as client:
             client.recv(4096)
-            for kind, body in ((b"R", bytes(4)), (b"S", b"server_version\x0013.9\x00"), (b"Z", b"I")):
+            version = b"server_version\x0013.9\x00"
+            for kind, body in ((b"R", bytes(4)), (b"S", version), (b"Z", b"I")):
                 client.sendall(kind + (len(body) + 4).to_bytes(4, "big") + body)
             client.recv(4096)
 

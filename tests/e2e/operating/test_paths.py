@@ -88,7 +88,7 @@ def test_other_paths_find_the_home_directory(programs: Programs, home: Path) -> 
     node = ["vcp-node", "--coordinator", "http://127.0.0.1:1", "--data-dir", home / "node"]
     for flag in ("--token-file=~/absent", "--fl-data=scans=$HOME/absent"):
         assert f"{home}/absent" in programs.run(*node, flag, timeout=20).stderr.decode()
-    (home / "empty.wat").write_text('(module (memory (export "memory") 1) (func (export "_start")))')
+    (home / "empty.wat").write_text('(module (func (export "_start")))')
     done = programs.run("vcp", "run", "~/empty.wat", "--input=~/empty.wat", "--file=a=~/empty.wat")
     assert done.returncode == 0, done.stderr
 
@@ -126,5 +126,5 @@ def test_localhost_and_an_origin_with_its_default_port_work(programs: Programs,
     daemon = Daemon(programs, tmp_path, args=["--cors-origins", "https://mesh.example.org:443"])
     daemon.host = "localhost"
     response = daemon.start().admin.get("nodes", headers={"Origin": "https://mesh.example.org"})
-    assert response.headers["access-control-allow-origin"] == "https://mesh.example.org"
+    assert response.header("Access-Control-Allow-Origin") == "https://mesh.example.org"
     programs.end(daemon)
