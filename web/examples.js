@@ -265,6 +265,11 @@ const kWebhookCommands = Object.entries({
   get_webhooks_id: kNewWebhook + call("webhooks/$ID"),
   delete_webhooks_id: kNewWebhook + call("webhooks/$ID", kDelete),
   post_webhooks_id_enable: kNewWebhook + call("webhooks/$ID/enable", kPost),
+  post_webhooks_id_url: kNewWebhook + call("webhooks/$ID/url", ...kWebhook),
+  post_webhooks_id_rotate:
+    kNewWebhook + call("webhooks/$ID/rotate", ...json({ overlap_sec: 3600 })),
+  post_webhooks_id_replay:
+    kNewDelivery + call("webhooks/$ID/replay", ...json({ created_after: "2026-01-01T00:00:00Z" })),
   post_webhooks_id_ping: kNewWebhook + call("webhooks/$ID/ping", kPost),
   get_webhooks_id_deliveries: kNewDelivery + call("webhooks/$ID/deliveries"),
   post_webhooks_id_deliveries_delivery_retry:

@@ -33,16 +33,29 @@ const kEvents = [
   "fl_job.paused",
 ];
 
+/** @param {string} [value] */
+const urlField = (value = "") =>
+  input(
+    "URL",
+    "url",
+    { type: "url", required: true, value },
+    "The operator must allow its host, in the setting webhook_hosts.",
+  );
+
+const tokenNote = () =>
+  note("It works for as long as the token with which you signed in or ran “vcp open”.");
+
+/** @param {{secret: string}} response */
+const newSecret = ({ secret }) => [
+  make("p", {}, "The receiver checks signatures with this secret. It cannot be shown again."),
+  copyable("Secret", secret),
+];
+
 function createWebhook() {
   ask({
     title: "Add a webhook",
     fields: [
-      input(
-        "URL",
-        "url",
-        { type: "url", required: true },
-        "The operator must allow its host, in the setting webhook_hosts.",
-      ),
+      urlField(),
       input("Name", "name"),
       make(
         "fieldset",
@@ -52,23 +65,19 @@ function createWebhook() {
       ),
       textArea("Only tasks with these tags", "tags", { placeholder: "key=value" }),
       checkbox("Also report each task of a set", "set_tasks"),
-      note("It works for as long as the token with which you signed in or ran “vcp open”."),
+      tokenNote(),
     ],
     verb: "Add",
     async act(values) {
       const events = kEvents.filter((type) => values[type]);
-      /** @type {{secret: string}} */
-      const { secret } = await post("webhooks", {
+      const created = await post("webhooks", {
         url: values.url,
         name: values.name,
         tags: parsePairs(values.tags, "Tags"),
         set_tasks: "set_tasks" in values,
         ...(events.length > 0 && { events }),
       });
-      return [
-        make("p", {}, "The receiver checks signatures with this secret. It cannot be shown again."),
-        copyable("Secret", secret),
-      ];
+      return newSecret(created);
     },
   });
 }
@@ -118,6 +127,8 @@ const describe = (hook) => [
     ["State", stateOf(hook)],
     ["Why", hook.reason],
     ["URL", hook.url],
+    ["Receiver's pause ends", hook.paused_until && ago(hook.paused_until)],
+    ["Old secret expires", hook.previous_secret_expires_at && ago(hook.previous_secret_expires_at)],
     ["Delivered", count(hook.delivered)],
     ["Pending", count(hook.pending)],
     ["Failed", count(hook.failed)],
@@ -131,7 +142,7 @@ const describe = (hook) => [
     make(
       "p",
       { class: "warning" },
-      `The queue was full and dropped ${plural(hook.dropped, "event")}.`,
+      `It has dropped ${plural(hook.dropped, "event")}, which cannot be replayed.`,
     ),
 ];
 
@@ -152,12 +163,57 @@ function inspect({ type, delivery_id: id, attempts, payload }, target) {
   });
 }
 
-/** @type {(status: string, target: string) => Content} */
-function changes(status, target) {
+/** @param {string} target */
+function replay(target) {
+  ask({
+    title: "Replay what was missed",
+    text: "All pending and failed deliveries are sent again now, with the same ids.",
+    verb: "Send them again",
+    async act() {
+      /** @type {{replayed: number, remaining: number}} */
+      const { replayed, remaining } = await post(`${target}/replay`, {});
+      return [
+        make("p", {}, `Sending ${plural(replayed, "event")} again.`),
+        remaining > 0 && note(`The queue had no room for ${count(remaining)} more. Replay later.`),
+      ];
+    },
+  });
+}
+
+/** @type {(url: string, target: string) => void} */
+function changeUrl(url, target) {
+  ask({
+    title: "Change the URL",
+    text: "Pending deliveries go to the new URL too.",
+    fields: [urlField(url), tokenNote()],
+    verb: "Save",
+    act: (values) => post(`${target}/url`, { url: values.url }),
+  });
+}
+
+/** @param {string} target */
+function rotateSecret(target) {
+  ask({
+    title: "Rotate the secret",
+    text: "For 24 hours, calls are signed with both the new secret and the present one.",
+    fields: checkbox("The present secret has leaked: stop using it now", "leaked"),
+    verb: "Make a new secret",
+    act: async (values) =>
+      newSecret(await post(`${target}/rotate`, "leaked" in values ? { overlap_sec: 0 } : {})),
+  });
+}
+
+/** @type {(hook: Pick<Api.Webhook, "status" | "url">, target: string) => Content} */
+function changes({ status, url }, target) {
   return [
     status === "enabled"
-      ? makeButton("Send a test event", () => post(`${target}/ping`))
+      ? [
+          makeButton("Send a test event", () => post(`${target}/ping`)),
+          makeButton("Replay", () => replay(target)),
+        ]
       : makeButton("Enable", () => post(`${target}/enable`), "main"),
+    makeButton("Change URL", () => changeUrl(url, target)),
+    makeButton("Rotate secret", () => rotateSecret(target)),
     dangerButton("Delete", {
       title: "Delete this webhook",
       text: "Its pending deliveries will not be sent.",
@@ -206,7 +262,7 @@ export function openWebhook(place) {
       const hook = await get(target);
       place.rename(hook.name || "Webhook");
       show(about, hook, describe);
-      show(actions, hook.status, (status) => changes(status, target));
+      show(actions, { status: hook.status, url: hook.url }, (shown) => changes(shown, target));
       await list.refresh();
     },
   };

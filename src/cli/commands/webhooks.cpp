@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
+#include <chrono>
 #include <memory>
 #include <nlohmann/json.hpp>
 
 #include "command.hpp"
+#include "duration_option.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
 #include "vcp/client/url.hpp"
@@ -21,6 +23,9 @@ struct WebhookArguments {
   std::vector<std::string> tags;
   bool set_tasks = false;
   std::string status;
+  std::string overlap;
+  std::string created_after;
+  std::string created_before;
   ListArguments list;
   bool json = false;
 
@@ -84,6 +89,29 @@ Result<Exit> enable_webhook(Session& session, const WebhookArguments& arguments)
   return print_member(session.post(arguments.path() + "/enable", "", ""), "status", false);
 }
 
+Result<Exit> set_webhook_url(Session& session, const WebhookArguments& arguments) {
+  const Json body{{"url", arguments.url}};
+  return print_member(session.post(arguments.path() + "/url", to_text(body), "application/json"),
+                      "status", false);
+}
+
+Result<Exit> rotate_webhook_secret(Session& session, const WebhookArguments& arguments) {
+  Json body = Json::object();
+  if (const auto overlap = parse_duration(arguments.overlap)) {
+    body["overlap_sec"] = std::chrono::floor<std::chrono::seconds>(*overlap).count();
+  }
+  return print_member(session.post(arguments.path() + "/rotate", to_text(body), "application/json"),
+                      "secret", arguments.json);
+}
+
+Result<Exit> replay_deliveries(Session& session, const WebhookArguments& arguments) {
+  Json body = Json::object();
+  if (!arguments.created_after.empty()) body["created_after"] = arguments.created_after;
+  if (!arguments.created_before.empty()) body["created_before"] = arguments.created_before;
+  return print_object(session.post(arguments.path() + "/replay", to_text(body), "application/json"),
+                      arguments.json);
+}
+
 Result<Exit> ping_webhook(Session& session, const WebhookArguments& arguments) {
   return print_member(session.post(arguments.path() + "/ping", "", ""), "delivery_id", false);
 }
@@ -107,9 +135,26 @@ void declare_new_webhook(CLI::App& verb, WebhookArguments& arguments) {
                   "send only this type of event, such as task.failed; can be repeated")
       ->allow_extra_args(false);
   verb.add_option("--tag", arguments.tags,
-                  "send events only for tasks with this tag, as K=V; can be repeated")
+                  "send events only for tasks with this tag, as K=V, and without --event for their "
+                  "sets; can be repeated")
       ->allow_extra_args(false);
   verb.add_flag("--set-tasks", arguments.set_tasks, "also send an event for each task of a set");
+  verb.add_flag("--json", arguments.json, "print JSON");
+}
+
+void declare_webhook_replay(CLI::App& verb, WebhookArguments& arguments) {
+  verb.add_option("--created-after", arguments.created_after,
+                  "only events after this time, such as 2026-03-02T09:30:00Z");
+  verb.add_option("--created-before", arguments.created_before, "only events before this time");
+  verb.add_flag("--json", arguments.json, "print JSON");
+}
+
+void declare_webhook_rotation(CLI::App& verb, WebhookArguments& arguments) {
+  verb.add_option("--overlap", arguments.overlap,
+                  "how long the present secret goes on signing, up to 30d; by default 24h, and 0s "
+                  "ends it now")
+      ->type_name("DURATION")
+      ->check(duration_problem);
   verb.add_flag("--json", arguments.json, "print JSON");
 }
 
@@ -146,6 +191,17 @@ void add_webhooks(CLI::App& app, Commands& commands) {
       ->add_option("delivery", arguments->delivery, "the delivery's whole id")
       ->required();
   add_verb_with_id("enable", "Enable a webhook for as long as your token is valid", enable_webhook);
+  declare_webhook_replay(
+      *add_verb_with_id("replay", "Send the pending and failed deliveries again now",
+                        replay_deliveries),
+      *arguments);
+  add_verb_with_id("set-url", "Change a webhook's URL, and enable it with your token",
+                   set_webhook_url)
+      ->add_option("url", arguments->url, "the URL to post events to")
+      ->required();
+  declare_webhook_rotation(*add_verb_with_id("rotate", "Give a webhook a new secret, and print it",
+                                             rotate_webhook_secret),
+                           *arguments);
   add_verb_with_id("rm", "Delete a webhook with its deliveries", delete_webhook);
   add_list(
       *group, "List webhooks, without their secrets", commands,

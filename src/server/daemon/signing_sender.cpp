@@ -18,19 +18,24 @@ namespace {
 /// Keeps a receiver's Retry-After from overflowing in milliseconds.
 constexpr std::chrono::seconds kLongestRetryAfter = std::chrono::days(365);
 
-client::GuardedHttp::Headers signature_headers(const server::WebhookCall& call, Time now) {
-  const std::string id = call.delivery->id.to_string();
-  const std::string timestamp = std::to_string(std::chrono::system_clock::to_time_t(now));
-  const std::string content = id + '.' + timestamp + '.' + call.delivery->payload;
-  const std::string& key = call.webhook->secret;
+std::string webhook_signature(const std::string& key, const std::string& content) {
   Digest signature;
   const auto* const made = HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
                                 reinterpret_cast<const unsigned char*>(content.data()),
                                 content.size(), signature.bytes.data(), nullptr);
   VCP_CHECK(made != nullptr);
-  return {{"webhook-id", id},
-          {"webhook-timestamp", timestamp},
-          {"webhook-signature", "v1," + to_base64(signature.view())}};
+  return "v1," + to_base64(signature.view());
+}
+
+client::GuardedHttp::Headers signature_headers(const server::WebhookCall& call, Time now) {
+  const std::string id = call.delivery->id.to_string();
+  const std::string timestamp = std::to_string(std::chrono::system_clock::to_time_t(now));
+  const std::string content = id + '.' + timestamp + '.' + call.delivery->payload;
+  std::string signatures = webhook_signature(call.webhook->secret, content);
+  if (call.webhook->has_two_secrets(now)) {
+    signatures.append(" ").append(webhook_signature(call.webhook->previous_secret, content));
+  }
+  return {{"webhook-id", id}, {"webhook-timestamp", timestamp}, {"webhook-signature", signatures}};
 }
 
 std::unexpected<Error> naming_webhook_hosts(Error error) {

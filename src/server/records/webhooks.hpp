@@ -14,6 +14,7 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/model/set.hpp"
 
 namespace vcp::server {
 
@@ -45,7 +46,14 @@ void describe(Visitor& visit, Is<DeliveryAttempt> auto& r) {
   visit(r.error, {.name = "error", .help = "Null if the attempt succeeded.", .empty = Empty::null});
 }
 
-/// The settings that a webhook was created with.
+inline constexpr FieldSpec kWebhookUrl{
+    .name = "url",
+    .help = "Where events are posted. The setting `webhook_hosts` must allow its host.",
+    .least = 1,
+    .greatest = 2'048,
+    .required = true};
+
+/// The settings that a webhook's owner chooses.
 struct WebhookSpec {
   std::string url = {};
   std::string name = {};
@@ -58,18 +66,14 @@ struct WebhookSpec {
 
 template <class Visitor>
 void describe(Visitor& visit, Is<WebhookSpec> auto& r) {
-  visit(r.url, {.name = "url",
-                .help = "Where events are posted. The setting `webhook_hosts` must allow its host.",
-                .least = 1,
-                .greatest = 2'048,
-                .required = true});
+  visit(r.url, kWebhookUrl);
   visit(r.name, {.name = "name",
                  .help = "What the webhook is for.",
                  .greatest = 256,
                  .text = Text::one_line});
   visit(r.events, {.name = "events",
                    .help = "The types of event to send. Default: all, or with `tags`, those of "
-                           "tasks.",
+                           "tasks and of the sets that have such a task.",
                    .count = 32,
                    .names = kWebhookEvents});
   visit(r.tags, {.name = "tags",
@@ -96,6 +100,13 @@ struct Webhook {
   std::uint64_t dropped = 0;
   std::optional<Time> last_dropped_at = {};
   std::optional<DeliveryAttempt> last_attempt = {};
+  bool tags_select_sets = false;          ///< if not, `spec.tags` apply only to events of tasks
+  std::optional<Time> paused_until = {};  ///< at the receiver's request
+  std::string previous_secret = {};       ///< also signs, until `previous_secret_expires_at`
+  std::optional<Time> previous_secret_expires_at = {};
+
+  [[nodiscard]] bool is_paused(Time now) const { return paused_until > now; }
+  [[nodiscard]] bool has_two_secrets(Time now) const { return previous_secret_expires_at > now; }
 
   friend bool operator==(const Webhook&, const Webhook&) = default;
 };
@@ -104,6 +115,24 @@ template <class Visitor>
 void describe(Visitor& visit, Is<Webhook> auto& r) {
   visit(r.id, r.owner, r.spec, r.secret, r.token, r.is_gone, r.created_at);
   visit(r.delivered, r.failed, r.dropped, r.last_dropped_at, r.last_attempt);
+  visit(r.tags_select_sets, {.since = 6});
+  visit(r.paused_until, {.since = 6});
+  visit(r.previous_secret, {.since = 6});
+  visit(r.previous_secret_expires_at, {.since = 6});
+}
+
+/// Says that a task with a webhook's tags has ended in a set that is still running. Sets have no
+/// tags of their own, so this is how the set's end finds the webhook.
+struct TaggedSet {
+  WebhookId webhook = {};
+  model::SetId set = {};
+
+  friend bool operator==(const TaggedSet&, const TaggedSet&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<TaggedSet> auto& r) {
+  visit(r.webhook, r.set);
 }
 
 enum class DeliveryStatus : std::uint8_t { pending, delivered, failed };
@@ -133,9 +162,11 @@ void describe(Visitor& visit, Is<Delivery> auto& r) {
 
 [[nodiscard]] std::string encode(const Webhook& webhook);
 [[nodiscard]] std::string encode(const Delivery& delivery);
+[[nodiscard]] std::string encode(const TaggedSet& tagged);
 
 // The decoders fail with `corrupt` on any input that `encode` could not have produced.
 [[nodiscard]] Result<Webhook> decode_webhook(std::string_view bytes);
 [[nodiscard]] Result<Delivery> decode_delivery(std::string_view bytes);
+[[nodiscard]] Result<TaggedSet> decode_tagged_set(std::string_view bytes);
 
 }  // namespace vcp::server

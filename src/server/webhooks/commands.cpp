@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commands.hpp"
 
+#include <ranges>
 #include <utility>
 
 #include "on_commit.hpp"
@@ -80,6 +81,34 @@ Result<WebhookPtr> EnableWebhook::run(Transaction& transaction) const {
   return outbox_of(transaction).put(transaction, std::move(webhook));
 }
 
+Result<WebhookPtr> SetWebhookUrl::run(Transaction& transaction) const {
+  const EnableWebhook enable{.id = id, .token = token};
+  VCP_TRY_ASSIGN(const WebhookPtr enabled, enable.run(transaction));
+  if (enabled->spec.url == url) return enabled;
+  WebhookOutbox& outbox = outbox_of(transaction);
+  for (const DeliveryPtr& delivery : outbox.registry().deliveries(id, DeliveryStatus::pending)) {
+    if (delivery->failures > 0) outbox.restart(transaction, *delivery);
+  }
+  Webhook webhook = *enabled;
+  webhook.spec.url = url;
+  return outbox.put_unpaused(transaction, std::move(webhook));
+}
+
+Result<WebhookPtr> RotateWebhookSecret::run(Transaction& transaction) const {
+  const WebhookPtr known = outbox_of(transaction).registry().find(id);
+  if (!known) return not_found("webhook");
+  Webhook webhook = *known;
+  webhook.secret = secret;
+  // A leaked secret must not sign again when the clock is set back.
+  webhook.previous_secret.clear();
+  webhook.previous_secret_expires_at.reset();
+  if (overlap > Duration::zero()) {
+    webhook.previous_secret = known->secret;
+    webhook.previous_secret_expires_at = transaction.now + overlap;
+  }
+  return outbox_of(transaction).put(transaction, std::move(webhook));
+}
+
 Result<DeliveryPtr> PingWebhook::run(Transaction& transaction) const {
   VCP_TRY(check_can_deliver(transaction, id, /*needs_room=*/true));
   return outbox_of(transaction).add(transaction, id, ping_event(transaction.now, id));
@@ -89,7 +118,28 @@ Result<DeliveryPtr> RetryDelivery::run(Transaction& transaction) const {
   const DeliveryPtr delivery = outbox_of(transaction).registry().find(webhook, id);
   if (!delivery) return not_found("delivery");
   VCP_TRY(check_can_deliver(transaction, webhook, delivery->status != DeliveryStatus::pending));
-  return outbox_of(transaction).restart(transaction, *delivery);
+  return outbox_of(transaction).restart_at_once(transaction, *delivery);
+}
+
+Result<ReplayedDeliveries> ReplayDeliveries::run(Transaction& transaction) const {
+  VCP_TRY(check_can_deliver(transaction, webhook, /*needs_room=*/false));
+  WebhookOutbox& outbox = outbox_of(transaction);
+  const WebhookPtr unpaused = outbox.put_unpaused(transaction, *outbox.registry().find(webhook));
+  ReplayedDeliveries outcome;
+  if (unpaused->last_dropped_at > created_after)
+    outcome.last_dropped_at = unpaused->last_dropped_at;
+  const std::vector<DeliveryPtr> newest_first = outbox.registry().deliveries(webhook, std::nullopt);
+  for (const DeliveryPtr& delivery : std::views::reverse(newest_first)) {
+    if (delivery->status == DeliveryStatus::delivered) continue;
+    if (delivery->created_at <= created_after || delivery->created_at >= created_before) continue;
+    if (delivery->status == DeliveryStatus::failed && !outbox.has_room(webhook)) {
+      ++outcome.remaining;
+    } else {
+      outbox.restart(transaction, *delivery);
+      ++outcome.replayed;
+    }
+  }
+  return outcome;
 }
 
 void RecordDeliveryAttempt::run(Transaction& transaction) const {
@@ -98,7 +148,7 @@ void RecordDeliveryAttempt::run(Transaction& transaction) const {
                           .error = attempt_error(response)};
   if (response) attempt.response_status = response->status;
   outbox_of(transaction)
-      .record(transaction, *delivery, attempt, response ? response->retry_after : Duration::zero());
+      .record(transaction, call, attempt, response ? response->retry_after : Duration::zero());
 }
 
 }  // namespace vcp::server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -37,6 +38,25 @@ struct EnableWebhook {
   [[nodiscard]] Result<WebhookPtr> run(Transaction& transaction) const;
 };
 
+/// Changes a webhook's URL, and makes its pending deliveries due now. It also enables the webhook
+/// for as long as `token` is valid, so that no token can divert events beyond its own end.
+struct SetWebhookUrl {
+  WebhookId id;
+  std::string url;
+  std::optional<TokenId> token;
+
+  [[nodiscard]] Result<WebhookPtr> run(Transaction& transaction) const;
+};
+
+/// Gives a webhook a new secret. The present one goes on signing for `overlap`.
+struct RotateWebhookSecret {
+  WebhookId id;
+  std::string secret;
+  Duration overlap;
+
+  [[nodiscard]] Result<WebhookPtr> run(Transaction& transaction) const;
+};
+
 /// Queues a test event. Fails with `conflict` if the webhook is disabled or its queue is full.
 struct PingWebhook {
   WebhookId id;
@@ -52,9 +72,26 @@ struct RetryDelivery {
   [[nodiscard]] Result<DeliveryPtr> run(Transaction& transaction) const;
 };
 
+/// The outcome of ReplayDeliveries.
+struct ReplayedDeliveries {
+  std::uint64_t replayed = 0;
+  std::uint64_t remaining = 0;               ///< failed ones for which the queue had no room
+  std::optional<Time> last_dropped_at = {};  ///< unset if it was before the period
+};
+
+/// Makes the pending and failed deliveries of a period due now, and ends the receiver's pause.
+/// Fails with `conflict` if the webhook is disabled.
+struct ReplayDeliveries {
+  WebhookId webhook;
+  Time created_after;
+  Time created_before;
+
+  [[nodiscard]] Result<ReplayedDeliveries> run(Transaction& transaction) const;
+};
+
 /// Records the outcome of a call. Only the server itself sends this command.
 struct RecordDeliveryAttempt {
-  DeliveryPtr delivery;
+  WebhookCall call;
   Time started_at;
   Duration duration;
   Result<WebhookResponse> response;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "engine/transaction.hpp"
@@ -45,7 +46,7 @@ class WebhookOutbox {
   /// Fails with `forbidden` if webhooks are off.
   [[nodiscard]] Result<WebhookSender*> sender() const;
 
-  /// Returns why a webhook gets no new events, or an empty string if it is enabled.
+  /// Returns why a webhook is not called, or an empty string if it is enabled.
   [[nodiscard]] std::string why_disabled(const Webhook& webhook, Time now) const;
 
   // --- For the writer.
@@ -54,7 +55,20 @@ class WebhookOutbox {
   [[nodiscard]] Result<> load();
 
   WebhookPtr put(Transaction& transaction, Webhook webhook);
+
+  /// Like `put`, but also ends the pause that the receiver has asked for.
+  WebhookPtr put_unpaused(Transaction& transaction, Webhook webhook);
+
   void erase(Transaction& transaction, const WebhookId& id);
+
+  void remember(Transaction& transaction, const TaggedSet& tagged) {
+    registry_.remember(transaction.batch, tagged);
+  }
+
+  /// Returns whether the tagged set was known.
+  [[nodiscard]] bool forget(Transaction& transaction, const TaggedSet& tagged) {
+    return registry_.forget(transaction.batch, tagged);
+  }
 
   [[nodiscard]] bool has_room(const WebhookId& id) const;
 
@@ -64,14 +78,18 @@ class WebhookOutbox {
   /// Makes a delivery due now, with all its attempts ahead of it.
   DeliveryPtr restart(Transaction& transaction, Delivery delivery);
 
-  /// Counts events for which the webhook's queue had no room.
-  void count_dropped(Transaction& transaction, const WebhookId& id, std::uint64_t count);
+  /// Like `restart`, but the next attempt does not wait for the end of a pause.
+  DeliveryPtr restart_at_once(Transaction& transaction, const Delivery& delivery);
+
+  /// Counts events that the webhook will never get, and logs `why`.
+  void count_dropped(Transaction& transaction, const WebhookId& id, std::uint64_t count,
+                     std::string_view why);
 
   /// Returns the calls to make now. The outcome of each must be passed to `record`.
   [[nodiscard]] std::vector<WebhookCall> take_due(Time now);
 
   /// Ends a delivery, or schedules its next attempt.
-  void record(Transaction& transaction, const Delivery& attempted, const DeliveryAttempt& attempt,
+  void record(Transaction& transaction, const WebhookCall& call, const DeliveryAttempt& attempt,
               Duration retry_after);
 
   /// Returns the steady clock time of the next call.
@@ -79,6 +97,9 @@ class WebhookOutbox {
 
  private:
   DeliveryPtr schedule(Transaction& transaction, Delivery delivery, Duration delay);
+  void end(Transaction& transaction, Delivery delivery, DeliveryStatus status);
+  void pause_receiver(Transaction& transaction, const Webhook& called, Duration pause);
+  [[nodiscard]] Duration pause_after(const DeliveryAttempt& attempt, Duration retry_after) const;
   [[nodiscard]] Duration delay_after(std::uint32_t failures, Duration retry_after);
 
   Services& services_;

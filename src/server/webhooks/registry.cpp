@@ -13,16 +13,22 @@ using store::Table;
 
 namespace {
 
-// The keys in Table::meta are a prefix and the id.
+// The keys in Table::meta are a prefix and the ids.
 constexpr std::string_view kWebhookKeys = "webhook/";
 constexpr std::string_view kWebhookKeysEnd = "webhook0";
 constexpr std::string_view kDeliveryKeys = "delivery/";
 constexpr std::string_view kDeliveryKeysEnd = "delivery0";
+constexpr std::string_view kTaggedSetKeys = "tagged-set/";
+constexpr std::string_view kTaggedSetKeysEnd = "tagged-set0";
 
 std::string webhook_key(const WebhookId& id) { return std::string(kWebhookKeys).append(id.view()); }
 
 std::string delivery_key(const DeliveryId& id) {
   return std::string(kDeliveryKeys).append(id.view());
+}
+
+std::string tagged_set_key(const TaggedSet& tagged) {
+  return std::string(kTaggedSetKeys).append(tagged.webhook.view()).append(tagged.set.view());
 }
 
 }  // namespace
@@ -100,10 +106,13 @@ bool WebhookRegistry::empty() const {
 Result<> WebhookRegistry::load(const store::Backend& backend) {
   std::vector<Webhook> webhooks;
   std::vector<Delivery> stored;
+  std::vector<TaggedSet> sets;
   VCP_TRY(
       read_table(backend, Table::meta, decode_webhook, webhooks, kWebhookKeys, kWebhookKeysEnd));
   VCP_TRY(
       read_table(backend, Table::meta, decode_delivery, stored, kDeliveryKeys, kDeliveryKeysEnd));
+  VCP_TRY(
+      read_table(backend, Table::meta, decode_tagged_set, sets, kTaggedSetKeys, kTaggedSetKeysEnd));
   const MutexLock lock(mutex_);
   entries_.clear();
   by_owner_.clear();
@@ -111,6 +120,10 @@ Result<> WebhookRegistry::load(const store::Backend& backend) {
   for (Delivery& delivery : stored) {
     // A store that was opened with `accept_data_loss` may have lost the webhook.
     if (entries_.contains(delivery.webhook)) insert(std::move(delivery));
+  }
+  for (const TaggedSet& tagged : sets) {
+    const auto entry = entries_.find(tagged.webhook);
+    if (entry != entries_.end()) entry->second.tagged_sets.insert(tagged.set);
   }
   return {};
 }
@@ -127,14 +140,29 @@ DeliveryPtr WebhookRegistry::put(store::Batch& batch, Delivery delivery) {
   return insert(std::move(delivery));
 }
 
-void WebhookRegistry::trim(store::Batch& batch, const WebhookId& webhook, DeliveryStatus status,
-                           std::size_t keep) {
+std::size_t WebhookRegistry::trim(store::Batch& batch, const WebhookId& webhook,
+                                  DeliveryStatus status, std::size_t keep) {
   const MutexLock lock(mutex_);
   auto& group = entries_.at(webhook).by_status[std::to_underlying(status)];
-  while (group.size() > keep) {
+  std::size_t deleted = 0;
+  for (; group.size() > keep; ++deleted) {
     batch.erase(Table::meta, delivery_key(group.begin()->first));
     group.erase(group.begin());
   }
+  return deleted;
+}
+
+void WebhookRegistry::remember(store::Batch& batch, const TaggedSet& tagged) {
+  const MutexLock lock(mutex_);
+  if (!entries_.at(tagged.webhook).tagged_sets.insert(tagged.set).second) return;
+  batch.put(Table::meta, tagged_set_key(tagged), encode(tagged));
+}
+
+bool WebhookRegistry::forget(store::Batch& batch, const TaggedSet& tagged) {
+  const MutexLock lock(mutex_);
+  if (entries_.at(tagged.webhook).tagged_sets.erase(tagged.set) == 0) return false;
+  batch.erase(Table::meta, tagged_set_key(tagged));
+  return true;
 }
 
 void WebhookRegistry::erase(store::Batch& batch, const WebhookId& id) {
@@ -142,6 +170,9 @@ void WebhookRegistry::erase(store::Batch& batch, const WebhookId& id) {
   const Entry& entry = entries_.at(id);
   for (const auto& group : entry.by_status) {
     for (const auto& [delivery, record] : group) batch.erase(Table::meta, delivery_key(delivery));
+  }
+  for (const model::SetId& set : entry.tagged_sets) {
+    batch.erase(Table::meta, tagged_set_key({.webhook = id, .set = set}));
   }
   batch.erase(Table::meta, webhook_key(id));
   by_owner_.erase({entry.webhook->owner, id});

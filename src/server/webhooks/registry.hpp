@@ -49,16 +49,24 @@ class WebhookRegistry {
   WebhookPtr put(store::Batch& batch, Webhook webhook);
   DeliveryPtr put(store::Batch& batch, Delivery delivery);  ///< its webhook must exist
 
-  /// Deletes all but the newest `keep` deliveries of one status.
-  void trim(store::Batch& batch, const WebhookId& webhook, DeliveryStatus status, std::size_t keep);
+  /// Deletes all but the newest `keep` deliveries of one status, and returns how many it deleted.
+  std::size_t trim(store::Batch& batch, const WebhookId& webhook, DeliveryStatus status,
+                   std::size_t keep);
 
-  /// Deletes a webhook with its deliveries.
+  /// Remembers a tagged set, unless it is known already. Its webhook must exist.
+  void remember(store::Batch& batch, const TaggedSet& tagged);
+
+  /// Forgets a tagged set, and returns whether it was known. Its webhook must exist.
+  [[nodiscard]] bool forget(store::Batch& batch, const TaggedSet& tagged);
+
+  /// Deletes a webhook with its deliveries and tagged sets.
   void erase(store::Batch& batch, const WebhookId& id);
 
  private:
   struct Entry {
     WebhookPtr webhook;
     std::array<std::map<DeliveryId, DeliveryPtr>, 3> by_status;
+    std::set<model::SetId> tagged_sets;
   };
 
   WebhookPtr insert(Webhook webhook) VCP_REQUIRES(mutex_);

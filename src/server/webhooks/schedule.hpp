@@ -24,6 +24,15 @@ class DeliverySchedule {
   /// Schedules a delivery, or moves it to another time. Has no effect while it is being attempted.
   void add(const WebhookId& webhook, const DeliveryId& id, Time due);
 
+  /// Holds back all of a webhook's deliveries, also future ones, until at least `until`.
+  void pause(const WebhookId& webhook, Time until);
+
+  /// Ends a webhook's pause early.
+  void unpause(const WebhookId& webhook);
+
+  /// Lets a delivery that is due make its next attempt even during a pause.
+  void exempt(const WebhookId& webhook, const DeliveryId& id);
+
   /// Returns a delivery that is due, which is then in progress until `finish` is called. A webhook
   /// that is not enabled is set aside until `resume` is called.
   [[nodiscard]] std::optional<std::pair<WebhookId, DeliveryId>> take(
@@ -69,6 +78,8 @@ class DeliverySchedule {
   struct Queue {
     ByTime<DeliveryId> waiting;
     std::set<DeliveryId> in_progress;
+    std::set<DeliveryId> exempt;  ///< those of `waiting` that ignore the pause
+    Time paused_until = Time::min();
   };
 
   [[nodiscard]] bool may_call(const Queue& queue) const;

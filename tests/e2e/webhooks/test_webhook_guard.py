@@ -37,6 +37,7 @@ def test_a_wildcard_allows_no_internal_address(start_allowing, make_receiver, re
     for url in (receiver.url, make_receiver(INTERNAL).url):
         invalid(admin.post("webhooks", json={"url": url}), "/url")
     hook = Hook(admin, receiver, url=f"http://service.localhost:{receiver.port}")
+    invalid(admin.post(f"{hook.path}/url", json={"url": receiver.url}), "/url")
     hook.ping()
     assert "resolves to an address that is not allowed" in hook.attempt()["error"]
     assert receiver.connections == 0

@@ -51,12 +51,24 @@ def test_only_the_chosen_types_are_sent(client, node, receiver):
 
 def test_a_task_needs_all_tags_of_the_webhook(client, receiver):
     hook = Hook(client, receiver, tags={"b": "2", "a": "1"})
-    assert hook.info["events"] == ["task.completed", "task.failed", "task.cancelled"]
+    assert hook.info["events"] == ["task.completed", "task.failed", "task.cancelled",
+                                   "set.completed", "set.failed", "set.cancelled"]
     for tags in ({}, {"a": "1"}, {"a": "1", "b": "3"}):
         cancel_one(client, tags=tags)
     wanted = cancel_one(client, tags={"c": "3", "b": "2", "a": "1"})
     assert hook.types() == ["task.cancelled"]
     assert hook.event()["data"]["task_id"] == wanted
+
+
+def test_tags_select_sets_unless_events_are_named(client, make_receiver):
+    tagged = Hook(client, make_receiver(), tags={"a": "1"})
+    named = Hook(client, make_receiver(), tags={"a": "1"}, events=["set.cancelled"])
+    for tags in ({"a": "2"}, {"a": "1"}):
+        set_id = ok(client.post("sets", json={"tasks": 3}), 201)["set_id"]
+        for each in ({}, tags, {}):
+            cancel_one(client, set_id=set_id, tags=each)
+    assert (tagged.types(), named.types()) == (["set.cancelled"], ["set.cancelled"] * 2)
+    assert tagged.event()["data"]["set_id"] == set_id
 
 
 def test_a_reused_result_is_an_end_too(client, make_node, receiver):
@@ -139,6 +151,8 @@ def test_owners_see_nothing_of_each_other(server, client, receiver, names):
     for method, rest in [("GET", ""), ("DELETE", ""), ("POST", "/ping"), ("POST", "/enable"),
                          ("GET", "/deliveries"), ("POST", f"/deliveries/{delivery}/retry")]:
         problem(other.request(method, hook.path + rest), 404)
+    for verb, body in [("url", {"url": receiver.url}), ("rotate", {}), ("replay", {})]:
+        problem(other.post(f"{hook.path}/{verb}", json=body), 404)
     problem(other.post(f"{Hook(other, receiver).path}/deliveries/{delivery}/retry"), 404)
     problem(server.role("reader", hook.info["owner"]).get(hook.path), 403)
     assert "secret" not in ok(server.admin.get(hook.path))
@@ -151,10 +165,14 @@ def test_a_webhook_ends_with_its_token_until_another_enables_it(server, client, 
     hook = Hook(server.client(token["token"]), receiver)
     hook.client = client
     status(server.admin.delete(f"tokens/{token['token_id']}"), 204)
-    cancel_one(client)
+    missed = cancel_one(client)
     problem(client.post(f"{hook.path}/ping"), 409)
-    assert (hook.show()["reason"], hook.deliveries()) == ("the token was revoked", [])
+    problem(client.post(f"{hook.path}/replay", json={}), 409)
+    assert (hook.show()["reason"], hook.show()["pending"]) == ("the token was revoked", 1)
+    assert receiver.connections == 0
+    assert "is disabled, because the token was revoked" in server.log()
     assert ok(client.post(f"{hook.path}/enable"))["status"] == "enabled"
+    assert hook.event()["data"]["task_id"] == missed
     assert cancel_one(client) == hook.event()["data"]["task_id"]
 
 
@@ -181,6 +199,45 @@ def test_a_repeated_request_gets_the_same_secret(client, receiver):
                                    headers={"Idempotency-Key": "one"}), 201) for _ in range(2))
     assert first["secret"] == again["secret"]
     assert len(ok(client.get("webhooks"))["items"]) == 1
+
+
+def test_a_new_url_gets_what_is_pending_and_ends_with_its_token(server, client, make_receiver):
+    hook = Hook(client, make_receiver())
+    hook.receiver.status, hook.receiver.headers = 410, {"Retry-After": 7200}
+    delivery = hook.ping()
+    hook.attempt()
+    for url in (None, "no url", "ftp://127.0.0.1/"):
+        invalid(client.post(f"{hook.path}/url", json={"url": url}), "/url")
+
+    hook.receiver = make_receiver()
+    token = ok(client.post("tokens", json={"role": "submitter"}), 201)
+    moved = ok(server.client(token["token"]).post(f"{hook.path}/url",
+                                                  json={"url": hook.receiver.url}))
+    assert (moved["url"], moved["token_id"]) == (hook.receiver.url, token["token_id"])
+    hook.event()
+    assert hook.call.headers["webhook-id"] == delivery
+
+
+def test_both_secrets_sign_after_a_rotation(client, receiver):
+    hook = Hook(client, receiver)
+
+    def rotate(key, **body):
+        return ok(client.post(f"{hook.path}/rotate", json=body, headers={"Idempotency-Key": key}))
+
+    rotated = rotate("first")
+    assert rotate("first") == rotated
+    assert rotated["secret"] != hook.info["secret"]
+    assert hook.show()["previous_secret_expires_at"] == rotated["previous_secret_expires_at"]
+    hook.ping()
+    hook.event()
+    stock_library().Webhook(rotated["secret"]).verify(hook.call.body, hook.call.headers)
+    assert len(hook.call.headers["webhook-signature"].split(" ")) == 2
+
+    hook.info["secret"] = rotate("second", overlap_sec=0)["secret"]
+    hook.ping()
+    hook.event()
+    assert " " not in hook.call.headers["webhook-signature"]
+    invalid(client.post(f"{hook.path}/rotate", json={"overlap_sec": 31 * 86400}), "/overlap_sec")
 
 
 def test_an_owner_has_at_most_ten_webhooks(client, receiver):
@@ -225,5 +282,11 @@ def test_the_command_line(server, client, programs, receiver):
     assert vcp("retry", prefix, delivery) == "pending"
     assert receiver.calls.get(timeout=60).headers["webhook-id"] == delivery
     assert vcp("enable", prefix) == "enabled"
+    assert json.loads(vcp("replay", prefix, "--json"))["replayed"] == 1
+    assert "created_after" in vcp("replay", prefix, "--created-after", "yesterday", code=1)
+    assert vcp("set-url", prefix, f"{receiver.url}/new") == "enabled"
+    assert "/new" in vcp("list")
+    assert vcp("rotate", prefix, "--overlap", "0s").startswith("whsec_")
+    assert json.loads(vcp("show", prefix, "--json"))["previous_secret_expires_at"] is None
     vcp("rm", prefix)
     assert receiver.url not in vcp("list")

@@ -113,11 +113,16 @@ struct DeliveryRecords {
   static auto make(RandomRecords& records) { return records.make<Delivery>(); }
   static auto decode(std::string_view bytes) { return decode_delivery(bytes); }
 };
+struct TaggedSetRecords {
+  static constexpr const char* kName = "tagged_set";
+  static auto make(RandomRecords& records) { return records.make<TaggedSet>(); }
+  static auto decode(std::string_view bytes) { return decode_tagged_set(bytes); }
+};
 
 using RecordKinds =
     testing::Types<Nodes, Tasks, SetRecords, Tokens, Modules, Blobs, Circuits, Answers,
                    ContentRecords, Counts, EventLists, FlJobRecords, FlUpdateRecords,
                    FlRoundRecords, FlSiteRecords, FlEvaluationRecords, WebhookRecords,
-                   DeliveryRecords, SecureMessageRecords, FlKeptRoundRecords>;
+                   DeliveryRecords, SecureMessageRecords, FlKeptRoundRecords, TaggedSetRecords>;
 
 }  // namespace vcp::server

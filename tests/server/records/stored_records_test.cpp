@@ -83,6 +83,8 @@ template <>
 constexpr int kFirstVersion<FlKeptRoundRecords> = 5;
 template <>
 constexpr int kFirstVersion<SecureMessageRecords> = 5;
+template <>
+constexpr int kFirstVersion<TaggedSetRecords> = 6;
 
 template <class Kind>
 class OldRecords : public testing::Test {};

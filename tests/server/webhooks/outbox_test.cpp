@@ -100,11 +100,72 @@ TEST_F(Webhooks, TheDelayDoublesUntilTheDeliveryIsGivenUp) {
   EXPECT_EQ(registry().find(id_, delivery)->attempts.size(), kMaxDeliveryAttempts);
 }
 
+TEST_F(Webhooks, FailedDeliveriesAreReplayedOrCountedAsDropped) {
+  options_.webhooks.max_pending = 1;
+  restart();
+  const auto give_up = [this] {
+    const DeliveryId delivery = ping(id_);
+    for (std::uint32_t i = 0; i < kMaxDeliveryAttempts; ++i) {
+      answer(500);
+      pass(std::chrono::hours(6));
+    }
+    return delivery;
+  };
+  give_up();
+  const DeliveryId kept = give_up();
+  EXPECT_EQ(registry().find(id_)->dropped, 1U);
+
+  const ReplayDeliveries replay{
+      .webhook = id_, .created_after = Time::min(), .created_before = Time::max()};
+  ping(id_);
+  EXPECT_EQ(await(parts_->coordinator.send(replay)).value().remaining, 1U);
+  answer(200);
+  EXPECT_EQ(await(parts_->coordinator.send(replay)).value().replayed, 1U);
+  ASSERT_EQ(calls_after(), 1U);
+  EXPECT_EQ(sender_.calls.front().first.delivery->id, kept);
+}
+
 TEST_F(Webhooks, RetryAfterCountsUpToTheLongestDelay) {
   ping(id_);
   answer(429, std::chrono::days(30));
   EXPECT_EQ(calls_after(std::chrono::hours(5)), 0U);
   EXPECT_EQ(calls_after(std::chrono::hours(1)), 1U);
+}
+
+TEST_F(Webhooks, RetryAfterHoldsBackEveryDeliveryAlsoAfterARestart) {
+  ping(id_);
+  answer(503, std::chrono::minutes(1));
+  ping(id_);
+  ping(id_);
+  EXPECT_EQ(calls_after(std::chrono::seconds(30)), 0U);
+  restart();
+  EXPECT_EQ(calls_after(std::chrono::seconds(29)), 0U);
+  EXPECT_EQ(calls_after(std::chrono::seconds(1)), 3U);
+}
+
+TEST_F(Webhooks, TooManyRequestsWithoutRetryAfterPauseForTheFirstDelay) {
+  ping(id_);
+  answer(429);
+  ping(id_);
+  EXPECT_EQ(calls_after(std::chrono::seconds(4)), 0U);
+  EXPECT_EQ(calls_after(std::chrono::seconds(1)), 2U);
+}
+
+TEST_F(Webhooks, AFormerReceiverNeitherDisablesNorPausesTheWebhook) {
+  ping(id_);
+  ASSERT_EQ(calls_after(), 1U);
+  const SetWebhookUrl command{.id = id_, .url = "new", .token = std::nullopt};
+  ASSERT_TRUE(await(parts_->coordinator.send(command)).has_value());
+  answer(410, std::chrono::hours(1));
+  ASSERT_EQ(calls_after(), 1U);
+  EXPECT_EQ(sender_.calls.front().first.webhook->spec.url, "new");
+}
+
+TEST_F(Webhooks, ThePreviousSecretSignsOnlyDuringTheOverlap) {
+  const RotateWebhookSecret command{.id = id_, .secret = "new", .overlap = std::chrono::hours(1)};
+  const WebhookPtr rotated = await(parts_->coordinator.send(command)).value();
+  EXPECT_TRUE(rotated->has_two_secrets(clock_.now() + std::chrono::minutes(59)));
+  EXPECT_FALSE(rotated->has_two_secrets(clock_.now() + std::chrono::hours(1)));
 }
 
 TEST_F(Webhooks, SettingTheClockBackDelaysNoRetry) {

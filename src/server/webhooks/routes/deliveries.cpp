@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <optional>
+
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/try.hpp"
 #include "webhooks.hpp"
@@ -23,6 +27,7 @@ constexpr Parameter kDeliveryStatus{
 /// A delivery as the webhook's owner sees it.
 struct DeliveryView {
   const server::Delivery& delivery;
+  Time next_attempt_at = {};
 };
 
 template <class Visitor>
@@ -34,7 +39,7 @@ void describe(Visitor& visit, const DeliveryView& r) {
   visit(delivery.type, {.name = "type", .help = "The type of the event, or `webhook.ping`."});
   visit(delivery.status, {.name = "status", .schema = "DeliveryStatus"});
   visit(delivery.created_at, {.name = "created_at"});
-  visit(is_pending ? &delivery.next_attempt_at : nullptr, {.name = "next_attempt_at"});
+  visit(is_pending ? &r.next_attempt_at : nullptr, {.name = "next_attempt_at"});
   visit(delivery.attempts, {.name = "attempts",
                             .help = "The most recent attempts, oldest first.",
                             .schema = "DeliveryAttempt"});
@@ -45,8 +50,38 @@ void describe(Visitor& visit, const DeliveryView& r) {
          .text = Text::json});
 }
 
-std::string render_delivery(const server::Delivery& delivery) {
-  return protocol::to_json(DeliveryView{delivery}, Empty::written);
+struct WebhookReplayRequest {
+  std::optional<Time> created_after = {};
+  std::optional<Time> created_before = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<WebhookReplayRequest> auto& r) {
+  visit(r.created_after, {.name = "created_after", .help = "Only events after this time."});
+  visit(r.created_before, {.name = "created_before", .help = "Only events before this time."});
+}
+
+struct WebhookReplayView {
+  server::ReplayedDeliveries outcome = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const WebhookReplayView& r) {
+  visit(r.outcome.replayed, {.name = "replayed", .help = "How many deliveries are now due."});
+  visit(r.outcome.remaining,
+        {.name = "remaining",
+         .help = "How many did not fit into the queue. Repeat the request once it has room."});
+  visit(
+      r.outcome.last_dropped_at,
+      {.name = "last_dropped_at",
+       .help = "Null unless events were dropped after `created_after`. Those cannot be replayed."});
+}
+
+std::string render_delivery(const server::Delivery& delivery, std::optional<Time> paused_until) {
+  const DeliveryView view{
+      .delivery = delivery,
+      .next_attempt_at = std::max(delivery.next_attempt_at, paused_until.value_or(Time::min()))};
+  return protocol::to_json(view, Empty::written);
 }
 
 Async<Handled> ping_webhook(WebhookState& api, http::Request& request) {
@@ -54,7 +89,7 @@ Async<Handled> ping_webhook(WebhookState& api, http::Request& request) {
   const server::PingWebhook command{webhook->id};
   VCP_CO_TRY_ASSIGN(const auto delivery,
                     co_await api.coordinator.send(command, token_of(request.principal)));
-  co_return json_response(render_delivery(*delivery));
+  co_return json_response(render_delivery(*delivery, webhook->paused_until));
 }
 
 Async<Handled> list_deliveries(WebhookState& api, http::Request& request, Query query) {
@@ -68,7 +103,7 @@ Async<Handled> list_deliveries(WebhookState& api, http::Request& request, Query 
   Pager pager(asked.limit);
   for (const auto& delivery : deliveries) {
     if (pager.end_if_full()) break;
-    pager.add(render_delivery(*delivery), delivery->id.to_string());
+    pager.add(render_delivery(*delivery, webhook->paused_until), delivery->id.to_string());
   }
   co_return pager.response(request);
 }
@@ -80,7 +115,22 @@ Async<Handled> retry_delivery(WebhookState& api, http::Request& request) {
   const server::RetryDelivery command{.webhook = webhook->id, .id = *id};
   VCP_CO_TRY_ASSIGN(const auto delivery,
                     co_await api.coordinator.send(command, token_of(request.principal)));
-  co_return json_response(render_delivery(*delivery));
+  co_return json_response(render_delivery(*delivery, std::nullopt));
+}
+
+Async<Handled> replay_deliveries(WebhookState& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
+  VCP_CO_TRY_ASSIGN(const auto asked, read_body<WebhookReplayRequest>(request.body));
+  const server::ReplayDeliveries command{
+      .webhook = webhook->id,
+      .created_after = asked.created_after.value_or(Time::min()),
+      .created_before = asked.created_before.value_or(Time::max())};
+  if (command.created_before <= command.created_after) {
+    co_return fail_field("/created_before", "must be later than created_after");
+  }
+  VCP_CO_TRY_ASSIGN(const auto outcome,
+                    co_await api.coordinator.send(command, token_of(request.principal)));
+  co_return json_response(protocol::to_json(WebhookReplayView{outcome}, Empty::written));
 }
 
 }  // namespace
@@ -116,7 +166,19 @@ void add_delivery_endpoints(Endpoints& endpoints) {
                  .success = {.schema = "Delivery"},
                  .errors = {409},
                  .handler = retry_delivery});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/webhooks/{id}/replay",
+                 .roles = kSubmitters,
+                 .summary = "Send the pending and failed deliveries again now",
+                 .detail = "They keep their ids. The status is 409 if the webhook is disabled.",
+                 .parameters = {kWebhookId},
+                 .body = Body::json("WebhookReplayRequest"),
+                 .success = {.schema = "WebhookReplay"},
+                 .errors = {409},
+                 .handler = replay_deliveries});
 
+  endpoints.define("WebhookReplayRequest", request_schema("", WebhookReplayRequest{}));
+  endpoints.define("WebhookReplay", response_schema("", WebhookReplayView{}));
   endpoints.define("Delivery", response_schema("", DeliveryView{.delivery = {}}));
   endpoints.define("DeliveryList", list_schema("Delivery", "Newest first."));
   endpoints.define("DeliveryStatus", Schema::choice(names_of(server::DeliveryStatus{})));

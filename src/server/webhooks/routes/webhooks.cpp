@@ -11,6 +11,7 @@
 #include "rest/idempotency.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
+#include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
@@ -24,6 +25,8 @@ namespace {
 
 constexpr std::size_t kWebhookSecretBytes = 32;
 constexpr auto kWebhookStatuses = std::to_array<std::string_view>({"enabled", "disabled"});
+constexpr std::string_view kPreviousSecretHelp =
+    "Until then, calls are also signed with the previous secret.";
 
 /// A webhook as its owner sees it.
 struct WebhookView {
@@ -31,6 +34,7 @@ struct WebhookView {
   std::string why_disabled = {};
   std::uint64_t pending = 0;
   std::string secret = {};
+  Time now = {};
 };
 
 template <class Visitor>
@@ -43,19 +47,71 @@ void describe(Visitor& visit, const WebhookView& r) {
                    .empty = Empty::left_out});
   visit(webhook.owner, {.name = "owner", .schema = "Owner"});
   describe(visit, webhook.spec);
+  visit(
+      webhook.tags_select_sets,
+      {.name = "tags_select_sets",
+       .help = "Whether a set's event is sent only if one of its tasks has the `tags`. True for a "
+               "webhook that was created with `tags` and without `events`."});
   visit(kWebhookStatuses[r.why_disabled.empty() ? 0 : 1],
         {.name = "status", .names = kWebhookStatuses});
   visit(r.why_disabled, {.name = "reason", .help = "Why it is disabled.", .empty = Empty::null});
   visit(webhook.token,
         {.name = "token_id", .help = "The webhook works only while this token is valid."});
   visit(webhook.created_at, {.name = "created_at"});
+  visit(webhook.is_paused(r.now) ? webhook.paused_until : std::nullopt,
+        {.name = "paused_until", .help = "The receiver has asked not to be called before then."});
+  visit(webhook.has_two_secrets(r.now) ? webhook.previous_secret_expires_at : std::nullopt,
+        {.name = "previous_secret_expires_at", .help = kPreviousSecretHelp});
   visit(r.pending, {.name = "pending", .help = "How many deliveries are in its queue."});
   visit(webhook.delivered, {.name = "delivered", .help = "How often a delivery has succeeded."});
   visit(webhook.failed, {.name = "failed", .help = "How often a delivery was given up."});
   visit(webhook.dropped,
-        {.name = "dropped", .help = "How many events were lost because the queue was full."});
+        {.name = "dropped",
+         .help = "How many events were lost for good, such as those that found the queue full."});
   visit(webhook.last_dropped_at, {.name = "last_dropped_at"});
   visit(webhook.last_attempt, {.name = "last_attempt", .schema = "DeliveryAttempt"});
+}
+
+struct WebhookUrlRequest {
+  std::string url = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<WebhookUrlRequest> auto& r) {
+  visit(r.url, server::kWebhookUrl);
+}
+
+struct WebhookRotation {
+  std::uint32_t overlap_sec = 86'400;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<WebhookRotation> auto& r) {
+  visit(r.overlap_sec,
+        {.name = "overlap_sec",
+         .help = "How long the present secret goes on signing. Use 0 if it has leaked.",
+         .greatest = 30 * 86'400});
+}
+
+struct WebhookSecretView {
+  std::string secret = {};
+  std::optional<Time> previous_expires_at = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const WebhookSecretView& r) {
+  visit(r.secret, {.name = "secret", .help = "Verifies the signatures from now on."});
+  visit(r.previous_expires_at, {.name = "previous_secret_expires_at", .help = kPreviousSecretHelp});
+}
+
+std::string new_webhook_secret(Random& random) {
+  std::string secret(kWebhookSecretBytes, '\0');
+  random.fill(std::as_writable_bytes(std::span(secret)));
+  return secret;
+}
+
+std::string secret_text_of(const server::Webhook& webhook) {
+  return "whsec_" + to_base64(webhook.secret);
 }
 
 std::string render_webhook(WebhookState& api, const server::Webhook& webhook) {
@@ -63,25 +119,43 @@ std::string render_webhook(WebhookState& api, const server::Webhook& webhook) {
   const WebhookView view{
       .webhook = webhook,
       .why_disabled = outbox.why_disabled(webhook, api.now()),
-      .pending = outbox.registry().count(webhook.id, server::DeliveryStatus::pending)};
+      .pending = outbox.registry().count(webhook.id, server::DeliveryStatus::pending),
+      .now = api.now()};
   return protocol::to_json(view, Empty::written);
 }
 
 /// Includes the secret, which the store has anyway, so that a repeated request gets it too.
 server::StoredResponse render_new_webhook(const server::WebhookPtr& webhook) {
-  const WebhookView view{.webhook = *webhook, .secret = "whsec_" + to_base64(webhook->secret)};
+  const WebhookView view{.webhook = *webhook, .secret = secret_text_of(*webhook)};
   return {.status = 201,
           .body = protocol::to_json(view, Empty::written),
           .subject = webhook->id.to_string()};
 }
 
+server::StoredResponse render_webhook_secret(const server::WebhookPtr& webhook) {
+  const WebhookSecretView view{.secret = secret_text_of(*webhook),
+                               .previous_expires_at = webhook->previous_secret_expires_at};
+  return {.status = 200,
+          .body = protocol::to_json(view, Empty::written),
+          .subject = webhook->id.to_string()};
+}
+
+void check_webhook_url(protocol::Fields& fields, const server::WebhookSender& sender,
+                       const std::string& url) {
+  const Result<> allowed = sender.check(url);
+  if (!allowed) fields.fail("url", allowed.error().message);
+}
+
 /// Checks the event types, or fills in the default. It is stored as a list, so that a later release
 /// does not send a receiver types that it has never seen.
-void settle_webhook_events(protocol::Fields& fields, server::WebhookSpec& spec) {
+void settle_webhook_events(protocol::Fields& fields, server::Webhook& webhook) {
+  server::WebhookSpec& spec = webhook.spec;
   if (spec.events.empty()) {
     if (fields.has("events")) fields.fail("events", "must not be empty");
+    webhook.tags_select_sets = !spec.tags.empty();
     for (const std::string_view type : server::kWebhookEvents) {
-      if (spec.tags.empty() || type.starts_with("task.")) spec.events.emplace_back(type);
+      // Learning jobs have no tags.
+      if (spec.tags.empty() || !type.starts_with("fl_job.")) spec.events.emplace_back(type);
     }
   }
   for (std::size_t i = 0; i < spec.events.size(); ++i) {
@@ -94,15 +168,22 @@ void settle_webhook_events(protocol::Fields& fields, server::WebhookSpec& spec) 
 server::CreateWebhook read_webhook(protocol::Fields& fields, const server::WebhookSender& sender,
                                    const http::Principal& who, Random& random) {
   server::Webhook webhook{
-      .owner = who.owner, .secret = std::string(kWebhookSecretBytes, '\0'), .token = token_of(who)};
-  random.fill(std::as_writable_bytes(std::span(webhook.secret)));
+      .owner = who.owner, .secret = new_webhook_secret(random), .token = token_of(who)};
   protocol::read_members(fields, webhook.spec);
   if (fields.errors().empty()) {
-    const Result<> allowed = sender.check(webhook.spec.url);
-    if (!allowed) fields.fail("url", allowed.error().message);
-    settle_webhook_events(fields, webhook.spec);
+    check_webhook_url(fields, sender, webhook.spec.url);
+    settle_webhook_events(fields, webhook);
   }
   return {std::move(webhook)};
+}
+
+Result<std::string> read_webhook_url(std::string_view body, const server::WebhookSender& sender) {
+  return read_body(body, [&sender](protocol::Fields& fields) {
+    WebhookUrlRequest asked;
+    protocol::read_members(fields, asked);
+    if (fields.errors().empty()) check_webhook_url(fields, sender, asked.url);
+    return asked.url;
+  });
 }
 
 Async<Handled> post_webhook(WebhookState& api, http::Request& request) {
@@ -160,6 +241,36 @@ Async<Handled> enable_webhook(WebhookState& api, http::Request& request) {
   co_return json_response(render_webhook(api, *enabled));
 }
 
+Async<Handled> set_webhook_url(WebhookState& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
+  VCP_CO_TRY_ASSIGN(const auto* sender, api.webhooks.sender());
+  VCP_CO_TRY_ASSIGN(const auto url, read_webhook_url(request.body, *sender));
+  const server::SetWebhookUrl command{
+      .id = webhook->id, .url = url, .token = token_of(request.principal)};
+  VCP_CO_TRY_ASSIGN(const auto changed, co_await api.coordinator.send(command, command.token));
+  log_change(request, "the URL of webhook " + webhook->id.to_string() + " was changed");
+  co_return json_response(render_webhook(api, *changed));
+}
+
+Async<Handled> rotate_webhook_secret(WebhookState& api, http::Request& request) {
+  VCP_CO_TRY_ASSIGN(const auto webhook, find_webhook(api, request));
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
+  VCP_CO_TRY_ASSIGN(const auto asked, read_body<WebhookRotation>(request.body));
+  Result<server::RotateWebhookSecret> command =
+      server::RotateWebhookSecret{.id = webhook->id,
+                                  .secret = new_webhook_secret(api.random),
+                                  .overlap = std::chrono::seconds(asked.overlap_sec)};
+  VCP_CO_TRY_ASSIGN(auto rotated,
+                    co_await api.coordinator.create(command, render_webhook_secret,
+                                                    token_of(request.principal), idempotency_key));
+  if (!rotated.replayed) {
+    log_change(request, "the secret of webhook " + webhook->id.to_string() + " was rotated");
+  }
+  http::Response response = created_response(std::move(rotated), "");
+  response.headers.emplace_back("Cache-Control", "no-store");
+  co_return response;
+}
+
 }  // namespace
 
 Result<server::WebhookPtr> find_webhook(WebhookState& api, const http::Request& request) {
@@ -207,13 +318,37 @@ void add_webhook_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/webhooks/{id}/enable",
                  .roles = kSubmitters,
                  .summary = "Enable a webhook for as long as this request's token is valid",
-                 .detail = "To replace a token without missing events, call this with the new one "
-                           "before the old one ends.",
+                 .detail = "The events that were queued while it was disabled are then sent.",
                  .parameters = {kWebhookId},
                  .body = Body::ignored(),
                  .success = {.schema = "Webhook"},
                  .handler = enable_webhook});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/webhooks/{id}/url",
+                 .roles = kSubmitters,
+                 .summary = "Change a webhook's URL, also for its pending deliveries",
+                 .detail = "The URL is checked like that of a new webhook. The webhook is then "
+                           "enabled for as long as this request's token is valid.",
+                 .parameters = {kWebhookId},
+                 .body = Body::json("WebhookUrlRequest"),
+                 .success = {.schema = "Webhook"},
+                 .handler = set_webhook_url});
+  endpoints.add({.method = Method::post,
+                 .path = "/api/v1/webhooks/{id}/rotate",
+                 .roles = kSubmitters,
+                 .summary = "Give a webhook a new secret",
+                 .detail =
+                     "During the overlap, `webhook-signature` has two signatures, separated by "
+                     "a space. Another rotation ends the overlap of this one.",
+                 .parameters = {kWebhookId},
+                 .body = Body::json("WebhookRotationRequest"),
+                 .success = {.schema = "WebhookSecret"},
+                 .idempotency_key = true,
+                 .handler = rotate_webhook_secret});
 
+  endpoints.define("WebhookUrlRequest", request_schema("", WebhookUrlRequest{}));
+  endpoints.define("WebhookRotationRequest", request_schema("", WebhookRotation{}));
+  endpoints.define("WebhookSecret", response_schema("", WebhookSecretView{}));
   endpoints.define("WebhookRequest", request_schema("", server::WebhookSpec{}));
   endpoints.define("Webhook", response_schema("", WebhookView{.webhook = {}}));
   endpoints.define("WebhookList", list_schema("Webhook", "Oldest first."));
