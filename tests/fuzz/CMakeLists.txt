@@ -33,8 +33,11 @@ vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/resu
          "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(mesh_identity mesh_identity.cpp "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp"
          LINKS vcp::log fmt::fmt)
-vcp_fuzz(authority_keys authority_keys.cpp "${CMAKE_SOURCE_DIR}/src/server/daemon/authority/authority_keys.cpp"
-         "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp" LINKS vcp::client vcp::log fmt::fmt OpenSSL::Crypto)
+set(authority "${CMAKE_SOURCE_DIR}/src/server/daemon/authority")
+vcp_fuzz(authority_keys authority_keys.cpp "${authority}/authority_keys.cpp"
+         "${authority}/certificates.cpp" "${authority}/server_names.cpp"
+         "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp"
+         LINKS vcp::client vcp::http vcp::log fmt::fmt OpenSSL::Crypto)
 
 if(TARGET fuzz_http)
   foreach(name csv placeholders result_record)

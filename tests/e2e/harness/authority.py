@@ -2,7 +2,9 @@
 """Coordinators with their own certificate authority, and the tokens that carry its fingerprint."""
 
 import hashlib
+import re
 import ssl
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
@@ -38,6 +40,15 @@ def carrying(fingerprint: str, secret: str) -> str:
 def served_certificate(daemon: Daemon) -> x509.Certificate:
     pem = ssl.get_server_certificate(("127.0.0.1", daemon.port))
     return x509.load_pem_x509_certificate(pem.encode())
+
+
+def served_chain(daemon: Daemon) -> list[bytes]:
+    """Returns all certificates of a handshake. Chromium's exception is for the whole chain."""
+    command = ["openssl", "s_client", "-showcerts", "-connect", f"127.0.0.1:{daemon.port}"]
+    shown = subprocess.run(command, input=b"", capture_output=True, timeout=60, check=False).stdout
+    chain = re.findall(rb"-----BEGIN CERTIFICATE-----.*?-----END", shown, re.DOTALL)
+    assert len(chain) >= 2, shown
+    return chain
 
 
 def refusal_to_start(daemon: Daemon) -> str:

@@ -3,6 +3,7 @@
 
 import io
 import shutil
+import signal
 import tarfile
 from collections.abc import Callable
 from pathlib import Path
@@ -10,9 +11,10 @@ from pathlib import Path
 import pytest
 
 import ambient_vcp
-from harness.authority import fingerprint_of, refusal_to_start, with_auto_tls
+from harness.authority import fingerprint_of, refusal_to_start, served_chain, with_auto_tls
 from harness.expect import ok
 from harness.programs import Daemon, NodeAgent
+from harness.wait import eventually
 
 MakeDaemon = Callable[..., Daemon]
 
@@ -48,6 +50,52 @@ def test_turning_tls_on_and_off_keeps_the_token_and_the_authority(start_daemon: 
     assert len(seen) == 1
 
 
+def with_a_wrong_secret(text: str) -> str:
+    """Changes a digit of the first key's secret number, which leaves the key readable."""
+    at = text.index("\n") + 56
+    return text[:at] + ("B" if text[at] == "A" else "A") + text[at + 1 :]
+
+
+def test_the_certificate_outlasts_restarts_and_reloads(daemon: Daemon) -> None:
+    chain, authority = served_chain(daemon), daemon.ca_file.read_bytes()
+    kept = daemon.data_dir / "certificate.key"
+    kept.unlink()
+    daemon.signal(signal.SIGHUP)
+    eventually(lambda: "the certificate was reloaded" in daemon.log(), "the reload")
+    assert served_chain(daemon) == chain
+    daemon.kill()
+    daemon.ca_file.unlink()  # As after a crash between the two files.
+    kept.chmod(0o644)
+    assert served_chain(daemon.start()) == chain
+    assert (daemon.ca_file.read_bytes(), kept.stat().st_mode & 0o777) == (authority, 0o600)
+
+
+def test_an_unusable_certificate_is_replaced(daemon: Daemon, make_daemon: MakeDaemon) -> None:
+    kept = daemon.data_dir / "certificate.key"
+    foreign = (with_auto_tls(make_daemon).start().data_dir / "certificate.key").read_text()
+    end_of_key = kept.read_text().index("-----BEGIN CERTIFICATE")
+    damages: list[Callable[[str], str]] = [
+        lambda text: text[:-100],
+        with_a_wrong_secret,
+        lambda text: foreign[:end_of_key] + text[end_of_key:],
+        lambda _: foreign,
+    ]
+    for damage in damages:
+        before = served_chain(daemon)
+        daemon.kill()
+        kept.write_text(damage(kept.read_text()))
+        assert served_chain(daemon.start()) != before and connects(daemon)
+        assert "replacing certificate.key, because" in daemon.log()
+
+
+def test_other_names_need_a_new_certificate(daemon: Daemon) -> None:
+    chains = [served_chain(daemon)[0]]
+    for names in (["--tls-names", "mesh.example.org", "203.0.113.7"], []):
+        daemon.args = ["--auto-tls", *names]
+        chains.append(served_chain(daemon.restart())[0])
+    assert len(set(chains)) == 3
+
+
 def test_a_missing_key_stops_the_server_until_it_is_back(daemon: Daemon, tmp_path: Path) -> None:
     token, fingerprint = daemon.admin_token, fingerprint_of(daemon)
     daemon.kill()
@@ -63,10 +111,11 @@ def test_a_missing_key_stops_the_server_until_it_is_back(daemon: Daemon, tmp_pat
 def test_a_damaged_key_is_named_and_kept(daemon: Daemon) -> None:
     daemon.kill()
     key = daemon.data_dir / "authority.key"
-    damaged = key.read_text()[:100]
-    key.write_text(damaged)
-    assert "authority.key: it is cut off" in refusal_to_start(daemon)
-    assert key.read_text() == damaged
+    whole = key.read_text()
+    for damaged, what in [(whole[:100], "cut off"), (with_a_wrong_secret(whole), "damaged")]:
+        key.write_text(damaged)
+        assert f"authority.key: it is {what}" in refusal_to_start(daemon)
+        assert key.read_text() == damaged
 
 
 def test_the_key_of_another_mesh_stops_the_server(daemon: Daemon, make_daemon: MakeDaemon) -> None:
@@ -84,7 +133,8 @@ def test_a_backup_lacks_the_key_and_is_restored_with_it(
     vcp = ["--server", daemon.url, "--token-file", daemon.token_file()]
     backup = daemon.programs.run("vcp", *vcp, "backup", "-").stdout
     key = daemon.data_dir / "authority.key"
-    assert key.read_bytes().splitlines()[1] not in backup
+    for secret in (key, daemon.data_dir / "certificate.key"):
+        assert secret.read_bytes().splitlines()[1] not in backup
     with tarfile.open(fileobj=io.BytesIO(backup)) as archive:
         assert not [name for name in archive.getnames() if "authority" in name]
         archive.extractall(tmp_path / "restored")
@@ -114,6 +164,8 @@ def test_both_authorities_work_during_a_rotation(
     old_key = shutil.copy(daemon.data_dir / "authority.key", tmp_path / "old.key")
     new = change(daemon, "--replace-authority", old)
     assert fingerprint_of(daemon.restart()) == new
+    chain = served_chain(daemon)
+    assert served_chain(daemon.restart()) == chain
     for fingerprint in (old, new):
         assert connects(daemon, "--ca-fingerprint", fingerprint)
         with ambient_vcp.Mesh(daemon.url, secret, ca_fingerprint=fingerprint) as mesh:

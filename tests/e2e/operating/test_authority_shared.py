@@ -7,7 +7,7 @@ from signal import SIGCONT, SIGSTOP
 
 import pytest
 
-from harness.authority import fingerprint_of, refusal_to_start, with_auto_tls
+from harness.authority import fingerprint_of, refusal_to_start, served_chain, with_auto_tls
 from harness.postgresql.meshes import Databases, give_key
 from harness.programs import Daemon
 from harness.wait import eventually
@@ -43,11 +43,14 @@ def test_a_standby_needs_the_key_and_then_takes_over(pair: tuple[Daemon, Daemon]
     shutil.copy(leader.data_dir / "authority.key", standby.data_dir)
     standby.ca_file = leader.ca_file  # One certificate fits both.
     assert standby.start().anonymous.get("/healthz").status == 200
+    chains = [served_chain(each) for each in pair]
     leader.terminate()
     eventually(standby.is_ready, "the standby leads")
     variables = {"VCP_SERVER": f"{leader.url},{standby.url}", "VCP_TOKEN": leader.admin_token}
     done = leader.programs.run("vcp", "nodes", env=variables)
     assert done.returncode == 0, done.stderr
+    leader.start()
+    assert [served_chain(each) for each in pair] == chains, "each keeps its certificate"
 
 
 def test_a_standby_waits_for_the_new_key_after_a_rotation(pair: tuple[Daemon, Daemon]) -> None:

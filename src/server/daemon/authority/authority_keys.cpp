@@ -35,14 +35,13 @@ Result<TlsKey> adopt_key(EVP_PKEY* key) {
       .key = std::move(owned), .pem = std::move(pem), .fingerprint = client::fingerprint_of(*key)};
 }
 
-Result<TlsKey> parse_tls_key(const std::string& pem) {
-  const Owned<BIO, BIO_free> text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  // Without this callback, OpenSSL would prompt for the passphrase of an encrypted key.
-  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
-  EVP_PKEY* const key = PEM_read_bio_PrivateKey(text.get(), nullptr, no_passphrase, nullptr);
+/// Returns whether the key's halves belong together. A key with a damaged secret still parses and
+/// has its fingerprint, but nobody accepts its signatures.
+bool is_whole_key(const TlsKey& key) {
+  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(EVP_PKEY_CTX_new(key.key.get(), nullptr));
+  const bool is_whole = context && EVP_PKEY_pairwise_check(context.get()) == 1;
   ERR_clear_error();
-  if (key == nullptr) return fail(Code::malformed, "it is damaged, or is not a key");
-  return adopt_key(key);
+  return is_whole;
 }
 
 }  // namespace
@@ -51,6 +50,17 @@ Result<TlsKey> TlsKey::generate() {
   EVP_PKEY* const made = EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", kCurve);
   if (made == nullptr) return openssl_failure("make a key");
   return adopt_key(made);
+}
+
+Result<TlsKey> TlsKey::parse(std::string_view text) {
+  const auto reader = reader_of(text);
+  EVP_PKEY* const read =
+      reader ? PEM_read_bio_PrivateKey(reader.get(), nullptr, no_passphrase, nullptr) : nullptr;
+  ERR_clear_error();
+  if (read == nullptr) return fail(Code::malformed, "it is damaged, or is not a key");
+  Result<TlsKey> parsed = adopt_key(read);
+  if (parsed && !is_whole_key(*parsed)) return fail(Code::malformed, "it is damaged");
+  return parsed;
 }
 
 bool AuthorityKeys::continues(const Digest& fingerprint) const {
@@ -87,7 +97,7 @@ Result<AuthorityKeys> parse_authority_keys(std::string_view text) {
     if (file.keys.size() == AuthorityKeys::kMaxKeys) {
       return fail(Code::malformed, "it contains more than two keys");
     }
-    VCP_TRY_ASSIGN(TlsKey key, parse_tls_key(std::exchange(pem, {})));
+    VCP_TRY_ASSIGN(TlsKey key, TlsKey::parse(std::exchange(pem, {})));
     file.keys.push_back(std::move(key));
   }
   if (!pem.empty()) return fail(Code::malformed, "it is cut off, or is not a key");

@@ -22,6 +22,9 @@ struct TlsKey {
   Digest fingerprint;
 
   [[nodiscard]] static Result<TlsKey> generate();
+
+  /// Reads the first key in PEM. Fails with `malformed` if it is damaged or of another kind.
+  [[nodiscard]] static Result<TlsKey> parse(std::string_view text);
 };
 
 /// The contents of the file `authority.key`: keys in PEM, and the lines `# mesh ID` and `# replaces

@@ -8,8 +8,10 @@
 #include <stop_token>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "authority_keys.hpp"
+#include "certificates.hpp"
 #include "rest/state.hpp"
 #include "server_names.hpp"
 #include "vcp/base/result.hpp"
@@ -25,9 +27,15 @@ struct AutoTlsOptions {
   bool adds_host_name = true;
 };
 
+/// Returns a warning for each name whose whole domain the authority can sign for.
+[[nodiscard]] std::vector<std::string> warnings_about_names(const AutoTlsOptions& options);
+
 /// Keeps the server supplied with a certificate from the mesh's own authority. Issues a new one
-/// when the machine's names change, when the last one is a month old, and when the clock has been
-/// set back. The server's key is only ever in memory.
+/// when the names or the authorities change, when the last one is a month old, and when the clock
+/// has been set back. Otherwise the last one stays, also across restarts, because a browser that
+/// went past its warning accepts no other.
+///
+/// The key and its certificates share the file `certificate.key`, so a crash cannot part them.
 class AutoTls {
  public:
   explicit AutoTls(AutoTlsOptions options);
@@ -48,6 +56,8 @@ class AutoTls {
 
  private:
   [[nodiscard]] Result<http::TlsPem> issue();
+  [[nodiscard]] Result<IssuedCertificates> keep_or_renew(const ServerNames& names, Time now)
+      VCP_REQUIRES(mutex_);
   [[nodiscard]] ServerNames current_names();
   [[nodiscard]] bool is_due();
   void renew_until(const std::stop_token& stop);
@@ -59,6 +69,7 @@ class AutoTls {
   mutable Mutex mutex_;
   AuthorityKeys keys_ VCP_GUARDED_BY(mutex_);
   std::optional<rest::Authority> authority_ VCP_GUARDED_BY(mutex_);
+  std::string kept_ VCP_GUARDED_BY(mutex_);  ///< what `certificate.key` should hold
   ServerNames issued_for_ VCP_GUARDED_BY(mutex_);
   Time issued_at_ VCP_GUARDED_BY(mutex_) = {};
 

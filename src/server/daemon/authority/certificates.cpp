@@ -6,7 +6,9 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <ctime>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -18,6 +20,10 @@ namespace vcp::daemon {
 namespace {
 
 using X509Certificate = Owned<X509, X509_free>;
+
+/// The server's certificate comes first and the authority's last. During a rotation, the current
+/// key's certificate from the retiring key, and that key's own, are between them.
+using X509Certificates = std::vector<X509Certificate>;
 
 /// The authority's dates do not depend on the clock, which may be wrong. RFC 5280, section 4.1.2.5,
 /// gives the last second of 9999 the meaning "does not expire".
@@ -49,9 +55,9 @@ std::string name_constraints(const ServerNames& names) {
   std::string text = "critical";
   for (const std::string& host : names.hosts) {
     text += ",permitted;DNS:" + host;
-    // Permitting a name permits all below it, and a host may be named "dev" or "app".
-    const auto is_below = [&host](const std::string& other) { return other.ends_with('.' + host); };
-    if (std::ranges::none_of(names.hosts, is_below)) text += ",excluded;DNS:." + host;
+    // Permitting a name permits all below it, and a host may be named "dev" or "app". Python's
+    // `cryptography` rejects the leading dot, but no other form excludes only the names below.
+    if (!names.find_below(host)) text += ",excluded;DNS:." + host;
   }
   return text;
 }
@@ -126,37 +132,107 @@ Result<std::string> pem_of(const X509Certificate& certificate) {
   return written_pem([&](BIO* out) { return PEM_write_bio_X509(out, certificate.get()); });
 }
 
-/// Returns the current key's certificate from the retiring key, and that key's own, in PEM.
-Result<std::string> chain_to_retiring_key(const AuthorityKeys& authority,
-                                          const ServerNames& names) {
-  const TlsKey& retiring = authority.keys.front();
-  VCP_TRY_ASSIGN(const auto root,
-                 sign_certificate(authority_fields(retiring, names), retiring, nullptr));
-  VCP_TRY_ASSIGN(const auto link, sign_certificate(authority_fields(authority.current(), names),
-                                                   retiring, root.get()));
-  VCP_TRY_ASSIGN(const std::string link_pem, pem_of(link));
-  VCP_TRY_ASSIGN(const std::string root_pem, pem_of(root));
-  return link_pem + root_pem;
+Result<X509Certificates> sign_certificates(const AuthorityKeys& authority, ServerNames names,
+                                           const TlsKey& key, Time now) {
+  names.add(client::kCoordinatorName);
+  const TlsKey& signer = authority.current();
+  VCP_TRY_ASSIGN(auto root, sign_certificate(authority_fields(signer, names), signer, nullptr));
+  VCP_TRY_ASSIGN(auto server, sign_certificate(server_fields(key, names, now), signer, root.get()));
+  X509Certificates all;
+  all.push_back(std::move(server));
+  if (authority.keys.size() > 1) {
+    const TlsKey& retiring = authority.keys.front();
+    VCP_TRY_ASSIGN(auto old_root,
+                   sign_certificate(authority_fields(retiring, names), retiring, nullptr));
+    VCP_TRY_ASSIGN(auto link,
+                   sign_certificate(authority_fields(signer, names), retiring, old_root.get()));
+    all.push_back(std::move(link));
+    all.push_back(std::move(old_root));
+  }
+  all.push_back(std::move(root));
+  return all;
+}
+
+Result<IssuedCertificates> in_pem(const TlsKey& key, const X509Certificates& all, Time issued_at) {
+  std::string others;
+  for (const X509Certificate& certificate : std::span(all).first(all.size() - 1)) {
+    VCP_TRY_ASSIGN(const std::string pem, pem_of(certificate));
+    others += pem;
+  }
+  VCP_TRY_ASSIGN(const std::string root, pem_of(all.back()));
+  const bool is_rotating = all.size() > 2;
+  return IssuedCertificates{
+      .server = {.chain = is_rotating ? others : others + root, .key = key.pem},
+      .authority = root,
+      .text = key.pem + others + root,
+      .issued_at = issued_at};
+}
+
+/// Returns the certificates in `text`, up to the first that is damaged.
+X509Certificates certificates_in(std::string_view text) {
+  X509Certificates all;
+  const auto reader = reader_of(text);
+  while (reader) {
+    X509Certificate next(PEM_read_bio_X509(reader.get(), nullptr, no_passphrase, nullptr));
+    if (!next) break;
+    all.push_back(std::move(next));
+  }
+  ERR_clear_error();
+  return all;
+}
+
+Result<Time> time_of_issue(const X509& server) {
+  std::tm date{};
+  if (ASN1_TIME_to_tm(X509_get0_notBefore(&server), &date) != 1) {
+    return fail(Code::malformed, "its date is damaged");
+  }
+  return Time(std::chrono::seconds(::timegm(&date))) + kCertificateBackdating;
+}
+
+/// Returns the part of a certificate that is signed, or nothing if it cannot be encoded.
+std::vector<unsigned char> signed_part(X509& certificate) {
+  const int size = i2d_re_X509_tbs(&certificate, nullptr);
+  std::vector<unsigned char> bytes(static_cast<std::size_t>(std::max(size, 0)));
+  unsigned char* end = bytes.data();
+  if (size > 0) i2d_re_X509_tbs(&certificate, &end);
+  return bytes;
+}
+
+/// Returns whether the authority has signed `kept`, and it differs from `fresh` only in its serial
+/// number, which `fresh` is given.
+bool can_stand_for(X509& kept, X509& fresh, const AuthorityKeys& authority) {
+  const auto has_signed = [&](const TlsKey& key) { return X509_verify(&kept, key.key.get()) == 1; };
+  const bool can = X509_set_serialNumber(&fresh, X509_get_serialNumber(&kept)) == 1 &&
+                   signed_part(kept) == signed_part(fresh) &&
+                   std::ranges::any_of(authority.keys, has_signed);
+  ERR_clear_error();
+  return can;
 }
 
 }  // namespace
 
 Result<IssuedCertificates> issue_certificates(const AuthorityKeys& authority,
                                               const ServerNames& names, Time now) {
-  ServerNames all = names;
-  all.add(client::kCoordinatorName);
-  const TlsKey& signer = authority.current();
   VCP_TRY_ASSIGN(const TlsKey key, TlsKey::generate());
-  VCP_TRY_ASSIGN(const auto root, sign_certificate(authority_fields(signer, all), signer, nullptr));
-  VCP_TRY_ASSIGN(const auto server,
-                 sign_certificate(server_fields(key, all, now), signer, root.get()));
-  VCP_TRY_ASSIGN(const std::string root_pem, pem_of(root));
-  VCP_TRY_ASSIGN(const std::string server_pem, pem_of(server));
-  VCP_TRY_ASSIGN(const std::string issuers, authority.keys.size() == 1
-                                                ? Result<std::string>(root_pem)
-                                                : chain_to_retiring_key(authority, all));
-  return IssuedCertificates{.server = {.chain = server_pem + issuers, .key = key.pem},
-                            .authority = root_pem};
+  VCP_TRY_ASSIGN(const auto all, sign_certificates(authority, names, key, now));
+  return in_pem(key, all, now);
+}
+
+Result<IssuedCertificates> read_certificates(std::string_view text, const AuthorityKeys& authority,
+                                             const ServerNames& names) {
+  VCP_TRY_ASSIGN(const TlsKey key, TlsKey::parse(text));
+  const X509Certificates kept = certificates_in(text);
+  if (kept.size() < 2) return fail(Code::malformed, "it is cut off or damaged");
+  VCP_TRY_ASSIGN(const Time issued_at, time_of_issue(*kept.front()));
+  // A comparison with what would be issued covers the key, the names and the limits at once.
+  VCP_TRY_ASSIGN(const auto fresh, sign_certificates(authority, names, key, issued_at));
+  const auto fits = [&](const X509Certificate& one, const X509Certificate& other) {
+    return can_stand_for(*one, *other, authority);
+  };
+  if (!std::ranges::equal(kept, fresh, fits)) {
+    return fail(Code::conflict, "it does not fit the present names and authorities");
+  }
+  return in_pem(key, kept, issued_at);
 }
 
 }  // namespace vcp::daemon

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "vcp/base/result.hpp"
 
@@ -26,6 +27,14 @@ using Owned = std::unique_ptr<T, FreeWith<Free>>;
   ERR_clear_error();
   return fail(Code::internal, "cannot " + action + ": " + (reason ? reason : "OpenSSL failed"));
 }
+
+/// Returns a BIO that reads `text`, which must outlive it.
+[[nodiscard]] inline Owned<BIO, BIO_free> reader_of(std::string_view text) {
+  return Owned<BIO, BIO_free>(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+}
+
+/// Keeps PEM_read_bio_* from prompting for the passphrase of an encrypted block.
+inline int no_passphrase(char*, int, int, void*) { return -1; }
 
 /// Returns the text that `write` writes to a BIO. It returns 1 on success, as PEM_write_bio_* do.
 template <class Write>

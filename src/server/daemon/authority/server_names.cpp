@@ -58,6 +58,14 @@ bool ServerNames::add(std::string_view name) {
   return true;
 }
 
+std::optional<std::string> ServerNames::find_below(const std::string& host) const {
+  const std::string suffix = '.' + host;
+  for (const std::string& other : hosts) {
+    if (other.ends_with(suffix)) return other;
+  }
+  return std::nullopt;
+}
+
 void ServerNames::add_host_name() {
   std::array<char, kMaxDnsNameBytes + 2> buffer{};
   if (::gethostname(buffer.data(), buffer.size() - 1) != 0) return;

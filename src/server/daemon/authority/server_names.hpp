@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -16,6 +17,9 @@ struct ServerNames {
 
   /// Adds a DNS name or an IP address. Returns false, and adds nothing, if it is neither.
   bool add(std::string_view name);
+
+  /// Returns one of the hosts that is in the domain `host`, such as a.example.org for example.org.
+  [[nodiscard]] std::optional<std::string> find_below(const std::string& host) const;
 
   /// Adds the machine's host name: in full, without its domain, and as multicast DNS has it.
   void add_host_name();
