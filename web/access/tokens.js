@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists, creates and revokes tokens.
 
-import { path, post, remove } from "../api.js";
+import { get, path, post, remove } from "../api.js";
 import { ago, make, makeButton, note, shortId, state, unseen, words } from "../dom.js";
+import { encode, hex, sha256 } from "../hashes.js";
 import { ask, copyable, dangerButton } from "../ui/dialogs.js";
 import { input, kLifetimes, select } from "../ui/forms.js";
 import { actionColumn, filterForm, ownerColumn, pagedList } from "../ui/lists.js";
@@ -15,6 +16,24 @@ const kRolesOfAdmins = {
 };
 /** Node tokens are left out, because in a large mesh they would hide all others. */
 const kListedRoles = [...Object.keys(kRolesOfAdmins), "fl_client"];
+
+const kCheckDigits = 8;
+
+/**
+ * Returns a token that carries an authority's fingerprint, as src/client/token.cpp writes it.
+ * @type {(secret: string, authority: string) => Promise<string>}
+ */
+async function withFingerprint(secret, authority) {
+  const text = `vcpca_${authority.replace("sha256:", "")}_${secret}`;
+  return `${text}_${hex(await sha256(encode(text))).slice(0, kCheckDigits)}`;
+}
+
+/** Returns the fingerprint of the mesh's own authority, unless a proxy has removed the TLS. */
+async function findAuthority() {
+  /** @type {Api.Health} */
+  const { authority } = await get("health");
+  return location.protocol === "https:" ? authority : undefined;
+}
 
 /** @param {Session} session */
 function createToken({ isAdmin, owner, expires_at: ownEnd }) {
@@ -42,11 +61,17 @@ function createToken({ isAdmin, owner, expires_at: ownEnd }) {
     verb: "Create",
     async act({ seconds, ...members }) {
       const expires_at = seconds ? new Date(Date.now() + 1_000 * Number(seconds)) : undefined;
+      // This comes first, so that its failure cannot lose a token that is shown only once.
+      const authority = await findAuthority();
       /** @type {{token: string}} */
       const { token } = await post("tokens", { ...members, expires_at });
       return [
         make("p", {}, "Copy the token now. It cannot be shown again."),
-        copyable("Token", token),
+        copyable("Token", authority ? await withFingerprint(token, authority) : token),
+        authority &&
+          note(
+            "It carries the fingerprint of the mesh’s authority, so it needs no certificate file.",
+          ),
       ];
     },
   });

@@ -14,12 +14,14 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
 
+import numpy
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 import ambient_vcp
+from ambient_vcp import fl
 from harness import modules
 from harness.authority import (
     carrying,
@@ -258,6 +260,30 @@ def test_the_certificate_follows_the_servers_clock(
     shake_hands(daemon.port, daemon.ca_file, "localhost")
 
 
+def test_a_start_keeps_only_a_certificate_that_suits_the_clock(
+    make_daemon: MakeDaemon, clock_library: Path, tmp_path: Path
+) -> None:
+    clock = ShiftedClock(clock_library, tmp_path)
+    clock.shift(days=-40)
+    daemon = with_auto_tls(make_daemon, env=clock.variables).start()
+    for days, is_kept in [(-20, True), (0, False), (-20, False)]:
+        before = served_certificate(daemon)
+        daemon.kill()
+        clock.shift(days)
+        assert (served_certificate(daemon.start()) == before) == is_kept, days
+
+
+def test_a_name_below_another_is_warned_of(
+    server: Daemon, make_daemon: MakeDaemon, programs: Programs
+) -> None:
+    names = ["--tls-names", "example.org", "mesh.example.org"]
+    warning = "mesh.example.org is below example.org, so the authority can sign for the whole"
+    assert warning in with_auto_tls(make_daemon, *names).start().log()
+    checked = programs.run("vcpd", "--check-config", "--auto-tls", *names)
+    assert (checked.returncode, warning in checked.stderr.decode()) == (0, True)
+    assert "whole domain" not in server.log()
+
+
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -284,6 +310,14 @@ def test_a_new_token_carries_the_fingerprint(server: Daemon, vcp: Connect) -> No
     for bearer in (token, secret):
         assert ok(server.client(bearer).get("whoami"))["role"] == "reader"
     problem(server.client(token[:-1]).get("whoami"), 401)
+
+
+def test_a_token_for_a_site_carries_the_fingerprint(server: Daemon) -> None:
+    with ambient_vcp.Mesh(server.url, server.admin_token) as mesh:
+        job = fl.Job.create(mesh, {"w": numpy.zeros(2, numpy.float32)}, rounds=1, clients=1)
+        token = job.token("a")
+    with ambient_vcp.Mesh(server.url, token) as site:
+        assert site.request("GET", "/whoami").json()["role"] == "fl_client"
 
 
 def test_python_needs_only_the_token(server: Daemon) -> None:

@@ -7,6 +7,7 @@ import pytest
 from selenium.webdriver import ActionChains, Keys
 
 from harness import modules, tasks
+from harness.authority import carrying, fingerprint_of, with_auto_tls
 from harness.expect import ok, problem, status
 from harness.node import registration
 from harness.tlog import witnessed
@@ -142,6 +143,20 @@ def test_a_token_is_created_and_revoked(page, enter, server, node):
     page.click("Revoke nightly")
     page.confirm("Revoke the token")
     problem(client.get("whoami"), 401)
+
+
+def test_a_token_carries_the_fingerprint_of_the_authority(driver, enter, make_daemon):
+    daemon = with_auto_tls(make_daemon).start()
+    driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
+    page = enter(daemon)
+    page.open("tokens")
+    page.click("Create a token")
+    page.click("Create")
+    token = page.copyable("Token")
+    assert token == carrying(fingerprint_of(daemon), "_".join(token.split("_")[2:-1]))
+    variables = {"VCP_SERVER": daemon.url, "VCP_TOKEN": token}
+    assert daemon.programs.run("vcp", "tasks", "list", env=variables).returncode == 0
+    page.click("Done")
 
 
 def test_a_program_is_published_and_deleted(page, client, wat):

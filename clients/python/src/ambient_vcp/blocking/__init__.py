@@ -140,6 +140,10 @@ class Mesh(_Blocking[AsyncMesh]):
     def _logged(self, path: str, query: dict[str, str]) -> dict[str, Any]:
         return self._loop.call(lambda: self._async._receipts.logged(path, query))
 
+    @property
+    def _ca_fingerprint(self) -> str:
+        return self._async._api.ca_fingerprint
+
     def _cancel_maps(self) -> None:
         """Runs at exit. The mesh stays open, because other exit handlers may still use it."""
         waiting = self._async._work.waiting

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..base.errors import ApiError
 from ..blocking import Mesh
+from ..net.connection import token_text
 from ..receipts.checks.rounds import RoundChecker
 from . import presence, tensors
 from .client import Client
@@ -52,12 +53,13 @@ class Job:
         return job
 
     def token(self, client: str) -> str:
-        """Creates a token that is only valid for this client of this job."""
+        """Creates a token that is only valid for this client of this job. It carries the
+        fingerprint of the authority that the mesh was opened with, if any."""
         wish = {"role": "fl_client", "fl": {"job_id": self.id, "client_id": client}}
         made = self._mesh.request("POST", "/tokens", json=wish).json()
         if "token" not in made:  # The request was retried; only the lost response had the secret.
             made = self._mesh.request("POST", "/tokens", json=wish).json()
-        return str(made["token"])
+        return token_text(made["token"], self._mesh._ca_fingerprint)
 
     def join(
         self,

@@ -97,6 +97,14 @@ def parse_token(text: str) -> Connection:
     )
 
 
+def token_text(secret: str, ca_fingerprint: str) -> str:
+    """Returns a token that carries the fingerprint, if there is one."""
+    if not ca_fingerprint:
+        return secret
+    text = f"{TOKEN_PREFIX}{ca_fingerprint.removeprefix('sha256:')}_{secret}"
+    return f"{text}_{sha256(text.encode()).hexdigest()[:8]}"
+
+
 def _fingerprint(text: str | None) -> str:
     text = (text or "").strip().lower()
     if text and not re.fullmatch("sha256:[0-9a-f]{64}", text):

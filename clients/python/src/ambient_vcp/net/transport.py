@@ -57,6 +57,7 @@ class Api:
         ca_fingerprint: str | None = None,
     ) -> None:
         connection = find_connection(server, token, ca_file, ca_fingerprint)
+        self.ca_fingerprint = connection.ca_fingerprint
         self._trust = context = connection.trust()
         self._coordinators = Coordinators(connection.urls, context)
         self._several = len(self._coordinators.urls) > 1
