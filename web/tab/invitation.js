@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the invitation in a link, and redeems it. Every error says what the visitor can do.
-import { Problem, readJson, request, statusOf } from "./requests.js";
+import { Problem, readJson, request, statusOf, withAdvice } from "./requests.js";
 
 const PREFIX = "vcp_invite_";
 const DIGITS = 32;
@@ -94,7 +94,7 @@ export async function redeem(membership, name, registration) {
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
     if (!error.isTransient) membership.forget();
-    throw new Error(adviceOn(error, name));
+    throw new Error(withAdvice(adviceOn(error, name), error));
   }
 }
 

@@ -3,7 +3,7 @@
 import { Contents } from "./contents.js";
 import { Job } from "./job.js";
 import { shareLogs } from "./logs.js";
-import { retry } from "./requests.js";
+import { outageText, retry } from "./requests.js";
 import { Wakeup } from "./timers.js";
 
 const HEARTBEAT_MS = 5_000;
@@ -108,9 +108,7 @@ export class TabNode {
    * @param {() => Promise<T>} attempt
    */
   #insist(attempt) {
-    return retry(attempt, this.#ending.signal, (problem) =>
-      this.#showState(`Trying again, because ${problem.message}.`),
-    );
+    return retry(attempt, this.#ending.signal, (problem) => this.#showState(outageText(problem)));
   }
 
   async #sendHeartbeats() {

@@ -4,7 +4,7 @@
 import { byId } from "../dom.js";
 import { clockWarningOf, inspect, nodeNameOf, obstacleOf, secretOf } from "./invitation.js";
 import { Membership, unlessRefused } from "./membership.js";
-import { messageOf, retry } from "./requests.js";
+import { messageOf, outageText, retry } from "./requests.js";
 import { Session, SUPPORTED_BROWSERS, WORKER_URL } from "./session.js";
 import { TIMER_WORKER_URL } from "./timers.js";
 import { fields, showInvitation, showRefusal, showSession } from "./view.js";
@@ -28,9 +28,11 @@ async function openPage() {
     throw new Error(`This browser cannot run tasks. ${SUPPORTED_BROWSERS}`);
   }
   allowOnlyOurWorkers();
-  const showOutage = (/** @type {Error} */ problem) =>
-    showRefusal(`Trying again, because ${problem.message}.`);
-  const terms = await retry(() => inspect(secret), undefined, showOutage);
+  const terms = await retry(
+    () => inspect(secret),
+    undefined,
+    (problem) => showRefusal(outageText(problem)),
+  );
   const obstacle = obstacleOf(terms);
   const membership = Membership.choose(secret, !obstacle);
   if (obstacle && !membership.exists) throw new Error(obstacle);

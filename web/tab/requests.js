@@ -14,6 +14,10 @@ const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 5_000;
 const LONGEST_ASKED_PAUSE_MS = 60_000;
 
+const CERTIFICATE_ADVICE =
+  "If this lasts, the mesh may have a new certificate: reload the page. " +
+  "If the browser then warns you, ask the sender of the link before you go on.";
+
 /** A failed request. The status is 0 unless the coordinator has answered or a size was refused. */
 export class Problem extends ApiProblem {
   /**
@@ -30,6 +34,27 @@ export class Problem extends ApiProblem {
     return [0, 408, 429].includes(this.status) || this.status >= 500;
   }
 }
+
+/** A request without any response. Browsers do not tell a page if a certificate was the cause. */
+class NoResponse extends Problem {
+  constructor() {
+    super(0, "the coordinator is not responding");
+  }
+}
+
+/**
+ * Appends what the visitor can do if the browser may have refused the coordinator's certificate.
+ * @param {string} sentences
+ * @param {unknown} error
+ */
+export function withAdvice(sentences, error) {
+  const mayBeRefused = error instanceof NoResponse && location.protocol === "https:";
+  return mayBeRefused ? `${sentences} ${CERTIFICATE_ADVICE}` : sentences;
+}
+
+/** @param {Problem} problem */
+export const outageText = (problem) =>
+  withAdvice(`Trying again, because ${problem.message}.`, problem);
 
 /**
  * Sends a request to a path below /api/v1, and returns the body of the response. Throws a Problem
@@ -64,7 +89,7 @@ export async function request(method, path, options) {
   } catch (error) {
     end();
     signal?.throwIfAborted();
-    throw error instanceof Problem ? error : new Problem(0, "the coordinator is not responding");
+    throw error instanceof Problem ? error : new NoResponse();
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener("abort", end);

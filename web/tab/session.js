@@ -4,7 +4,7 @@ import { clearCache } from "./cache.js";
 import { Coordinator } from "./coordinator.js";
 import { redeem } from "./invitation.js";
 import { registrationOf, TabNode } from "./node.js";
-import { messageOf, statusOf } from "./requests.js";
+import { messageOf, statusOf, withAdvice } from "./requests.js";
 import { Sandbox } from "./sandbox.js";
 import { preventFreezing } from "./wakefulness.js";
 
@@ -87,7 +87,8 @@ export class Session {
       await this.#coordinator().leave();
     } catch (error) {
       if (!REMOVED_STATUSES.includes(statusOf(error))) {
-        return this.#update({ error: `Leaving failed, because ${messageOf(error)}. Try again.` });
+        const failure = `Leaving failed, because ${messageOf(error)}. Try again.`;
+        return this.#update({ error: withAdvice(failure, error) });
       }
     }
     this.membership.forget();
@@ -171,7 +172,7 @@ async function openSandbox() {
     throw new Error(
       isUnsupported
         ? `${messageOf(error)}. ${SUPPORTED_BROWSERS}`
-        : `The sandbox cannot be loaded (${messageOf(error)}). Check the connection, and try again.`,
+        : `The sandbox cannot be loaded (${messageOf(error)}). Check the connection, and reload the page.`,
     );
   }
 }

@@ -383,6 +383,7 @@ def test_a_tab_that_vanishes_uses_no_retry(
 def test_a_tab_waits_for_a_coordinator_that_restarts(mesh: Mesh, tab: JoinPage) -> None:
     mesh.daemon.kill()
     tab.sees("Trying again, because the coordinator is not responding")
+    assert ("certificate" in tab.text()) == mesh.daemon.url.startswith("https:")
     assert Mesh(mesh.daemon.start()).output(modules.printing("back")) == b"back"
     tab.sees("Taking tasks")
 
@@ -423,6 +424,8 @@ def test_a_tab_works_with_the_meshs_own_authority(make_daemon: Any, visit: Visit
     page.start("tab")
     assert page.run("return window.isSecureContext")
     assert mesh.output(modules.printing("private")) == b"private"
+    mesh.daemon.kill()  # To a page, that looks the same as a certificate that is refused.
+    page.sees("the mesh may have a new certificate: reload the page")
 
 
 # --- Bad input
