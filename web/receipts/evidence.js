@@ -48,10 +48,24 @@ async function openCheckpoint(checkpoint, keys) {
   const [origin, size, root] = note.text.split("\n");
   const signers = await signersOf(note, keys);
   if (!signers.some((key) => key.name === origin)) {
-    throw new Error("the checkpoint is not signed with the log’s key");
+    throw new Error(explainUnknownSigner(keys.some((key) => key.name === origin)));
   }
   if (!/^(0|[1-9]\d{0,14})$/.test(size) || !root) throw new Error("the checkpoint is malformed");
   return { size: Number(size), root: hex(decode(root)) };
+}
+
+/**
+ * Anyone can make such a checkpoint, so the advice leads to the operator, not to its key.
+ * @param {boolean} isSameLog
+ */
+function explainUnknownSigner(isSameLog) {
+  const cause = isSameLog
+    ? "The operator may have rotated the key"
+    : "It names another log. A coordinator begins a new log with a new key after a restore or lost commits";
+  return (
+    `the checkpoint is not signed with the log’s key. ${cause}, but an impostor would look the same. ` +
+    "Ask the operator what happened, and pin only a key that you got over a channel that you trust, not from this server."
+  );
 }
 
 /**

@@ -84,8 +84,10 @@ class RoundAuditor {
   Result<rounds::Receipt> logged_receipt(std::uint64_t round) {
     VCP_TRY_ASSIGN(const auto evidence, fetch_evidence(session_, round_path(round) + "/receipt",
                                                        arguments_.trust, policy_));
-    VCP_TRY_ASSIGN(const auto verified, log::verify_receipt(evidence, policy_.keys));
-    VCP_TRY_ASSIGN(auto receipt, rounds::parse_receipt(verified.receipt));
+    Result<log::VerifiedReceipt> verified = log::verify_receipt(evidence, policy_.keys);
+    if (!verified) verified.error().message += explain_signer_of(evidence, policy_);
+    VCP_TRY(verified);
+    VCP_TRY_ASSIGN(auto receipt, rounds::parse_receipt(verified->receipt));
     if (receipt.job != FlJobId::parse(arguments_.id) || receipt.round != round) {
       return fail(Code::corrupt, "the receipt is for a different job or round");
     }

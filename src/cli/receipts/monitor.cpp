@@ -12,6 +12,7 @@
 #include <system_error>
 #include <thread>
 
+#include "changed_key.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
 #include "output/print.hpp"
@@ -38,6 +39,26 @@ log::ReadTile tiles_of(Session& session) {
   };
 }
 
+/// Returns the remedy for a state file that is from another log than the server's.
+std::string advice_on_new_log() {
+  return ". A coordinator begins a new log with a new key after a restore or lost commits, but so "
+         "could one that hides its history, or an impostor. Once the operator has confirmed the "
+         "reason and the key over a channel that you trust, start again with that --key and a new "
+         "--state file. Keep the old file as evidence";
+}
+
+/// Verifies a checkpoint from the server.
+Result<log::SignedCheckpoint> open_served(const std::string& note, const log::TrustPolicy& policy) {
+  Result<log::SignedCheckpoint> opened = log::open_checkpoint(note, policy.keys);
+  if (opened) return opened;
+  if (const auto signer = find_unknown_signer(note, policy.keys)) {
+    std::string& message = opened.error().message;
+    message = "the server's checkpoint: " + message + explain_signer(*signer);
+    if (signer->is_another_log) message += ". A new log also needs a new --state file";
+  }
+  return opened;
+}
+
 /// Returns the last checkpoint seen, or nullopt if none has been saved yet.
 Result<std::optional<log::Checkpoint>> last_seen(const std::string& file,
                                                  const log::TrustPolicy& policy) {
@@ -45,8 +66,15 @@ Result<std::optional<log::Checkpoint>> last_seen(const std::string& file,
   if (!std::filesystem::exists(file, error)) return std::nullopt;
   VCP_TRY_ASSIGN(const auto note, read_file(file, log::kMaxNoteBytes));
   const auto opened = log::open_checkpoint(note, policy.keys);
-  if (!opened) return fail(opened.error().code, file + ": " + opened.error().message);
-  return opened->checkpoint;
+  if (opened) return opened->checkpoint;
+  std::string message = file + ": " + opened.error().message;
+  if (const auto signer = find_unknown_signer(note, policy.keys)) {
+    message += signer->is_another_log
+                   ? ". It is from another log, " + signer->log_name + advice_on_new_log()
+                   : ". It was signed with another key of this log. If the operator confirms a "
+                     "rotation over a channel that you trust, give --key a file with both keys";
+  }
+  return fail(opened.error().code, message);
 }
 
 /// Prints and saves a checkpoint if `error` shows that it forks from the checkpoint in `state`.
@@ -68,7 +96,7 @@ Result<std::string> find_unwitnessed(Session& session, const log::Checkpoint& se
                                      const log::TrustPolicy& policy, const std::string& state) {
   if (policy.witnesses.empty() || seen.tree.size == 0) return std::string();
   VCP_TRY_ASSIGN(const auto note, session.get_at_root("/log/checkpoint?witnessed=true"));
-  VCP_TRY_ASSIGN(const auto opened, log::open_checkpoint(note, policy.keys));
+  VCP_TRY_ASSIGN(const auto opened, open_served(note, policy));
   Result<std::string> shortfall = find_witness_shortfall(note, policy);
   VCP_TRY(shortfall);
   if (const std::uint64_t size = opened.checkpoint.tree.size; size < seen.tree.size) {
@@ -86,10 +114,11 @@ Result<> check_log_once(Session& session, const MonitorArguments& arguments,
                         const log::TrustPolicy& policy) {
   VCP_TRY_ASSIGN(const auto seen, last_seen(arguments.state, policy));
   VCP_TRY_ASSIGN(const auto note, session.get_at_root("/log/checkpoint"));
-  VCP_TRY_ASSIGN(const auto opened, log::open_checkpoint(note, policy.keys));
+  VCP_TRY_ASSIGN(const auto opened, open_served(note, policy));
   const log::Checkpoint& next = opened.checkpoint;
   Result<> good = seen ? log::check_growth(*seen, next, tiles_of(session)) : Result<>();
   if (!good) keep_fork(good.error(), note, arguments.state);
+  if (!good && seen && seen->origin != next.origin) good.error().message += advice_on_new_log();
   // Save it before waiting, so that a later fork is detected even while the witnesses are down.
   if (good) good = write_file(arguments.state, note, 0666);
   if (good) {

@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "changed_key.hpp"
 #include "files/files.hpp"
 #include "json/exact.hpp"
 #include "output/warning.hpp"
@@ -232,6 +233,11 @@ bool failed_in(const Error& error, std::string_view step) {
   return error.message.starts_with(std::string(step) + ": ");
 }
 
+std::string explain_signer_of(const std::string& evidence, const log::TrustPolicy& policy) {
+  const auto signer = find_unknown_signer(checkpoint_in(evidence).value_or(""), policy.keys);
+  return signer ? explain_signer(*signer) : "";
+}
+
 Result<log::ReceiptReport> run_receipt_check(const std::string& evidence,
                                              const log::TrustPolicy& policy,
                                              const log::Expectation& expectation,
@@ -242,6 +248,7 @@ Result<log::ReceiptReport> run_receipt_check(const std::string& evidence,
   if (failed_in(report.error(), "witnesses")) {
     message += name_missing_witnesses(checkpoint_in(evidence).value_or(""), policy);
   }
+  message += explain_signer_of(evidence, policy);
   message = terminal::strip_controls(std::move(message));
   return report;
 }

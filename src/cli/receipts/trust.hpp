@@ -72,6 +72,10 @@ void declare_witness_wait(CLI::App& verb, TrustArguments& arguments);
 /// Returns whether `error` comes from the named step of the receipt check.
 [[nodiscard]] bool failed_in(const Error& error, std::string_view step);
 
+/// Returns what to append to the error about a receipt that no trusted key has signed, or "".
+[[nodiscard]] std::string explain_signer_of(const std::string& evidence,
+                                            const log::TrustPolicy& policy);
+
 /// Calls log::check_receipt, and makes its error safe to print.
 [[nodiscard]] Result<log::ReceiptReport> run_receipt_check(const std::string& evidence,
                                                            const log::TrustPolicy& policy,

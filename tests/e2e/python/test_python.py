@@ -361,7 +361,7 @@ def test_a_changed_receipt_is_refused(mesh, path, value, why):
 
 def test_a_receipt_needs_the_key_that_one_trusts(mesh, start_daemon):
     stranger = start_daemon().anonymous.get("/log/key").body.decode()
-    with pytest.raises(ambient_vcp.ReceiptError, match="not signed by any known key"):
+    with pytest.raises(ambient_vcp.ReceiptError, match="not signed by any known key.*a restore"):
         mesh.run(ECHO).receipt.verify(stranger)
     with pytest.raises(ambient_vcp.ReceiptError):
         mesh.run(ECHO).receipt.verify("no key")

@@ -187,6 +187,48 @@ def test_a_monitor_catches_a_log_that_was_rewritten(make_daemon, programs, tmp_p
     assert (state.read_text().split()[1], fork.split()[1]) == ("3", "5")
 
 
+def test_a_new_log_or_key_is_explained_and_never_offered(make_daemon, programs, tmp_path, names):
+    daemon = make_daemon().start()
+    client, node = daemon.submitter(), FakeNode(daemon, names("n"))
+    lease = node.leased(client)
+    ok(node.result(lease, b"answer"))
+    state = tmp_path / "seen"
+    monitor = ["monitor", "--once", "--state", state]
+
+    def receipts(*arguments):
+        return programs.run("vcp", "--server", daemon.url, "--token-file", daemon.token_file(),
+                            "receipts", *arguments)
+
+    def refusal(*arguments):
+        done = receipts(*arguments)
+        assert done.returncode == 1, done
+        said = done.stderr.decode().splitlines()[-1]
+        assert "a channel that you trust" in said and new not in said
+        return said
+
+    def change(flag):
+        daemon.terminate()
+        assert programs.run("vcpd", "--data-dir", daemon.data_dir, flag).returncode == 0
+        return daemon.start().anonymous.get("/log/key").body.decode().split()[-1]
+
+    old = daemon.anonymous.get("/log/key").body.decode().strip()
+    assert receipts(*monitor, "--key", old).returncode == 0
+    seen = state.read_bytes()
+    new = change("--new-log-key")
+    assert "a file with both keys" in refusal(*monitor, "--key", new)
+
+    new = change("--new-log")
+    (tmp_path / "both").write_text(f"{old}\n{new}\n")
+    for key in (["--key", old], ["--key", new], ["--key", tmp_path / "both"], []):
+        said = refusal(*monitor, *key)
+        assert "after a restore" in said and "new --state file" in said
+    assert state.read_bytes() == seen
+    saved = tmp_path / "receipt.json"
+    saved.write_text(json.dumps(receipt_of(daemon.admin, lease)))
+    assert "after a restore" in refusal("verify", saved, "--key", old)
+    assert receipts("monitor", "--once", "--state", tmp_path / "new", "--key", new).returncode == 0
+
+
 def test_a_new_key_signs_beside_the_old_one(make_daemon, programs, tmp_path):
     daemon = make_daemon(data_dir=tmp_path / "data").start()
     old = daemon.anonymous.get("/log/key").body.decode().split()

@@ -188,6 +188,7 @@ def test_the_browser_keeps_a_pinned_key_and_requires_witnesses(driver, server, m
         page.fill("Key of the log", server.anonymous.get("/log/key").body.decode())
         page.click("Verify it in this browser")
         page.sees("not signed with the log’s key")
+        page.sees("after a restore or lost commits, but an impostor would look the same")
         page.fill("Key of the log", daemon.anonymous.get("/log/key").body.decode())
         page.fill("Keys of witnesses", witness.key)
         page.fill("Witnesses that must", 2)

@@ -63,9 +63,10 @@ std::unexpected<Error> witness_refusal(const WitnessClient::Request& request,
                std::to_string(pause.count()) + " s";
   }
   if (response.status != 403 && response.status != 404) return fail(Code::unavailable, message);
-  return fail(Code::forbidden, message +
-                                   "; check the URL, and that the witness has been given "
-                                   "this log's name and current key (/log/key)");
+  return fail(Code::forbidden,
+              message +
+                  "; check the URL, and that the witness has been given "
+                  "this log's name and current key (/log/key). Both change with a restore");
 }
 
 }  // namespace

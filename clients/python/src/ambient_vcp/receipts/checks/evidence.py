@@ -108,11 +108,24 @@ def _open_checkpoint(note: Note, keys: Sequence[Key]) -> tuple[int, bytes]:
     signatures = note.naming(keys)
     for key, signature in signatures:
         require(key.signed(note.text, signature), "the checkpoint's signature is invalid")
-    require(
-        any(key.name == origin for key, _ in signatures),
-        "the checkpoint is not signed by any known key",
-    )
+    require(any(key.name == origin for key, _ in signatures), _unknown_signer(origin, keys))
     return int(size), b64decode(root, validate=True)
+
+
+def _unknown_signer(origin: str, keys: Sequence[Key]) -> str:
+    """Anyone can make such a checkpoint, so the advice leads to the operator, not to its key."""
+    if any(key.name == origin for key in keys):
+        cause = "The operator may have rotated the log's key"
+    else:
+        cause = (
+            f"It names another log, {origin[:200]!r}. A coordinator begins a new log with a new "
+            "key after a restore or lost commits"
+        )
+    return (
+        f"the checkpoint is not signed by any known key. {cause}, but an impostor would look the "
+        "same. Ask the operator what happened, and get the key over a channel that you trust, not "
+        "from this server. Saved receipts need the key of their time, so keep the old one too"
+    )
 
 
 def _root_by_inclusion(entry: bytes, index: int, size: int, proof: Sequence[bytes]) -> bytes | None:
