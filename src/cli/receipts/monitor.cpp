@@ -159,6 +159,7 @@ void add_receipts_monitor(CLI::App& group, Commands& commands) {
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
   verb->add_option("--state", arguments->state, "file for the last checkpoint seen")
+      ->type_name("FILE")
       ->capture_default_str();
   verb->add_option("--interval", arguments->interval, "seconds between checks")
       ->check(CLI::Range(1, 86'400))

@@ -60,7 +60,7 @@ def find_connection(
     this machine. The login applies only if no token was given, and only to its own server."""
     found = Connection(
         server=server or os.environ.get("VCP_SERVER", ""),
-        ca_file=ca_file or os.environ.get("VCP_CA_FILE", ""),
+        ca_file=ca_file or expand_home(os.environ.get("VCP_CA_FILE", "")),
         ca_fingerprint=_fingerprint(ca_fingerprint or os.environ.get("VCP_CA_FINGERPRINT")),
     )
     given = token or _token_in_environment()
@@ -105,6 +105,14 @@ def token_text(secret: str, ca_fingerprint: str) -> str:
     return f"{text}_{sha256(text.encode()).hexdigest()[:8]}"
 
 
+def expand_home(path: str) -> str:
+    """Finds the home directory in a path from the environment, by the same rule as `vcp`, which is
+    described in include/vcp/config/paths.hpp."""
+    if os.path.lexists(path):
+        return path
+    return os.path.expanduser(re.sub(r"^\$(HOME|\{HOME\})(?=/|$)", "~", path))
+
+
 def _fingerprint(text: str | None) -> str:
     text = (text or "").strip().lower()
     if text and not re.fullmatch("sha256:[0-9a-f]{64}", text):
@@ -122,7 +130,7 @@ def _places(connection: Connection) -> set[httpx.URL]:
 
 def _token_in_environment() -> str | None:
     if file := os.environ.get("VCP_TOKEN_FILE"):
-        return _text(Path(file))
+        return _text(Path(expand_home(file)))
     return os.environ.get("VCP_TOKEN") or None
 
 
@@ -147,6 +155,7 @@ def _read_login() -> Connection | None:
     """Returns what `vcp login` remembered."""
     directory = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
     file = os.environ.get("VCP_LOGIN_FILE") or os.path.join(directory, "ambient-vcp", "login.json")
+    file = expand_home(file)
     if not os.path.exists(file):
         return None
     try:
