@@ -177,6 +177,7 @@ int main(int argc, char** argv) {
                                 ? vcp::store::SharedStore::check_url(settings.store)
                                 : Result<>();
     if (!parsed) return report(parsed.error(), 2);
+    if (settings.auto_tls) daemon_::warn_of_open_domains(daemon_::auto_tls_options(settings));
     std::cout << "the configuration is right\n";
     const auto printed = vcp::finish_output(std::cout);
     return printed ? 0 : report(printed.error(), 1);
@@ -186,7 +187,7 @@ int main(int argc, char** argv) {
       settings.data_dir,
       {"store", "replica", "content", "backup", "rechecked", "local-node", "log.key", "admin.token",
        "mesh", "checkpoint", "authority.key", "authority.pem"},
-      {"store.moved", "replica.move", "set-aside", "checked-zkeys", "pgpass"});
+      {"store.moved", "replica.move", "set-aside", "checked-zkeys", "pgpass", "certificate.key"});
   if (!entered) return report(entered.error(), 1);
   if (settings.new_log_key || settings.new_log) {
     const auto changed = change_log_keys(settings);

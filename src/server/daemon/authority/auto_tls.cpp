@@ -55,19 +55,17 @@ void write_certificate_file(const std::filesystem::path& path, const std::string
 
 }  // namespace
 
-std::vector<std::string> warnings_about_names(const AutoTlsOptions& options) {
+void warn_of_open_domains(const AutoTlsOptions& options) {
   const ServerNames names = chosen_names(options);
-  std::vector<std::string> warnings;
   for (const std::string& host : names.hosts) {
     const std::optional<std::string> below = names.find_below(host);
     if (!below) continue;
-    warnings.push_back(fmt::format(
+    spdlog::warn(
         "tls_names: {0} is below {1}, so the authority can sign for the whole domain {1}, and "
         "browsers that have installed it would believe that. To prevent it, use only one of the "
         "two names",
-        *below, host));
+        *below, host);
   }
-  return warnings;
 }
 
 AutoTls::AutoTls(AutoTlsOptions options)
@@ -94,7 +92,7 @@ Result<Digest> AutoTls::open(const std::optional<Digest>& recorded, const MeshId
                  keys.keys.front().fingerprint.to_string());
   }
   if (is_first) {
-    for (const std::string& warning : warnings_about_names(options_)) spdlog::warn("{}", warning);
+    warn_of_open_domains(options_);
     renewal_ = std::jthread([this](const std::stop_token& stop) { renew_until(stop); });
   }
   return fingerprint;

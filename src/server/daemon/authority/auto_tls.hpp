@@ -8,7 +8,6 @@
 #include <stop_token>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "authority_keys.hpp"
 #include "certificates.hpp"
@@ -27,8 +26,8 @@ struct AutoTlsOptions {
   bool adds_host_name = true;
 };
 
-/// Returns a warning for each name whose whole domain the authority can sign for.
-[[nodiscard]] std::vector<std::string> warnings_about_names(const AutoTlsOptions& options);
+/// Logs a warning for each name whose whole domain the authority can sign for.
+void warn_of_open_domains(const AutoTlsOptions& options);
 
 /// Keeps the server supplied with a certificate from the mesh's own authority. Issues a new one
 /// when the names or the authorities change, when the last one is a month old, and when the clock
