@@ -23,7 +23,9 @@ Counts::Contribution Counts::of(const Node& node) {
       .cores = node.offline ? 0 : node.registration.capabilities.cpu_cores,
       .health_micros = static_cast<std::uint64_t>(std::llround(node.health_score() * 1e6)),
       .error_nanos = static_cast<std::uint64_t>(std::llround(error_rate(track_record(node)) * 1e9)),
-      .on_probation = node.is_on_probation()};
+      .on_probation = node.is_on_probation(),
+      .is_paused =
+          node.status() == NodeStatus::online && node.telemetry && !node.telemetry->paused.empty()};
 }
 
 void Counts::add(const Contribution& node) {
@@ -32,6 +34,7 @@ void Counts::add(const Contribution& node) {
   health_micros += node.health_micros;
   error_nanos += node.error_nanos;
   if (node.on_probation) ++on_probation;
+  if (node.is_paused) ++paused;
 }
 
 void Counts::subtract(const Contribution& node) {
@@ -40,6 +43,7 @@ void Counts::subtract(const Contribution& node) {
   health_micros -= node.health_micros;
   error_nanos -= node.error_nanos;
   if (node.on_probation) --on_probation;
+  if (node.is_paused) --paused;
 }
 
 std::uint64_t Counts::all_nodes() const {

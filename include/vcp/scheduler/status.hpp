@@ -35,6 +35,7 @@ struct Counts {
   std::uint64_t health_micros = 0;       ///< Sum of all nodes' health scores, in millionths.
   std::uint64_t error_nanos = 0;         ///< Sum of all nodes' error rates, in billionths.
   std::uint64_t on_probation = 0;        ///< Nodes on probation.
+  std::uint64_t paused = 0;              ///< Nodes that are online, but have paused themselves.
   TrustCounts trust;
 
   /// One node's contribution to the totals.
@@ -44,6 +45,7 @@ struct Counts {
     std::uint64_t health_micros = 0;
     std::uint64_t error_nanos = 0;
     bool on_probation = false;
+    bool is_paused = false;
   };
   [[nodiscard]] static Contribution of(const Node& node);
   void add(const Contribution& node);

@@ -23,8 +23,10 @@ Result<std::string> picture(Session& session) {
   VCP_TRY_ASSIGN(const Json stats, parse_json(response));
   VCP_TRY_ASSIGN(auto nodes, session.list("/nodes", kMaxNodes));
   VCP_TRY_ASSIGN(auto table, table_of(nodes, node_columns()));
+  const std::string paused = stats.contains("paused_nodes") ? cell(stats, "/paused_nodes") : "0";
+  const std::string idle = paused == "0" ? "" : ", " + paused + " paused";
   return "nodes: " + cell(stats, "/healthy_nodes") + " healthy of " + cell(stats, "/total_nodes") +
-         "   tasks: " + cell(stats, "/pending_tasks") + " pending, " +
+         idle + "   tasks: " + cell(stats, "/pending_tasks") + " pending, " +
          cell(stats, "/running_tasks") + " running, " + cell(stats, "/completed_tasks") +
          " completed, " + cell(stats, "/failed_tasks") + " failed\n\n" + table;
 }

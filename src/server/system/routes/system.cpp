@@ -107,7 +107,7 @@ void describe(Visitor& visit, const StatisticsResponse& r) {
   const std::uint64_t running = active.running + active.verifying;
   visit(active.all_nodes(), {.name = "total_nodes"});
   visit(active.nodes[static_cast<std::size_t>(model::NodeStatus::online)],
-        {.name = "healthy_nodes", .help = "Nodes that are online."});
+        {.name = "healthy_nodes", .help = "Nodes that are online, including `paused_nodes`."});
   visit(active.pending + running + ended.completed + ended.failed + ended.cancelled,
         {.name = "total_tasks", .help = "Includes cancelled tasks."});
   visit(active.pending, {.name = "pending_tasks"});
@@ -118,6 +118,8 @@ void describe(Visitor& visit, const StatisticsResponse& r) {
   visit(active.cores,
         {.name = "total_compute_capacity", .help = "Cores of all nodes that are not offline."});
   visit(active.on_probation, {.name = "nodes_on_probation"});
+  visit(active.paused,
+        {.name = "paused_nodes", .help = "Nodes that are online, but take no work for now."});
 }
 
 template <class Record>
