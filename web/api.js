@@ -1,7 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calls the server's API with this tab's token.
 
-const kTokenKey = "vcp.token";
+/** The path under which a proxy offers the server, such as `/vcp`. It is empty without one. */
+const kSubpath = new URL("..", import.meta.url).pathname.slice(0, -1);
+/** The server's URL as this browser reaches it, without a final slash. */
+export const kAddress = location.origin + kSubpath;
+
+/**
+ * Returns where this browser reaches a path of the server.
+ * @param {string} target Begins with a slash.
+ */
+export const served = (target) => kSubpath + target;
+
+/**
+ * Returns a name for storage or a channel that other meshes behind the same proxy do not use.
+ * @param {string} name
+ */
+export const ownName = (name) => name + kSubpath;
+
+const kTokenKey = ownName("vcp.token");
+const kReadWaitMs = 30_000;
 
 export const token = {
   get: () => sessionStorage.getItem(kTokenKey),
@@ -47,6 +65,35 @@ export const statusOf = (error) => (error instanceof Problem ? error.status : 0)
 export const path = (...parts) => parts.map(encodeURIComponent).join("/");
 
 /**
+ * Fetches a path of the server. A read gives up if no response begins in time. A change does not,
+ * because it may be a long upload, and could still take effect.
+ * @type {(target: string, options?: RequestInit) => Promise<Response>}
+ */
+export async function reach(target, { method = "GET", signal, ...options } = {}) {
+  const late = new AbortController();
+  const timer = method === "GET" ? setTimeout(() => late.abort(), kReadWaitMs) : undefined;
+  try {
+    const either = AbortSignal.any(signal ? [signal, late.signal] : [late.signal]);
+    return await fetch(served(target), { method, signal: either, ...options });
+  } catch (error) {
+    if (signal?.aborted) throw error;
+    throw new Problem(0, "The server is not responding.");
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/**
+ * Reads a public text of the server.
+ * @param {string} target
+ */
+export async function readText(target) {
+  const answer = await reach(target);
+  if (!answer.ok) throw new Error(`The server answered ${answer.status} for ${target}.`);
+  return (await answer.text()).trim();
+}
+
+/**
  * Sends a request to a path below /api/v1. Throws a Problem unless it succeeds. After a change,
  * the window gets the event `changed`.
  * @param {string} method
@@ -60,13 +107,7 @@ export async function request(method, target, { query, headers, ...options } = {
     value ? [[name, String(value)]] : [],
   );
   const suffix = asked.length ? `?${new URLSearchParams(asked)}` : "";
-  let answer;
-  try {
-    answer = await fetch(`/api/v1/${target}${suffix}`, { method, headers: fields, ...options });
-  } catch (error) {
-    if (error instanceof DOMException && error.name === "AbortError") throw error;
-    throw new Problem(0, "The server is not responding.");
-  }
+  const answer = await reach(`/api/v1/${target}${suffix}`, { method, headers: fields, ...options });
   if (answer.ok && method !== "GET") dispatchEvent(new Event("changed"));
   if (answer.ok) return answer;
   /** @type {Partial<Api.Problem>} */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The API reference: renders /openapi.json with a search box and an example for each route.
 
-import { messageOf } from "./api.js";
+import { kAddress, messageOf, reach } from "./api.js";
 import { byId, code, make, textBlock } from "./dom.js";
 import { exampleOf, signIn } from "./examples.js";
 
@@ -344,7 +344,7 @@ function show(api) {
       "Version ",
       api.info.version,
       " · ",
-      make("a", { href: "/openapi.json" }, "openapi.json"),
+      make("a", { href: "openapi.json" }, "openapi.json"),
     ),
     make("p", {}, prose(api.info.description)),
     section(
@@ -354,7 +354,7 @@ function show(api) {
         "in the server's data directory, `/var/lib/vcpd` where vcpd was installed as a package. " +
         "The commands on this page work in bash after the two lines below, on a mesh that has a node. " +
         "Each creates what it needs, changes nothing that was there before, and saves downloads in a new folder.",
-      command(signIn(location.origin), "signing in"),
+      command(signIn(kAddress), "signing in"),
     ),
   );
   for (const { name, description } of api.tags) {
@@ -449,7 +449,7 @@ function startSearch() {
 
 /** @returns {Promise<OpenApi.Document>} */
 async function readDocument() {
-  const answer = await fetch("/openapi.json");
+  const answer = await reach("/openapi.json");
   if (!answer.ok) throw new Error(String(answer.status));
   return answer.json();
 }

@@ -3,8 +3,8 @@
 // folders that are in use, so a command changes only what it has created, and downloads with `save`.
 // tests/e2e/web/test_docs_examples.py runs them all.
 
-/** @param {string} origin */
-export const signIn = (origin) => `URL=${origin}
+/** @param {string} address */
+export const signIn = (address) => `URL=${address}
 AUTH="Authorization: Bearer $(cat vcp-data/admin.token)"`;
 
 // --- Lines of bash

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Signs in with a token, with a link that works once, or through the tab that opened this one.
 
-import { get, messageOf, post, request, statusOf, token } from "../api.js";
+import { get, messageOf, ownName, post, request, statusOf, token } from "../api.js";
 import { byId, code, make, note } from "../dom.js";
 import { input, makeForm } from "../ui/forms.js";
 
 const kLinkPrefix = "#sign-in=";
 const kOfferMs = 30_000;
 
-const tabs = new BroadcastChannel("vcp.session");
+const tabs = new BroadcastChannel(ownName("vcp.session"));
 /** @type {(session: Session | null) => void} */
 let announce = () => {};
 /**

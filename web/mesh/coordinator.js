@@ -1,20 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The coordinator that leads, its transparency log and the log's witnesses.
 
-import { get } from "../api.js";
+import { get, reach, readText } from "../api.js";
 import { ago, code, count, facts, make, makeTable, note, section, show, state } from "../dom.js";
 import { copyable } from "../ui/dialogs.js";
 
-/** @param {string} target */
-async function readText(target) {
-  const answer = await fetch(target);
-  if (!answer.ok) throw new Error(`The server answered ${answer.status} for ${target}.`);
-  return (await answer.text()).trim();
-}
-
 /** Returns why the coordinator accepts no work, or nothing. */
 async function readRefusal() {
-  const answer = await fetch("/readyz");
+  const answer = await reach("/readyz");
   return answer.ok ? "" : String((await answer.json()).detail);
 }
 

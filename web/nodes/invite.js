@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adds a machine or a browser tab to the mesh.
 
-import { get, path, post, remove } from "../api.js";
+import { get, kAddress, path, post, remove } from "../api.js";
 import { ago, code, make, makeButton, note, plural } from "../dom.js";
 import { ask, copyable, inform } from "../ui/dialogs.js";
 import { checkbox, input, kLifetimes, numberInput, row, select } from "../ui/forms.js";
@@ -58,7 +58,7 @@ async function addMachine() {
   /** @type {{urls: string[]}} */
   const { urls } = await get("installer");
   // The page's own address is known to work, but loopback is of no use to another machine.
-  const url = (isLoopback(location.origin) && urls[0]) || location.origin;
+  const url = (isLoopback(kAddress) && urls[0]) || kAddress;
   ask({
     title: "Add a machine",
     text: "You get a line to paste on a Linux machine, and a link for browsers.",
@@ -100,7 +100,7 @@ async function addTab({ owner }) {
   // Without noopener, the tab that runs other people's programs would get a copy of the token.
   const link = make(
     "a",
-    { href: `/join#${invitation.secret}`, target: "_blank", rel: "noopener" },
+    { href: `join#${invitation.secret}`, target: "_blank", rel: "noopener" },
     "open it yourself",
   );
   inform(

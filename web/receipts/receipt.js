@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The receipt panel of a task: checks the receipt and shows what matched and what was not compared.
 
-import { find, get, messageOf, path, request } from "../api.js";
+import { find, get, messageOf, path, readText, request } from "../api.js";
 import { count, flatten, make, makeButton, saveBlob, section, textBlock } from "../dom.js";
 import { CheckFailure, checkReceipt } from "./check.js";
 import { countCosigners } from "./evidence.js";
@@ -103,7 +103,7 @@ function checkPanel(id, task) {
 
 /** @type {(id: string, task: Api.TaskInfo, pinned: Check.Policy) => Promise<Content>} */
 async function verify(id, task, pinned) {
-  const serversKeys = pinned.keys.length > 0 ? null : await (await fetch("/log/key")).text();
+  const serversKeys = pinned.keys.length > 0 ? null : await readText("/log/key");
   const keys = serversKeys === null ? pinned.keys : await parseKeys(serversKeys, "log");
   const policy = { ...pinned, keys };
   const evidence = await fetchCosigned(id, policy);
@@ -119,7 +119,7 @@ async function verify(id, task, pinned) {
     serversKeys !== null &&
       open(
         "The key comes from this server. Pin the one that you were given, or compare it: ",
-        make("code", {}, serversKeys.trim()),
+        make("code", {}, serversKeys),
       ),
     report.notCompared.length > 0 &&
       open(

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The keys that the user has pinned in this browser, and the form for them.
 
-import { messageOf } from "../api.js";
+import { messageOf, ownName } from "../api.js";
 import { labelled, make } from "../dom.js";
 import { kMaxLinks } from "./check.js";
 import { countWitnesses, parseKeys } from "./notes.js";
 
-const kStorageKey = "vcp.trust";
+const kStorageKey = ownName("vcp.trust");
 
 /** @typedef {{keys: string, witnesses: string, required: string}} Pins As the user typed them. */
 

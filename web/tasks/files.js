@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists, saves and shares the files of a task.
 
-import { download, path, post } from "../api.js";
+import { download, kAddress, path, post, served } from "../api.js";
 import { ago, bytes, count, make, makeButton, makeTable, note, saveBlob, unseen } from "../dom.js";
 import { hashedBlob, keepsFiles, kMostHashedBytes, pathOfFile } from "../receipts/expectation.js";
 import { ask, copyable } from "../ui/dialogs.js";
@@ -36,7 +36,8 @@ async function saveFile(task, file, isInput) {
     saveBlob(await readFile(task, file, { isInput }), file.path.replace(/.*\//s, ""));
   } else {
     // With a link, the browser writes the file straight to the disk.
-    make("a", { href: (await makeLink(task, { file: file.path })).path, download: true }).click();
+    const link = await makeLink(task, { file: file.path });
+    make("a", { href: served(link.path), download: true }).click();
   }
 }
 
@@ -57,7 +58,7 @@ export function shareButton(task, file) {
       async act({ seconds }) {
         const link = await makeLink(task, { file, valid_for_sec: Number(seconds) });
         return [
-          copyable("Link", location.origin + link.path),
+          copyable("Link", kAddress + link.path),
           note("It expires ", ago(link.expires_at), "."),
         ];
       },

@@ -4,6 +4,7 @@
 #include "all_endpoints.hpp"
 #include "rest/openapi/document.hpp"
 #include "system/routes/page.hpp"
+#include "vcp/client/url.hpp"
 
 namespace vcp::rest {
 
@@ -13,7 +14,9 @@ Api::Api(server::Assembly& parts, const Options& options)
       routes_(page_routes()) {
   const Endpoints endpoints = all_endpoints(options.process.limits);
   for (const Endpoint& endpoint : endpoints.all()) routes_.push_back(endpoint.route(states_));
-  std::get<SystemState>(states_).openapi = render_openapi(endpoints);
+  const Result<client::Url> url = client::parse_url(options.process.url());
+  std::get<SystemState>(states_).openapi =
+      render_openapi(endpoints, url ? url->path : std::string());
   std::get<SystemState>(states_).docs = render_docs(endpoints);
 }
 

@@ -341,13 +341,14 @@ Json components_of(const Endpoints& endpoints) {
 
 }  // namespace
 
-std::string render_openapi(const Endpoints& endpoints) {
+std::string render_openapi(const Endpoints& endpoints, const std::string& subpath) {
   Json document;
   document["openapi"] = "3.1.0";
   document["info"] = {{"title", "Ambient VCP"},
                       {"version", kVersion},
                       {"description", kDescription},
                       {"license", {{"name", "Apache-2.0"}, {"identifier", "Apache-2.0"}}}};
+  if (!subpath.empty()) document["servers"].push_back(Json::object({{"url", subpath}}));
   document["servers"].push_back(Json::object({{"url", "/"}}));
   for (const Section& section : kSections) {
     document["tags"].push_back(Json{{"name", section.name}, {"description", section.description}});

@@ -23,6 +23,13 @@ constexpr std::string_view kPolicy =
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'";
 
+/// The page at / also runs one inline script, which adds a missing final slash to its address.
+constexpr std::string_view kFrontPagePolicy =
+    "default-src 'none'; script-src 'self' 'sha256-Y0XQXim+tYaQcAlmS1dYZNrXaA35dbh2JJjuetb29NM='; "
+    "style-src 'self'; img-src 'self'; connect-src 'self'; "
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'; trusted-types 'none'";
+
 /// The page at /join also starts workers and passes compiled modules between them.
 constexpr std::string_view kJoinPagePolicy =
     "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; "
@@ -63,6 +70,18 @@ http::Route file_route(std::string_view pattern, const WebFile& file,
           })};
 }
 
+/// Leads from a page's file to the address that its links are relative to.
+http::Route redirect_route(std::string_view pattern, std::string_view target) {
+  return {.method = Method::get,
+          .pattern = pattern,
+          .roles = kPublic,
+          .handler = http::Reply([target](Request&) {
+            Response response{.status = 308, .content_type = kHtml};
+            response.headers.emplace_back("Location", std::string(target));
+            return response;
+          })};
+}
+
 const WebFile& find_file(std::span<const WebFile> files, std::string_view path) {
   return *std::ranges::find(files, path, &WebFile::path);
 }
@@ -81,9 +100,13 @@ void add_tab_routes(std::vector<http::Route>& routes) {
 
 std::vector<http::Route> page_routes() {
   std::vector<http::Route> routes;
-  for (const WebFile& file : web_files()) routes.push_back(file_route(file.path, file));
-  http::Route& front =
-      routes.emplace_back(file_route("/", find_file(web_files(), "/web/index.html")));
+  for (const WebFile& file : web_files()) {
+    if (!file.path.ends_with(".html")) routes.push_back(file_route(file.path, file));
+  }
+  routes.push_back(redirect_route("/web/index.html", "../"));
+  routes.push_back(redirect_route("/web/docs.html", "../docs"));
+  http::Route& front = routes.emplace_back(
+      file_route("/", find_file(web_files(), "/web/index.html"), kFrontPagePolicy));
   front.for_browsers = true;
   add_tab_routes(routes);
   return routes;
