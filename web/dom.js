@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // DOM and formatting helpers. Text is never interpreted as markup.
 
+import { redraw, setText } from "./ui/redraw.js";
+
 /**
  * Creates an element: make("a", {href, click: handler}, "text", element, [more]).
  * @template {keyof HTMLElementTagNameMap} Tag
@@ -61,14 +63,9 @@ export function makeButton(label, act, kind = "") {
 
 /** @type {WeakMap<Element, string>} */
 const shown = new WeakMap();
-const kFocusable = "a, button, input, select, summary, textarea";
-
-/** @param {Element} element */
-const focusable = (element) =>
-  /** @type {HTMLElement[]} */ ([...element.querySelectorAll(kFocusable)]);
 
 /**
- * Redraws an element unless it already shows `state`, which preserves the text selection.
+ * Redraws an element unless it already shows `state`.
  * @template State
  * @param {Element} element
  * @param {State} state
@@ -78,9 +75,7 @@ export function show(element, state, render) {
   const text = JSON.stringify(state);
   if (shown.get(element) === text) return;
   shown.set(element, text);
-  const focused = focusable(element).findIndex((each) => each.isSameNode(document.activeElement));
-  element.replaceChildren(...flatten(render(state)));
-  if (focused >= 0) focusable(element)[focused]?.focus();
+  redraw(element, () => element.replaceChildren(...flatten(render(state))));
 }
 
 /**
@@ -114,7 +109,7 @@ export function makeTable(label, columns, key) {
      */
     show(items, none) {
       empty.className = "soft";
-      empty.textContent = none;
+      setText(empty, none);
       empty.hidden = items.length > 0;
       table.hidden = items.length === 0;
       const kept = new Set(items.map(key));
@@ -131,7 +126,11 @@ export function makeTable(label, columns, key) {
         show(row, item, () =>
           columns.map((column) => make("td", { class: kind(column) }, column.cell(item))),
         );
-        if (body.children[index] !== row) body.insertBefore(row, body.children[index] ?? null);
+        if (body.children[index] === row) return;
+        const insert = () => body.insertBefore(row, body.children[index] ?? null);
+        // A row that moves loses the focus and the selection, like one that is replaced.
+        if (row.parentNode) redraw(row, insert);
+        else insert();
       });
     },
   };
@@ -290,15 +289,14 @@ export function ago(time) {
 
 export function tellTime() {
   for (const element of document.querySelectorAll("time")) {
-    const text = distance(element.dateTime);
-    if (element.textContent !== text) element.textContent = text;
+    if (element.matches(".ago")) setText(element, distance(element.dateTime));
   }
 }
 
 /**
- * Shortens an id. Task ids differ at the end, whereas hashes differ at the start.
+ * Shortens an id to its time and counter, which the search and `vcp` accept in its place.
  * @param {string} id
  */
-export const shortId = (id) => `…${id.slice(-8)}`;
+export const shortId = (id) => id.slice(0, 18);
 /** @param {string} hash */
 export const shortHash = (hash) => hash.replace("sha256:", "").slice(0, 10);

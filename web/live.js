@@ -4,6 +4,33 @@
 import { request, statusOf } from "./api.js";
 
 const kLongestWaitMs = 15_000;
+/** The server sends something at least every 15 seconds, so it is frozen or cut off after this. */
+const kLongestSilenceMs = 20_000;
+
+/**
+ * Yields the text of a stream as it arrives. Throws if the server falls silent.
+ * @param {string} target
+ * @param {AbortSignal} signal
+ * @returns {AsyncGenerator<string>}
+ */
+async function* arrivals(target, signal) {
+  const silent = new AbortController();
+  /** @type {<T>(awaited: Promise<T>) => Promise<T>} */
+  const inTime = (awaited) => {
+    const timer = setTimeout(() => silent.abort(), kLongestSilenceMs);
+    return awaited.finally(() => clearTimeout(timer));
+  };
+  const either = AbortSignal.any([signal, silent.signal]);
+  const answer = await inTime(request("GET", target, { signal: either }));
+  if (!answer.body) return;
+  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
+  yield "";
+  for (;;) {
+    const { done, value } = await inTime(reader.read());
+    if (done) return;
+    yield value;
+  }
+}
 
 /**
  * @param {string} target
@@ -11,15 +38,12 @@ const kLongestWaitMs = 15_000;
  * @returns {AsyncGenerator<LiveEvent>}
  */
 async function* events(target, signal) {
-  const answer = await request("GET", target, { signal });
-  if (!answer.body) return;
-  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-  yield { name: "begun" };
   let text = "";
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    text += value;
+  let hasBegun = false;
+  for await (const part of arrivals(target, signal)) {
+    yield { name: hasBegun ? "heard" : "begun" };
+    hasBegun = true;
+    text += part;
     const blocks = text.split("\n\n");
     text = blocks.pop() ?? "";
     for (const block of blocks) {
@@ -50,8 +74,9 @@ function whenVisible() {
 
 /**
  * Calls `tell` with each event until `signal` is aborted. Reports "begun" when missed state must be
- * reloaded, and "lost" when the server is unreachable. A hidden tab disconnects, because browsers
- * limit the connections per server across all tabs.
+ * reloaded, "heard" for each sign of life, and "lost" when the server is unreachable or silent. A
+ * hidden tab disconnects and reports "resting", because browsers limit the connections per server
+ * across all tabs.
  * @param {(event: LiveEvent) => void} tell
  * @param {AbortSignal} signal
  * @param {string} target
@@ -60,6 +85,7 @@ export async function follow(tell, signal, target) {
   let wait = 500;
   while (!signal.aborted) {
     if (document.hidden) {
+      tell({ name: "resting" });
       await whenVisible();
       continue;
     }
@@ -72,8 +98,8 @@ export async function follow(tell, signal, target) {
     } catch (error) {
       if (signal.aborted) return;
       if (hidden.signal.aborted) continue;
-      if ([401, 403, 404].includes(statusOf(error))) return;
       tell({ name: "lost" });
+      if ([401, 403, 404].includes(statusOf(error))) return;
     } finally {
       hidden.abort();
     }

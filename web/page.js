@@ -8,8 +8,10 @@ import { follow, Refresher } from "./live.js";
 import { kRoutes, mayOpen, parseAddress } from "./routes.js";
 import { closeDialogs } from "./ui/dialogs.js";
 import { forgetProgramNames } from "./ui/links.js";
+import { setText } from "./ui/redraw.js";
 
 const kRefreshMs = 10_000;
+const kConnections = { resting: "Connecting", heard: "Live", lost: "Not connected" };
 
 /** @type {Session | null} */
 let session = null;
@@ -21,9 +23,11 @@ let listening = new AbortController();
 // Counts the views that were closed, so that late responses to them can be ignored.
 let closed = 0;
 
-// The current errors. `click` lasts until the next view or change, and `server` until the server
-// responds.
-const trouble = { click: "", server: "" };
+let heardAt = new Date();
+
+// The current errors. `click` lasts until the next view or change, `server` until the server
+// responds, and `silence` until its events arrive again.
+const trouble = { click: "", server: "", silence: "" };
 
 /**
  * @param {keyof typeof trouble} of
@@ -31,7 +35,7 @@ const trouble = { click: "", server: "" };
  */
 function complain(of, text) {
   trouble[of] = text;
-  byId("trouble").textContent = trouble.click || trouble.server;
+  setText(byId("trouble"), trouble.click || [trouble.server, trouble.silence].join(" ").trim());
   byId("trouble").hidden = !byId("trouble").textContent;
 }
 
@@ -42,6 +46,7 @@ function changeSession(next) {
   forgetProgramNames();
   listening.abort();
   listening = new AbortController();
+  showConnection("resting");
   byId("menu").hidden = byId("session").hidden = !session;
   if (!session) return;
   byId("who").textContent = `${session.role} of ${session.owner}`;
@@ -56,7 +61,7 @@ function drawMenu(session) {
     route.group && make("span", {}, route.group),
     mayOpen(session, route) && make("a", { href: `#/${name}` }, route.label),
   ]);
-  byId("menu").replaceChildren(...flatten(entries), make("a", { href: "/docs" }, "API"));
+  byId("menu").replaceChildren(...flatten(entries), make("a", { href: "docs" }, "API"));
 }
 
 /** @param {boolean} isOpen Whether narrow screens show the menu. */
@@ -79,7 +84,7 @@ function closeView() {
 /** @param {string} title */
 function setTitle(title) {
   document.title = `${title} – Ambient VCP`;
-  if (byId("title").textContent !== title) byId("title").textContent = title;
+  setText(byId("title"), title);
 }
 
 /** @type {(title: string, text: string, actions?: Content) => View} */
@@ -153,11 +158,19 @@ async function refreshView() {
   }
 }
 
+/** @param {keyof typeof kConnections} connection */
+function showConnection(connection) {
+  byId("live").className = connection;
+  setText(byId("live"), kConnections[connection]);
+  if (connection !== "lost") heardAt = new Date();
+  const warning = `This page has had no live updates since ${heardAt.toLocaleTimeString()}, and may be out of date. If this lasts, reload it.`;
+  complain("silence", connection === "lost" ? warning : "");
+}
+
 /** @param {LiveEvent} event */
 function hear({ name }) {
-  byId("live").className = name === "lost" ? "lost" : "heard";
-  const text = name === "lost" ? "Not connected" : "Live";
-  if (byId("live").textContent !== text) byId("live").textContent = text;
+  if (name === "lost" || name === "resting") showConnection(name);
+  if (name === "begun" || name === "heard") showConnection("heard");
   if (name === "begun" || view?.follows?.includes(name)) refresher?.want();
 }
 

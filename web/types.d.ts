@@ -49,7 +49,7 @@ interface View {
   close?: () => void;
 }
 
-/** A server-sent event, or `begun` or `lost` for the state of the connection. */
+/** A server-sent event, or one of the states of the connection that `follow` reports. */
 interface LiveEvent {
   name: string;
   data?: unknown;

@@ -5,7 +5,7 @@
 
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
-         page_operator page_submitter page_views
+         page_history page_operator page_submitter page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover
          fl_client flower secure_guards secure_jobs secure_takeover

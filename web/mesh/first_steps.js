@@ -22,7 +22,7 @@ export const firstSteps = (session, hasNodes) => [
     hasNodes ? "✓ A node is online" : "Add a node",
     hasNodes
       ? "Each further machine or browser tab runs more tasks at once."
-      : "Nodes run the tasks, and none is online. The quickest one to add is a tab of this browser.",
+      : "Nodes run the tasks, and none takes work now. The quickest one to add is a tab of this browser.",
     inviteButtons(session),
     "An administrator can invite machines.",
   ),

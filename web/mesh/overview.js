@@ -25,13 +25,21 @@ function tile(name, value, href, kind = "") {
 }
 
 /** @param {Api.Statistics} stats */
+const workingNodes = (stats) => stats.healthy_nodes - stats.paused_nodes;
+
+/** @param {Api.Statistics} stats */
 function tiles(stats) {
+  const paused = stats.paused_nodes > 0 ? `, ${count(stats.paused_nodes)} paused` : "";
   return [
     tile("running", roughly(stats.running_tasks), "#/tasks?status=running"),
     tile("waiting", roughly(stats.pending_tasks), "#/tasks?status=pending"),
     tile("completed", roughly(stats.completed_tasks), "#/tasks?status=completed"),
     tile("failed", roughly(stats.failed_tasks), "#/dead", stats.failed_tasks ? "bad" : ""),
-    tile(`of ${plural(stats.total_nodes, "node")} online`, roughly(stats.healthy_nodes), "#/nodes"),
+    tile(
+      `of ${plural(stats.total_nodes, "node")} online${paused}`,
+      roughly(workingNodes(stats)),
+      "#/nodes",
+    ),
     tile(
       stats.total_compute_capacity === 1 ? "core" : "cores",
       roughly(stats.total_compute_capacity),
@@ -157,7 +165,7 @@ export function openOverview({ session, query }) {
       show(activity, history, () => charts(history, hours));
       show(covered, coverage(session, history, hours), (text) => text);
       newest.show(work.items, "There are no tasks yet.");
-      const hasNodes = stats.healthy_nodes > 0;
+      const hasNodes = workingNodes(stats) > 0;
       steps.hidden = hasNodes && work.items.length > 0 && stats.total_tasks >= kPractisedTasks;
       if (steps.hidden) return;
       const { firstSteps } = await import("./first_steps.js");

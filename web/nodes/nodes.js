@@ -72,7 +72,11 @@ const removeButton = (id) =>
 /** @type {(place: Place) => View} */
 export function openNodes(place) {
   const filters = filterForm(place, {
-    status: { label: "State", options: kStatuses },
+    status: {
+      label: "State",
+      options: kStatuses,
+      names: new Map([["online", "online or paused"]]),
+    },
     type: { label: "Type", options: kTypes },
     region: { label: "Region" },
     probation: { label: "On probation", options: ["true"] },

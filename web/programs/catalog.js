@@ -6,9 +6,11 @@ import { shortHash } from "../dom.js";
 import { forgetProgramNames } from "../ui/links.js";
 
 const kListed = 200;
+const kLongestFileName = 255;
 
 /** @param {Api.Module} module */
-export const moduleName = (module) => module.name ?? shortHash(module.module_id);
+export const moduleName = (module) =>
+  module.name ?? module.file_name ?? shortHash(module.module_id);
 
 /** @type {() => Promise<Api.ModuleList>} */
 export const listModules = () => get("modules", { limit: kListed });
@@ -24,7 +26,7 @@ export async function resolveProgram(text) {
   const named = await find(path("modules", text));
   if (named) return named.module_id;
   const matches = (await listModules()).items.filter(
-    (each) => each.name === text || each.module_id.startsWith(hash),
+    (each) => each.name === text || each.file_name === text || each.module_id.startsWith(hash),
   );
   const [id, another] = new Set(matches.map((each) => each.module_id));
   return another ? undefined : id;
@@ -33,7 +35,10 @@ export async function resolveProgram(text) {
 /** @type {(file: File, query?: import("../api.js").Query) => Promise<Api.Module>} */
 export async function uploadModule(file, query) {
   const headers = { "Content-Type": file.name.endsWith(".wat") ? "text/wat" : "application/wasm" };
-  const answer = await request("POST", "modules", { body: file, headers, query });
+  // A name that the server would refuse is not worth a failed upload.
+  const isPlain = new Blob([file.name]).size <= kLongestFileName && !/[\p{Cc}/\\]/u.test(file.name);
+  const named = { file_name: isPlain ? file.name : null, ...query };
+  const answer = await request("POST", "modules", { body: file, headers, query: named });
   forgetProgramNames();
   return answer.json();
 }

@@ -66,7 +66,7 @@ function nameButton(module, session) {
       verb: "Apply",
       async act(query) {
         const content = await download(path("modules", module.module_id, "content"));
-        await uploadModule(new File([content], "module.wasm"), query);
+        await uploadModule(new File([content], "module.wasm"), { ...query, file_name: null });
       },
     }),
   );

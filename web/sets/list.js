@@ -2,6 +2,7 @@
 // The list of sets.
 
 import { ago, state } from "../dom.js";
+import { idColumn } from "../tasks/table.js";
 import { itemLink } from "../ui/links.js";
 import { ownerColumn, pagedList } from "../ui/lists.js";
 import { setName, setProgress, timeLeft } from "./progress.js";
@@ -16,6 +17,7 @@ export function openSets(place) {
     { name: "Time left", aside: true, cell: timeLeft },
     ...ownerColumn(place.session),
     { name: "Submitted", aside: true, cell: (set) => ago(set.created_at) },
+    idColumn,
   ];
   const none =
     "There are no sets yet. A set runs a program many times; create one with “vcp sets submit”.";

@@ -25,9 +25,20 @@ function layOut({ stages }) {
   const boxes = new Map();
   /** @type {Box[][]} */
   const rows = [];
-  // Ids increase with time, and a stage waits only for older ones.
-  for (const [id, stage] of [...stages].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const row = 1 + Math.max(-1, ...stage.after.map((earlier) => boxes.get(earlier)?.row ?? -1));
+  /** @type {Map<string, number>} */
+  const depths = new Map();
+  // A retry is newer than the stages that waited for its first try, so ids do not give the order.
+  /** @type {(id: string) => number} */
+  const depthOf = (id) => {
+    if (!depths.has(id)) {
+      depths.set(id, 0);
+      depths.set(id, 1 + Math.max(-1, ...(stages.get(id)?.after ?? []).map(depthOf)));
+    }
+    return depths.get(id) ?? 0;
+  };
+  const ordered = [...stages].sort(([a], [b]) => depthOf(a) - depthOf(b) || (a < b ? -1 : 1));
+  for (const [id, stage] of ordered) {
+    const row = depthOf(id);
     const box = { ...stage, row, x: 0 };
     boxes.set(id, box);
     rows[row] = [...(rows[row] ?? []), box];
@@ -56,15 +67,18 @@ function arrow(from, to) {
 function graph(pipeline, current) {
   const { boxes, width, height } = layOut(pipeline);
   const arrows = shape("svg", { viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true" });
+  const retried = new Set(pipeline.retries.values());
   const cards = [...boxes].map(([id, box]) => {
     const earlier = box.after.flatMap((each) => boxes.get(each) ?? []);
     arrows.append(...earlier.map((from) => arrow(from, box)));
     const card = make(
       "li",
       { "aria-current": id === current && "step" },
-      [workLink(box.work), state(box.work.status), outcomeOf(box.work)].map((line) =>
-        make("div", {}, line),
-      ),
+      [
+        workLink(box.work),
+        [state(box.work.status), retried.has(id) && make("small", { class: "soft" }, " retry")],
+        outcomeOf(box.work),
+      ].map((line) => make("div", {}, line)),
       earlier.length > 0 && unseen(`after ${earlier.map(({ work }) => nameOf(work)).join(", ")}`),
     );
     Object.assign(card.style, {
@@ -128,7 +142,7 @@ export function pipelineSection(session) {
         pipeline.stages.size > 1 &&
         section(
           "Pipeline",
-          graph(pipeline, idOf(work)),
+          graph(pipeline, pipeline.retries.get(idOf(work)) ?? idOf(work)),
           pipeline.isPartial &&
             note("There may be more stages. Open the last one to see those before it."),
           mayRetry && make("p", {}, makeButton("Run the pipeline again from here", retry)),

@@ -16,7 +16,9 @@ import {
   show,
   state,
 } from "../dom.js";
+import { commandOf } from "../tasks/call.js";
 import {
+  idColumn,
   kCancelsLaterStages,
   kStatuses,
   lacksNodes,
@@ -25,7 +27,7 @@ import {
   taskState,
 } from "../tasks/table.js";
 import { dangerButton } from "../ui/dialogs.js";
-import { goTo, itemLink, viewLink } from "../ui/links.js";
+import { address, goTo, itemLink, viewLink } from "../ui/links.js";
 import { filterForm, pagedList } from "../ui/lists.js";
 import { pipelineSection } from "./pipeline.js";
 import { setName, setProgress, timeLeft } from "./progress.js";
@@ -108,9 +110,17 @@ export function openSet(place) {
   const columns = [
     { name: "Task", cell: (task) => itemLink("tasks", task.task_id, `#${task.set_index}`) },
     { name: "State", cell: taskState },
-    { name: "Parameters", kind: "wraps", cell: (task) => pairsOf(task.parameters).join(", ") },
+    {
+      name: "Program and parameters",
+      kind: "wraps",
+      cell: (task) => [
+        commandOf(task),
+        make("small", { class: "soft" }, pairsOf(task.parameters).join(", ")),
+      ],
+    },
     { name: "Result", cell: outcomeOf },
     { name: "Node", aside: true, cell: nodesOf },
+    idColumn,
   ];
   const tasks = pagedList(place, {
     label: "Tasks",
@@ -135,6 +145,7 @@ export function openSet(place) {
     async refresh() {
       /** @type {Api.Set} */
       const set = await get(path("sets", id));
+      if (set.set_id !== id) return location.replace(address(path("sets", set.set_id)));
       place.rename(setName(set));
       const hasResults = set.completed + set.failed > 0;
       show(actions, [set.status, hasResults, set.failed > 0, set.cancelled > 0], () => [

@@ -12,7 +12,14 @@ const kSearched = 100;
 const kNearbyMs = 60_000;
 
 /** @typedef {{work: Work, after: string[]}} Stage */
-/** @typedef {{stages: Map<string, Stage>, isPartial: boolean}} Pipeline */
+
+/**
+ * @typedef {object} Pipeline
+ * @property {Map<string, Stage>} stages
+ * @property {Map<string, string>} retries For a task that was run again, the stage in its place.
+ * @property {number[]} times When the stages and their earlier tries were submitted.
+ * @property {boolean} isPartial
+ */
 
 /** @param {Work} work */
 async function predecessorsOf(work) {
@@ -27,11 +34,14 @@ export const findWork = async (id) => (await find(path("sets", id))) ?? find(pat
 
 /**
  * Adds a stage and all that it waits for. Returns the stage's id, which for a task in a set is
- * that of the set, or null if it was deleted or the pipeline is full.
+ * that of the set and for a retried task that of its last try, or null if it was deleted or the
+ * pipeline is full.
  * @type {(pipeline: Pipeline, budget: {left: number}, id: string, known?: Work) => Promise<string | null>}
  */
 async function addStage(pipeline, budget, id, known) {
   if (pipeline.stages.has(id)) return id;
+  const retry = pipeline.retries.get(id);
+  if (retry) return retry;
   if (budget.left-- <= 0) {
     pipeline.isPartial = true;
     return null;
@@ -39,6 +49,13 @@ async function addStage(pipeline, budget, id, known) {
   const work = known ?? (await findWork(id));
   if (!work) return null;
   if (!isSet(work) && work.set_id) return addStage(pipeline, budget, work.set_id);
+  pipeline.times.push(Date.parse(work.created_at));
+  const latest =
+    !isSet(work) && work.retried_as && (await addStage(pipeline, budget, work.retried_as));
+  if (latest) {
+    pipeline.retries.set(id, latest);
+    return latest;
+  }
   /** @type {Stage} */
   const stage = { work, after: [] };
   pipeline.stages.set(id, stage);
@@ -62,17 +79,17 @@ const stagesBetween = (from, until) =>
 /** @type {(work: Work) => Promise<Pipeline>} */
 export async function findPipeline(work) {
   /** @type {Pipeline} */
-  const pipeline = { stages: new Map(), isPartial: false };
+  const pipeline = { stages: new Map(), retries: new Map(), times: [], isPartial: false };
   const budget = { left: kMostStages };
   await addStage(pipeline, budget, idOf(work), work);
-  const times = [...pipeline.stages.values()].map((stage) => Date.parse(stage.work.created_at));
+  const times = [...pipeline.times];
   const { items: later, next_cursor: more } = await stagesBetween(Math.min(...times));
   if (more) {
     pipeline.isPartial = true;
     later.push(...(await stagesBetween(Math.min(...times), Math.max(...times) + kNearbyMs)).items);
   }
   for (const task of later.reverse()) {
-    if (!task.after?.some((id) => pipeline.stages.has(id))) continue;
+    if (!task.after?.some((id) => pipeline.stages.has(id) || pipeline.retries.has(id))) continue;
     await addStage(pipeline, budget, task.set_id ?? task.task_id, task.set_id ? undefined : task);
   }
   return pipeline;

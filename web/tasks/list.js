@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The lists of tasks and of dead letters, with filters and actions on many rows.
 
+import { messageOf, statusOf } from "../api.js";
 import { make, makeTable, note, shortId, show, unseen } from "../dom.js";
 import { resolveProgram } from "../programs/catalog.js";
 import { itemLink } from "../ui/links.js";
 import { filterForm, kPage, noMatch, pager } from "../ui/lists.js";
-import { matchingActions, selectionActions } from "./bulk.js";
+import { selectionActions } from "./bulk.js";
+import { matchingActions } from "./matching.js";
+import { isAmbiguous, looksLikeId, readByShortId } from "./search.js";
 import { idOf, isSet, kStatuses, nameOf, readTasks, readWork, workColumns } from "./table.js";
 
 const kTypes = ["wasm_execution", "computation", "zk_proof", "federated_learning"];
@@ -56,6 +59,15 @@ function makeSelection(changed) {
   return { chosen, column, update, clear: () => checkAll(false) };
 }
 
+/** Returns the task or set whose id begins with the text, if any. */
+async function findPasted(text = "") {
+  if (!looksLikeId(text)) return null;
+  return readByShortId(text).catch((error) => {
+    if (statusOf(error) !== 404 || isAmbiguous(error)) throw new Error(messageOf(error));
+    return null;
+  });
+}
+
 /**
  * @param {Place} place
  * @param {Column<Work>[]} columns
@@ -96,12 +108,15 @@ function taskList(place, columns, fixed, none) {
         filter.module_id = id;
       }
       const page = await (foldsSets ? readWork : readTasks)({ ...filter, cursor }, kPage);
+      // People paste an id into the first field that they see.
+      const isSearch = Object.keys(filter).length === 1 && page.items.length === 0;
+      const pasted = isSearch && (await findPasted(filter.name_contains));
       table.show(
-        page.items,
+        pasted ? [pasted] : page.items,
         place.query.size || page.next_cursor ? noMatch(page.next_cursor) : none,
       );
-      selection.update(page.items);
-      pages.show(page.next_cursor);
+      selection.update(pasted ? [pasted] : page.items);
+      pages.show(pasted ? null : page.next_cursor);
       isEmpty = page.items.length === 0 && !page.next_cursor;
       drawActions();
     },

@@ -18,17 +18,11 @@ import {
   textBlock,
 } from "../dom.js";
 import { itemLink, withCommas } from "../ui/links.js";
+import { argumentsOf, callOf, isRounded } from "./call.js";
 import { fileTable, kMostFiles } from "./files.js";
 
 const kPreviewBytes = 4_096;
 const kNoGasLimit = 1e15;
-
-/**
- * Quotes an argument as a shell would need it, so that its boundaries are visible.
- * @param {string} word
- */
-const quoted = (word) =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 /** @type {(label: string, text?: string) => Content} */
 const block = (label, text) => text && [make("h3", {}, label), textBlock(label, text)];
@@ -37,18 +31,11 @@ const block = (label, text) => text && [make("h3", {}, label), textBlock(label, 
  * Returns a function's call. JSON.parse rounds 64-bit integers, so those are read again as text.
  * @param {Api.TaskInfo} task
  */
-async function callOf({ task_id, function: name, args = [] }) {
-  if (!name) return "";
-  let shown = args;
-  /** @param {unknown} value */
-  const isRounded = (value) => Number.isInteger(value) && !Number.isSafeInteger(value);
-  if (args.some(isRounded)) {
-    /** @type {(key: string, value: unknown, context?: {source: string}) => unknown} */
-    const revive = (_, value, context) =>
-      isRounded(value) ? (context?.source ?? `about ${value}`) : value;
-    shown = JSON.parse(await (await download(path("tasks", task_id))).text(), revive).args;
-  }
-  return `${name}(${shown.map((each) => each ?? "private").join(", ")})`;
+async function exactCallOf(task) {
+  if (!task.args?.some(isRounded)) return callOf(task);
+  /** @type {(key: string, value: unknown, context?: {source: string}) => unknown} */
+  const revive = (_, value, context) => (isRounded(value) && context?.source) || value;
+  return callOf(JSON.parse(await (await download(path("tasks", task.task_id))).text(), revive));
 }
 
 /** @type {(task: Api.TaskInfo, size?: number) => Promise<Content>} */
@@ -82,6 +69,7 @@ function terms(task, { limits, requirements: needs, max_retries, reuse }) {
     ["Output limit", bytes(limits.output_bytes)],
     ["Room in /out", limits.files_bytes ? bytes(limits.files_bytes) : "none"],
     ["Scratch space", limits.scratch_bytes ? bytes(limits.scratch_bytes) : "none"],
+    ["/dev/null", Boolean(limits.dev_null) && "yes"],
     ["Priority", task.priority],
     ["Retries allowed", max_retries],
     ["Seed", task.seed],
@@ -112,8 +100,8 @@ export async function readRequest(task) {
   return section(
     "Request",
     make("div", { class: "panel" }, terms(task, settings)),
-    block("Call", await callOf(task)),
-    block("Arguments", task.argv?.map(quoted).join(" ")),
+    block("Call", await exactCallOf(task)),
+    block("Arguments", argumentsOf(task)),
     block("Environment", pairsOf(task.env).join("\n")),
     await inputOf(task, settings.input_size),
     files && files.items.length > 0 && fileTable(task, files.items, true),

@@ -6,6 +6,7 @@ import { bytes, count, make, makeButton, note, saveBlob, section, textBlock } fr
 import { decode, encode } from "../hashes.js";
 import { follow } from "../live.js";
 import { developmentWarning } from "../programs/circuits.js";
+import { hasSelection, redraw } from "../ui/redraw.js";
 import { fileTable, shareButton, writtenFiles } from "./files.js";
 import { renderLog } from "./terminal.js";
 
@@ -18,15 +19,21 @@ const kMostText = 100_000;
 const withCutLine = (start, omitted) =>
   `${start}${start === "" || start.endsWith("\n") ? "" : "\n"}[... ${omitted} bytes omitted ...]\n`;
 
+/** @param {Pick<Api.TaskResult, "log" | "log_cut">} run */
+export function wholeLog({ log = "", log_cut: cut }) {
+  if (!cut) return log;
+  const parts = [encode(log).slice(0, cut.offset), encode(log).slice(cut.offset)];
+  const [start, end] = parts.map((part) => new TextDecoder().decode(part));
+  return withCutLine(start, cut.omitted_bytes) + end;
+}
+
 /** @param {Api.TaskResult} result */
-function logSection({ log = "", log_cut: cut, log_truncated: truncated }) {
-  const parts = cut && [encode(log).slice(0, cut.offset), encode(log).slice(cut.offset)];
-  const [start, end] = parts?.map((part) => new TextDecoder().decode(part)) ?? [];
-  const text = cut ? withCutLine(start, cut.omitted_bytes) + end : log;
+function logSection(result) {
+  const text = wholeLog(result);
   return section(
     "Log",
     textBlock("Log", renderLog(text)),
-    truncated && !cut && note("The log was longer; this is its beginning."),
+    result.log_truncated && !result.log_cut && note("The log was longer; this is its beginning."),
     makeButton("Save the log", () => saveBlob(new Blob([text]), "log.txt")),
   );
 }
@@ -84,12 +91,14 @@ export function resultSections(task, result) {
 }
 
 /**
- * Streams the log of a running task until `stop` is aborted.
+ * Streams the log of a task until it ends or `stop` is aborted. For a task that has ended without a
+ * result, that is the log that was kept.
  * @param {string} id
  * @param {AbortController} stop
  */
 export function growingLog(id, stop) {
-  const log = textBlock("Log");
+  const screen = renderLog("");
+  const log = textBlock("Log", screen);
   const element = section("Log", log);
   element.hidden = true;
   let text = "";
@@ -101,9 +110,10 @@ export function growingLog(id, stop) {
     const part = /** @type {{from: number, text: string, omitted_bytes?: number}} */ (data);
     if (part.from === 0) text = "";
     text = (part.omitted_bytes ? withCutLine(text, part.omitted_bytes) : text) + part.text;
-    log.replaceChildren(renderLog(text));
-    element.hidden = false;
-    if (atEnd) log.scrollTop = log.scrollHeight;
+    redraw(screen, () => renderLog(text, screen));
+    element.hidden = text === "";
+    // Following the end would pull the text away from a user who is selecting it.
+    if (atEnd && !hasSelection(log)) log.scrollTop = log.scrollHeight;
   };
   follow(tell, stop.signal, path("tasks", id, "events"));
   return element;

@@ -4,11 +4,13 @@
 import { find, get, path } from "../api.js";
 import { ago, duration, make, pairsOf, shortId, state, words } from "../dom.js";
 import { setName, setProgress } from "../sets/progress.js";
-import { itemLink, programLink } from "../ui/links.js";
+import { itemLink, programText } from "../ui/links.js";
 import { ownerColumn } from "../ui/lists.js";
+import { clipped, commandOf } from "./call.js";
 
 export const kUnfinished = ["pending", "running", "verifying"];
-export const kStatuses = [...kUnfinished, "completed", "failed", "cancelled"];
+export const kEnded = ["completed", "failed", "cancelled"];
+export const kStatuses = [...kUnfinished, ...kEnded];
 export const kCancelsLaterStages =
   "Later stages of a pipeline that need the results are cancelled too.";
 // The server scans about 10,000 records per request and returns a cursor to continue from.
@@ -22,8 +24,15 @@ export const idOf = (work) => (isSet(work) ? work.set_id : work.task_id);
 export const kindOf = (work) => (isSet(work) ? "sets" : "tasks");
 /** @param {Work} work */
 export const hasEnded = (work) => !kUnfinished.includes(work.status);
-/** @param {Work} work */
-export const workLink = (work) => itemLink(kindOf(work), idOf(work), nameOf(work));
+
+/**
+ * Links to work by its name. A task without one is known by what it runs.
+ * @param {Work} work
+ */
+export function workLink(work) {
+  if (isSet(work) || work.name) return itemLink(kindOf(work), idOf(work), nameOf(work));
+  return itemLink("tasks", work.task_id, [commandOf(work), work.set_id && ` #${work.set_index}`]);
+}
 
 /** @param {Work} work */
 export function nameOf(work) {
@@ -48,10 +57,20 @@ export function nodesOf(task) {
 }
 
 /** @param {Api.TaskInfo} task */
-export const programOf = ({ task_type: type, module_id, verification: { circuit_id } }) =>
-  type === "zk_proof" && circuit_id
-    ? itemLink("circuits", circuit_id, "a circuit")
-    : programLink(module_id);
+export const programOf = (task) =>
+  task.task_type === "zk_proof" && task.verification.circuit_id
+    ? itemLink("circuits", task.verification.circuit_id, "a circuit")
+    : itemLink("programs", task.module_id, programText(task));
+
+/**
+ * Returns what tells a row from others of the same name.
+ * @param {Work} work
+ */
+function particularsOf(work) {
+  if (isSet(work)) return "set";
+  const parameters = clipped(pairsOf(work.parameters).join(", "));
+  return [work.name && commandOf(work), work.name && parameters && "; ", parameters];
+}
 
 /**
  * Returns a few words on how far the work is, or how it ended.
@@ -68,27 +87,26 @@ export function outcomeOf(work) {
   return !hasEnded(work) && progress != null && `${Math.floor(100 * progress)} %`;
 }
 
+/** @type {Column<Work>} */
+export const idColumn = {
+  name: "Id",
+  aside: true,
+  cell: (work) => make("code", { class: "id" }, shortId(idOf(work))),
+};
+
 /** @type {(session: Session) => Column<Work>[]} */
 export const workColumns = (session) => [
   {
     name: "Name",
     kind: "wraps",
-    cell: (work) => [
-      workLink(work),
-      " ",
-      make(
-        "small",
-        { class: "soft" },
-        isSet(work) ? "set" : pairsOf(work.parameters).join(", ").slice(0, 100),
-      ),
-    ],
+    cell: (work) => [workLink(work), make("small", { class: "soft" }, particularsOf(work))],
   },
   { name: "State", cell: (work) => (isSet(work) ? state(work.status) : taskState(work)) },
   { name: "Result", cell: outcomeOf },
-  { name: "Program", aside: true, cell: (work) => !isSet(work) && programOf(work) },
   { name: "Node", aside: true, cell: (work) => !isSet(work) && nodesOf(work) },
   ...ownerColumn(session),
   { name: "Submitted", aside: true, cell: (work) => ago(work.created_at) },
+  idColumn,
 ];
 
 /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The task view: its status, the reason it is waiting, each node's answer, and the result.
 
-import { find, get, Problem, path, post, remove, statusOf } from "../api.js";
+import { get, Problem, path, post, remove, statusOf } from "../api.js";
 import {
   ago,
   code,
@@ -19,7 +19,6 @@ import {
   shortHash,
   shortId,
   show,
-  state,
   textBlock,
   words,
 } from "../dom.js";
@@ -28,15 +27,34 @@ import { receiptSection } from "../receipts/receipt.js";
 import { pipelineSection } from "../sets/pipeline.js";
 import { dangerButton, inform } from "../ui/dialogs.js";
 import { address, goTo, itemLink, programName, viewLink, withCommas } from "../ui/links.js";
+import { redraw } from "../ui/redraw.js";
 import { readRequest } from "./request.js";
 import { growingLog, resultSections } from "./result.js";
-import { hasEnded, lacksNodes, nameOf, outcomeOf, programOf, taskState } from "./table.js";
+import { findOtherView, isAmbiguous, readByShortId } from "./search.js";
+import {
+  hasEnded,
+  idOf,
+  isSet,
+  kindOf,
+  lacksNodes,
+  nameOf,
+  outcomeOf,
+  programOf,
+  taskState,
+} from "./table.js";
+import { isCounted, judgementOf, timelineSection } from "./timeline.js";
+
+const kMostRereadBytes = 100_000;
 
 /** @param {string} id */
 const nodeLink = (id) => itemLink("nodes", id);
 
-/** @param {Api.TaskInfo} task */
-function summary(task) {
+/** @type {(gas: number, outcome: string, limit: number) => string} */
+const gasOf = (gas, outcome, limit) =>
+  isCounted(gas, outcome, limit) ? count(gas) : "not counted";
+
+/** @type {(task: Api.TaskInfo, gasLimit: number) => Content} */
+function summary(task, gasLimit) {
   const ran = task.result;
   const segment = task.segment_index ?? task.set_index ?? 0;
   const hasExited = task.status === "completed" || task.failure?.reason === "exit_code";
@@ -57,11 +75,15 @@ function summary(task) {
       "Result reused from",
       task.reused_from && itemLink("tasks", task.reused_from, shortId(task.reused_from)),
     ],
+    [
+      "Run again as",
+      task.retried_as && itemLink("tasks", task.retried_as, shortId(task.retried_as)),
+    ],
     ["Tags", withCommas(pairsOf(task.tags).map((tag) => viewLink("tasks", { tag }, tag)))],
     ["Submitted", ago(task.created_at)],
     ["Last change", ago(task.updated_at)],
     ["Ran for", ran && duration(ran.execution_time_ms)],
-    ["Gas", ran && count(ran.gas_used)],
+    ["Gas", ran && gasOf(ran.gas_used, task.failure?.reason ?? "ok", gasLimit)],
     ["Exit code", hasExited && ran?.exit_code],
     ["Owner", task.owner],
     ["Verification", task.verification.referee ? "refereed quorum" : task.verification.mode],
@@ -109,18 +131,12 @@ async function readExplanation({ task_id: id, status }) {
   return status === "pending" || lacksNodes(explained) ? explained : null;
 }
 
-/** @param {Api.TaskAnswer} answer */
-const judgementOf = ({ judgement, status }) =>
-  judgement === "accepted" && status !== "ok"
-    ? state("failed", "counted as a failure")
-    : state(judgement);
-
-/** @param {Api.TaskInfo} task */
-function answers(task) {
+/** @type {(task: Api.TaskInfo, gasLimit: number) => Content} */
+function answers(task, gasLimit) {
   /** @type {Column<Api.TaskAnswer>[]} */
   const columns = [
     { name: "Node", kind: "wraps", cell: (answer) => nodeLink(answer.node_id) },
-    { name: "Judged", cell: judgementOf },
+    { name: "Judged", cell: (answer) => judgementOf(answer.judgement, answer.status === "ok") },
     { name: "Ended", cell: (answer) => words(answer.status) },
     {
       name: "Output",
@@ -128,7 +144,7 @@ function answers(task) {
       cell: (answer) =>
         make("code", { title: answer.output_sha256 }, shortHash(answer.output_sha256)),
     },
-    { name: "Gas", aside: true, cell: (answer) => count(answer.gas_used) },
+    { name: "Gas", aside: true, cell: (answer) => gasOf(answer.gas_used, answer.status, gasLimit) },
   ];
   const table = makeTable("Answers", columns, (answer) => answer.epoch);
   table.show(task.answers, "");
@@ -144,21 +160,18 @@ function answers(task) {
   );
 }
 
+/** @param {Api.TaskInfo} task */
+async function readGasLimit({ task_id: id }) {
+  /** @type {Api.TaskSettings} */
+  const { limits } = await get(path("tasks", id, "settings"));
+  return limits.gas;
+}
+
 /** @param {Api.TaskFailure} failure */
-function failure({ reason, detail, attempts }) {
-  const runs = attempts.map((each) =>
-    make(
-      "li",
-      {},
-      nodeLink(each.node_id),
-      `: ${words(each.reason)}`,
-      each.detail && ` – ${each.detail}`,
-    ),
-  );
+function failure({ reason, detail }) {
   return section(
     reason === "cancelled" ? "Why it was cancelled" : "Why it failed",
     textBlock("Reason", [make("strong", { class: "bad" }, words(reason)), detail && `: ${detail}`]),
-    runs.length > 0 && make("ul", {}, runs),
   );
 }
 
@@ -204,19 +217,20 @@ function changes(task) {
 }
 
 /**
- * Reads a task. If `id` is only the start of an id, or that of a set, goes to the right address
- * instead, because a receipt is compared with the id in the address.
+ * Reads a task. If `id` is only the start of an id, or names something else, goes to the right
+ * address instead, because a receipt is compared with the id in the address.
  * @type {(id: string) => Promise<Api.TaskInfo | null>}
  */
 async function readTask(id) {
   try {
-    /** @type {Api.TaskInfo} */
-    const task = await get(path("tasks", id));
-    if (task.task_id === id || !task.task_id.startsWith(id.toLowerCase())) return task;
-    location.replace(address(path("tasks", task.task_id)));
+    const work = await readByShortId(id);
+    const isShort = idOf(work) !== id && idOf(work).startsWith(id.toLowerCase());
+    if (!isSet(work) && !isShort) return work;
+    location.replace(address(path(kindOf(work), idOf(work))));
   } catch (error) {
-    if (statusOf(error) !== 404 || !(await find(path("sets", id)))) throw error;
-    location.replace(address(path("sets", id)));
+    const view = statusOf(error) === 404 && !isAmbiguous(error) && (await findOtherView(id));
+    if (!view) throw error;
+    location.replace(address(view));
   }
   return null;
 }
@@ -227,44 +241,62 @@ export function openTask({ id, session, rename }) {
   const told = make("p", { class: "unseen", role: "status" });
   const actions = make("div", { class: "actions" });
   const [outcome, live, request, evidence] = [make("div"), make("div"), make("div"), make("div")];
+  const results = make("div", {}, outcome, live);
+  const timeline = timelineSection(id);
   const pipeline = pipelineSection(session);
   const stop = new AbortController();
   /** @type {Api.TaskInfo | null} */
   let ended = null;
   let requestOf = "";
+  let gasLimit = 0;
 
   /** @type {(task: Api.TaskInfo, explained: Api.Explanation | null) => void} */
   function draw(task, explained) {
     show(told, task.status, (status) => `The task is ${status}.`);
     show(actions, hasEnded(task), () => session.maySubmit && changes(task));
-    if (hasEnded(task)) {
-      stop.abort();
-      live.replaceChildren();
-    } else if (task.status === "running" && !live.firstChild) {
-      live.append(growingLog(id, stop));
-    }
     // All parts are drawn from the same response, so that the receipt is compared with what is shown.
     const shown = { ...task, result: null, ran: task.result?.execution_time_ms };
-    show(about, shown, () => summary(task));
-    show(outcome, [shown, explained], () => [
-      task.suspect && suspicion(task),
-      explained && waiting(explained, session),
-      task.failure && failure(task.failure),
-      task.result && resultSections(task, task.result),
-    ]);
+    show(about, shown, () => summary(task, gasLimit));
+    // A selection in the live log moves on to the final one.
+    redraw(results, () => {
+      drawLiveLog(task);
+      show(outcome, [shown, explained], () => [
+        task.suspect && suspicion(task),
+        explained && waiting(explained, session),
+        task.failure && failure(task.failure),
+        task.result && resultSections(task, task.result),
+      ]);
+    });
+  }
+
+  /** @param {Api.TaskInfo} task */
+  function drawLiveLog(task) {
+    if (hasEnded(task) && task.result) {
+      stop.abort();
+      live.replaceChildren();
+    } else if (
+      !live.firstChild &&
+      (hasEnded(task) ? task.attempts > 0 : task.status === "running")
+    ) {
+      live.append(growingLog(id, stop));
+    }
   }
 
   /** @param {Api.TaskInfo} task */
   async function drawDetails(task) {
     try {
+      await timeline.refresh(gasLimit);
       // The files of earlier stages arrive just before a task starts.
-      if (requestOf !== task.status) request.replaceChildren(await readRequest(task));
+      if (requestOf !== task.status) {
+        const asked = await readRequest(task);
+        redraw(request, () => request.replaceChildren(asked));
+      }
       requestOf = task.status;
       if (!task.set_id) await pipeline.refresh(task);
     } finally {
       // This is drawn last, so that the parts above do not move its buttons.
-      show(evidence, { ...task, result: null }, () => [
-        task.answers.length > 0 && answers(task),
+      show(evidence, { ...task, result: null, retried_as: null }, () => [
+        task.answers.length > 0 && answers(task, gasLimit),
         task.receipt_id && receiptSection(id, task),
       ]);
     }
@@ -272,12 +304,18 @@ export function openTask({ id, session, rename }) {
 
   async function refresh() {
     // An ended task is read once, because its output can have many megabytes. After that, a small
-    // request finds out whether it was deleted.
+    // request finds out whether it was deleted. One that failed is read again, to notice a retry.
     if (ended) await get(path("tasks", id, "explain"));
     const task = ended ?? (await readTask(id));
     if (!task) return;
-    if (hasEnded(task)) ended = task;
-    rename(task.name ? nameOf(task) : `${await programName(task.module_id)} ${nameOf(task)}`);
+    const isLarge = (task.result?.output?.length ?? 0) > kMostRereadBytes;
+    if (hasEnded(task) && (task.status === "completed" || isLarge)) ended = task;
+    rename(
+      task.name
+        ? nameOf(task)
+        : `${task.program ?? (await programName(task.module_id))} ${nameOf(task)}`,
+    );
+    gasLimit ||= await readGasLimit(task);
     draw(task, await readExplanation(task));
     await drawDetails(task);
   }
@@ -288,8 +326,8 @@ export function openTask({ id, session, rename }) {
       note("Task ", code(id)),
       told,
       about,
-      outcome,
-      live,
+      results,
+      timeline.element,
       pipeline.element,
       request,
       evidence,

@@ -3,6 +3,7 @@
 // Control sequences (ECMA-48) for anything else, such as links and titles, are dropped.
 
 import { make } from "../dom.js";
+import { rewrite, setText } from "../ui/redraw.js";
 
 /** Black and white keep the page's own text colour, which is readable in both themes. */
 const kColours = ["", "red", "green", "yellow", "blue", "magenta", "cyan", ""];
@@ -54,7 +55,7 @@ function cellsOf(log) {
 }
 
 /** @param {string} log */
-export function renderLog(log) {
+function runsOf(log) {
   /** @type {Cell[]} */
   const runs = [];
   for (const cell of cellsOf(log)) {
@@ -62,8 +63,27 @@ export function renderLog(log) {
     if (last?.style === cell.style) last.text += cell.text;
     else runs.push(cell);
   }
-  const rendered = make("span", { class: "terminal" });
-  for (const { text, style } of runs)
-    rendered.append(style ? make("span", { class: style }, text) : text);
+  return runs;
+}
+
+/**
+ * Renders a log. Given an earlier rendering, it changes only what differs, so that the user can
+ * select text while lines arrive.
+ * @param {string} log
+ */
+export function renderLog(log, rendered = make("span", { class: "terminal" })) {
+  let old = rendered.firstChild;
+  for (const { text, style } of runsOf(log)) {
+    if (old instanceof Text && !style) rewrite(old, text);
+    else if (old instanceof Element && old.className === style) setText(old, text);
+    else {
+      const run = style ? make("span", { class: style }, text) : new Text(text);
+      rendered.insertBefore(run, old);
+      continue;
+    }
+    old = old.nextSibling;
+  }
+  while (old?.nextSibling) old.nextSibling.remove();
+  old?.remove();
   return rendered;
 }

@@ -3,6 +3,7 @@
 
 import { find, path } from "../api.js";
 import { make, shortHash } from "../dom.js";
+import { rewrite } from "./redraw.js";
 
 const kNameLifetimeMs = 60_000;
 
@@ -31,11 +32,17 @@ export const withCommas = (items) =>
 
 /** @type {Map<string, Promise<string | undefined>>} */
 const names = new Map();
-export const forgetProgramNames = () => names.clear();
-setInterval(forgetProgramNames, kNameLifetimeMs);
+/** @type {Map<string, string>} */
+const lastNames = new Map();
+setInterval(() => names.clear(), kNameLifetimeMs);
+
+export function forgetProgramNames() {
+  names.clear();
+  lastNames.clear();
+}
 
 /**
- * Returns the name of a module, or the start of its hash if it has none or cannot be read.
+ * Returns the name of a module or of its file, or else the start of its hash.
  * @param {string} id
  */
 export async function programName(id) {
@@ -44,18 +51,24 @@ export async function programName(id) {
     const module = find(path("modules", id)).catch(() => null);
     names.set(
       id,
-      module.then((found) => found?.name),
+      module.then((found) => found?.name ?? found?.file_name),
     );
   }
   return (await names.get(id)) ?? shortHash(id);
 }
 
 /**
- * Links to a module. Its name is filled in later, so that no view waits for it.
- * @param {string} id
+ * Returns the name of a task's program. If the task lacks it, it is filled in later, so that no
+ * view waits for it.
+ * @param {Api.TaskInfo} task
  */
-export function programLink(id) {
-  const link = itemLink("programs", id, shortHash(id));
-  programName(id).then((name) => link.replaceChildren(name));
-  return link;
+export function programText({ program, module_id: id }) {
+  if (program) return program;
+  // Without the name that was last shown, each redraw would change the text under a selection.
+  const text = new Text(lastNames.get(id) ?? shortHash(id));
+  programName(id).then((name) => {
+    lastNames.set(id, name);
+    rewrite(text, name);
+  });
+  return text;
 }

@@ -16,15 +16,15 @@ const viewOf = ({ name, id }) => (id ? path(name, id) : name);
  * Creates a form with a field for each filter. Changes apply immediately. Entering an id in the
  * `id` field opens that item.
  * @param {Place} place
- * @param {Record<string, {label: string, options?: string[], placeholder?: string}>} filters
+ * @param {Record<string, {label: string, options?: string[], names?: Map<string, string>, placeholder?: string}>} filters
  */
 export function filterForm(place, filters) {
-  const fields = Object.entries(filters).map(([key, { label, options, placeholder }]) => {
+  const fields = Object.entries(filters).map(([key, { label, options, names, placeholder }]) => {
     const value = place.query.get(key) ?? "";
     if (!options) return input(label, key, { value, placeholder, type: "search" });
     const choices = ["", ...options, value].map((each) => [
       each,
-      words(each) || (placeholder ?? "all"),
+      (names?.get(each) ?? words(each)) || (placeholder ?? "all"),
     ]);
     return select(label, key, Object.fromEntries(choices), value);
   });
@@ -33,7 +33,7 @@ export function filterForm(place, filters) {
     event.preventDefault();
     const entered = Object.entries(valuesOf(form)).map(([key, value]) => [key, value.trim()]);
     const chosen = Object.fromEntries(entered.filter(([, value]) => value));
-    if (chosen.id) goTo(place.name, chosen.id);
+    if (chosen.id) goTo(place.name, chosen.id.replace(/…$/, ""));
     else location.hash = address(viewOf(place), chosen);
   };
   /** @param {Event} event */

@@ -160,6 +160,17 @@ def test_cluster_stats_count_nodes_and_tasks(start_daemon):
     assert stats["total_compute_capacity"] > 0
 
 
+def test_cluster_stats_count_the_online_nodes_that_are_paused(start_daemon):
+    daemon = start_daemon()
+    node = FakeNode(daemon, "laptop")
+    for telemetry, paused in [({"paused": "on battery"}, 1), ({}, 0), ({"paused": "hot"}, 1)]:
+        ok(node.heartbeat(**telemetry))
+        stats = ok(daemon.admin.get("cluster/stats"))
+        assert (stats["healthy_nodes"], stats["paused_nodes"]) == (1, paused)
+    ok(node.client.post("nodes/laptop/leave"))
+    assert ok(daemon.admin.get("cluster/stats"))["paused_nodes"] == 0
+
+
 def test_history_counts_what_became_of_tasks(start_daemon):
     daemon = start_daemon(args=["--local-slots", 1])
     tasks.completed(daemon.admin, modules.echo())

@@ -232,8 +232,7 @@ def test_a_long_log_shows_its_cut_and_an_answer_may_be_inconclusive(page, server
 def test_a_new_task_shows_by_itself_and_can_be_cancelled(page, server):
     page.open("tasks?status=pending")
     task = tasks.park(server.admin)
-    page.sees(task["task_id"][-8:])
-    page.click(f"…{task['task_id'][-8:]}")
+    page.find(f"//tr[contains(., '{task['task_id'][:18]}')]//a", "its row").click()
     page.sees("Waiting for")
     page.click("Cancel it")
     page.confirm("Cancel the task")

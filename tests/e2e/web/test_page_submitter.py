@@ -142,7 +142,7 @@ def test_tasks_are_found_by_parts_of_names_and_ids(page, client):
     tasks.park(client, name="other")
     for query in ["module_id=fit", f"module_id={module[7:17]}", "name_contains=north"]:
         page.open(f"tasks?{query}")
-        page.sees("Northern sites pending fit")
+        page.sees("Northern sites\nfit\npending")
         assert page.count("tbody tr") == 1
     page.fill("Open by id", f"{task[:-1]}\n")
     page.sees(task)

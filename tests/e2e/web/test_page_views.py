@@ -199,7 +199,7 @@ def test_nodes_show_their_real_state_and_load(driver, server, items):
     assert "paused" in page.row(LONG)
     assert "offline eu-west" in page.row("laptop")
     page.open(items["node"])
-    assert items["running"][-8:] in page.row("running")
+    assert items["running"].removeprefix("tasks/")[:18] in page.row("running")
     page.open("owners")
     assert "of 10.0 MiB" in page.row("research")
     assert "20 running" in page.row("research")
