@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <iostream>
+#include <optional>
 #include <system_error>
 
 #include "identity.hpp"
@@ -109,6 +110,20 @@ Result<> run_installed(const Installation& installation) {
               "cannot run " + program.string() + ": " + std::generic_category().message(errno));
 }
 
+/// Returns the name that follows `taken` among `host`, `host-2`, `host-3` and so on. Returns
+/// nullopt if `taken` is the last of these, or none of them.
+std::optional<std::string> next_name(const std::string& host, const std::string& taken) {
+  constexpr int kLastNumber = 999;
+  constexpr std::size_t kMaxStemBytes = 60;  // Names have at most 64.
+  std::string name = host;
+  for (int number = 2; number <= kLastNumber; ++number) {
+    const bool is_next = name == taken;
+    name = host.substr(0, kMaxStemBytes) + '-' + std::to_string(number);
+    if (is_next) return name;
+  }
+  return std::nullopt;
+}
+
 /// One attempt to join, on an installation that has been claimed.
 class Joining {
  public:
@@ -122,6 +137,7 @@ class Joining {
   /// counted the invitation as used, or else will not count it again.
   Result<> become_member(const std::string& secret, const wasm::CompilerProgram& compiler) {
     VCP_TRY(installation_.check_can_run_programs());
+    const bool is_name_given = !settings_.node_id.empty();
     std::optional<Settings> before;
     if (installation_.exists()) {
       VCP_TRY_ASSIGN(before, installation_.read_settings());
@@ -141,11 +157,7 @@ class Joining {
     }
     VCP_TRY(terms);
     introduce(*terms, settings_.coordinator);
-    if (settings_.node_id.empty()) settings_.node_id = default_node_id();
-    // The settings mark the folder as an installation, so they must be there before any token is.
-    if (identity_.token().empty()) VCP_TRY(write_settings());
-    registration.node_id = settings_.node_id;
-    VCP_TRY(redeem(*membership, secret, registration));
+    VCP_TRY(join_under_free_name(*membership, secret, std::move(registration), is_name_given));
     std::cout << "This machine has joined " << settings_.coordinator << " as the node "
               << settings_.node_id << ".\n";
     return {};
@@ -217,6 +229,24 @@ class Joining {
     std::cout << "This machine is already the node " << name << " of " << settings_.coordinator
               << ", so the invitation was not used.\n";
     return {};
+  }
+
+  /// Redeems the invitation. A name that was not chosen, but comes from the host, is numbered if it
+  /// is taken. A refusal does not count as a use.
+  Result<> join_under_free_name(Membership& membership, const std::string& secret,
+                                Registration registration, bool is_name_given) {
+    const std::string host = default_node_id();
+    if (settings_.node_id.empty()) settings_.node_id = host;
+    while (true) {
+      // The settings mark the folder as an installation, so they must be there before any token is.
+      if (identity_.token().empty()) VCP_TRY(write_settings());
+      registration.node_id = settings_.node_id;
+      Result<> redeemed = redeem(membership, secret, registration);
+      if (redeemed || redeemed.error().code != Code::conflict || is_name_given) return redeemed;
+      std::optional<std::string> next = next_name(host, settings_.node_id);
+      if (!next) return redeemed;
+      settings_.node_id = std::move(*next);
+    }
   }
 
   Result<> redeem(Membership& membership, const std::string& secret,

@@ -28,6 +28,7 @@ from harness.authority import carrying, fingerprint_of, with_auto_tls
 from harness.expect import ok, problem
 from harness.fakes.coordinator import FakeCoordinator
 from harness.machines.computer import SCRIPT_TOOLS, TIMEOUT_SEC, Computer
+from harness.node import FakeNode
 from harness.programs import Daemon, Process, Programs
 from harness.wait import eventually
 
@@ -399,6 +400,24 @@ def test_a_name_that_is_taken_does_not_use_the_invitation(
     line = f"{join(invitation['text'], server.url)} --node-id {node.node_id}"
     assert "`--node-id NAME` at its end" in computer.refusal(line)
     assert uses(server, invitation) == 0
+
+
+def test_a_host_name_that_is_taken_gets_a_number_that_lasts(
+    server: Daemon, computer: Computer
+) -> None:
+    host = computer.name
+    for taken in (host, f"{host}-2"):
+        FakeNode(server, taken)
+    invitation = invite(server)
+    computer.become(host, card=1)
+    computer.name = f"{host}-3"
+    computer.start(invitation["command"], server, gives_name=False)
+    again = computer.hint("To start it again")
+    for line in (again, invitation["command"]):
+        computer.stop()
+        computer.start(line, server, gives_name=False)
+    assert computer.settings()["node_id"] == f"{host}-3"
+    assert uses(server, invitation) == 1
 
 
 def test_a_server_with_another_fingerprint_gets_no_secret(

@@ -56,11 +56,12 @@ class Computer:
     def add_tool(self, name: str) -> None:
         (self.tools / name).symlink_to(shutil.which(name))
 
-    def start(self, line: str, daemon: Daemon) -> None:
+    def start(self, line: str, daemon: Daemon, gives_name: bool = True) -> None:
         """Pastes a line, and waits until the node is online."""
+        flags = f"--node-id {self.name}" if gives_name else ""
         with self.log.open("wb") as log:
             # With `env`, the process that is started is the one that becomes the node.
-            command = [*self.shell, f"exec {ENV} {line} --node-id {self.name}"]
+            command = [*self.shell, f"exec {ENV} {line} {flags}"]
             self.node = subprocess.Popen(command, env=self.variables, stdout=log, stderr=log)
 
         def is_online() -> bool:
