@@ -48,10 +48,19 @@ Time time_member(const nlohmann::json& object, std::string_view name) {
   return parse_rfc3339(text_member(object, name)).value_or(Time{});
 }
 
+/// Reads the gas without the default limit that releases before 0.4.0 added for each trap.
+std::uint64_t read_gas(const nlohmann::json& object) {
+  constexpr std::uint64_t kDefaultLimit = 1'000'000'000'000'000;
+  constexpr std::uint64_t kMostGasPerMs = 100'000'000;  // more than one thread can use
+  const std::uint64_t gas = number_member(object, "gas");
+  const bool is_possible = gas / kMostGasPerMs <= number_member(object, "time_ms");
+  return is_possible ? gas : gas % kDefaultLimit;
+}
+
 Cost read_cost(const nlohmann::json& object) {
   return {.tasks = number_member(object, "tasks"),
           .time = std::chrono::milliseconds(number_member(object, "time_ms")),
-          .gas = number_member(object, "gas"),
+          .gas = read_gas(object),
           .last = time_member(object, "last_at")};
 }
 

@@ -18,8 +18,8 @@ namespace vcp::node {
 struct Cost {
   std::uint64_t tasks = 0;
   std::chrono::milliseconds time{0};  ///< total execution time, summed over all runs
-  std::uint64_t gas = 0;
-  Time last = {};  ///< when the last run ended
+  std::uint64_t gas = 0;              ///< omits the runs whose gas was not counted
+  Time last = {};                     ///< when the last run ended
 
   void add(const Cost& other);
 };
@@ -32,6 +32,7 @@ struct Run {
   Time began = {};
   std::string status = {};  ///< the outcome; empty while the task is running
   Cost cost = {};
+  std::uint64_t gas_limit = 0;  ///< known only while the task is running
 };
 
 /// A record of the work that a node has done and for whom, for the node's owner to inspect. It is

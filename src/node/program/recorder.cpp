@@ -22,8 +22,17 @@ constexpr auto kSaveInterval = 2s;
 constexpr std::size_t kMaxLinesPerMinute = 20;
 
 std::string describe(const Cost& cost) {
-  return fmt::format("{:.3f} s, {:.3g} gas", std::chrono::duration<double>(cost.time).count(),
-                     static_cast<double>(cost.gas));
+  const std::string time =
+      fmt::format("{:.3f} s", std::chrono::duration<double>(cost.time).count());
+  return cost.gas == 0 ? time : fmt::format("{}, {:.3g} gas", time, static_cast<double>(cost.gas));
+}
+
+/// Returns the gas that a run is known to have used. Most traps lose the count and are charged the
+/// whole limit, which says nothing about the work done.
+std::uint64_t counted_gas(const Report& report, std::uint64_t limit) {
+  const bool is_exact = report.status == RunStatus::ok || report.status == RunStatus::exit_code ||
+                        report.status == RunStatus::out_of_gas;
+  return is_exact || report.gas_used < limit ? report.gas_used : 0;
 }
 
 Activity read_record(const std::filesystem::path& file) {
@@ -110,7 +119,8 @@ std::uint64_t Recorder::begin(const Lease& lease) {
   activity_.running.emplace(next_run_, Run{.task_id = lease.task_id,
                                            .owner = lease.owner,
                                            .module_id = lease.module_id.to_string(),
-                                           .began = clock_.now()});
+                                           .began = clock_.now(),
+                                           .gas_limit = lease.limits.gas});
   return next_run_++;
 }
 
@@ -119,8 +129,10 @@ void Recorder::end(std::uint64_t number, const Report& report) {
   changed_ = true;
   Run run = std::move(activity_.running.extract(number).mapped());
   run.status = to_string(report.status);
-  run.cost = {
-      .tasks = 1, .time = report.execution_time, .gas = report.gas_used, .last = clock_.now()};
+  run.cost = {.tasks = 1,
+              .time = report.execution_time,
+              .gas = counted_gas(report, run.gas_limit),
+              .last = clock_.now()};
   log(run);
   activity_.add(std::move(run));
 }

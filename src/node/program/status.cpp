@@ -76,7 +76,9 @@ std::string describe(std::chrono::milliseconds time) {
   return fmt::format("{} h {} min", seconds / 3'600, seconds / 60 % 60);
 }
 
-std::string describe(std::uint64_t gas) { return fmt::format("{:.3g}", static_cast<double>(gas)); }
+std::string describe(std::uint64_t gas) {
+  return gas == 0 ? "-" : fmt::format("{:.3g}", static_cast<double>(gas));
+}
 
 std::string headline(const Activity& activity) {
   // A node has no name before its first registration.

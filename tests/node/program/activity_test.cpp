@@ -70,6 +70,15 @@ TEST(Activity, KeepsTheRestIfAMemberHasTheWrongType) {
   EXPECT_EQ(read->owners.at("alice").gas, 0U);
 }
 
+TEST(Activity, DropsTheLimitsThatAnEarlierReleaseAddedForTraps) {
+  const auto read = Activity::parse(R"({"running": [], "latest": [], "owners": [
+      {"owner": "trapped", "time_ms": 40, "gas": 2000000000000123},
+      {"owner": "busy", "time_ms": 400000000, "gas": 2000000000000123}]})");
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->owners.at("trapped").gas, 123U);
+  EXPECT_EQ(read->owners.at("busy").gas, 2'000'000'000'000'123U);
+}
+
 TEST(Activity, SaysWhyJsonIsMalformed) {
   const std::string message = Activity::parse("[1 2]").error().message;
   EXPECT_TRUE(message.starts_with("malformed JSON: parse error at line 1, column 4")) << message;
