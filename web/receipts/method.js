@@ -4,7 +4,7 @@
 /** The verification levels, weakest first. */
 export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked", "proof"];
 
-const kVersions = [1, 2, 3, 4];
+const kVersions = [1, 2, 3, 4, 5];
 const kDefaults = { agree: 2, probability: 1, max_wrong: 1e-4 };
 const kProofSettings = ["circuit_id", "bind", "constraints_sha256", "proving_key_sha256"];
 

@@ -54,6 +54,7 @@ export async function invocationOf(lease, load, roomBytes) {
     })),
     seed: await sha256(encode(`${lease.seed ?? lease.task_id}/${lease.rank}`)),
     clockNs: BigInt(clock_ns ?? 0),
+    devNull: Boolean(limits.dev_null),
     limits: {
       gas: BigInt(limits.gas),
       memoryBytes: limits.memory_mb * 2 ** 20,

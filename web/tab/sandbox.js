@@ -6,7 +6,15 @@
 export const WORKER_POLICY = "default-src 'none'; script-src 'wasm-unsafe-eval'";
 
 /** The features of include/vcp/model/run.hpp that the sandbox has in every supported browser. */
-const FEATURES = ["files", "output_files", "seed", "segments", "matrix_product", "scratch"];
+const FEATURES = [
+  "files",
+  "output_files",
+  "seed",
+  "segments",
+  "matrix_product",
+  "scratch",
+  "dev_null",
+];
 
 /** Prepared modules are forgotten once their binaries are larger than this together. */
 const KEPT_MODULE_BYTES = 128 << 20;

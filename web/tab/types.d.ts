@@ -28,6 +28,7 @@ interface Invocation {
   outputDirectory?: { path: string; bytes: number; inputsWritable?: boolean };
   /** A call that needs more than `availableBytes` is handed back. */
   scratch?: { bytes: number; availableBytes: number };
+  devNull?: boolean;
 }
 
 /** `handed_back` means that this browser cannot tell the result, and that another node may. */
@@ -116,6 +117,7 @@ interface CoreExports {
   setLimits(gas: bigint, memoryBytes: bigint, outputBytes: bigint): void;
   setOutputDirectory(path: number, bytes: bigint, inputsWritable: boolean): void;
   setScratch(bytes: bigint, availableBytes: bigint): void;
+  addDevNull(): void;
   findImport(module: number, name: number): number;
   run(outline: number, instantiationGas: bigint, instantiationTraps: boolean): void;
 }
@@ -163,6 +165,7 @@ interface Lease extends LeaseRef {
     output_bytes: number;
     files_bytes?: number;
     scratch_bytes?: number;
+    dev_null?: number;
   };
   max_execution_time_sec: number;
   rank: number;

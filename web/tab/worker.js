@@ -84,6 +84,10 @@ class Core {
       setGlobal: (index, value) => {
         this.#globals[index].value = value;
       },
+      stackPointer: () => {
+        const pointer = this.#programExports["vcp stack pointer"];
+        return pointer instanceof WebAssembly.Global ? pointer.value : 2 ** 31 - 1;
+      },
       memoryPages: () => this.#programMemory().buffer.byteLength / PAGE_BYTES,
       readMemory: (pointer, address, size) =>
         this.#own(address, size).set(viewOf(this.#programMemory(), pointer, size)),
@@ -294,6 +298,7 @@ function describeCall(core, call) {
   exports.setLimits(limits.gas, BigInt(limits.memoryBytes), BigInt(limits.outputBytes));
   if (out) exports.setOutputDirectory(core.put(out.path), BigInt(out.bytes), !!out.inputsWritable);
   if (scratch) exports.setScratch(BigInt(scratch.bytes), BigInt(scratch.availableBytes));
+  if (call.devNull) exports.addDevNull();
 }
 
 /**

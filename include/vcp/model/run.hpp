@@ -35,7 +35,7 @@ inline constexpr std::string_view kMatrixProductFeature = "matrix_product";
 /// The features that nodes of this release declare. Nodes of release 0.1.0 declare none.
 inline constexpr auto kFeatures =
     std::to_array<std::string_view>({kFilesFeature, "output_files", "seed", kProvedCallsFeature,
-                                     "segments", kMatrixProductFeature, "scratch"});
+                                     "segments", kMatrixProductFeature, "scratch", "dev_null"});
 
 /// How an input enters the reuse key.
 enum class InKey : std::uint8_t {
@@ -90,6 +90,7 @@ struct RunLimits {
   std::uint64_t output_bytes = 0;
   std::optional<std::uint64_t> files_bytes = {};    ///< Size limit for /out. Unset disables /out.
   std::optional<std::uint64_t> scratch_bytes = {};  ///< If unset, only /out is writable.
+  std::optional<std::uint64_t> dev_null = {};       ///< 1 if /dev/null exists, and otherwise unset.
 
   static constexpr void for_each_member(auto&& visit, auto&... r) {
     visit({.name = "gas", .key = InKey::record}, r.gas...);
@@ -98,6 +99,7 @@ struct RunLimits {
     visit({.name = "files_bytes", .version = 2, .feature = "output_files", .key = InKey::record},
           r.files_bytes...);
     visit({.name = "scratch_bytes", .version = 4, .feature = "scratch"}, r.scratch_bytes...);
+    visit({.name = "dev_null", .version = 5, .feature = "dev_null"}, r.dev_null...);
   }
 
   friend bool operator==(const RunLimits&, const RunLimits&) = default;

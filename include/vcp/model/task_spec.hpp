@@ -49,6 +49,8 @@ struct Limits {
   std::uint64_t output_bytes = kMaxOutputBytes;
   std::uint64_t files_bytes = 0;    ///< Total size of the files under /out. 0 disables /out.
   std::uint64_t scratch_bytes = 0;  ///< Room for files elsewhere. 0 leaves the rest read-only.
+  /// 1 if /dev/null exists. It is a number because the checkers of receipts compare limits as such.
+  std::uint32_t dev_null = 0;
 
   friend bool operator==(const Limits&, const Limits&) = default;
 };
@@ -72,6 +74,11 @@ void describe(Visitor& visit, Is<Limits> auto& r) {
                  "directory and to its input files. They are discarded. By default, none.",
          .greatest = kMaxFilesBytes,
          .since = 5});
+  visit(r.dev_null, {.name = "dev_null",
+                     .help = "1 gives a WASI program `/dev/null`, and needs a node of release "
+                             "0.4.0 or later.",
+                     .greatest = 1,
+                     .since = 6});
 }
 
 /// Input files that come from the /out directory of other tasks.
@@ -271,7 +278,8 @@ struct TaskSpec {
         .memory_mb = limits.memory_mb,
         .output_bytes = limits.output_bytes,
         .files_bytes = keeps_files() ? std::optional(limits.files_bytes) : std::nullopt,
-        .scratch_bytes = has_scratch() ? std::optional(limits.scratch_bytes) : std::nullopt};
+        .scratch_bytes = has_scratch() ? std::optional(limits.scratch_bytes) : std::nullopt,
+        .dev_null = limits.dev_null > 0 ? std::optional<std::uint64_t>(1) : std::nullopt};
     return {{.module_id = module,
              .function = function,
              .args = is_private() ? verification.proof->call->private_args : args,

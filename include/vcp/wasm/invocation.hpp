@@ -53,6 +53,7 @@ struct Invocation {
   std::stop_token stop = {};  ///< cancels the call within about a tenth of a second
   /// Optional callback that receives the log as it is written, up to half of `log_bytes`.
   std::function<void(std::string_view)> on_log = {};
+  bool dev_null = false;  ///< for commands: whether /dev/null exists
 };
 
 struct Outcome {

@@ -123,6 +123,7 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
       ->excludes("--out-mb");
   add_count(verb, "--scratch-bytes", asked.scratch_bytes, "the task's scratch space in bytes")
       ->excludes("--scratch-mb");
+  verb.add_flag("--dev-null", asked.dev_null, "the task had /dev/null");
   add_count(verb, "--seed", asked.seed, "the task's seed");
   add_count(verb, "--nodes", asked.nodes, "how many nodes ran the task in parallel");
   add_count(verb, "--segments", asked.segments,

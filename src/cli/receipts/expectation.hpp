@@ -38,6 +38,7 @@ struct ExpectationArguments {
   std::optional<std::uint64_t> segments = {};
   std::optional<std::string> verify = {};
   std::optional<std::string> commitment = {};
+  bool dev_null = false;
   bool reuse = false;
   bool exact = false;
 

@@ -68,7 +68,8 @@ std::string flag_with_value(const ExpectedLimit& limit, std::uint64_t value) {
 }  // namespace
 
 bool states_a_limit(const ExpectationArguments& asked) {
-  return std::ranges::any_of(expected_limits(asked),
+  return asked.dev_null ||
+         std::ranges::any_of(expected_limits(asked),
                              [](const ExpectedLimit& limit) { return limit.stated.has_value(); });
 }
 
@@ -82,6 +83,7 @@ void write_expected_limits(json::Writer& writer, const ExpectationArguments& ask
       writer.member(limit.name, implied_limit(limit, asked));
     }
   }
+  if (asked.dev_null || asked.exact) writer.member("dev_null", std::uint64_t{asked.dev_null});
   writer.end_object();
 }
 
@@ -98,6 +100,9 @@ std::string flags_for_unstated_limits(const ExpectationArguments& asked,
     if (limit.stated || value == implied_limit(limit, asked).value_or(usual)) continue;
     if (!flags.empty()) flags += ' ';
     flags += flag_with_value(limit, value);
+  }
+  if (!asked.dev_null && integer_at(*limits, "dev_null") != 0) {
+    flags += flags.empty() ? "--dev-null" : " --dev-null";
   }
   return flags;
 }

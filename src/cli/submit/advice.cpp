@@ -3,14 +3,19 @@
 
 namespace vcp::cli {
 
-std::string_view advice_for(std::string_view reason, std::string_view log) {
+std::string_view advice_for(std::string_view reason, std::string_view detail,
+                            std::string_view log) {
   if (reason == "out_of_gas") return "; to allow more, use --gas";
   if (reason == "timeout") return "; to allow more, use --max-time-sec";
   if (reason == "out_of_memory") return "; to allow more, use --memory-mb";
   if (reason == "output_too_large") return "; to allow more, use --output-bytes or --out-mb";
   if (reason != "exit_code" && reason != "trap") return {};
-  // The program itself gets these errors, so only its log shows them. The C library, Rust, Go and
-  // Python all word them in this way.
+  if (detail.contains("(limits.memory_mb)")) return "; to allow more, use --memory-mb";
+  if (detail.contains("(limits.scratch_bytes)")) return "; to allow more, use --scratch-mb";
+  if (detail.contains("(limits.dev_null)")) return "; to add it, use --dev-null";
+  // Older nodes name none of these, and no node names the rest, so the log is searched too. The C
+  // library, Rust, Go and Python all word their errors in this way.
+  if (log.contains("fatal error: out of memory")) return "; to allow more, use --memory-mb";
   if (log.contains("No space left on device")) return "; to allow more, use --scratch-mb";
   if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
     return "; to let it write outside /out, use --scratch-mb";
@@ -19,6 +24,7 @@ std::string_view advice_for(std::string_view reason, std::string_view log) {
   const std::string_view text = log.substr(0, log.find_last_not_of("\r\n") + 1);
   const std::string_view exception = text.substr(text.rfind('\n') + 1);
   if (exception.contains("MemoryError")) return "; to allow more, use --memory-mb";
+  if (exception.contains("/dev/null")) return "; for /dev/null, use --dev-null";
   if (exception.contains("No module named 'numpy'")) {
     return "; for numpy, use the interpreter python-numpy in place of python";
   }

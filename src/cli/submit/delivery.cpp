@@ -65,7 +65,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   }
   if (is_completed(task)) return Exit::success;
   std::cerr << "vcp: task " << task.task_id << ' ' << outcome_of(task)
-            << advice_for(reason, task.result ? shown_log(task) : "");
+            << advice_for(reason, task.failure.detail, task.result ? shown_log(task) : "");
   if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }

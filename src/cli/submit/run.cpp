@@ -38,6 +38,7 @@ struct RunArguments {
   std::string out;              ///< the folder for output files; if empty, there is no /out
   std::uint64_t out_mb = 1024;  ///< the limit on their total size
   std::optional<std::uint64_t> scratch_mb;
+  bool dev_null = false;
   std::uint64_t seed = 0;
   std::uint64_t gas = UINT64_MAX;
   std::uint64_t memory_mb = 256;
@@ -87,8 +88,8 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& fo
   // No node is involved in a local run, so a fault of the machine has a different name here.
   const bool is_host_failure = outcome.status == RunStatus::node_error;
   const std::string_view reason = is_host_failure ? "host_failure" : to_string(outcome.status);
-  std::cerr << "vcp: " << reason << ": " << outcome.detail << advice_for(reason, outcome.log)
-            << '\n';
+  std::cerr << "vcp: " << reason << ": " << outcome.detail
+            << advice_for(reason, outcome.detail, outcome.log) << '\n';
   return Exit::failure;
 }
 
@@ -126,6 +127,7 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.output_directory = {.storage = fs::temp_directory_path(),
                                    .bytes = arguments.out_mb << 20};
   }
+  invocation.dev_null = arguments.dev_null;
   if (arguments.scratch_mb) {
     invocation.scratch = {.storage = fs::temp_directory_path(),
                           .bytes = *arguments.scratch_mb << 20};
@@ -161,7 +163,7 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 20))
       ->needs(out)
       ->capture_default_str();
-  declare_scratch(*verb, arguments->scratch_mb);
+  declare_scratch(*verb, arguments->scratch_mb, arguments->dev_null);
   add_count(*verb, "--seed", arguments->seed, "seed for the program's random numbers")
       ->capture_default_str();
   add_count(*verb, "--gas", arguments->gas, "instruction limit, such as 1e12 (default: none)")

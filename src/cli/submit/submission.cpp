@@ -148,6 +148,7 @@ Json::object_t limits_of(const Submission& submission) {
   add_if_set(limits, "output_bytes", submission.output_bytes);
   if (submission.out_mb) limits["files_bytes"] = *submission.out_mb << 20;
   if (submission.scratch_mb) limits["scratch_bytes"] = *submission.scratch_mb << 20;
+  if (submission.dev_null) limits["dev_null"] = 1;
   return limits;
 }
 
@@ -179,11 +180,12 @@ void declare(CLI::App& app, Submission& task) {
   declare_options(app, task);
 }
 
-void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb) {
+void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb, bool& dev_null) {
   add_count(app, "--scratch-mb", scratch_mb,
             "let the program write this many MiB to /tmp, its working directory and its input "
             "files; they are discarded")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
+  app.add_flag("--dev-null", dev_null, "give the program /dev/null");
 }
 
 void declare_options(CLI::App& app, Submission& task) {
@@ -208,7 +210,7 @@ void declare_options(CLI::App& app, Submission& task) {
   add_count(app, "--out-mb", task.out_mb,
             "keep the files that the program writes under /out, up to this many MiB")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
-  declare_scratch(app, task.scratch_mb);
+  declare_scratch(app, task.scratch_mb, task.dev_null);
   add_count(app, "--max-time-sec", task.max_time_sec, "time limit in seconds")
       ->capture_default_str();
   auto* segments =

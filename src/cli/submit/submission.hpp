@@ -59,6 +59,7 @@ struct Submission {
   std::vector<std::string> files_from = {};  ///< [NAME=]TASK/PATH, or NAME=ID
   std::optional<std::uint64_t> out_mb = {};  ///< the size limit of /out; nullopt disables /out
   std::optional<std::uint64_t> scratch_mb = {};
+  bool dev_null = false;
 
   // Only for tasks in a set.
   std::string set_id = {};
@@ -71,8 +72,8 @@ void declare(CLI::App& app, Submission& submission);
 /// Declares the options that `vcp submit` and `vcp sets submit` share.
 void declare_options(CLI::App& app, Submission& submission);
 
-/// Declares `--scratch-mb`.
-void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb);
+/// Declares `--scratch-mb` and `--dev-null`.
+void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb, bool& dev_null);
 
 /// Validates the options that CLI11 cannot. Fails with `invalid`, naming the flag.
 [[nodiscard]] Result<> check(const Submission& submission);

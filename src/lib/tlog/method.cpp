@@ -12,7 +12,7 @@
 namespace vcp::log {
 namespace {
 
-constexpr std::int64_t kNewestReceiptVersion = 4;
+constexpr std::int64_t kNewestReceiptVersion = 5;
 
 // The defaults of a submission, which are part of the API and so never change.
 constexpr std::int64_t kDefaultAgree = 2;

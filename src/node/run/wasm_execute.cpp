@@ -28,6 +28,7 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
                  .time = lease.max_execution_time},
       .stop = job.stop,
       .on_log = job.on_log,
+      .dev_null = lease.limits.dev_null.value_or(0) != 0,
   };
   if (lease.limits.files_bytes) {
     invocation.output_directory = {.storage = storage, .bytes = *lease.limits.files_bytes};

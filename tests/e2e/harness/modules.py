@@ -410,3 +410,18 @@ def padded(size):
         if content >= 0 and len(uleb(content + 4)) == width:
             return base + custom_section(b"pad", b"\0" * content)
     raise ValueError(f"no module of {size} bytes")
+
+
+def exiting_without_memory():
+    """Asks for 512 MiB, and exits with code 2 if it is refused, as Go does."""
+    return command("""(if (i32.lt_s (memory.grow (i32.const 8192)) (i32.const 0))
+      (then (call $proc_exit (i32.const 2))))""", ["proc_exit"])
+
+
+def with_stack(body):
+    """A command with a stack of 32 KiB in its memory, which `(call $recurse)` overflows."""
+    return command(body, data="(global $sp (mut i32) (i32.const 32768))", functions="""
+      (func $recurse
+        (global.set $sp (i32.sub (global.get $sp) (i32.const 1024)))
+        (i32.store (global.get $sp) (i32.const 1))
+        (call $recurse))""")

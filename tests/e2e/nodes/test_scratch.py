@@ -62,6 +62,45 @@ def test_the_flag_gives_room_to_write(
     assert str(error).encode() in vcp(*arguments).stderr
     full = vcp(command, wat(overwriting(path, MIB + 1)), "--scratch-mb", "1")
     assert full.returncode == 1 and str(ENOSPC).encode() in full.stderr, full
+    assert full.stderr.endswith(b"(limits.scratch_bytes); to allow more, use --scratch-mb\n")
+
+
+@pytest.mark.usefixtures("real_node")
+@pytest.mark.parametrize("command", ["submit", "run"])
+def test_dev_null_exists_on_request_and_takes_no_space(
+    vcp: Any, wat: Wat, tmp_path: Path, command: str
+) -> None:
+    reads_back = """(i32.store (i32.const 4) (i32.const 1))
+      (drop (call $fd_pread (i32.load (i32.const 12)) (i32.const 0) (i32.const 1) (i64.const 0)
+        (i32.const 8)))
+      (call $proc_exit (i32.load (i32.const 8)))"""
+    program = wat(overwriting("dev/null", 2 * MIB, then=reads_back))
+    assert vcp(command, program, "--scratch-mb", "1").stderr.endswith(b"use --dev-null\n")
+    (tmp_path / "data").write_text("x")
+    for flags in ([], ["--scratch-mb", "1"], ["--file", f"dev/data={tmp_path / 'data'}"]):
+        run = vcp(command, program, "--dev-null", *flags)
+        assert (run.returncode, run.stdout) == (0, b""), run
+
+
+@pytest.mark.usefixtures("real_node")
+def test_a_receipt_states_dev_null_and_can_be_replayed(client: Any, vcp: Any, server: Any) -> None:
+    task = tasks.completed(client, overwriting("dev/null"), limits={"dev_null": 1})["task_id"]
+    receipt = json.loads(vcp("receipts", "get", task).stdout)["receipt"]
+    assert (receipt["version"], receipt["limits"]["dev_null"]) == (5, 1)
+    key = server.anonymous.get("/log/key").body.decode().strip()
+    exactly = ("receipts", "verify", task, "--key", key, "--exact")
+    assert vcp(*exactly, "--dev-null").returncode == 0
+    refused = vcp(*exactly)
+    assert refused.returncode == 1 and b"--dev-null" in refused.stderr, refused
+    assert b"the same" in vcp("receipts", "replay", task).stdout
+
+
+def test_a_node_without_dev_null_gets_only_tasks_without_it(client: Any, make_node: Any) -> None:
+    node = make_node(features=["scratch"])
+    task = node.submit(client, limits={"dev_null": 1})
+    explained = ok(client.get(f"tasks/{task['task_id']}/explain"))
+    assert "too old for tasks with dev_null" in explained["explanation"]
+    node.leased(client, limits=SCRATCH)
 
 
 @pytest.mark.usefixtures("real_node")
@@ -156,6 +195,7 @@ def test_a_node_without_the_feature_gets_no_such_task(client: Any, make_node: An
 def test_only_wasi_programs_can_have_it(client: Any) -> None:
     body = tasks.body(tasks.upload(client, modules.reactor()), limits=SCRATCH)
     invalid(client.post("tasks", json=body), "/limits/scratch_bytes")
+    invalid(client.post("tasks", json={**body, "limits": {"dev_null": 1}}), "/limits/dev_null")
 
 
 def deep_files(count: int) -> list[dict[str, str]]:

@@ -365,6 +365,21 @@ def test_the_depth_is_counted(pair: Pair, worse: Tab) -> None:
         assert (pair.on_node(deep).get("failure") or {"reason": "ok"})["reason"] == status
 
 
+def test_a_failure_names_what_the_program_lacked(pair: Pair) -> None:
+    for program, status, words in [
+        (modules.exiting_without_memory(), "exit_code", "it had hit its memory limit"),
+        (modules.with_stack("(call $recurse)"), "trap", "; stack overflow: "),
+    ]:
+        assert words in pair.agree(program, status)["detail"]
+
+
+def test_dev_null_exists_on_request(pair: Pair) -> None:
+    opens = """(call $proc_exit (call $path_open (i32.const 3) (i32.const 0) (i32.const 64)
+      (i32.const 8) (i32.const 0) (i64.const 66) (i64.const 0) (i32.const 0) (i32.const 12)))"""
+    program = command(opens, ["path_open", "proc_exit"], data='(data (i32.const 64) "dev/null")')
+    assert pair.agree(program, limits={"dev_null": 1})["status"] == "ok"
+
+
 def test_growth_that_the_browser_refuses_is_handed_back(pair: Pair, worse: Tab) -> None:
     """This browser lowers the maximum of a memory from 100 pages to 2."""
     with_worker_prefix(

@@ -47,6 +47,7 @@ void add_calls(Kinds& kinds) {
   kinds["files"] = completed_with([](TaskSpec& task) { task.files = files(); });
   kinds["output_files"] = completed_with([](TaskSpec& task) { task.limits.files_bytes = 4'096; });
   kinds["scratch"] = completed_with([](TaskSpec& task) { task.limits.scratch_bytes = 8'192; });
+  kinds["dev_null"] = completed_with([](TaskSpec& task) { task.limits.dev_null = 1; });
   kinds["seed"] = completed_with([](TaskSpec& task) { task.seed = 7; });
   kinds["gang"] = completed_with([](TaskSpec& task) { task.requirements.min_nodes = 3; });
   kinds["training"] = completed_with([](TaskSpec& task) {

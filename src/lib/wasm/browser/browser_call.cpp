@@ -55,6 +55,7 @@ Ending BrowserCall::invoke(std::string_view name, const FunctionType& type, Scal
                      type.results.data(), type.results.size(), values);
   if (is_in_host_) worker::give_up(kHostAborted);
   load_gas();
+  shortages.memory = is_over_memory_limit();
   return ending;
 }
 
@@ -66,6 +67,7 @@ bool BrowserCall::succeeds(Ending ending) {
       return true;
     case Ending::trap:
       classify_trap();
+      examine_stack(worker::stack_pointer());
       break;
     case Ending::exception:
       stop_on_trap(TrapKind::uncaught_exception, is_over_memory_limit(), "uncaught exception");

@@ -137,6 +137,8 @@ void report_outcome(const Outcome& outcome) {
   task.scratch = {.storage = {}, .bytes = bytes, .available_bytes = available_bytes};
 }
 
+[[clang::export_name("addDevNull")]] void add_dev_null() { task.dev_null = true; }
+
 /// Returns the index in the core's table of a function that `inspect` lets programs import.
 [[clang::export_name("findImport")]] std::uintptr_t find_import(Bytes module, Bytes name) {
   if (*module == abort_import().module) return Imported<abort_program>::index();

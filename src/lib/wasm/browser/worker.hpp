@@ -38,6 +38,9 @@ inline void report(std::string_view name, std::string_view bytes) {
 /// Sets a global of type i64.
 [[clang::import_name("setGlobal")]] void set_global(AddedGlobal global, std::int64_t value);
 
+/// Returns the value of kStackPointerExport, or the largest number if there is no such export.
+[[clang::import_name("stackPointer")]] std::int32_t stack_pointer();
+
 // The program's memory, which must exist.
 [[clang::import_name("memoryPages")]] std::uint32_t memory_pages();
 [[clang::import_name("readMemory")]] void read_memory(std::uint32_t pointer, void* out,

@@ -43,6 +43,13 @@ void Call::stop_on_trap(TrapKind kind, bool is_over_memory_limit, std::string de
                    invocation.limits.memory_bytes));
 }
 
+void Call::examine_stack(std::int32_t pointer) {
+  // A function that calls no other may use this many bytes below the pointer without moving it.
+  constexpr std::int32_t kRedZoneBytes = 128;
+  shortages.stack =
+      pointer < 0 ? !in_memory(static_cast<std::uint32_t>(pointer), 0) : pointer < kRedZoneBytes;
+}
+
 void Call::stop_on_failed_check(std::string_view place) {
   if (gas_used() >= gas_limit_) return stop(RunStatus::out_of_gas, {});
   gas_exact_ = false;
@@ -68,6 +75,7 @@ Outcome Call::finish() {
   if (outcome.status == RunStatus::exit_code) {
     outcome.detail = fmt::format("the program exited with code {}", outcome.exit_code);
   }
+  outcome.detail += describe_shortages(shortages, outcome.status, invocation);
   take_files(outcome);
   if (outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code) {
     outcome.output = std::move(output);

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "shortages.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/wasm/invocation.hpp"
 #include "wasi/state.hpp"
@@ -33,6 +34,9 @@ class Call {
   /// Stops the call after one of the program's instructions has trapped. `is_over_memory_limit`
   /// says whether the program has ever asked for more memory than it may have.
   void stop_on_trap(TrapKind kind, bool is_over_memory_limit, std::string description);
+
+  /// Notes whether the program's stack pointer, as it was at a trap, shows an overflow.
+  void examine_stack(std::int32_t pointer);
 
   /// Stops the call after a check of the gas or the call depth has trapped. `place` is empty, or
   /// words such as " in function 7".
@@ -68,6 +72,7 @@ class Call {
   WasiState wasi;
   std::string output;
   LogBuffer log;
+  Shortages shortages;
 
  protected:
   /// Returns the gas count, which must be up to date whenever the host runs.

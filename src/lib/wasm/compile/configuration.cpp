@@ -59,7 +59,7 @@ constexpr std::array kSettings{
 };
 
 /// Increment this when the machine code or the artifact changes without a change in the rules.
-constexpr int kArtifactRevision = 4;
+constexpr int kArtifactRevision = 5;
 
 struct CpuFeature {
   std::string_view name;

@@ -165,6 +165,20 @@ void FileTree::add_scratch() {
   }
 }
 
+void FileTree::add_dev_null() {
+  TreeNodePtr directory = find_entry(root_, "dev");
+  if (directory == nullptr) {
+    directory = add(root_, "dev", FileType::directory);
+    directory->writable = root_->writable;
+    ++max_names_;
+  }
+  if (!directory->is(FileType::directory)) return;
+  expand(directory);
+  if (directory->entries.contains("null")) return;
+  add(directory, "null", FileType::device)->writable = true;
+  ++max_names_;
+}
+
 void FileTree::make_writable(TreeNode& file, Area area) {
   file.stored = std::make_unique<WritableFile>(space_, area, std::exchange(file.given, {}));
   file.writable = true;
@@ -385,12 +399,12 @@ Result<> FileTree::check_space() const {
 
 std::uint64_t FileTree::fitting(const TreeNode& file, std::uint64_t offset,
                                 std::uint64_t count) const {
-  if (!scratch_ || !file.stored->counts_in(Area::scratch)) return count;
+  if (!scratch_ || !file.stored || !file.stored->counts_in(Area::scratch)) return count;
   return file.stored->fitting(offset, count, scratch_->bytes - space_->used.scratch);
 }
 
 bool FileTree::fits(const TreeNode& file, std::uint64_t size) const {
-  if (!scratch_ || !file.stored->counts_in(Area::scratch)) return true;
+  if (!scratch_ || !file.stored || !file.stored->counts_in(Area::scratch)) return true;
   return size <= file.size() + (scratch_->bytes - space_->used.scratch);
 }
 
@@ -409,7 +423,7 @@ Result<> FileTree::too_much_output(const TreeNode& file) const {
 }
 
 Result<> FileTree::write(TreeNode& file, std::uint64_t offset, std::string_view bytes) {
-  if (bytes.empty()) return {};
+  if (bytes.empty() || file.is(FileType::device)) return {};
   VCP_TRY(may_grow(file, offset + bytes.size()));
   touch(file);
   VCP_TRY(file.stored->write(offset, bytes));
@@ -418,6 +432,7 @@ Result<> FileTree::write(TreeNode& file, std::uint64_t offset, std::string_view 
 }
 
 Result<> FileTree::resize(TreeNode& file, std::uint64_t size) {
+  if (file.is(FileType::device)) return {};
   VCP_CHECK(fits(file, size));
   VCP_TRY(may_grow(file, size));
   touch(file);

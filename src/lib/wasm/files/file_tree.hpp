@@ -34,6 +34,9 @@ class FileTree {
 
   [[nodiscard]] const TreeNodePtr& root() const { return root_; }
 
+  /// Adds /dev/null, unless an input file is in its way. Call this before the program starts.
+  void add_dev_null();
+
   /// Sets the timestamp for subsequent changes, in nanoseconds since 1970.
   void set_time(std::uint64_t now) { now_ = now; }
   [[nodiscard]] std::uint64_t time() const { return now_; }
@@ -64,6 +67,8 @@ class FileTree {
   // Operations on directory entries. Each requires a writable directory. Those that need more
   // scratch space than there is fail with `no_space` and change nothing.
 
+  [[nodiscard]] bool has_room_for_names() const { return names_ < max_names_; }
+
   /// Returns true if an entry at `place` would be output, and the tree has no room for entries.
   [[nodiscard]] bool is_output_full(const Place& place) const;
 
@@ -88,7 +93,7 @@ class FileTree {
   [[nodiscard]] bool fits(const TreeNode& file, std::uint64_t size) const;
 
   // Operations on the contents of a writable file, which must fit the scratch space. They fail like
-  // check_space(). Any other error comes from the disk.
+  // check_space(). Any other error comes from the disk. /dev/null accepts them, and stays empty.
 
   [[nodiscard]] Result<> write(TreeNode& file, std::uint64_t offset, std::string_view bytes);
   [[nodiscard]] Result<> resize(TreeNode& file, std::uint64_t size);
@@ -108,7 +113,6 @@ class FileTree {
   void add_scratch();
   void make_writable(TreeNode& file, Area area);
   [[nodiscard]] Area area_of(const TreeNodePtr& directory) const;
-  [[nodiscard]] bool has_room_for_names() const { return names_ < max_names_; }
   [[nodiscard]] bool is_scratch_overfull() const;
   [[nodiscard]] wasi::Errno may_remove(const Place& place, bool directory) const;
   void unlink(const Place& place);

@@ -39,7 +39,7 @@ struct InputSubtree {
   std::uint64_t depth = 0;          ///< the directory's original depth; 0 for the root
 };
 
-/// A file, directory or link. It lives as long as it has a name or is open.
+/// A file, directory, link or /dev/null. It lives as long as it has a name or is open.
 struct TreeNode {
   wasi::FileType type = wasi::FileType::regular;
   bool writable = false;

@@ -8,6 +8,7 @@
 #include "placement/delayed_work.hpp"
 #include "placement/loop_invariants.hpp"
 #include "rewriter.hpp"
+#include "stack_pointer.hpp"
 #include "vcp/base/try.hpp"
 #include "wasmtime_code.hpp"
 
@@ -26,6 +27,7 @@ class WasmtimeRewriter final : Rewriter {
     for_each_section(module_.binary, [this](Section id, Reader content, std::string_view encoding) {
       if (follows_memories(id) && !has_memories_) write_memories({});
       if (id == Section::data) return write_data(encoding);
+      if (id == Section::exports) return write_exports(content);
       if (id != Section::memories) return write_section(id, content, encoding);
       content.u32();
       write_memories(content.take(content.remaining()));
@@ -50,6 +52,21 @@ class WasmtimeRewriter final : Rewriter {
     append_unsigned(content, 0);
     append_section(out_, Section::memories, content);
     has_memories_ = true;
+  }
+
+  /// Writes the program's exports, and adds its stack pointer unless that name is taken.
+  void write_exports(Reader own) {
+    const auto has_name = [](const auto& item) { return item.name == kStackPointerExport; };
+    const bool adds = has_stack_pointer(module_) && std::ranges::none_of(module_.exports, has_name);
+    std::string content;
+    append_unsigned(content, own.u32() + (adds ? 1U : 0U));
+    content.append(own.take(own.remaining()));
+    if (adds) {
+      append_unsigned(content, kStackPointerExport.size());
+      content.append(kStackPointerExport) += static_cast<char>(ExternKind::global);
+      append_unsigned(content, kStackPointerGlobal);
+    }
+    append_section(out_, Section::exports, content);
   }
 
   /// Takes the active segments out of the module if the host can place them. Each becomes an empty

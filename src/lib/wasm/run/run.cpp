@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "rewrite/stack_pointer.hpp"
 #include "trap.hpp"
 #include "vcp/base/full_stack.hpp"
 #include "wasm_stack.hpp"
@@ -69,10 +70,23 @@ bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
     call_.stop(RunStatus::node_error, fmt::format("the engine cannot find the function {}", name));
     return false;
   }
-  return succeeds([&](wasm_trap_t** trap) {
+  const bool has_returned = succeeds([&](wasm_trap_t** trap) {
     return wasmtime_func_call_unchecked(context_, &item.of.func, values.data(), values.size(),
                                         trap);
   });
+  const auto& status = call_.stop_status();
+  if (status == RunStatus::trap || status == RunStatus::out_of_memory) examine_stack();
+  return has_returned;
+}
+
+void Run::examine_stack() {
+  wasmtime_extern_t item;
+  const bool found = wasmtime_instance_export_get(context_, &instance_, kStackPointerExport.data(),
+                                                  kStackPointerExport.size(), &item);
+  if (!found || item.kind != WASMTIME_EXTERN_GLOBAL) return;
+  wasmtime_val_t value;
+  wasmtime_global_get(context_, &item.of.global, &value);
+  if (value.kind == WASMTIME_I32) call_.examine_stack(value.of.i32);
 }
 
 void Run::classify(const wasm_trap_t& failure) {

@@ -32,6 +32,7 @@ class Run {
   template <class Enter>
   bool succeeds(Enter enter);
   void classify(const wasm_trap_t& failure);
+  void examine_stack();
 
   const Program& program_;
   WasmtimeCall call_;

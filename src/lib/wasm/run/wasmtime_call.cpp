@@ -84,6 +84,7 @@ Outcome WasmtimeCall::finish() {
   } else if (stop_status_ == RunStatus::node_error) {
     stop_detail_ = with_limit_hint(std::move(stop_detail_));
   }
+  shortages.memory = memory.over_limit;
   return Call::finish();
 }
 

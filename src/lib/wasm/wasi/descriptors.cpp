@@ -56,7 +56,9 @@ Errno fd_fdstat_get(Call& call, uint32_t fd, uint32_t result) {
   if (const int stream = stream_of(call, fd); stream >= 0) {
     state.rights = kRightPoll | (stream == 0 ? kRightRead : kRightWrite);
   } else if (const auto* file = open_as<OpenFile>(call, fd)) {
-    state = {.type_and_flags = std::to_underlying(FileType::regular) | uint64_t{file->flags} << 16,
+    const auto* node = std::get_if<std::shared_ptr<TreeNode>>(&file->location);
+    const FileType type = node != nullptr ? (*node)->type : FileType::regular;
+    state = {.type_and_flags = std::to_underlying(type) | uint64_t{file->flags} << 16,
              .rights = file->rights};
   } else if (const auto* directory = open_as<OpenDirectory>(call, fd)) {
     state = {.type_and_flags = std::to_underlying(FileType::directory),

@@ -18,7 +18,7 @@ void open_tree(Call& call) {
   const Invocation& invocation = call.invocation;
   const auto& output = invocation.output_directory;
   const auto& scratch = invocation.scratch;
-  if (invocation.files.empty() && !output && !scratch) return;
+  if (invocation.files.empty() && !output && !scratch && !invocation.dev_null) return;
   if (scratch) {
     std::string problem = scratch_input_problem(invocation.files);
     if (!problem.empty()) return call.stop(RunStatus::output_too_large, std::move(problem));
@@ -31,6 +31,7 @@ void open_tree(Call& call) {
   }
   call.wasi.files =
       std::make_shared<FileTree>(invocation.files, output, std::move(storage), scratch);
+  if (invocation.dev_null) call.wasi.files->add_dev_null();
   if (output && output->inputs_writable) {
     const Result<> taken = call.wasi.files->make_inputs_writable();
     if (!taken) return wasi::stop_on_file_error(call, taken.error());

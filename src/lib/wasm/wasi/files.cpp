@@ -84,6 +84,7 @@ std::expected<uint32_t, Errno> write_at(Call& call, const OpenFile& file, uint64
       if (!written) stop_on_file_error(call, written.error());
       call.check_time();
       if (part.size() == chunk.size()) continue;
+      call.shortages.scratch_space = true;
       done += at + static_cast<uint32_t>(part.size());
       if (done == 0) return std::unexpected(Errno::no_space);
       return done;
@@ -106,7 +107,10 @@ std::expected<OpenFile*, Errno> file_to_change(Call& call, uint32_t fd, Errno st
 Errno resize(Call& call, const OpenFile& file, uint64_t size) {
   if (size > kMaxPosition) return Errno::invalid;
   TreeNode& node = *std::get<TreeNodePtr>(file.location);
-  if (!call.wasi.files->fits(node, size)) return Errno::no_space;
+  if (!call.wasi.files->fits(node, size)) {
+    call.shortages.scratch_space = true;
+    return Errno::no_space;
+  }
   const Result<> resized = mutable_tree(call).resize(node, size);
   if (!resized) stop_on_file_error(call, resized.error());
   return Errno::success;

@@ -23,6 +23,7 @@ constexpr auto kChange = FileTree::LastLink::change;
 /// Returns true unless an entry at `place` would be one too many for the output, which stops the
 /// call.
 bool may_add(Call& call, const FileTree::Place& place) {
+  if (!call.wasi.files->has_room_for_names()) call.shortages.file_names = true;
   if (call.wasi.files->is_output_full(place)) {
     call.stop(RunStatus::output_too_large, "the program created too many files and directories");
   }
@@ -116,7 +117,9 @@ std::expected<FileTree::Place, Errno> find_in_tree(Call& call, uint32_t fd,
   }
   if (!in_tree(directory->location)) return std::unexpected(Errno::read_only);
   VCP_TRY_ASSIGN(const auto path, load_path(call, pointer, size));
-  return FileTree::find(std::get<TreeNodePtr>(directory->location), path, last_link);
+  auto place = FileTree::find(std::get<TreeNodePtr>(directory->location), path, last_link);
+  if (!place && path == "dev/null" && !call.invocation.dev_null) call.shortages.dev_null = true;
+  return place;
 }
 
 std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
@@ -134,7 +137,7 @@ std::expected<ProgramDescriptor, Errno> open_in_tree(Call& call, uint32_t fd,
   }
   if (creates && (how.flags & kExclusive) != 0) return std::unexpected(Errno::exists);
   if (place.node->is(FileType::link)) return std::unexpected(Errno::too_many_links);
-  if (place.node->is(FileType::regular)) {
+  if (!place.node->is(FileType::directory)) {
     if (wants_directory) return std::unexpected(Errno::not_a_directory);
     return open_file(call, from, place.node, how);
   }
@@ -193,6 +196,9 @@ Errno path_link(Call& call, uint32_t from, uint32_t lookup, uint32_t from_pointe
   if (!source->node) return Errno::no_such_file;
   if (!may_add(call, *place)) return Errno::success;
   const Errno error = mutable_tree(call).link(source->node, *place);
+  if (error == Errno::no_space && call.wasi.files->has_room_for_names()) {
+    call.shortages.scratch_space = true;
+  }
   if (error == Errno::success) check_space(call);
   return error;
 }
@@ -209,6 +215,7 @@ Errno path_rename(Call& call, uint32_t from, uint32_t from_pointer, uint32_t fro
   }
   const Errno error = mutable_tree(call).rename(*source, *place);
   place->node.reset();  // A replaced file counts for as long as there is a reference to it.
+  if (error == Errno::no_space) call.shortages.scratch_space = true;
   if (error == Errno::success) check_space(call);
   return error;
 }

@@ -40,7 +40,7 @@ enum class Errno : uint16_t {
 };
 
 /// The type of a file (`filetype`); `unknown` for types that programs cannot open.
-enum class FileType : uint8_t { unknown = 0, directory = 3, regular = 4, link = 7 };
+enum class FileType : uint8_t { unknown = 0, device = 2, directory = 3, regular = 4, link = 7 };
 
 /// File metadata (`filestat`). Times are in nanoseconds since 1970.
 struct FileStat {

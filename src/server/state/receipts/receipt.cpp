@@ -69,7 +69,7 @@ struct Receipt {
 
 /// Returns the lowest version that can express the receipt, so that older readers can read as many
 /// receipts as possible. Version 2 adds members; version 3 omits some that version 1 requires;
-/// version 4 has an input without which an older reader would replay another run.
+/// versions 4 and 5 have an input without which an older reader would replay another run.
 std::uint8_t version_of(const Receipt& receipt) {
   const auto& proof = receipt.task.spec->verification.proof;
   std::uint8_t version = proof && proof->call ? 2 : 1;

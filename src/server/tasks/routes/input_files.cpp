@@ -213,8 +213,11 @@ Result<> check_files(const State& api, const wasm::ModuleInfo& info, const model
 
 Result<> check_scratch(const State& api, const wasm::ModuleInfo* info,
                        const model::TaskSpec& spec) {
-  if (!spec.has_scratch()) return {};
   const bool is_command = info != nullptr && info->abi == wasm::Abi::wasi_command;
+  if (spec.limits.dev_null > 0 && !is_command) {
+    return fail_field("/limits/dev_null", "only WASI programs can open files");
+  }
+  if (!spec.has_scratch()) return {};
   std::string problem = is_command ? api.limits.scratch_problem(spec.limits.scratch_bytes)
                                    : "only WASI programs can write files";
   if (problem.empty() && spec.files) problem = wasm::scratch_input_problem(spec.files->list);

@@ -112,7 +112,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   model::TaskSpec& spec = submission.spec;
   if (submission.wasm_module || is_large(spec.input)) return false;
   if (!submission.files.empty() || spec.files || spec.borrowed || spec.keeps_files()) return false;
-  if (spec.has_scratch()) return false;
+  if (spec.has_scratch() || spec.limits.dev_null > 0) return false;
   if (!submission.short_set_id.empty() || !submission.short_after.empty()) return false;
   if (!has_room_) {
     VCP_TRY(api_.contents.has_room());

@@ -118,6 +118,8 @@ def invocation_of(submission: dict[str, Any]) -> dict[str, Any]:
     }
     if "files_bytes" in limits:
         invocation["outputDirectory"] = {"path": "out", "bytes": limits["files_bytes"]}
+    if limits.get("dev_null"):
+        invocation["devNull"] = True
     if "scratch_bytes" in limits:
         invocation["scratch"] = {"bytes": limits["scratch_bytes"], "availableBytes": 1 << 30}
     return invocation

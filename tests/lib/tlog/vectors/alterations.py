@@ -83,7 +83,8 @@ SIGNED: dict[str, list[tuple[Expected, str]]] = {
         ("proof_id", "verification/proof_id"),
         ("receipt", "verification/mode"),
     ],
-    "scratch": [("limits", "limits/scratch_bytes"), ("receipt", "version")],
+    "scratch": [("limits", "limits/scratch_bytes")],
+    "dev_null": [("limits", "limits/dev_null"), ("receipt", "version")],
     "bound": [("verification", "verification/bind/0")],
     "automatic": [
         ("verification", "verification/max_wrong verification/plan/agree"),
@@ -308,6 +309,8 @@ def requests() -> Iterator[Json]:
         ("no room for files", "gang", PASSES, "limits/files_bytes", 0),
         ("scratch space", "gang", "limits", "limits/scratch_bytes", 1),
         ("no scratch space", "scratch", "limits", "limits/scratch_bytes", 0),
+        ("/dev/null", "gang", "limits", "limits/dev_null", 1),
+        ("no /dev/null", "dev_null", "limits", "limits/dev_null", 0),
         ("a commitment", "quorum", "commitment", "commitment", "1234"),
         ("no private arguments", "private", "commitment", "commitment", None),
         ("requirements", "gang", {"not_compared": ["requirements"]}, "requirements", {"gpu": 1}),

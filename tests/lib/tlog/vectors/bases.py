@@ -249,6 +249,12 @@ def scratch() -> Json:
     return case(head, "unchecked", asked, {})
 
 
+def dev_null() -> Json:
+    head = receipt(22, NONE, limits={**LIMITS, "dev_null": 1}, version=5)
+    asked = {"verification": NONE, "limits": {**LEFT_OUT, "dev_null": 1}}
+    return case(head, "unchecked", asked, {})
+
+
 def release_0_1_0() -> Json:
     limits = {"gas": 10**10, "memory_mb": 256, "output_bytes": 1048576}
     head = receipt(18, NONE, limits=limits, version=1)
@@ -275,6 +281,6 @@ BASES = {
     make.__name__: make()
     for make in (
         *(quorum, gang, private, bound, automatic, automatic_recheck, refereed, adaptive),
-        *(reused, run, chain, release_0_1_0, release_0_2_0, training, scratch),
+        *(reused, run, chain, release_0_1_0, release_0_2_0, training, scratch, dev_null),
     )
 }

@@ -13,6 +13,7 @@ FORKED = "a mesh cannot be used after a fork: create one in the child process"
 # The members of `limits`, by the names under which they are mistaken for options.
 LIMITS = {
     **{name: name for name in ("gas", "memory_mb", "output_bytes", "files_bytes", "scratch_bytes")},
+    "dev_null": "dev_null",
     "out_mb": "files_bytes",
     "scratch_mb": "scratch_bytes",
 }

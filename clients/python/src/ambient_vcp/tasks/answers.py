@@ -21,10 +21,22 @@ from .logs import with_cut_shown
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
+# Advice for the user, keyed by the reason of a failure or by a limit that its detail names.
+ADVICE_ON_LIMITS = {
+    "out_of_memory": MORE_MEMORY,
+    "out_of_gas": 'To allow more gas, use limits={"gas": ...}.',
+    "output_too_large": 'To allow more, raise "output_bytes" or "files_bytes" in limits={...}.',
+    "(limits.memory_mb)": MORE_MEMORY,
+    "(limits.scratch_bytes)": 'To allow more scratch space, use limits={"scratch_bytes": ...}.',
+    "(limits.dev_null)": 'For /dev/null, use limits={"dev_null": 1}.',
+}
 # Advice for the user, keyed by how the last line of a Python traceback begins.
 ADVICE = {
     r"[\w.]*MemoryError\b": MORE_MEMORY,
-    r"FileNotFoundError: ": "A task does not see this machine's files. Send them with files=[...].",
+    r"FileNotFoundError: .*'/dev/null'": ADVICE_ON_LIMITS["(limits.dev_null)"],
+    r"FileNotFoundError: (?!.*'/dev/null')": (
+        "A task does not see this machine's files. Send them with files=[...]."
+    ),
     r"OSError: .*Read-only file system": (
         'To get files back, write them below /out and use limits={"files_bytes": ...}. '
         'For temporary files, use limits={"scratch_bytes": ...}.'
@@ -135,10 +147,11 @@ class TaskFailed(MeshError):
         return f"task {task.id} {task.status}{where}{why}{item}{said}{self._advice()}"
 
     def _advice(self) -> str:
-        if self.reason == "out_of_memory":
-            return f"\n{MORE_MEMORY}"
+        cause = f"{self.reason} {self.task.detail}"
+        advice = [text for words, text in ADVICE_ON_LIMITS.items() if words in cause]
         last_line = self.log.rstrip().rpartition("\n")[2]
-        return "".join(f"\n{text}" for start, text in ADVICE.items() if re.match(start, last_line))
+        advice += [text for start, text in ADVICE.items() if re.match(start, last_line)]
+        return "".join(f"\n{text}" for text in dict.fromkeys(advice))
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.task,), {"args": self.args, "index": self.index}

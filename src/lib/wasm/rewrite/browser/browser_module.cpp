@@ -10,6 +10,7 @@
 #include "rewrite/counters.hpp"
 #include "rewrite/instantiation.hpp"
 #include "rewrite/rewriter.hpp"
+#include "rewrite/stack_pointer.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
@@ -130,6 +131,8 @@ class BrowserRewriter final : Rewriter {
     for (std::size_t i = 0; i < kAddedGlobals.size(); ++i) {
       add(kAddedGlobals[i].name, ExternKind::global, module_.globals.size() + i);
     }
+    if (has_stack_pointer(module_))
+      add(kStackPointerExport, ExternKind::global, kStackPointerGlobal);
     if (module_.memory) add(kMemoryExport, ExternKind::memory, 0);
     if (module_.start) add(kStartExport, ExternKind::function, *module_.start);
     std::string content;

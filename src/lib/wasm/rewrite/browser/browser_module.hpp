@@ -9,8 +9,8 @@
 
 namespace vcp::wasm {
 
-/// The exports of a BrowserModule, apart from kAddedGlobals and the program's functions. Each is
-/// missing if the program has no such thing.
+/// The exports of a BrowserModule, apart from kAddedGlobals, kStackPointerExport and the program's
+/// functions. Each is missing if the program has no such thing.
 inline constexpr std::string_view kMemoryExport = "memory";
 inline constexpr std::string_view kStartExport = "start";
 

@@ -93,9 +93,10 @@ bool is_same_outcome(std::string_view binary, const Outcome& expected, const Out
     return actual.gas_used == expected.gas_used &&
            (actual.status == RunStatus::stack_overflow || actual.status == RunStatus::out_of_gas);
   }
+  // The oracle looks for no stack pointer, which a random global can resemble.
+  const std::string detail = actual.detail.substr(0, actual.detail.find("; stack overflow: "));
   return expected.status == actual.status && expected.gas_used == actual.gas_used &&
-         (expected.detail == actual.detail ||
-          is_same_access(binary, expected.detail, actual.detail));
+         (expected.detail == detail || is_same_access(binary, expected.detail, detail));
 }
 
 /// Compares everything but the words of a trap, which in a browser are the browser's.

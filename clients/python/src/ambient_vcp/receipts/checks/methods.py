@@ -12,7 +12,7 @@ PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha25
 def check_consistent(receipt: Json) -> None:
     """Checks that a receipt's result matches its accepted answers."""
     version = integer(receipt["version"])
-    require(1 <= version <= 4, f"the receipt has version {version}, which this package cannot read")
+    require(1 <= version <= 5, f"the receipt has version {version}, which this package cannot read")
     if "commitment" in receipt:
         require(receipt["verification"]["mode"] == "proof", "the commitment has no proof")
     if receipt.get("task_type") == "federated_learning":

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shortages.hpp"
+
+#include <fmt/format.h>
+
+namespace vcp::wasm {
+
+std::string describe_shortages(const Shortages& shortages, RunStatus status,
+                               const Invocation& invocation) {
+  std::string text;
+  const bool has_trapped = status == RunStatus::trap || status == RunStatus::out_of_memory;
+  if (!has_trapped && status != RunStatus::exit_code) return text;
+  if (shortages.stack) {
+    text +=
+        "; stack overflow: link the program with a larger stack, in Rust with "
+        "-C link-arg=-zstack-size=BYTES and in C with -Wl,-z,stack-size=BYTES";
+  }
+  // A trap for lack of memory has a status of its own.
+  if (shortages.memory && !has_trapped) {
+    text += fmt::format("; it had hit its memory limit of {} bytes (limits.memory_mb)",
+                        invocation.limits.memory_bytes);
+  }
+  if (shortages.scratch_space && invocation.scratch) {
+    text += fmt::format("; it had filled its scratch space of {} bytes (limits.scratch_bytes)",
+                        invocation.scratch->bytes);
+  }
+  if (shortages.file_names) text += "; it had created as many files and directories as it may";
+  if (shortages.dev_null) text += "; it had found no /dev/null (limits.dev_null)";
+  return text;
+}
+
+}  // namespace vcp::wasm

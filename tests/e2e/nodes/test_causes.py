@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A failure names what the program lacked, and a trap does not spoil the totals of a node."""
+
+import json
+from typing import Any
+
+import pytest
+
+import ambient_vcp
+from harness import modules
+from harness.wait import eventually
+
+pytestmark = pytest.mark.usefixtures("real_node")
+
+STRAY_ACCESS = "(drop (i32.load (i32.const -4)))"
+
+
+@pytest.mark.parametrize("command", ["submit", "run"])
+def test_an_exit_after_refused_memory_names_the_limit(vcp: Any, wat: Any, command: str) -> None:
+    run = vcp(command, wat(modules.exiting_without_memory()), "--memory-mb", "1")
+    assert run.stderr.endswith(
+        b"exit_code: the program exited with code 2; it had hit its memory limit of 1048576 bytes "
+        b"(limits.memory_mb); to allow more, use --memory-mb\n"
+    ), run
+
+
+def test_python_names_the_limit_too(server: Any) -> None:
+    with ambient_vcp.Mesh(server.url, server.token("submitter"), ca_file=server.ca_file) as mesh:
+        with pytest.raises(ambient_vcp.TaskFailed, match='memory limit.*\n.*"memory_mb"') as failed:
+            mesh.run(modules.exiting_without_memory().encode())
+    assert failed.value.reason == "exit_code"
+
+
+@pytest.mark.parametrize("command", ["submit", "run"])
+def test_an_overflow_of_the_stack_in_memory_is_named(vcp: Any, wat: Any, command: str) -> None:
+    overflow = vcp(command, wat(modules.with_stack("(call $recurse)"))).stderr
+    assert b"trap: memory access out of bounds" in overflow
+    assert b"; stack overflow: " in overflow and b"link-arg=-zstack-size=" in overflow
+    stray = vcp(command, wat(modules.with_stack(STRAY_ACCESS))).stderr
+    assert b"out of bounds" in stray and b"stack overflow" not in stray
+
+
+def test_a_trap_adds_no_gas_to_the_totals_of_a_node(
+    vcp: Any, wat: Any, programs: Any, real_node: Any
+) -> None:
+    task = json.loads(vcp("submit", wat(modules.command(STRAY_ACCESS)), "--json").stdout)
+    assert task["result"]["gas_used"] == 10**15
+
+    def status() -> Any:
+        shown = programs.run("vcp-node", "status", "--json", "--data-dir", real_node.data_dir)
+        return json.loads(shown.stdout) if task["task_id"].encode() in shown.stdout else None
+
+    eventually(lambda: (shown := status()) and not shown["running"], "the record of the run")
+    record = status()
+    assert (record["latest"][0]["status"], record["latest"][0]["gas"]) == ("trap", 0)
+    assert all(owner["gas"] < 10**6 for owner in record["owners"])
