@@ -20,15 +20,6 @@ namespace {
 /// Returns the key in Table::meta whose value is the id of the task's retry.
 std::string retry_key(const TaskId& task) { return std::string("retry/").append(task.view()); }
 
-/// Returns the id that `note_retry` recorded for a task, if any.
-Result<std::optional<TaskId>> noted_retry(const Views& views, const TaskId& task) {
-  VCP_TRY_ASSIGN(const auto stored, views.store.get(store::Table::meta, retry_key(task)));
-  TaskId retry;
-  if (!stored || stored->size() != retry.bytes.size()) return std::nullopt;
-  std::ranges::copy(*stored, retry.bytes.begin());
-  return std::optional(retry);
-}
-
 /// Returns the latest attempt of the task with this id, or null if it names a set or nothing.
 Result<TaskPtr> find_latest_attempt(const Views& views, const WorkId& id) {
   if (views.sets.find({id.bytes})) return nullptr;
@@ -45,6 +36,14 @@ void note_retry(store::Batch& batch, const TaskId& task, const TaskId& retry) {
 
 void forget_retry(store::Batch& batch, const TaskId& task) {
   batch.erase(store::Table::meta, retry_key(task));
+}
+
+Result<std::optional<TaskId>> noted_retry(const Views& views, const TaskId& task) {
+  VCP_TRY_ASSIGN(const auto stored, views.store.get(store::Table::meta, retry_key(task)));
+  TaskId retry;
+  if (!stored || stored->size() != retry.bytes.size()) return std::nullopt;
+  std::ranges::copy(*stored, retry.bytes.begin());
+  return std::optional(retry);
 }
 
 Result<std::optional<TaskId>> find_retry(const Views& views, const model::Task& task) {
@@ -98,8 +97,12 @@ Result<> follow_retries(const Views& views, model::TaskSpec& spec) {
 Result<> StoppedStages::add(const model::Task& task) {
   if (!scheduler::was_stopped_by_predecessor(task)) return {};
   VCP_TRY_ASSIGN(const bool is_outdated, has_been_retried(task));
-  if (is_outdated) return {};
-  const WorkId own{task.spec->set ? task.spec->set->set.bytes : task.id.bytes};
+  const WorkId id{task.spec->set ? task.spec->set->set.bytes : task.id.bytes};
+  VCP_TRY_ASSIGN(const WorkId own, stage_of(id));
+  StoppedStage& stopped = stopped_[own];
+  stopped = {.id = std::max(stopped.id, id),
+             .latest = own,
+             .needs_retry = stopped.needs_retry || !is_outdated};
   for (const WorkId& predecessor : task.spec->after->work) {
     VCP_TRY_ASSIGN(const WorkId stage, stage_of(predecessor));
     if (stage != own) successors_[stage].insert(own);
@@ -107,7 +110,7 @@ Result<> StoppedStages::add(const model::Task& task) {
   return {};
 }
 
-std::vector<WorkId> StoppedStages::dependents_of(const WorkId& first) const {
+std::vector<StoppedStage> StoppedStages::dependents_of(const WorkId& first) const {
   const auto for_each_successor = [&](const WorkId& stage, const auto& visit) {
     const auto found = successors_.find(stage);
     if (found == successors_.end()) return;
@@ -129,8 +132,9 @@ std::vector<WorkId> StoppedStages::dependents_of(const WorkId& first) const {
       if (--waits_for[successor] == 0) order.push_back(successor);
     });
   }
-  order.erase(order.begin());
-  return order;
+  std::vector<StoppedStage> dependents;
+  for (std::size_t i = 1; i < order.size(); ++i) dependents.push_back(stopped_.at(order[i]));
+  return dependents;
 }
 
 Result<bool> StoppedStages::has_been_retried(const model::Task& task) const {

@@ -30,6 +30,9 @@ namespace vcp::server {
 void note_retry(store::Batch& batch, const TaskId& task, const TaskId& retry);
 void forget_retry(store::Batch& batch, const TaskId& task);
 
+/// Returns the id that `note_retry` recorded for a task, if any.
+[[nodiscard]] Result<std::optional<TaskId>> noted_retry(const Views& views, const TaskId& task);
+
 /// Returns the task that runs an unsuccessful or suspect task again, if there is one.
 [[nodiscard]] Result<std::optional<TaskId>> find_retry(const Views& views, const model::Task& task);
 
@@ -42,8 +45,15 @@ void replace_predecessor(model::TaskSpec& spec, const model::WorkId& from, const
 /// Replaces each predecessor of a task with its latest attempt.
 [[nodiscard]] Result<> follow_retries(const Views& views, model::TaskSpec& spec);
 
-/// The stages that were cancelled because of their predecessors, and have not been retried. A stage
-/// is a set, or a task outside any set. Its methods block on disk I/O.
+/// A stage that was cancelled because of its predecessors.
+struct StoppedStage {
+  model::WorkId id = {};      ///< the set, or the last attempt of the task that was cancelled so
+  model::WorkId latest = {};  ///< the set, or the latest attempt of the task
+  bool needs_retry = false;   ///< false if it has been retried since
+};
+
+/// The stages that were ever cancelled because of their predecessors. A stage is a set, or a task
+/// outside any set. Its methods block on disk I/O.
 class StoppedStages {
  public:
   explicit StoppedStages(const Views& views) : views_(views) {}
@@ -52,13 +62,14 @@ class StoppedStages {
   [[nodiscard]] Result<> add(const model::Task& task);
 
   /// Returns the stages that depend on `first`, directly or not, each after those that it needs.
-  [[nodiscard]] std::vector<model::WorkId> dependents_of(const model::WorkId& first) const;
+  [[nodiscard]] std::vector<StoppedStage> dependents_of(const model::WorkId& first) const;
 
  private:
   [[nodiscard]] Result<bool> has_been_retried(const model::Task& task) const;
   [[nodiscard]] Result<model::WorkId> stage_of(const model::WorkId& id);
 
   const Views& views_;
+  std::unordered_map<model::WorkId, StoppedStage> stopped_;  // By `latest`.
   std::map<model::WorkId, std::set<model::WorkId>> successors_;
   std::unordered_map<model::WorkId, model::WorkId> stages_;  // Caches `stage_of`.
 };

@@ -72,8 +72,9 @@ Async<Result<>> await_cancellations(State& api) {
 }
 
 /// Searches the owner's tasks for the stages that were cancelled because of `first`.
-Async<Result<std::vector<WorkId>>> find_dependents(State& api, const std::string& owner,
-                                                   WorkId first) {
+Async<Result<std::vector<server::StoppedStage>>> find_dependents(State& api,
+                                                                 const std::string& owner,
+                                                                 WorkId first) {
   const server::TaskFilter cancelled{.owner = owner, .status = model::TaskStatus::cancelled};
   server::StoppedStages stopped(api.views);
   std::optional<TaskId> before;
@@ -137,8 +138,14 @@ Async<Result<RetriedStages>> retry_stages(State& api, const Principal& who, Firs
   RetriedStages retried;
   retried.stages.push_back(first.stage);
   VCP_CO_TRY_ASSIGN(const auto dependents, co_await find_dependents(api, first.owner, first_retry));
-  for (const WorkId& id : dependents) {
-    RetriedStage stage{.id = id, .is_set = api.views.sets.find({id.bytes}) != nullptr};
+  for (const server::StoppedStage& dependent : dependents) {
+    const WorkId id = dependent.id;
+    RetriedStage stage{
+        .id = id, .is_set = api.views.sets.find({id.bytes}) != nullptr, .retry = dependent.latest};
+    if (!dependent.needs_retry) {
+      retried.stages.push_back(std::move(stage));
+      continue;
+    }
     const auto retry = co_await retry_stage(api, who, stage, SetRetry::dependent_stage);
     if (!retry &&
         (retry.error().code == Code::unavailable || retry.error().code == Code::unauthenticated)) {
