@@ -306,6 +306,7 @@ const kCommands = {
   get_tasks_id_input: kEndedTask + call("tasks/$ID/input"),
   get_tasks_id_output: kEndedTask + call("tasks/$ID/output"),
   get_tasks_id_settings: kEndedTask + call("tasks/$ID/settings"),
+  get_tasks_id_timeline: kEndedTask + call("tasks/$ID/timeline"),
   post_tasks_id_links: kEndedTask + call("tasks/$ID/links", ...json({ filename: "sum.json" })),
   get_links_id_filename: `${kEndedTask}${take("LINK", "path", "tasks/$ID/links", ...json({}))}curl "$URL$LINK"`,
   get_tasks_id_events: kEndedTask + call("tasks/$ID/events", "-N"),

@@ -44,9 +44,25 @@ Result<std::string> id_of_file(const std::string& path, const wasm::CompilerProg
   return sha256(*bytes).to_string();
 }
 
+/// Asks the server for the task or set with this prefix, which finds it however many there are.
+/// Returns "" if it names none, or cannot look up this kind or so short a prefix.
+Result<std::string> ask_server(Session& session, const IdKind& kind, std::string_view id_prefix) {
+  constexpr std::size_t kShortestPrefix = 8;
+  const bool is_task = kind.list == "/tasks";
+  if ((!is_task && kind.list != "/sets") || id_prefix.size() < kShortestPrefix) return "";
+  std::string target = std::string(kind.list) + '/' + client::percent_encode(id_prefix);
+  if (is_task) target += "/timeline?logs=false";  // The task itself may have a large output.
+  Result<std::string> id = string_member(session.get(target), kind.member);
+  if (id || id.error().code != Code::not_found) return id;
+  if (id.error().message.contains("several ids")) return fail(Code::invalid, id.error().message);
+  return "";
+}
+
 /// Returns all ids with this prefix among the first kMaxSearchedIds entries of the list.
 Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
                                         std::string_view id_prefix) {
+  VCP_TRY_ASSIGN(const std::string known, ask_server(session, kind, id_prefix));
+  if (!known.empty()) return std::vector<std::string>{known};
   std::string list(kind.list);
   if (kind.list == "/tasks") {
     const auto span = creation_time_range(id_prefix);

@@ -268,11 +268,19 @@ Result<TaskPtr> Scheduler::report(Time now, const Report& report) {
   return at(now).results.report(report);
 }
 
-void Scheduler::take_back(Time now, const Lease& lease) { at(now).lifecycle.revoke(lease.epoch); }
+void Scheduler::take_back(Time now, const Lease& lease) {
+  at(now).lifecycle.revoke(lease.epoch, "the lease never reached the node");
+}
+
 void Scheduler::note_late(Time now, const Report& report) { at(now).judge.judge_late(report); }
 
 void Scheduler::verified(Time now, const TaskId& id, const Verdict& verdict) {
   at(now).results.verified(id, verdict);
+}
+
+void Scheduler::touch(Time now, const TaskId& id) {
+  Tasks& tasks = at(now).tasks;
+  if (TaskEntry* const entry = tasks.find_active(id)) tasks.edit(*entry);
 }
 
 Result<TaskPtr> Scheduler::cancel(Time now, const TaskId& id, std::string why) {

@@ -42,6 +42,7 @@ struct Lease {
   bool spare = false;    ///< A copy that does not count yet as one of the runs that the task needs.
   /// Probation and audits apply to its result. They do not for leases of releases up to 0.3.0.
   bool screened = false;
+  bool audit = false;  ///< Granted to audit a quorum. This is a secret until the task has ended.
 
   friend bool operator==(const Lease&, const Lease&) = default;
 };
@@ -64,6 +65,31 @@ void describe(Visitor& visit, Is<Attempt> auto& r) {
                     .help = "`ok` if the run succeeded but no other node agreed with its result."});
   visit(r.detail, {.name = "detail"});
 }
+
+/// A lease that has left no result in its task.
+struct EndedLease {
+  Lease lease;
+  Time ended_at;
+  RunStatus outcome = RunStatus::cancelled;
+  std::string detail;
+};
+
+/// The log of a lease that has left no result in its task, or is still live.
+struct AttemptLog {
+  Epoch epoch{};
+  std::string text;
+  std::optional<protocol::LogCut> cut = {};
+  bool is_partial = false;  ///< The program may have written more after `text`.
+  bool hit_limit = false;   ///< It was shortened to fit the limit on a task's logs.
+  bool hit_quota = false;   ///< It was shortened to fit the owner's quota.
+};
+
+/// What a task keeps of its attempts, apart from their results. No decision depends on it.
+struct TaskHistory {
+  std::vector<EndedLease> leases = {};  ///< In the order in which they ended.
+  std::vector<AttemptLog> logs = {};    ///< Sorted by epoch.
+  std::uint64_t counted_bytes = 0;      ///< What the logs add to the owner's usage.
+};
 
 /// A node that took the task and let go of it, in ways that use up no retry.
 struct Drop {
@@ -148,6 +174,7 @@ struct NodeResult {
   Rules rules = {};           ///< As the node declared them when it reported.
   bool on_probation = false;  ///< The result does not count unless others confirm it.
   Duration took{0};           ///< From the lease to the report. Not durable.
+  Time reported_at = {};      ///< Zero for the results of releases up to 0.3.0.
 
   /// Returns whether the result has been accepted or still can be.
   [[nodiscard]] bool is_viable() const { return judgement <= Judgement::accepted; }
@@ -231,6 +258,7 @@ struct Task {
   BoxedDefault<std::vector<CoordinatorRun>> coordinator_runs;
   BoxedDefault<TaskCopies> copies;
   BoxedDefault<std::vector<Drop>> drops;
+  std::shared_ptr<const TaskHistory> history;  ///< Null if there is nothing to keep.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

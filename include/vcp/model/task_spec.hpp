@@ -219,6 +219,7 @@ struct TaskSpec {
   /// If not empty, the task is copied when it is much slower than its owner's other tasks of this
   /// group. A set with copies gives its tasks its own id.
   BoxedDefault<std::string> copy_group = {};
+  BoxedDefault<std::string> program = {};  ///< What the module was called at submission.
 
   /// Returns whether any arguments or the input are private to the nodes that run the task.
   [[nodiscard]] bool is_private() const {
@@ -402,6 +403,7 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
          .text = Text::one_line,
          .since = 5,
          .shown = true});
+  visit(r.program, {.since = 6});
 }
 
 /// Restricts the task to nodes that support the features it uses. Nodes ignore unknown members of a

@@ -104,6 +104,9 @@ class Scheduler {
   /// or against its node. The task is not changed.
   void note_late(Time now, const Report& report);
 
+  /// Lists an active task among the next durable changes, so that the caller can add to its record.
+  void touch(Time now, const TaskId& id);
+
   /// Cancels a task and stores `why` as its detail.
   [[nodiscard]] Result<TaskPtr> cancel(Time now, const TaskId& id,
                                        std::string why = "cancelled by the submitter");

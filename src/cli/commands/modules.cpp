@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "modules.hpp"
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <memory>
@@ -10,6 +11,7 @@
 #include "ids.hpp"
 #include "output/print.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 
@@ -34,7 +36,16 @@ Result<std::string> upload(Session& session, const std::string& path,
                            const std::string& query = "") {
   VCP_TRY_ASSIGN(auto bytes, read_file(path, kMaxModuleBytes));
   bool is_binary = bytes.starts_with(std::string_view("\0asm", 4));
-  return session.post("/modules" + query, bytes, is_binary ? "application/wasm" : "text/wat");
+  const std::string_view type = is_binary ? "application/wasm" : "text/wat";
+  const std::string target = "/modules" + query;
+  const std::string name = plain_text(std::filesystem::path(path).filename().string());
+  auto added = session.post(
+      target + (query.empty() ? "?" : "&") + "file_name=" + client::percent_encode(name), bytes,
+      type);
+  // The name is only for display, and servers up to release 0.3.0 refuse it.
+  const auto blames_name = [](const auto& field) { return field.pointer == "?file_name"; };
+  if (added || std::ranges::none_of(added.error().fields, blames_name)) return added;
+  return session.post(target, bytes, type);
 }
 
 std::string naming_query(const ModuleArguments& arguments) {
@@ -62,6 +73,7 @@ constexpr auto kModuleColumns = std::to_array<Column>({
     {"AGE", "/created_at", as_age},
     {"NAME", "/name"},
     {"PUBLISHED", "/published"},
+    {"FILE", "/file_name"},
 });
 
 Result<std::string> get_module(Session& session, const std::string& module) {

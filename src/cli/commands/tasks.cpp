@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
+#include <cstdint>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <vector>
 
 #include "command.hpp"
+#include "count_option.hpp"
 #include "files/result_files.hpp"
 #include "json/exact.hpp"
 #include "json/responses.hpp"
@@ -12,8 +15,11 @@
 #include "submit/run_segments.hpp"
 #include "submit/task_log.hpp"
 #include "submit/waiting.hpp"
+#include "timeline.hpp"
+#include "vcp/base/text/shell_word.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -28,6 +34,7 @@ struct TaskArguments {
   std::vector<std::string> tags;
   std::string file;
   ListArguments list;
+  std::uint32_t attempt = 0;
   bool json = false;
   bool follow = false;
   bool suspect = false;
@@ -48,6 +55,39 @@ constexpr auto kTaskColumns = std::to_array<Column>({
     {"NAME", "/name"},
 });
 
+/// Formats a task's program with its arguments: "fit.wasm --rate 0.1" or "add.wat add[1,2]".
+std::string as_call(const Json& task) {
+  constexpr std::size_t kMaxCallWidth = 100;
+  std::string call = cell(task, "/program");
+  if (call.empty()) call = cell(task, "/module_id", as_short_hash);
+  const std::string function = cell(task, "/function") + cell(task, "/args");
+  if (!function.empty()) call += ' ' + function;
+  if (const auto argv = task.find("argv"); argv != task.end()) {
+    for (const Json& argument : *argv) call += ' ' + shell_word(as_text(argument));
+  }
+  return terminal::cut(call, kMaxCallWidth);
+}
+
+/// Shortens an id to its time and counter, which no other task shares.
+std::string as_short_id(const Json& id) {
+  constexpr std::size_t kUniqueCharacters = 18;
+  return as_text(id).substr(0, kUniqueCharacters);
+}
+
+/// Prints a list of tasks. Scripts select columns by position, so only a terminal, where the
+/// program would otherwise be cut off, gets short ids and no hashes.
+Result<Exit> print_tasks(Session& session, const std::string& target,
+                         const TaskArguments& arguments) {
+  std::vector<Column> columns(kTaskColumns.begin(), kTaskColumns.end());
+  if (arguments.suspect) columns.push_back({"RETRY", "/retry_id"});
+  columns.push_back({"PROGRAM", "", as_call});
+  if (terminal::terminal_width() > 0) {
+    columns.front().format = as_short_id;
+    std::erase_if(columns, [](const Column& column) { return column.heading == "MODULE"; });
+  }
+  return print_list(session, target, arguments.list, columns);
+}
+
 constexpr auto kFileColumns = std::to_array<Column>({{"FILE", "/path"}, {"BYTES", "/size"}});
 
 Result<Exit> list(Session& session, const TaskArguments& arguments) {
@@ -66,12 +106,18 @@ Result<Exit> list(Session& session, const TaskArguments& arguments) {
   filter("node_id", arguments.node);
   filter("name", arguments.name);
   for (const std::string& tag : arguments.tags) filter("tag", tag);
-  std::vector<Column> columns(kTaskColumns.begin(), kTaskColumns.end());
-  if (arguments.suspect) {
-    filter("suspect", "true");
-    columns.push_back({"RETRY", "/retry_id"});
-  }
-  return print_list(session, target, arguments.list, columns);
+  if (arguments.suspect) filter("suspect", "true");
+  return print_tasks(session, target, arguments);
+}
+
+Result<Exit> show_task(Session& session, const TaskArguments& arguments) {
+  Result<Exit> shown = print_object(session.get(path_of(arguments)), arguments.json);
+  if (!shown || arguments.json) return shown;
+  VCP_TRY(print("\n"));
+  Result<Exit> timeline = print_timeline(session, arguments.id, /*as_json=*/false);
+  // Servers up to release 0.3.0 have no timelines.
+  if (!timeline && timeline.error().code == Code::not_found) return shown;
+  return timeline;
 }
 
 Result<Exit> explain(Session& session, const TaskArguments& arguments) {
@@ -130,9 +176,11 @@ void add_tasks(CLI::App& app, Commands& commands) {
     return verb;
   };
 
-  commands.push_back({add_json_verb("show", "Show a task"), [arguments](Session& s) {
-                        return print_object(s.get(path_of(*arguments)), arguments->json);
-                      }});
+  commands.push_back({add_json_verb("show", "Show a task and its attempts"),
+                      [arguments](Session& s) { return show_task(s, *arguments); }});
+  commands.push_back(
+      {add_json_verb("timeline", "Show each attempt of a task, with its log"),
+       [arguments](Session& s) { return print_timeline(s, arguments->id, arguments->json); }});
   commands.push_back({add_json_verb("cancel", "Cancel a task"), [arguments](Session& s) {
                         auto response = s.post(path_of(*arguments) + "/cancel", {}, {});
                         return print_object(response, arguments->json);
@@ -148,8 +196,15 @@ void add_tasks(CLI::App& app, Commands& commands) {
   commands.push_back({wait_app, [arguments](Session& s) { return wait(s, *arguments); }});
 
   CLI::App* log_app = add_verb("log", "Print what a task wrote to standard error");
-  log_app->add_flag("-f,--follow", arguments->follow, "keep printing until the task has ended");
+  CLI::Option* const follow =
+      log_app->add_flag("-f,--follow", arguments->follow, "keep printing until the task has ended");
+  add_count(*log_app, "--attempt", arguments->attempt, "print the log of this attempt, from 1")
+      ->check(CLI::Range(1, 1'000'000))
+      ->excludes(follow);
   commands.push_back({log_app, [arguments](Session& s) {
+                        if (arguments->attempt > 0) {
+                          return print_attempt_log(s, arguments->id, arguments->attempt);
+                        }
                         return print_log(s, arguments->id, arguments->follow);
                       }});
 
@@ -176,9 +231,8 @@ void add_tasks(CLI::App& app, Commands& commands) {
   CLI::App* dead_app =
       tasks->add_subcommand("dead", "List tasks that failed and will not be retried");
   declare_list(*dead_app, arguments->list);
-  commands.push_back({dead_app, [arguments](Session& s) {
-                        return print_list(s, "/tasks/dead", arguments->list, kTaskColumns);
-                      }});
+  commands.push_back(
+      {dead_app, [arguments](Session& s) { return print_tasks(s, "/tasks/dead", *arguments); }});
 
   auto declare_filter = [arguments](CLI::App& verb) {
     verb.add_option("--status", arguments->statuses,

@@ -84,6 +84,36 @@ struct TaskPage {
   void describe(auto visit) { visit("items", items, "next_cursor", next_cursor); }
 };
 
+struct TimelineAttempt {
+  std::uint64_t number = 0;
+  std::string node_id;
+  std::uint64_t rank = 0;
+  std::string purpose;
+  std::string started_at;
+  std::string ended_at;
+  std::string outcome;
+  std::string detail;
+  std::string judgement;
+  std::uint64_t log_bytes = 0;
+  std::string log;
+  LogCut log_cut;
+  bool log_partial = false;
+  std::string log_shortened_by;
+  void describe(auto visit) { visit("number", number, "node_id", node_id, "rank", rank, "purpose",
+    purpose, "started_at", started_at, "ended_at", ended_at, "outcome", outcome, "detail", detail,
+    "judgement", judgement, "log_bytes", log_bytes, "log", log, "log_cut", log_cut, "log_partial",
+    log_partial, "log_shortened_by", log_shortened_by); }
+};
+
+struct TaskTimeline {
+  bool anonymous = false;
+  std::uint64_t attempts_omitted = 0;
+  std::string coordinator_run;
+  std::vector<TimelineAttempt> attempts;
+  void describe(auto visit) { visit("anonymous", anonymous, "attempts_omitted", attempts_omitted,
+    "coordinator_run", coordinator_run, "attempts", attempts); }
+};
+
 struct ExplainedConstraint {
   std::string constraint;
   std::uint64_t nodes_removed = 0;

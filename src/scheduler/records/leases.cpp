@@ -5,9 +5,21 @@
 #include <utility>
 
 #include "vcp/base/check.hpp"
+#include "vcp/model/history.hpp"
 #include "vcp/scheduler/constraints.hpp"
 
 namespace vcp::scheduler {
+namespace {
+
+/// Returns whether a further run would be an audit. After a rejection, it replaces a result
+/// instead.
+bool awaits_auditor(const Task& task) {
+  return task.audit == Audit::node &&
+         std::cmp_greater_equal(std::ranges::count_if(task.node_results, &NodeResult::is_viable),
+                                task.verification().agree);
+}
+
+}  // namespace
 
 void Leases::add_node(Handle node) {
   if (node >= by_node_.size()) by_node_.resize(node + 1);
@@ -35,7 +47,8 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
                          .trusted = kind == LeaseKind::trusted,
                          .copy = kind == LeaseKind::copy,
                          .spare = kind == LeaseKind::copy,
-                         .screened = true});
+                         .screened = true,
+                         .audit = awaits_auditor(task)});
   ++task.started;
   const Lease& lease = task.leases.back();
   const Time deadline = hold(entry, lease, node).deadline;
@@ -96,11 +109,20 @@ void Leases::end(Epoch epoch) {
   live_.erase(found);
 }
 
-void Leases::end_all(TaskEntry& entry, std::optional<std::uint32_t> rank) {
-  const std::vector<Lease> leases = entry.record->leases;
-  for (const Lease& lease : leases) {
-    if (!rank || lease.rank == *rank) end(lease.epoch);
+void Leases::note_end(TaskEntry& entry, const Lease& lease, RunStatus outcome, std::string detail) {
+  const EndedLease ended{lease, clock_.wall_clock(), outcome, std::move(detail)};
+  add_ended_leases(tasks_.edit(entry), {&ended, 1});
+}
+
+void Leases::end_all(TaskEntry& entry, std::string_view why, std::optional<std::uint32_t> rank) {
+  std::vector<EndedLease> ended;
+  for (const Lease& lease : entry.record->leases) {
+    if (rank && lease.rank != *rank) continue;
+    ended.push_back({lease, clock_.wall_clock(), RunStatus::cancelled, std::string(why)});
   }
+  if (ended.empty()) return;
+  for (const EndedLease& each : ended) end(each.lease.epoch);
+  add_ended_leases(tasks_.edit(entry), ended);
 }
 
 const LiveLease* Leases::find(Epoch epoch) const {

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -57,8 +59,12 @@ class Leases {
   /// Ends a live lease.
   void end(Epoch epoch);
 
-  /// Ends all leases of the task, or only those of `rank`.
-  void end_all(TaskEntry& entry, std::optional<std::uint32_t> rank = std::nullopt);
+  /// Records in the task's history that a lease has ended without a result.
+  void note_end(TaskEntry& entry, const Lease& lease, RunStatus outcome, std::string detail);
+
+  /// Ends all leases of the task, or only those of `rank`, and records them as cancelled.
+  void end_all(TaskEntry& entry, std::string_view why,
+               std::optional<std::uint32_t> rank = std::nullopt);
 
   /// Returns the lease, or null if it has ended.
   [[nodiscard]] const LiveLease* find(Epoch epoch) const;

@@ -9,6 +9,7 @@
 
 #include "replication/quorum.hpp"
 #include "vcp/base/full_stack.hpp"
+#include "vcp/model/history.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -71,7 +72,8 @@ void Lifecycle::cancel(TaskEntry& entry, std::string why) {
 void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
   Task& task = tasks_.edit(entry);
   backlog_.dequeue(entry);
-  leases_.end_all(entry);
+  const bool is_cancelled = status == TaskStatus::cancelled;
+  leases_.end_all(entry, is_cancelled ? std::string_view(task.detail) : "the task had ended");
   draws_.forget(entry);
   refusals_.forget(task.id);
   dependencies_.forget(task.id);
@@ -84,6 +86,7 @@ void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
 
 void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome,
                              std::string detail) {
+  leases_.note_end(entry, lease, outcome, detail);
   Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
   // A full stack may be the program's fault, so it counts only if the task completes.
   if (!is_deterministic(attempt.outcome) && !is_full_stack(attempt.outcome, attempt.detail)) {
@@ -131,6 +134,7 @@ void Lifecycle::retry(TaskEntry& entry) {
 }
 
 void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& report) {
+  leases_.note_end(entry, lease, RunStatus::handed_back, report.detail);
   credits_.note_drop(entry, lease.node);
   refusals_.note_drop(entry, lease.node, /*is_loss=*/report.unfit && is_on_transient_node(lease));
   if (lease.copy) return run_again(entry);
@@ -147,10 +151,11 @@ Duration Lifecycle::back_off(std::size_t doublings) const {
   return std::min<Duration>(settings_.retry_backoff * factor, settings_.max_retry_backoff);
 }
 
-void Lifecycle::revoke(Epoch epoch) {
+void Lifecycle::revoke(Epoch epoch, std::string why) {
   const LiveLease* const lease = leases_.find(epoch);
   if (lease == nullptr) return;
   TaskEntry& entry = lease->task;
+  leases_.note_end(entry, leases_.record_of(epoch), RunStatus::node_lost, std::move(why));
   leases_.end(epoch);
   run_again(entry);
 }
@@ -160,7 +165,7 @@ void Lifecycle::abandon(Epoch epoch, bool may_have_crashed) {
   const Lease lease = leases_.record_of(epoch);
   credits_.note_drop(entry, lease.node);
   refusals_.note_drop(entry, lease.node, may_have_crashed && is_on_transient_node(lease));
-  revoke(epoch);
+  revoke(epoch, "the node restarted, left or was removed");
 }
 
 void Lifecycle::expire_leases() {
@@ -197,15 +202,22 @@ void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
 /// Discards the leases and viable results of all ranks, because a gang only ever runs as a whole.
 void Lifecycle::restart_gang(TaskEntry& entry) {
   Task& task = tasks_.edit(entry);
-  leases_.end_all(entry);
+  leases_.end_all(entry, "another rank did not finish");
   if (replication_of(task).has_referee()) keep_disagreements(task);
+  std::vector<EndedLease> discarded;
+  std::vector<AttemptLog> logs;
   for (const NodeResult& node_result : task.node_results) {
     if (!node_result.is_viable()) continue;
+    discarded.push_back({node_result.lease, node_result.reported_at, node_result.outcome,
+                         "the result was discarded, because all ranks must run again"});
+    logs.push_back(log_of(node_result.lease.epoch, *node_result.result));
     for (const Payload* payload : node_result.result->payloads()) {
       tasks_.drop_content(task, *payload->content);
     }
   }
   std::erase_if(task.node_results, [](const NodeResult& each) { return each.is_viable(); });
+  add_ended_leases(task, discarded);
+  add_logs(task, std::move(logs));
 }
 
 }  // namespace vcp::scheduler

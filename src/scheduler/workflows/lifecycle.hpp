@@ -73,7 +73,7 @@ class Lifecycle {
 
   /// Ends a lease and requeues its task, without penalizing the node or using up a retry. Does
   /// nothing if the lease has already ended.
-  void revoke(Epoch epoch);
+  void revoke(Epoch epoch, std::string why);
 
   /// Revokes a lease that its node has given up by registering again. A transient node has lost
   /// the task if `may_have_crashed`.

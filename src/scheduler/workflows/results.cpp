@@ -9,6 +9,7 @@
 #include "replication/quorum.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/full_stack.hpp"
+#include "vcp/model/history.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -115,21 +116,22 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   const Handle node = leases_.at(lease.epoch).node;
   const bool trial = nodes_.is_trial(node, lease.epoch);
   leases_.end(lease.epoch);
+  Task& task = tasks_.edit(entry);
+  const bool finished = is_deterministic(report.outcome);
+  const bool has_result = finished && is_result(replication_of(task), lease, report);
+  if (!has_result) add_logs(task, {log_of(lease.epoch, report.result)});
   if (report.outcome == RunStatus::handed_back) {
     nodes_.note_hand_back(node);
     return lifecycle_.hand_back(entry, lease, report);
   }
-  Task& task = tasks_.edit(entry);
-  const bool finished = is_deterministic(report.outcome);
   if (finished) {
     nodes_.note_result(node, trial);
   } else {
     keep_log(task, report.result);
   }
-  if (!finished || !is_result(replication_of(task), lease, report)) {
-    return lifecycle_.fail_attempt(entry, lease, report.outcome, report.detail);
-  }
+  if (!has_result) return lifecycle_.fail_attempt(entry, lease, report.outcome, report.detail);
   const Duration took = leases_.age_of(lease);
+  const Time reported_at = lease.granted_at + took;
   const bool on_probation = lease.screened && nodes_[node].is_on_probation();
   lease.trusted = planner_.still_trusts(lease, nodes_[node]);
   task.node_results.push_back({.lease = std::move(lease),
@@ -138,7 +140,8 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
                                .result = std::make_shared<const TaskResult>(report.result),
                                .rules = rules_of(nodes_[node].registration.engine),
                                .on_probation = on_probation,
-                               .took = took});
+                               .took = took,
+                               .reported_at = reported_at});
   files_.track(entry);
   settle(entry, report.rank);
 }
@@ -199,7 +202,7 @@ void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& cur
     if (task.copies->started > 0) judge_.decide_spare_copies(task);
     files_.discard_rejected(entry);
   }
-  leases_.end_all(entry, rank);
+  leases_.end_all(entry, "other nodes had decided the result", rank);
   if (fails || all_ranks_have_results(task)) return conclude(entry);
   if (current.fallback) backlog_.update_queue(entry);
   if (!task.leases.empty()) return;
@@ -226,7 +229,7 @@ void Results::conclude(TaskEntry& entry) {
     if (has_accepted_failure(task) || !policy.is_gang()) return finish(entry);
   }
   backlog_.dequeue(entry);
-  leases_.end_all(entry);
+  leases_.end_all(entry, "other nodes had decided the result");
   // The task is pending if it was waiting for another replica when the deciding result arrived.
   if (task.status == TaskStatus::pending) tasks_.set_status(entry, TaskStatus::running);
   tasks_.set_status(entry, TaskStatus::verifying);

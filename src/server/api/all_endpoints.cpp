@@ -24,6 +24,7 @@ void add_task_file_endpoints(Endpoints& endpoints);
 void add_link_endpoints(Endpoints& endpoints);
 void add_opening_endpoints(Endpoints& endpoints);
 void add_task_event_endpoints(Endpoints& endpoints);
+void add_timeline_endpoints(Endpoints& endpoints);
 void add_receipt_endpoints(Endpoints& endpoints);
 void add_explain_endpoints(Endpoints& endpoints);
 void add_cancel_endpoints(Endpoints& endpoints);
@@ -70,6 +71,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_link_endpoints(endpoints);
   add_opening_endpoints(endpoints);
   add_task_event_endpoints(endpoints);
+  add_timeline_endpoints(endpoints);
   add_receipt_endpoints(endpoints);
   add_explain_endpoints(endpoints);
   add_cancel_endpoints(endpoints);

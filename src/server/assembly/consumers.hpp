@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "attempts/on_commit.hpp"
 #include "content/on_commit.hpp"
 #include "engine/idempotency_store.hpp"
 #include "engine/single_writer.hpp"
@@ -52,6 +53,7 @@ struct Consumers {
 
   IdempotencyStore responses;
   ReceiptIssuer receipts;
+  AttemptLogs logs;
   RecordWriter records;
   TaskIndexer indexes;
   HistoryRecorder history;
@@ -70,7 +72,7 @@ struct Consumers {
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 18> in_order = {
+  const std::array<Consumer*, 19> in_order = {
       &responses,
       &silent_nodes,
       &rounds,
@@ -78,6 +80,8 @@ struct Consumers {
       // and a segment names the receipt of the one before. A receipt also names the sandbox of a
       // node that this cycle may be about to remove from the views.
       &receipts,
+      // Before the records and the views, because it completes the histories of the tasks.
+      &logs,
       &records,
       &indexes,
       &history,

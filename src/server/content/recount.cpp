@@ -119,6 +119,7 @@ class Recount {
 
   void add(std::string_view /*key*/, const model::Task& task) {
     if (task.spec->set) places_.emplace_back(*task.spec->set, task.id);
+    if (task.history) totals_[task.spec->owner] += task.history->counted_bytes;
     for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
       for (const model::Payload* payload : payloads) {
         refer(task.spec->owner, {*payload->content, payload->size});

@@ -48,13 +48,15 @@ Result<Stored<Module>> PutModule::run(Transaction& transaction) {
   if (known) {
     module.created_at = known->created_at;
     module.name = known->name;
+    module.file_name = known->file_name;
   } else {
     VCP_TRY(transaction.views.may_store(module.owner, {module.digest, module.size}, 1));
   }
   VCP_TRY(name_module(transaction, module, naming));
+  if (!naming.file_name.empty()) module.file_name = naming.file_name;
   if (!known) {
     put_module(transaction, module);
-  } else if (known->name != module.name) {
+  } else if (known->name != module.name || known->file_name != module.file_name) {
     change_module(transaction, module);
   }
   return Stored<Module>{.record = std::move(module), .is_new = !known};

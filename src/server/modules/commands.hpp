@@ -13,8 +13,9 @@ namespace vcp::server {
 /// module whose owner is kPublisher is published for all owners.
 struct PutModule {
   struct Naming {
-    std::string name = {};  ///< empty keeps the current name
-    bool replaces = false;  ///< allow renaming the module, or taking the name from another one
+    std::string name = {};       ///< empty keeps the current name
+    bool replaces = false;       ///< allow renaming the module, or taking the name from another one
+    std::string file_name = {};  ///< empty keeps the current one
   };
 
   Module module;

@@ -136,6 +136,10 @@ Result<NodePtr> DrainNode::run(Transaction& transaction) const {
 }
 
 Result<scheduler::HeartbeatReply> Heartbeat::run(Transaction& transaction) const {
+  // Saving logs at the pace of heartbeats limits both the writes and what a crash can lose.
+  for (const TaskId& id : transaction.services.live_logs.unsaved(node)) {
+    transaction.scheduler.touch(transaction.now, id);
+  }
   return transaction.scheduler.heartbeat(transaction.now, node, telemetry, leases);
 }
 

@@ -44,6 +44,22 @@ void describe(Visitor& visit, Is<model::Lease> auto& r) {
   visit(r.copy, {.since = 5});
   visit(r.spare, {.since = 5});
   visit(r.screened, {.since = 6});
+  visit(r.audit, {.since = 6});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::EndedLease> auto& r) {
+  visit(r.lease, r.ended_at, r.outcome, r.detail);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::AttemptLog> auto& r) {
+  visit(r.epoch, r.text, r.cut, r.is_partial, r.hit_limit, r.hit_quota);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::TaskHistory> auto& r) {
+  visit(r.leases, r.logs, r.counted_bytes);
 }
 
 template <class Visitor>
@@ -76,6 +92,7 @@ void describe(Visitor& visit, Is<model::NodeResult> auto& r) {
   visit(r.only_confirms, {.since = 5});
   visit(r.rules, {.since = 5});
   visit(r.on_probation, {.since = 6});
+  visit(r.reported_at, {.since = 6});
 }
 
 template <class Visitor>
@@ -105,6 +122,7 @@ void describe(Visitor& visit, Is<model::Task> auto& r) {
   visit(r.audit, {.since = 6});
   visit(r.referee_called, {.since = 6});
   visit(r.drops, {.since = 6});
+  visit(r.history, {.since = 6});
 }
 
 template <class Visitor>
@@ -119,6 +137,7 @@ template <class Visitor>
 void describe(Visitor& visit, Is<Module> auto& r) {
   visit(r.digest, r.owner, r.size, r.description, r.created_at);
   visit(r.name, {.since = 3});
+  visit(r.file_name, {.since = 6});
 }
 
 template <class Visitor>

@@ -108,9 +108,13 @@ struct Module {
   std::uint64_t size = 0;
   std::string description;  ///< JSON members: abi, exports, imports
   Time created_at;
-  std::string name = {};  ///< unique among the owner's modules; empty if unnamed
+  std::string name = {};       ///< unique among the owner's modules; empty if unnamed
+  std::string file_name = {};  ///< the file that it was last uploaded from, if known
 
   [[nodiscard]] bool is_published() const { return owner == kPublisher; }
+
+  /// Returns what lists of tasks call the module, which may be empty.
+  [[nodiscard]] const std::string& shown_name() const { return name.empty() ? file_name : name; }
 
   friend bool operator==(const Module&, const Module&) = default;
 };

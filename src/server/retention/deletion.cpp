@@ -102,6 +102,7 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   if (task.may_have_retry || !transaction.views.offenders.empty()) forget_retry(batch, task.id);
   erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
+  transaction.views.usage.resize(task.owner, task.log_bytes, 0);
   if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));
   for (const Digest& content : task.contents)
     transaction.release(task.owner, content, task.ended_at);
@@ -119,6 +120,7 @@ EndedTask::EndedTask(const model::Task& task)
       equality{equality_key(*task.spec), own_run_key(task)} {
   if (task.spec->set) place = *task.spec->set;
   may_have_retry = is_retry_noted(task);
+  if (task.history) log_bytes = task.history->counted_bytes;
   if (task.reused) original = task.reused->task;
   for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
     for (const model::Payload* payload : payloads) contents.push_back(*payload->content);

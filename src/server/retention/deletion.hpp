@@ -42,6 +42,7 @@ struct EndedTask {
   bool may_have_retry = false;     ///< see note_retry
   std::optional<TaskId> original;  ///< the task whose result this one reused
   std::vector<Digest> contents;    ///< one entry for each reference
+  std::uint64_t log_bytes = 0;     ///< what its history adds to the owner's usage
   std::optional<Digest> proof;
   model::TaskPtr checked;  ///< the whole record, if it may refute the results of other tasks
 };

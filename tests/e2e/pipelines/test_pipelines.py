@@ -173,7 +173,8 @@ def test_a_retry_with_dependents_resumes_a_pipeline(client: Any, node: Any, modu
         (compare, None),
     ]
     assert retried(client, f"tasks/{split}", headers=key) == stages
-    assert retried(client, f"tasks/{split}") == stages[:1]  # Nothing runs twice.
+    assert retried(client, f"tasks/{split}") == stages  # Nothing runs twice.
+    assert ok(client.get(f"tasks/{compare}"))["retried_as"] == stages[2]["retry_id"]
     for _ in range(4):
         ok(node.result(node.lease_one()))
     assert ended(client, stages[2]["retry_id"])["status"] == "completed"
@@ -191,6 +192,23 @@ def test_dependents_follow_a_plain_retry_on_request(client: Any, node: Any) -> N
     assert [stage["id"] for stage in stages] == [first, second]
     assert stages[0]["retry_id"] == again
     assert node.lease_one()["task_id"] == stages[1]["retry_id"]
+
+
+def test_a_retry_goes_on_behind_stages_that_were_retried(client: Any, node: Any) -> None:
+    first = node.submit(client)["task_id"]
+    middle = new_set(client, 1)
+    node.submit(client, set_id=middle, after=[first])
+    other = node.submit(client, after=[middle], requirements=tasks.requirements(labels={"a": "b"}))
+    ok(node.result(node.lease_one(), status="trap"))
+    stages = retried(client, f"tasks/{first}")
+    ok(node.result(node.lease_one()))
+    ok(node.result(node.lease_one(), status="trap"))
+    assert ended(client, stages[2]["retry_id"])["status"] == "cancelled"
+    ok(client.post(f"sets/{middle}/retry"))
+
+    again = retried(client, f"tasks/{first}")
+    assert again[:2] == stages[:2] and stages[2]["id"] == other["task_id"]
+    assert again[2]["id"] == stages[2]["retry_id"] != again[2]["retry_id"]
 
 
 def test_a_stage_waits_until_all_of_its_failures_are_retried(client: Any, node: Any) -> None:

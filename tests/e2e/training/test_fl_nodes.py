@@ -148,6 +148,25 @@ def test_a_lease_carries_job_and_round_and_the_update_ends_it(client, make_node,
         node.node_id for node in nodes)
 
 
+def test_the_timeline_of_a_private_training_names_no_node(client, make_node, names):
+    privacy = {"mechanism": "gaussian", "clip": 1, "epsilon": 8, "delta": 1e-5}
+    nodes, _ = team(client, make_node, names, 2, rounds=1, min_clients=2, privacy=privacy)
+    leases = [node.lease_one() for node in nodes]
+    ok(nodes[0].result(leases[0], status="trap", log="a patient's name"))
+    shown = ok(client.get(f"tasks/{leases[0]['task_id']}/timeline"))
+    assert (shown["anonymous"], shown["attempts"], shown["attempts_omitted"]) == (True, [], 0)
+
+
+def test_the_settings_of_a_long_training_fit_their_schema(server, client, make_node, names):
+    nodes, _ = team(client, make_node, names, 1, rounds=1, min_clients=1, round_timeout_sec=7200)
+    settings = ok(client.get(f"tasks/{nodes[0].lease_one()['task_id']}/settings"))
+    assert settings["requirements"]["max_execution_time_sec"] == 7200
+    schemas = ok(server.anonymous.get("/openapi.json"))["components"]["schemas"]
+    parts = schemas["TaskSettings"]["properties"]
+    assert "maximum" not in parts["requirements"]["properties"]["max_execution_time_sec"]
+    assert "maximum" not in parts["limits"]["properties"]["output_bytes"]
+
+
 def test_a_node_that_sends_no_update_has_not_trained(client, make_node, names):
     nodes, job = team(client, make_node, names, 1, rounds=1, min_clients=1)
     lease = nodes[0].lease_one()

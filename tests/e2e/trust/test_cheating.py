@@ -130,9 +130,15 @@ def test_a_quorum_stands_if_its_auditor_fails(start_daemon: StartDaemon, status:
         audit = pool.submit(auditor.lease_one, 60)
         for node, lease in leases.items():
             ok(node.result(lease, TRUTH))
-        ok(auditor.result(audit.result(), b"", status))
+        lease = audit.result()
+        shown = ok(client.get(f"tasks/{task}/timeline"))
+        assert (len(shown["attempts"]), shown["attempts_omitted"]) == (2, 0)
+        assert "audit" not in json.dumps(shown)
+        ok(auditor.result(lease, b"", status))
 
     assert output_of(ended(client, task)) == TRUTH
+    third = ok(client.get(f"tasks/{task}/timeline"))["attempts"][2]
+    assert (third["node_id"], third["purpose"], third["outcome"]) == ("auditor", "audit", status)
     assert not ok(client.get(f"tasks/{task}/receipt"))["receipt"]["verification"]["rechecked"]
 
 

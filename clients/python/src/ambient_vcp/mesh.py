@@ -270,6 +270,11 @@ class AsyncMesh:
             task_id = (await self.request("GET", f"/tasks/{task_id}")).json()["task_id"]
         return self._work.waiting.add(task_id, self._answer)
 
+    async def timeline(self, /, task_id: str) -> dict[str, Any]:
+        """Returns a task's timeline. Each of its "attempts" has a node, times, an outcome, a
+        judgement and a log."""
+        return dict((await self.request("GET", f"/tasks/{task_id}/timeline")).json())
+
     async def retry(self, /, task_id: str) -> AsyncTask[Answer]:
         """Submits an ended task again, outside any set, and returns the new task."""
         answer = await self.request("POST", f"/tasks/{task_id}/retry")

@@ -40,11 +40,11 @@ struct UsageResponse {
 template <class Visitor>
 void describe(Visitor& visit, const UsageResponse& r) {
   visit(r.owner, {.name = "owner", .schema = "Owner"});
-  visit(
-      r.stored,
-      {.name = "stored_bytes",
-       .help =
-           "Uploads, models, and the inputs and outputs of tasks. Identical content counts once."});
+  visit(r.stored,
+        {.name = "stored_bytes",
+         .help =
+             "Uploads, models, the inputs and outputs of tasks, and the logs of attempts without a "
+             "result. Identical content counts once."});
   visit(r.objects,
         {.name = "objects", .help = "Modules, blobs, circuits, sets and FL client tokens."});
   visit(r.active_tasks, {.name = "active_tasks", .help = "Tasks that have not ended."});

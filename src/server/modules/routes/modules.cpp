@@ -14,6 +14,7 @@
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -48,6 +49,24 @@ struct ModuleName {
   static Schema schema() { return Schema::string().pattern("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"); }
 };
 
+/// The name of the file that a module comes from, without its folder.
+struct ModuleFileName {
+  static constexpr std::size_t kMaxBytes = 255;
+
+  static Parsed<std::string_view> parse(std::string_view text) {
+    if (!text.empty() && text.size() <= kMaxBytes && !text.contains('/') &&
+        plain_text(text) == text) {
+      return text;
+    }
+    return std::unexpected("must be 1 to 255 bytes of printable text, without a folder");
+  }
+
+  static Schema schema() { return Schema::string().pattern("^[^/]{1,255}$"); }
+};
+
+constexpr Parameter kModuleFileName{
+    "file_name", ModuleFileName{},
+    "The name of the uploaded file, which later tasks show as their `program`."};
 constexpr Parameter kModuleId{
     "id", param::String{},
     "The module's id or name. An owner's own module comes before a published one."};
@@ -85,6 +104,8 @@ void describe(Visitor& visit, const ModuleResponse& r) {
         {.name = "owner", .help = "Absent if the module is published.", .schema = "Owner"});
   visit(published,
         {.name = "published", .help = "True if all owners can run it; absent otherwise."});
+  visit(r.module.file_name,
+        {.name = "file_name", .help = "The file that it was last uploaded from, if known."});
 }
 
 /// Renders a module. `description` is passed separately because catalog entries may lack it.
@@ -193,7 +214,10 @@ Async<Handled> post_module(State& api, http::Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const bool published, query.get(kPublishModule));
   VCP_CO_TRY_ASSIGN(auto owner, owner_to_change(request.principal, published));
   if (published && !name) co_return fail_field("?name", "is required to publish a module");
-  PutModule::Naming naming{.name = std::string(name.value_or("")), .replaces = replaces};
+  VCP_CO_TRY_ASSIGN(const auto file_name, query.get(kModuleFileName));
+  PutModule::Naming naming{.name = std::string(name.value_or("")),
+                           .replaces = replaces,
+                           .file_name = std::string(file_name.value_or(""))};
   auto command = co_await receive_module(api, request, std::move(owner), std::move(naming));
   VCP_CO_TRY_ASSIGN(const auto created,
                     co_await api.coordinator.create(command, render_stored_module,
@@ -321,7 +345,7 @@ void add_module_endpoints(Endpoints& endpoints) {
        .detail =
            "Text is compiled and stored as a binary. Returns 200 if the module already exists. 422 "
            "explains why a module cannot run here; 409 means that the name is taken.",
-       .parameters = {kModuleName, kReplaceName, kPublishModule},
+       .parameters = {kModuleName, kReplaceName, kPublishModule, kModuleFileName},
        .body = Body::bytes(endpoints.limits().module_bytes, {kWasm, kWasmText, kBytes}),
        .success = {.status = 201, .schema = "Module", .or_existing = true},
        .errors = {409},

@@ -108,6 +108,14 @@ void Usage::put(store::Batch& batch, std::uint64_t commit, const std::string& ow
   changed_.insert(owner);
 }
 
+void Usage::resize(const std::string& owner, std::uint64_t before, std::uint64_t after) {
+  if (before == after) return;
+  const MutexLock lock(mutex_);
+  std::uint64_t& total = bytes_[owner];
+  total = total - std::min(total, before) + after;
+  changed_.insert(owner);
+}
+
 void Usage::record(store::Batch& batch) {
   const MutexLock lock(mutex_);
   for (const std::string& owner : changed_) {

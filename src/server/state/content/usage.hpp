@@ -24,9 +24,9 @@ struct Holding {
   bool uploaded = false;         ///< uploaded as a blob and not used since
 };
 
-/// Tracks how many bytes of content each owner stores: uploads, models, and task inputs and
-/// outputs. Content counts once per owner, however many of the owner's records refer to it. The
-/// totals are in memory; the holdings are in the store.
+/// Tracks how many bytes of content each owner stores: uploads, models, task inputs and
+/// outputs, and the logs of attempts. Content counts once per owner, however many of the owner's
+/// records refer to it. The totals are in memory; the holdings are in the store.
 class Usage {
  public:
   using ByOwner = std::map<std::string, std::uint64_t, std::less<>>;
@@ -49,6 +49,9 @@ class Usage {
   /// Updates a holding in the batch of commit `commit`, and adjusts the owner's total.
   void put(store::Batch& batch, std::uint64_t commit, const std::string& owner,
            const Digest& digest, const Holding& before, const Holding& after);
+
+  /// Adjusts the owner's total for bytes that are kept in a record, and so have no holding.
+  void resize(const std::string& owner, std::uint64_t before, std::uint64_t after);
 
   /// Adds the totals that have changed since the last call to the batch.
   void record(store::Batch& batch);

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "vcp/base/system/mutex.hpp"
+#include "vcp/model/history.hpp"
 
 namespace vcp::server {
 
@@ -17,6 +18,9 @@ namespace {
 
 /// How long to keep a log without followers. `vcp submit` follows one log in many short requests.
 constexpr Duration kKeepUnfollowed{10'000};
+
+/// How long to keep it if it has not been saved, which takes a heartbeat or the end of its lease.
+constexpr Duration kKeepUnsaved = std::chrono::hours(1);
 
 }  // namespace
 
@@ -29,7 +33,8 @@ struct LiveLogs::Shared {
     Epoch epoch{};                ///< the epoch of the sender's lease
     std::uint64_t received = 0;   ///< bytes that the program wrote; `text` can be longer
     std::string text;
-    bool full = false;
+    bool full = false;  ///< it takes no further parts
+    bool is_saved = true;
 
     void begin(const model::Lease& lease) {
       node = lease.node;
@@ -37,6 +42,24 @@ struct LiveLogs::Shared {
       received = 0;
       text.clear();
       full = false;
+      is_saved = true;
+    }
+
+    [[nodiscard]] bool was_left_before(Time time) const { return left_at && *left_at < time; }
+
+    [[nodiscard]] bool still_runs(const model::Task& task) const {
+      return std::ranges::any_of(task.leases, [this](const model::Lease& lease) {
+        return is_of(lease.node, lease.epoch);
+      });
+    }
+
+    void save_in(model::Task& task) {
+      if (!still_runs(task)) full = true;
+      if (std::exchange(is_saved, true)) return;
+      // The node may have reported the whole log, or sent more of it to an earlier follower.
+      const model::AttemptLog* const kept = model::find_log(task, epoch);
+      if (kept != nullptr && (!kept->is_partial || kept->text.size() >= text.size())) return;
+      model::add_logs(task, {{.epoch = epoch, .text = text, .is_partial = true}});
     }
 
     [[nodiscard]] bool is_of(const NodeId& sender, Epoch lease) const {
@@ -46,7 +69,9 @@ struct LiveLogs::Shared {
     void append(const protocol::LogPart& part) {
       received += part.size;
       full = text.size() + part.text.size() > kMaxBytes;
-      if (!full) text += part.text;
+      if (full) return;
+      text += part.text;
+      is_saved = false;
     }
   };
 
@@ -63,13 +88,14 @@ struct LiveLogs::Shared {
     }
   }
 
-  /// Drops logs that have had no followers for kKeepUnfollowed.
+  /// Drops logs that have had no followers for a while.
   void drop_unfollowed(Time now) VCP_REQUIRES(mutex) {
     for (auto& [id, log] : logs) {
       if (log.followers.empty() && !log.left_at) log.left_at = now;
     }
     std::erase_if(logs, [now](const auto& entry) {
-      return entry.second.left_at && now - *entry.second.left_at > kKeepUnfollowed;
+      const Log& log = entry.second;
+      return log.was_left_before(now - (log.is_saved ? kKeepUnfollowed : kKeepUnsaved));
     });
   }
 };
@@ -97,6 +123,7 @@ Result<std::unique_ptr<LiveLogs::Follower>> LiveLogs::follow(const model::Task& 
   log.owner = owner;
   log.followers.insert(more);
   log.left_at.reset();
+  logs_->wake(log.node);  // It may have been told to stop sending.
   return std::make_unique<Follower>(logs_, task.id, std::move(more));
 }
 
@@ -112,10 +139,7 @@ LiveLogs::Follower::~Follower() {
 std::string LiveLogs::Follower::read(const model::Task& task, std::size_t position) {
   const MutexLock lock(logs_->mutex);
   Shared::Log& log = logs_->logs.at(task_);
-  const bool still_runs = std::ranges::any_of(task.leases, [&log](const model::Lease& lease) {
-    return log.is_of(lease.node, lease.epoch);
-  });
-  if (!still_runs) {
+  if (!log.still_runs(task)) {
     // The next node runs the same program, so it produces the same log again.
     const auto next = std::ranges::find(task.leases, 0U, &model::Lease::rank);
     log.begin(next == task.leases.end() ? model::Lease() : *next);
@@ -131,6 +155,26 @@ void LiveLogs::notify(std::span<const scheduler::TaskChange> changes) {
     const auto found = logs_->logs.find(change.record->id);
     if (found == logs_->logs.end()) continue;
     for (const auto& more : found->second.followers) more->set();
+  }
+}
+
+// --- Saving
+
+std::vector<TaskId> LiveLogs::unsaved(const std::optional<NodeId>& node) const {
+  const MutexLock lock(logs_->mutex);
+  std::vector<TaskId> ids;
+  for (const auto& [id, log] : logs_->logs) {
+    if (!log.is_saved && (!node || log.node == *node)) ids.push_back(id);
+  }
+  return ids;
+}
+
+void LiveLogs::save(std::span<const scheduler::TaskChange> changes) {
+  const MutexLock lock(logs_->mutex);
+  if (logs_->logs.empty()) return;
+  for (const auto& [task, durable] : changes) {
+    const auto found = logs_->logs.find(task->id);
+    if (durable && found != logs_->logs.end()) found->second.save_in(*task);
   }
 }
 
@@ -181,10 +225,11 @@ std::vector<protocol::FollowedLog> LiveLogs::take(const NodeId& node,
     log.append(part);
     for (const auto& more : log.followers) more->set();
   }
-  logs_->drop_unfollowed(clock_.steady());
+  const Time now = clock_.steady();
+  logs_->drop_unfollowed(now);
   std::vector<protocol::FollowedLog> wanted;
   for (const auto& [id, log] : logs_->logs) {
-    if (log.node != node || log.full) continue;
+    if (log.node != node || log.full || log.was_left_before(now - kKeepUnfollowed)) continue;
     wanted.push_back({.task_id = id.to_string(), .epoch = log.epoch, .from = log.received});
   }
   return wanted;

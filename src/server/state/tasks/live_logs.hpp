@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <span>
 #include <stop_token>
 #include <string>
@@ -18,7 +19,7 @@
 namespace vcp::server {
 
 /// Streams the standard error of running tasks to followers. A node sends a log only while it has
-/// a follower. Logs are held in memory only; the task's result has the complete log. Thread-safe.
+/// a follower. Logs are held in memory until `save` adds them to their tasks. Thread-safe.
 class LiveLogs {
   struct Shared;
 
@@ -54,6 +55,13 @@ class LiveLogs {
 
   /// Wakes the followers of changed tasks. The writer calls this once readers can see the changes.
   void notify(std::span<const scheduler::TaskChange> changes);
+
+  /// Returns the tasks whose logs have grown since `save`: all of them, or those of one node.
+  [[nodiscard]] std::vector<TaskId> unsaved(const std::optional<NodeId>& node) const;
+
+  /// Adds what has been received to the tasks that are about to be stored. The writer calls this
+  /// before readers can see the changes.
+  void save(std::span<const scheduler::TaskChange> changes);
 
   // --- For nodes.
 

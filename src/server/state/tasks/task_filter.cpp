@@ -43,6 +43,15 @@ bool TaskFilter::admits_ended() const {
          status->contains(TaskStatus::failed) || status->contains(TaskStatus::cancelled);
 }
 
+void TaskFilter::keep_only_unfinished() {
+  using enum model::TaskStatus;
+  TaskStatuses unfinished;
+  for (const model::TaskStatus each : {pending, running, verifying}) {
+    if (!status || status->contains(each)) unfinished.add(each);
+  }
+  status = unfinished;
+}
+
 bool is_first_or_alone(const model::TaskSpec& spec) { return !spec.set || spec.set->index == 0; }
 
 }  // namespace vcp::server

@@ -55,6 +55,9 @@ struct TaskFilter {
 
   /// Returns whether the filter allows any tasks that have ended.
   [[nodiscard]] bool admits_ended() const;
+
+  /// Narrows the filter to the tasks that have not ended.
+  void keep_only_unfinished();
 };
 
 /// Returns whether the task has index 0 in its set, or is in no set.

@@ -102,8 +102,10 @@ bool is_large(const model::Payload& payload) {
 
 Result<> QuickPreparer::find_module(const Digest& module) {
   if (module == module_) return {};
-  if (!api_.views.modules.find_usable(who_.owner, module)) return no_such_module();
+  const auto found = api_.views.modules.find_usable(who_.owner, module);
+  if (!found) return no_such_module();
   module_ = module;
+  program_ = found->shown_name();
   info_ = api_.modules.find(module);
   return {};
 }
@@ -122,6 +124,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   if (runs_module(spec)) {
     VCP_TRY(find_module(spec.module));
     if (!info_) return false;
+    if (spec.program.is_default()) spec.program = program_;
   }
   VCP_TRY(resolve_proof(api_.views, who_.owner, spec));
   if (is_proved_call(api_, who_.owner, submission)) return false;
@@ -164,7 +167,9 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
       prepared.module = std::move(stored->record);
     }
   } else if (runs_module(spec)) {
-    if (!api.views.modules.find_usable(who.owner, spec.module)) co_return no_such_module();
+    const auto module = api.views.modules.find_usable(who.owner, spec.module);
+    if (!module) co_return no_such_module();
+    if (spec.program.is_default()) spec.program = module->shown_name();
     VCP_CO_TRY_ASSIGN(auto found, co_await module_info(api, spec.module));
     info = found;
   }

@@ -159,6 +159,7 @@ struct TaskResponse {
   const Outputs* outputs = nullptr;
   bool is_suspect = false;
   std::optional<TaskId> retry = {};
+  std::optional<TaskId> retried_as = {};
 };
 
 /// Returns the nodes that are running the task or whose results have not been rejected.
@@ -265,6 +266,15 @@ void describe(Visitor& visit, const TaskResponse& r) {
          .help = "Only with `suspect`: the task that runs this one again, if there is one.",
          .empty = Empty::left_out,
          .schema = "TaskId"});
+  visit(r.retried_as,
+        {.name = "retried_as",
+         .help = "For a failed or cancelled task outside a set: the task that was last "
+                 "submitted in its place.",
+         .empty = Empty::left_out,
+         .schema = "TaskId"});
+  visit(spec.program, {.name = "program",
+                       .help = "The module's name at submission, or else the name of its file.",
+                       .empty = Empty::left_out});
 }
 
 struct AwaitedFileResponse {
@@ -278,6 +288,36 @@ void describe(Visitor& visit, const AwaitedFileResponse& r) {
   visit(r.files.from_path, {.name = "from_path"});
 }
 
+/// Shows a part of a submission without the maxima that requests must keep to. A training task
+/// exceeds them, because it may take as long as a round and write as much as a model.
+template <class Part>
+struct UnboundedPart {
+  const Part& part;
+};
+
+template <class Visitor>
+struct WithoutMaxima {
+  Visitor& visit;
+
+  template <class Member>
+  void operator()(const Member& member, const FieldSpec& about) {
+    FieldSpec unbounded = about;
+    unbounded.greatest = FieldSpec::kAny;
+    visit(member, unbounded);
+  }
+
+  template <class Part>
+  void operator()(const Part& part, const Flat& about) {
+    visit(part, about);
+  }
+};
+
+template <class Visitor, class Part>
+void describe(Visitor& visit, const UnboundedPart<Part>& r) {
+  WithoutMaxima<Visitor> members{visit};
+  describe(members, r.part);
+}
+
 struct TaskSettingsResponse {
   const TaskSpec& spec;
 };
@@ -289,8 +329,8 @@ void describe(Visitor& visit, const TaskSettingsResponse& r) {
   if (spec.borrowed) {
     for (const model::BorrowedFiles& files : *spec.borrowed) awaited.push_back({files});
   }
-  visit(spec.requirements, {.name = "requirements"});
-  visit(spec.limits, {.name = "limits"});
+  visit(UnboundedPart<model::Requirements>{spec.requirements}, {.name = "requirements"});
+  visit(UnboundedPart<model::Limits>{spec.limits}, {.name = "limits"});
   visit(spec.strategy, {.name = "strategy"});
   visit(spec.max_retries, {.name = "max_retries"});
   visit(spec.reuse, {.name = "reuse"});
@@ -351,6 +391,9 @@ std::string render_task(const server::Views& views, const Task& task, const Outp
       .task = task, .outputs = outputs, .is_suspect = views.offenders.is_suspect(task)};
   // If the store cannot be read, the worst outcome is that the task is retried once more.
   if (response.is_suspect) response.retry = server::find_retry(views, task).value_or(std::nullopt);
+  if (server::is_retry_noted(task)) {
+    response.retried_as = server::noted_retry(views, task.id).value_or(std::nullopt);
+  }
   return render_visible(response);
 }
 

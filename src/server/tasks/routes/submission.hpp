@@ -158,7 +158,8 @@ class QuickPreparer {
   const http::Principal& who_;
   bool has_room_ = false;
   std::optional<Digest> module_;
-  ModuleInfoCache::Ptr info_;  ///< for `module_`; null if it must be read from disk first
+  BoxedDefault<std::string> program_;  ///< what `module_` is called
+  ModuleInfoCache::Ptr info_;          ///< for `module_`; null if it must be read from disk first
 };
 
 /// Prepares a single submission on the fast path. Returns nothing if it needs `prepare`.

@@ -11,6 +11,7 @@
 #include "filter.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
+#include "rest/openapi/member_schemas.hpp"
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "search.hpp"
@@ -136,6 +137,33 @@ Async<Handled> list_tasks(State& api, Request& request, Query query) {
   co_return co_await list(api, request, query, std::move(filter));
 }
 
+struct TaskCount {
+  std::uint64_t unfinished = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const TaskCount& r) {
+  visit(r.unfinished, {.name = "unfinished"});
+}
+
+/// Counts only unfinished tasks, because those are all in memory.
+Async<Handled> count_tasks(State& api, Request& request, Query query) {
+  constexpr std::size_t kCountedTogether = 10'000;
+  VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
+  VCP_CO_TRY_ASSIGN(filter.owner, listed_owner(request.principal, query));
+  filter.keep_only_unfinished();
+  TaskCount count;
+  std::optional<TaskId> before;
+  do {
+    const auto read_page = [&] { return api.views.tasks.list(filter, before, kCountedTogether); };
+    VCP_CO_TRY_ASSIGN(const TaskPage page, co_await api.pools.quick.run(read_page));
+    count.unfinished += page.tasks.size();
+    before = page.next;
+  } while (before);
+  VCP_CO_TRY(co_await api.coordinator.durable_now());
+  co_return json_response(protocol::to_json(count, Empty::written));
+}
+
 Async<Handled> list_dead_tasks(State& api, Request& request, Query query) {
   TaskFilter failed;
   failed.status = TaskStatus::failed;
@@ -233,6 +261,15 @@ void add_task_endpoints(Endpoints& endpoints) {
                  .success = {.schema = "TaskList", .paged = true},
                  .handler = list_tasks});
   endpoints.add({.method = Method::get,
+                 .path = "/api/v1/tasks/count",
+                 .roles = kReaders,
+                 .summary = "Count the matching tasks that have not ended",
+                 .parameters = {kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag,
+                                kCreatedAfter, kCreatedBefore, kUpdatedAfter, kUpdatedBefore,
+                                kTaskOwner, kTaskNode, kNameContains, kFirstOfSets},
+                 .success = {.schema = "TaskCount"},
+                 .handler = count_tasks});
+  endpoints.add({.method = Method::get,
                  .path = "/api/v1/tasks/dead",
                  .roles = kReaders,
                  .summary = "List tasks that failed and will not be retried",
@@ -271,6 +308,7 @@ void add_task_endpoints(Endpoints& endpoints) {
                  .handler = get_input});
 
   define_task_schemas(endpoints);
+  endpoints.define("TaskCount", response_schema("", TaskCount{}));
   endpoints.define("TaskList", list_schema("TaskInfo", "Newest first."));
 }
 

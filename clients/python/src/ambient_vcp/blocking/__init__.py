@@ -178,6 +178,7 @@ class Mesh(_Blocking[AsyncMesh]):
     upload = _blocking(AsyncMesh.upload)
     task = _submitting(AsyncMesh.task, submit_one)
     retry = _submitting(AsyncMesh.retry, submit_one)
+    timeline = _blocking(AsyncMesh.timeline)
     retry_with_dependents = _blocking(AsyncMesh.retry_with_dependents)
     retry_suspect = _blocking(AsyncMesh.retry_suspect)
     tasks = _blocking(AsyncMesh.tasks)

@@ -21,6 +21,7 @@ from copy import deepcopy
 from hashlib import sha256
 from pathlib import Path
 from typing import Any, Generic, TypeVar
+from urllib.parse import quote
 
 from ..base.errors import ApiError, MeshError, warn
 from ..net.transport import BUSY, LATER, SOON, Api, once
@@ -96,17 +97,29 @@ class Work:
         if isinstance(program, str) and NAME.fullmatch(program) and not Path(program).is_file():
             return await self.find(program)
         media_type, content = read_program(program)
+        name = b"" if isinstance(program, bytes) else Path(program).name.encode(errors="replace")
 
         async def upload() -> str:
             module = Content.of(content)
-            id = str((await self.uploader.post("/modules", module, media_type))["module_id"])
+            id = str((await self._post_module(module, media_type, name))["module_id"])
             if media_type != "application/wasm":
                 return _IdFromServer(id)
             if id != module.id:
                 raise module.mismatch(id)
             return id
 
-        return await self.upload_once(sha256(content).digest(), upload)
+        return await self.upload_once(sha256(content).digest() + name, upload)
+
+    async def _post_module(self, module: Content, media_type: str, file_name: bytes) -> Any:
+        if file_name:
+            try:
+                path = f"/modules?file_name={quote(file_name)}"
+                return await self.uploader.post(path, module, media_type)
+            except ApiError as error:
+                # The name is only for display, and servers up to release 0.3.0 refuse it.
+                if "?file_name" not in error.fields:
+                    raise
+        return await self.uploader.post("/modules", module, media_type)
 
     async def find(self, name: str) -> str:
         try:

@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <memory>
 
-#include "render.hpp"
+#include "attempts/timeline.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/streams/event_stream.hpp"
-#include "tasks.hpp"
+#include "tasks/routes/render.hpp"
+#include "tasks/routes/tasks.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/replication.hpp"
 
 namespace vcp::rest {
 
@@ -38,6 +40,25 @@ Result<Extent> extent_of(const http::Request& request, const Query& query) {
   VCP_TRY_ASSIGN(const auto from, query.get(kFollowFrom));
   VCP_TRY_ASSIGN(const auto last_id, last_event_id(request));
   return Extent{.from = last_id.value_or(from), .lasts = std::chrono::seconds(lasts)};
+}
+
+/// Returns a run with the log that stands for an ended task. Without a result, that is the last log
+/// that arrived, except that a gang keeps the log of the rank that made it fail.
+model::TaskResult final_log(const Task& task) {
+  model::TaskResult shown{};
+  const model::TaskResult* const run = task.last_run();
+  model::AttemptLog latest = task.result() ? model::AttemptLog() : server::latest_log(task);
+  if (run &&
+      (!latest.is_partial || latest.text == run->log || model::replication_of(task).is_gang())) {
+    shown.log = run->log;
+    shown.log_cut = run->log_cut;
+    shown.log_truncated = run->log_truncated;
+  } else {
+    shown.log = std::move(latest.text);
+    shown.log_cut = latest.cut;
+    shown.log_truncated = latest.cut.has_value();
+  }
+  return shown;
 }
 
 /// The event stream of one task. Each event's id is the number of log bytes delivered so far.
@@ -99,14 +120,12 @@ class TaskStream {
   Async<bool> finish(const Task& task) {
     const Result<> durable = co_await api_.coordinator.durable(task.commit);
     if (!durable) co_return co_await drop(durable.error().message);
-    const Task shown = visible(task);
-    const model::TaskResult* const run = shown.last_run();
-    const model::TaskResult none{};
-    std::string text = rest_of_log(run ? *run : none);
+    const model::TaskResult run = final_log(visible(task));
+    std::string text = rest_of_log(run);
     std::string data;
     json::Writer writer(data);
     writer.begin_object().member("status", to_string(task.status));
-    if (run && run->log_truncated && !run->log.empty()) writer.member("log_truncated", true);
+    if (run.log_truncated && !run.log.empty()) writer.member("log_truncated", true);
     writer.end_object();
     append_block(text, "end", data);
     const bool sent = co_await send(text);

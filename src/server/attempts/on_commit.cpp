@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "on_commit.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <ranges>
+#include <utility>
+
+#include "vcp/base/kept_log.hpp"
+
+namespace vcp::server {
+namespace {
+
+/// Cuts a log down to `size` bytes, and keeps its start and its end.
+void shorten_log(model::AttemptLog& log, std::size_t size) {
+  KeptLog whole{.text = std::move(log.text)};
+  if (log.cut) {
+    whole.cut_at = std::min<std::size_t>(log.cut->offset, whole.text.size());
+    whole.omitted = log.cut->omitted_bytes;
+  }
+  KeptLog kept = as_text(std::move(whole), size);
+  log.text = std::move(kept.text);
+  log.cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(kept.cut_at),
+                             .omitted_bytes = kept.omitted};
+}
+
+/// Fits the logs of a task that has a history into their room, and charges them to its owner.
+void admit_logs(Views& views, model::Task& task) {
+  const auto is_in_result = [&task](const model::AttemptLog& log) {
+    return std::ranges::any_of(task.node_results, [&log](const model::NodeResult& each) {
+      return each.lease.epoch == log.epoch && !each.result->log.empty();
+    });
+  };
+  const std::uint64_t counted = task.history->counted_bytes;
+  std::uint64_t bytes = 0;
+  for (const model::AttemptLog& log : task.history->logs) bytes += log.text.size();
+  if (bytes == counted && std::ranges::none_of(task.history->logs, is_in_result)) return;
+
+  const std::string& owner = task.spec->owner;
+  const std::uint64_t quota = views.policy(owner).max_stored_bytes;
+  const std::uint64_t unused = quota - std::min(quota, views.usage.of(owner));
+  const std::uint64_t room =
+      std::min(kMaxAttemptLogBytes, counted + std::min(unused, kMaxAttemptLogBytes));
+
+  model::TaskHistory history = *task.history;
+  std::erase_if(history.logs, is_in_result);
+  history.counted_bytes = 0;
+  for (model::AttemptLog& log : history.logs | std::views::reverse) {
+    if (const std::uint64_t left = room - history.counted_bytes; log.text.size() > left) {
+      shorten_log(log, left);
+      (room < kMaxAttemptLogBytes ? log.hit_quota : log.hit_limit) = true;
+    }
+    history.counted_bytes += log.text.size();
+  }
+  views.usage.resize(owner, counted, history.counted_bytes);
+  task.history = std::make_shared<const model::TaskHistory>(std::move(history));
+}
+
+}  // namespace
+
+void AttemptLogs::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
+  Services& services = cycle.transaction.services;
+  services.live_logs.save(changes.tasks);
+  for (const auto& [task, durable] : changes.tasks) {
+    if (durable && task->history) admit_logs(services.views, *task);
+  }
+}
+
+void AttemptLogs::close(CommitCycle& cycle) {
+  Transaction& transaction = cycle.transaction;
+  for (const TaskId& id : transaction.services.live_logs.unsaved(std::nullopt)) {
+    transaction.scheduler.touch(transaction.now, id);
+  }
+}
+
+}  // namespace vcp::server
