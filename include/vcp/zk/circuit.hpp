@@ -52,6 +52,9 @@ class Circuit {
   /// Returns the canonical encoding for storage, which `restore_circuit` reads back.
   [[nodiscard]] const std::string& canonical() const;
 
+  /// Returns true if anyone can forge this circuit's proofs. See is_development().
+  [[nodiscard]] bool has_development_key() const;
+
   /// Returns true if this circuit's verifying key is `key`. Always false for a zkVM program.
   [[nodiscard]] bool has(const VerifyingKey& key) const;
 
@@ -82,6 +85,11 @@ struct Presentation {
   /// receipt under the other decoding, and the advice to give if only that one verifies.
   struct Alternative;
   std::shared_ptr<const Alternative> alternative = {};
+
+  bool is_unreadable = false;  ///< whether `flaw` is an error of read_presentation()
+
+  /// Turns such an error into a flaw, so that it affects no other proof of a batch.
+  [[nodiscard]] static Presentation unreadable(const Error& error);
 };
 
 struct Presentation::Alternative {
@@ -91,7 +99,8 @@ struct Presentation::Alternative {
 
 /// Parses the members `proof` and statement_member() of `object`, which is at `pointer` in the
 /// request. Other members are left to the caller. Fails with `invalid` only for JSON of the wrong
-/// shape or type and for bad base64. Any other problem is reported in `flaw`.
+/// shape or type, for bad base64, and for a proof in another format than the circuit's. Any other
+/// problem is reported in `flaw`.
 ///
 /// If `output` is given, a receipt is checked against it and the statement member is ignored.
 [[nodiscard]] Result<Presentation> read_presentation(
@@ -106,6 +115,9 @@ struct Outcome {
   /// Set if the receipt is valid but its output was sent in the wrong encoding. Names the member
   /// and explains how to fix it. In this case the request is at fault, not the receipt.
   std::optional<FieldError> misread = {};
+
+  bool is_unreadable = false;    ///< set only in a batch; see Presentation::unreadable()
+  bool development_key = false;  ///< set only for files; see Circuit::has_development_key()
 };
 
 /// Verifies one proof. The pairings take about half a millisecond.

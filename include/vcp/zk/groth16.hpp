@@ -39,6 +39,10 @@ struct VerifyingKey {
   friend bool operator==(const VerifyingKey&, const VerifyingKey&) = default;
 };
 
+/// Returns true for a key from `vcp circuits setup --development`, under which anyone can forge
+/// proofs. Such a key is recognised by its α, which survives contributions and changes of format.
+[[nodiscard]] bool is_development(const VerifyingKey& key);
+
 /// The maximum number of public signals in a key.
 inline constexpr std::size_t kMaxPublicSignals = 4096;
 

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
@@ -45,6 +47,10 @@ struct NewKey {
 [[nodiscard]] Result<NewKey> set_up(std::string_view r1cs, std::string_view ptau, unsigned threads,
                                     Random& random);
 
+/// Creates a finished key from public numbers, without powers of tau. Anyone can forge its proofs,
+/// also after further contributions; see is_development(). Equal circuits give equal keys.
+[[nodiscard]] Result<NewKey> set_up_for_development(std::string_view r1cs, unsigned threads);
+
 /// Multiplies the δ of a `.zkey` by a secret random number, which is then wiped. The result can be
 /// checked with `snarkjs zkey verify`. `random` must be unpredictable (SystemRandom). `name`
 /// identifies the contributor; it has up to 64 bytes and may be empty.
@@ -53,6 +59,41 @@ struct NewKey {
 /// do not form a chain, and with `unavailable` if memory runs out.
 [[nodiscard]] Result<NewKey> contribute(std::string_view zkey, std::string_view name,
                                         unsigned threads, Random& random);
+
+/// A public value from which a contribution was derived, by hashing it 2^log_iterations times.
+struct Beacon {
+  std::string value = {};
+  unsigned log_iterations = 0;
+};
+
+/// A contribution that has been checked.
+struct CheckedContribution {
+  std::string name;  ///< any bytes; no hash covers them
+  std::string hash;
+  std::optional<Beacon> beacon;
+};
+
+/// The verdict on a key. If it has a flaw, the other members are empty.
+struct KeyReport {
+  std::string flaw = {};
+  /// The hash of the first key. Empty if the powers of tau lack a point that it covers, which
+  /// happens with a domain above 2^14 and a file of just that size.
+  std::string circuit_hash = {};
+  std::vector<CheckedContribution> contributions = {};
+};
+
+/// The contents of the files that belong to a key.
+struct KeyFiles {
+  std::string_view r1cs;
+  std::string_view ptau;
+  std::string_view zkey;
+};
+
+/// Checks that a key follows from the circuit, the powers of tau and its contributions, like
+/// `snarkjs zkey verify`. Unlike there, it is also a flaw if the key visibly allows forged proofs.
+/// `random` must be unpredictable. Fails if there is no verdict: if a file cannot be parsed, the
+/// powers of tau are wrong or too few, a beacon takes too long, or memory runs out.
+[[nodiscard]] Result<KeyReport> verify_key(const KeyFiles& files, unsigned threads, Random& random);
 
 /// Exports the verification key, byte for byte like snarkjs. Fails with `invalid` if
 /// the file is damaged or allows forged proofs, as before the first contribution.

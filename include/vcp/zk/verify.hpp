@@ -21,4 +21,8 @@ struct Finding {
 [[nodiscard]] Result<Finding> verify_proof(std::string_view key, std::string_view proof,
                                            std::string_view statement);
 
+/// Returns true if the file, a verification key or a `.zkey`, is from `vcp circuits setup
+/// --development`. Anyone can forge proofs that are valid under such a key.
+[[nodiscard]] bool is_development_key(std::string_view key);
+
 }  // namespace vcp::zk

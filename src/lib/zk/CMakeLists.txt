@@ -22,5 +22,5 @@ set_source_files_properties(field/curve.cpp field/field.cpp field/glv.cpp groth1
                             groth16/verifier_portable.cpp
                             prover/key_prover_adx.cpp prover/key_prover_portable.cpp
                             setup/arithmetic_adx.cpp setup/arithmetic_portable.cpp
-                            setup/export_key.cpp setup/transcript.cpp
+                            setup/export_key.cpp setup/known_tau.cpp setup/transcript.cpp
                             PROPERTIES COMPILE_OPTIONS "${VCP_ZK_ARITHMETIC_OPTIONS}")

@@ -31,15 +31,19 @@ Point point_at(std::string_view points, std::size_t at, Point (*read)(ByteReader
   return point;
 }
 
-/// Validates the optional parameters of a contribution: type 1 is a name, and types 2 and 3
-/// describe a beacon. Each may appear once, in this order, and all except type 2 have a length
-/// prefix.
-bool are_valid_parameters(std::string_view bytes) {
+/// Reads the optional parameters of a contribution, and returns false if they are invalid. Type 1
+/// is a name, and types 2 and 3 describe a beacon. Each may appear once, in this order, and all
+/// except type 2 have a length prefix.
+bool read_parameters(std::string_view bytes, Contribution& contribution) {
   unsigned last = 0;
   while (bytes.size() >= 2) {
     const unsigned kind = static_cast<unsigned char>(bytes[0]);
-    const std::size_t size = kind == 2 ? 2 : 2U + static_cast<unsigned char>(bytes[1]);
+    const unsigned second = static_cast<unsigned char>(bytes[1]);
+    const std::size_t size = kind == 2 ? 2 : 2U + second;
     if (kind <= last || kind > 3 || size > bytes.size()) return false;
+    if (kind == 1) contribution.name = bytes.substr(2, second);
+    if (kind == 2 && contribution.beacon) contribution.beacon->log_iterations = second;
+    if (kind == 3 && contribution.beacon) contribution.beacon->value = bytes.substr(2, second);
     last = kind;
     bytes.remove_prefix(size);
   }
@@ -53,8 +57,11 @@ Contribution read_contribution(ByteReader& in) {
   contribution.sx = read_g1(in);
   contribution.spx = read_g2(in);
   contribution.transcript = in.take(kHashBytes);
-  in.expect(in.u32() <= 1, "has a contribution of an unknown kind");
-  in.expect(are_valid_parameters(in.take(in.u32())), "has a contribution with unknown parameters");
+  const std::uint32_t kind = in.u32();
+  in.expect(kind <= 1, "has a contribution of an unknown kind");
+  if (kind == 1) contribution.beacon = Beacon{};
+  in.expect(read_parameters(in.take(in.u32()), contribution),
+            "has a contribution with unknown parameters");
   return contribution;
 }
 

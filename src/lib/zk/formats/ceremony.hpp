@@ -3,11 +3,13 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "circom.hpp"
+#include "vcp/zk/setup.hpp"
 
 // The files of a setup: snarkjs' powers of tau, and the contributions recorded in a `.zkey`. These
 // readers give the same guarantees as `read_r1cs` and `read_zkey`.
@@ -49,6 +51,8 @@ struct Contribution {
   G1 sx;     ///< x·s
   G2 spx;    ///< x times the point derived from the transcript
   std::string transcript;
+  std::string name;
+  std::optional<Beacon> beacon;
 };
 
 /// Section 10 of a `.zkey`.

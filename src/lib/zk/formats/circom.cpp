@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "circom.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <string>
 #include <utility>
@@ -31,11 +32,13 @@ Result<R1csHeader> read_r1cs_header(ByteReader in) {
   circuit.public_outputs = in.u32();
   circuit.public_inputs = in.u32();
   circuit.private_inputs = in.u32();
-  in.u64();  // the number of labels, which we do not need
+  const std::uint64_t labels = in.u64();
   header.constraints = in.u32();
-  const std::uint64_t named =
-      std::uint64_t{1} + circuit.public_outputs + circuit.public_inputs + circuit.private_inputs;
-  in.expect(named <= circuit.wires, "has more inputs and outputs than wires");
+  const std::uint64_t visible = std::uint64_t{1} + circuit.public_outputs + circuit.public_inputs;
+  in.expect(visible <= circuit.wires, "has more public inputs and outputs than wires");
+  // A private input that circom has optimised away is still counted. It has a label, but no wire.
+  in.expect(visible + circuit.private_inputs <= std::max<std::uint64_t>(labels, circuit.wires),
+            "has more inputs and outputs than signals");
   VCP_TRY(in.finish());
   return header;
 }

@@ -46,7 +46,7 @@ class SparseMatrix {
 };
 
 /// A circuit: (A·w)(B·w) = C·w for each row. Wire 0 is the constant one, followed by the outputs,
-/// the public inputs and the private inputs.
+/// the public inputs and those private inputs that were not optimised away.
 struct R1cs {
   std::uint32_t wires;
   std::uint32_t public_outputs;

@@ -27,15 +27,21 @@ std::string canonical_head(Format format) {
   return std::string(kMagic) + static_cast<char>(format);
 }
 
-Circuit make(std::string canonical, Format format, std::variant<PreparedKey, ZkvmProgram> proves) {
+Circuit make(std::string canonical, Format format, std::variant<PreparedKey, ZkvmProgram> proves,
+             bool development = false) {
   const Digest id = sha256(canonical);
-  return Circuit(std::make_shared<const Circuit::State>(Circuit::State{
-      .id = id, .format = format, .canonical = std::move(canonical), .proves = std::move(proves)}));
+  return Circuit(
+      std::make_shared<const Circuit::State>(Circuit::State{.id = id,
+                                                            .format = format,
+                                                            .canonical = std::move(canonical),
+                                                            .proves = std::move(proves),
+                                                            .is_development = development}));
 }
 
 Result<Circuit> make_groth16(Format format, const VerifyingKey& key) {
   VCP_TRY_ASSIGN(auto prepared, prepare(key));
-  return make(canonical_head(format) + to_words(key), format, std::move(prepared));
+  return make(canonical_head(format) + to_words(key), format, std::move(prepared),
+              is_development(key));
 }
 
 /// Validates a program id. RISC Zero's can be any digest, but SP1's is a public signal, so it must
@@ -145,6 +151,7 @@ std::string_view statement_member(Format format) {
 
 const Digest& Circuit::id() const { return state_->id; }
 Format Circuit::format() const { return state_->format; }
+bool Circuit::has_development_key() const { return state_->is_development; }
 const std::string& Circuit::canonical() const { return state_->canonical; }
 
 bool Circuit::has(const VerifyingKey& key) const {

@@ -21,6 +21,7 @@ struct Circuit::State {
   Format format;
   std::string canonical;
   std::variant<PreparedKey, ZkvmProgram> proves;
+  bool is_development;
 };
 
 }  // namespace vcp::zk

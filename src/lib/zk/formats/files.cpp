@@ -4,11 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "circom.hpp"
+#include "proof_kinds.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/zk/verify.hpp"
 
 namespace vcp::zk {
 namespace {
@@ -61,31 +64,29 @@ Result<KeyFile> read_key_file(std::string_view key, const Verifiers& verifiers) 
   return fail(Code::invalid, "the key: neither JSON" + tried);
 }
 
-/// Returns the hexadecimal digits in `file`, ignoring surrounding white space and a 0x prefix.
-/// Returns an empty view if the file contains anything else.
-std::string_view hex_digits(std::string_view file) {
-  std::string_view text = trim<is_white_space>(file);
-  if (text.starts_with("0x")) text.remove_prefix(2);
-  return from_hex(text) ? text : std::string_view();
-}
-
-/// Converts a proof file to the JSON value of a request's `proof` member.
-std::string proof_member(Format format, std::string_view proof) {
-  std::string converted;
-  const std::string_view text = as_utf8(proof, converted);
-  if (format == Format::snarkjs) return std::string(text);
-  std::string member;
-  if (const std::string_view digits = hex_digits(text); !digits.empty()) {
-    json::Writer(member).string("0x" + std::string(digits));
-  } else {
-    json::Writer(member).base64(proof);
+/// Converts a proof file to the JSON value of a request's `proof` member. Fails if the file is in
+/// another format, or has a size that no proof has.
+Result<std::string> proof_member(Format format, std::string_view proof) {
+  const std::string bytes = decode_hex_file(proof).value_or(std::string(proof));
+  if (const auto other = find_other_format(format, bytes)) {
+    return fail(Code::invalid, "the proof " + *other);
   }
-  return member;
+  std::string converted;
+  if (format == Format::snarkjs) return std::string(as_utf8(proof, converted));
+  if (!has_size_of_proof(format, bytes)) {
+    return fail(Code::invalid, "the proof has " + std::to_string(bytes.size()) +
+                                   " bytes, unlike any " + std::string(to_string(format)) +
+                                   " proof" +
+                                   (format == Format::gnark ? " without commitments" : "") +
+                                   "; the file must hold its bytes, or those in hexadecimal");
+  }
+  return "\"0x" + to_hex(bytes) + "\"";
 }
 
 Result<Presentation> present_receipt(const Circuit& circuit, const ProofFiles& files,
                                      std::string_view output) {
-  const std::string body = "{\"proof\":" + proof_member(circuit.format(), files.proof) + "}";
+  VCP_TRY_ASSIGN(const auto seal, proof_member(circuit.format(), files.proof));
+  const std::string body = "{\"proof\":" + seal + "}";
   json::Document document;
   VCP_TRY_ASSIGN(const auto object, document.parse(body));
   return read_presentation(circuit, object, "", output);
@@ -97,10 +98,9 @@ Result<Presentation> present_receipt(const Circuit& circuit, const ProofFiles& f
 Result<Outcome> verify_receipt(const Circuit& circuit, const ProofFiles& files) {
   VCP_TRY_ASSIGN(const auto presentation, present_receipt(circuit, files, files.statement));
   Outcome outcome = verify(presentation);
-  std::string converted;
-  const std::string_view digits = hex_digits(as_utf8(files.statement, converted));
-  if (outcome.valid || digits.empty()) return outcome;
-  const auto spelled = present_receipt(circuit, files, from_hex(digits).value());
+  const auto decoded = decode_hex_file(files.statement);
+  if (outcome.valid || !decoded) return outcome;
+  const auto spelled = present_receipt(circuit, files, *decoded);
   if (!spelled || !verify(*spelled).valid) return outcome;
   return fail(Code::invalid, "the " + std::string(statement_member(circuit.format())) +
                                  ": the file has hexadecimal digits, but the receipt is valid for "
@@ -108,7 +108,7 @@ Result<Outcome> verify_receipt(const Circuit& circuit, const ProofFiles& files) 
 }
 
 Result<Presentation> present_groth16(const Circuit& circuit, const ProofFiles& files) {
-  const std::string proof = proof_member(circuit.format(), files.proof);
+  VCP_TRY_ASSIGN(const auto proof, proof_member(circuit.format(), files.proof));
   json::Document proof_document;
   json::Document signals_document;
   const auto proof_json = proof_document.parse(proof);
@@ -139,13 +139,6 @@ Result<json::Value> find_proofs(const json::Value& batch) {
   return proofs;
 }
 
-/// Parses one proof of a batch. A parse error becomes a flaw, so that it affects only this proof.
-Presentation present_or_flaw(const Circuit& circuit, const json::Value& item) {
-  auto presentation = read_presentation(circuit, item);
-  if (presentation) return std::move(*presentation);
-  return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = presentation.error().message};
-}
-
 }  // namespace
 
 Result<std::string> circuit_body(std::string_view key, Verifiers verifiers) {
@@ -153,12 +146,24 @@ Result<std::string> circuit_body(std::string_view key, Verifiers verifiers) {
   return std::move(file.body);
 }
 
+bool is_development_key(std::string_view key) {
+  if (const auto zkey = read_zkey(key)) return is_development(zkey->verifying);
+  const auto file = read_key_file(key, ReceiptVerifiers::make().value());
+  return file && file->circuit.has_development_key();
+}
+
 Result<Outcome> verify_files(const ProofFiles& files, Verifiers verifiers) {
   VCP_TRY_ASSIGN(const auto key, read_key_file(files.key, verifiers));
   const Circuit& circuit = key.circuit;
   if (is_receipt(circuit.format())) return verify_receipt(circuit, files);
   VCP_TRY_ASSIGN(const auto presentation, present_groth16(circuit, files));
-  return verify(presentation);
+  for (const std::string_view member : {"/proof/protocol:", "/proof/curve:"}) {
+    // A proof of another kind is not a false one.
+    if (presentation.flaw.starts_with(member)) return fail(Code::invalid, presentation.flaw);
+  }
+  Outcome outcome = verify(presentation);
+  outcome.development_key = circuit.has_development_key();
+  return outcome;
 }
 
 Result<std::vector<Outcome>> verify_batch_file(std::string_view key, std::string_view batch,
@@ -174,9 +179,12 @@ Result<std::vector<Outcome>> verify_batch_file(std::string_view key, std::string
   std::vector<Presentation> presentations;
   presentations.reserve(proofs->size());
   for (const json::Item& item : *proofs) {
-    presentations.push_back(present_or_flaw(file.circuit, item.value));
+    auto one = read_presentation(file.circuit, item.value);
+    presentations.push_back(one ? std::move(*one) : Presentation::unreadable(one.error()));
   }
-  return verify_batch(presentations, random);
+  std::vector<Outcome> outcomes = verify_batch(presentations, random);
+  for (Outcome& outcome : outcomes) outcome.development_key = file.circuit.has_development_key();
+  return outcomes;
 }
 
 }  // namespace vcp::zk

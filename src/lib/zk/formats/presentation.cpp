@@ -5,6 +5,7 @@
 #include "binary.hpp"
 #include "circuit_state.hpp"
 #include "findings.hpp"
+#include "proof_kinds.hpp"
 #include "snarkjs.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
@@ -38,7 +39,12 @@ std::optional<Output> read_output(Members& members, std::string_view name, Findi
                       "is base64 that looks like 0x and hexadecimal digits: write the bytes in "
                       "hexadecimal instead"};
   }
-  if (base64) return Output{std::move(*base64), std::move(hex), kIsHex};
+  if (base64 && hex) return Output{std::move(*base64), std::move(hex), kIsHex};
+  if (base64) {
+    auto spelled = decode_hex_file(*base64);
+    return Output{std::move(*base64), std::move(spelled),
+                  "is base64 of hexadecimal digits: send the bytes that they stand for"};
+  }
   findings.shape(members.pointer(name),
                  hex ? kIsHex
                      : "must be base64 (the standard alphabet, padded), or 0x and hexadecimal "
@@ -46,10 +52,19 @@ std::optional<Output> read_output(Members& members, std::string_view name, Findi
   return std::nullopt;
 }
 
+/// Reads the bytes of a proof or seal, unless they belong to another format.
+std::optional<std::string> read_proof_bytes(Format format, Members& members, Findings& findings) {
+  auto bytes = members.bytes("proof");
+  auto other = bytes ? find_other_format(format, *bytes) : std::nullopt;
+  if (!other) return bytes;
+  findings.shape(members.pointer("proof"), std::move(*other));
+  return std::nullopt;
+}
+
 Result<Presentation> read_zkvm(const ZkvmProgram& zkvm, Members& members, Findings& findings,
                                std::optional<std::string_view> known) {
   const std::string_view name = statement_member(zkvm.program.zkvm);
-  const auto seal = members.bytes("proof");
+  const auto seal = read_proof_bytes(zkvm.program.zkvm, members, findings);
   const auto output = known ? std::nullopt : read_output(members, name, findings);
   VCP_TRY(findings.shapes());
   const auto present = [&](std::string_view bytes) {
@@ -65,7 +80,7 @@ Result<Presentation> read_zkvm(const ZkvmProgram& zkvm, Members& members, Findin
 }
 
 Proof read_binary_proof(Format format, Members& members, Findings& findings) {
-  const auto bytes = members.bytes("proof");
+  const auto bytes = read_proof_bytes(format, members, findings);
   if (!bytes) return {};
   const auto proof =
       format == Format::gnark ? read_gnark_proof(*bytes) : read_arkworks_proof(*bytes);
@@ -130,6 +145,14 @@ std::vector<KeyGroup> group_by_key(std::span<const Presentation> presentations) 
 
 }  // namespace
 
+Presentation Presentation::unreadable(const Error& error) {
+  return {.key = std::nullopt,
+          .proof = {},
+          .signals = {},
+          .flaw = error.message,
+          .is_unreadable = true};
+}
+
 Result<Presentation> read_presentation(const Circuit& circuit, const Value& object,
                                        const std::string& pointer,
                                        std::optional<std::string_view> output) {
@@ -151,7 +174,10 @@ Outcome verify(const Presentation& presentation) {
 
 std::vector<Outcome> verify_batch(std::span<const Presentation> presentations, Random& random) {
   std::vector<Outcome> outcomes(presentations.size());
-  for (std::size_t i = 0; i < presentations.size(); ++i) outcomes[i].reason = presentations[i].flaw;
+  for (std::size_t i = 0; i < presentations.size(); ++i) {
+    outcomes[i].reason = presentations[i].flaw;
+    outcomes[i].is_unreadable = presentations[i].is_unreadable;
+  }
   for (const KeyGroup& group : group_by_key(presentations)) {
     const auto verdicts = verify_batch(group.key, group.claims, random);
     for (std::size_t i = 0; i < verdicts.size(); ++i) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "development_secret.hpp"
 #include "field/adx.hpp"
 #include "field/lanes.hpp"
 #include "vcp/base/try.hpp"
@@ -72,6 +73,11 @@ Result<> check(const VerifyingKey& key) {
 }
 
 }  // namespace
+
+bool is_development(const VerifyingKey& key) {
+  static const G1 alpha = development_secret("alpha") * G1::generator();
+  return key.alpha == alpha;
+}
 
 std::string_view to_string(Verdict verdict) {
   switch (verdict) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -39,6 +40,15 @@ class SetupArithmetic {
   /// Returns k·p[i] in G1 for each i.
   [[nodiscard]] virtual std::string multiples(const Fr& k, std::string_view p,
                                               unsigned threads) const = 0;
+
+  /// Returns the generator of G1 or G2, respectively, times each of the scalars.
+  [[nodiscard]] virtual std::string in_g1(std::span<const Fr> k, unsigned threads) const = 0;
+  [[nodiscard]] virtual std::string in_g2(std::span<const Fr> k, unsigned threads) const = 0;
+
+  /// Returns true if the arrays C and H of `key` are those of `first` divided by its δ. All points
+  /// must be valid, and the sizes equal. docs/internals/groth16.md says what may differ in H.
+  [[nodiscard]] virtual bool is_divided_by_delta(const Zkey& first, const Zkey& key,
+                                                 unsigned threads, Random& random) const = 0;
 };
 
 std::unique_ptr<const SetupArithmetic> make_portable_setup_arithmetic();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <initializer_list>
 #include <span>
@@ -40,7 +41,7 @@ class SetupArithmeticOn final : public SetupArithmetic {
       return wrong(2, "does not contain the powers of a single tau");
     }
     for (const std::string_view points : {over_2n, over_n.in_g1}) {
-      if (!interpolate(points, powers, threads, random)) return wrong(12, kInconsistent);
+      if (!interpolate(points, powers, tau.tau, threads, random)) return wrong(12, kInconsistent);
     }
     return check_multiples(tau, over_n, threads, random);
   }
@@ -97,6 +98,24 @@ class SetupArithmeticOn final : public SetupArithmetic {
     return results;
   }
 
+  [[nodiscard]] std::string in_g1(std::span<const Fr> k, unsigned threads) const override {
+    return multiples_of(Affine<F>(G1::generator()), k, threads);
+  }
+
+  [[nodiscard]] std::string in_g2(std::span<const Fr> k, unsigned threads) const override {
+    return multiples_of(Affine<E>(G2::generator()), k, threads);
+  }
+
+  [[nodiscard]] bool is_divided_by_delta(const Zkey& first, const Zkey& key, unsigned threads,
+                                         Random& random) const override {
+    const std::vector<S> for_c = draw(first.c.size() / kG1Bytes, random);
+    const std::vector<S> for_h = draw_quotient(first.domain_size, random);
+    const auto combined = [&](const Zkey& of) {
+      return sum<F>(of.c, for_c, threads) + sum<F>(of.h, for_h, threads);
+    };
+    return same_ratio(combined(key), combined(first), G2::generator(), key.verifying.delta);
+  }
+
  private:
   using F = Mont<BasePrime, Isa>;
   using E = Ext2<F>;
@@ -133,6 +152,17 @@ class SetupArithmeticOn final : public SetupArithmetic {
     return scalars;
   }
 
+  /// Returns random scalars with Σ k[j]·ωʲ = 0. They are the values of a polynomial that lacks the
+  /// highest coefficient, like every quotient that a prover combines with H.
+  static std::vector<S> draw_quotient(std::size_t n, Random& random) {
+    const S omega = Domain<S>::primitive_root(static_cast<unsigned>(std::countr_zero(n)));
+    std::vector<S> k = draw(n, random);
+    S rest = S::zero();
+    for (std::size_t j = n - 1; j > 0; --j) rest = (rest + k[j]) * omega;
+    k.at(0) = -rest;
+    return k;
+  }
+
   /// Returns Σ k[i]·points[i] over the first k.size() points.
   template <class Coordinate>
   static auto sum(std::string_view points, std::span<const S> k, unsigned threads) {
@@ -164,10 +194,11 @@ class SetupArithmeticOn final : public SetupArithmetic {
   }
 
   /// Returns true if the points are the Lagrange polynomials at τ, by testing Σ f(ωʲ)·Lⱼ = Σ fᵢ·τⁱ
-  /// for a random polynomial f. With 2N coefficients, the file has no power of τ for the last one,
-  /// and snarkjs treats that power as zero.
-  static bool interpolate(std::string_view lagrange, std::string_view powers, unsigned threads,
-                          Random& random) {
+  /// for a random polynomial f. With 2N coefficients, the file has no power of τ for the last one.
+  /// snarkjs takes it as zero when it prepares a file, whereas a file that was cut from a larger
+  /// one has the true power in its Lagrange points. Nothing else is accepted.
+  static bool interpolate(std::string_view lagrange, std::string_view powers, const G2& tau,
+                          unsigned threads, Random& random) {
     const std::size_t n = lagrange.size() / kG1Bytes;
     const auto log_n = static_cast<unsigned>(std::countr_zero(n));
     std::vector<S> f = draw(n, random);
@@ -175,9 +206,14 @@ class SetupArithmeticOn final : public SetupArithmetic {
     Domain<S>(log_n).inverse(f, threads);  // linear, so it works outside Montgomery form too
     std::vector<S> coefficients(n);
     for (std::size_t i = 0; i < n; ++i) coefficients[reversed(i, log_n)] = f[i];
-    coefficients.resize(std::min(n, powers.size() / kG1Bytes));
-    return Fr(n) * from_values == sum<F>(powers, coefficients, threads);
+    const std::span<const S> all(coefficients);
+    const std::size_t known = std::min(n, powers.size() / kG1Bytes);
+    const G1 rest = Fr(n) * from_values + -sum<F>(powers, all.first(known), threads);
+    if (rest.infinity || known == n) return rest.infinity;
+    const G1 one_power_lower = sum<F>(powers.substr((known - 1) * kG1Bytes), all.last(1), 1);
+    return same_ratio(one_power_lower, rest, G2::generator(), tau);
   }
+
   static std::size_t reversed(std::size_t i, unsigned bits) {
     std::size_t result = 0;
     for (; bits > 0; --bits, i >>= 1) result = result << 1 | (i & 1);
@@ -220,6 +256,32 @@ class SetupArithmeticOn final : public SetupArithmetic {
     } else {
       sum = sum + multiply(k, p);
     }
+  }
+
+  /// Returns k[i]·point for each i, from a table with the multiples for each byte of a scalar.
+  template <class Coordinate>
+  static std::string multiples_of(const Affine<Coordinate>& point, std::span<const Fr> k,
+                                  unsigned threads) {
+    using Point = Jacobian<Coordinate>;
+    static constexpr std::size_t kPart = 1024;
+    static constexpr std::size_t kByteValues = 256;
+    std::vector<Point> rows;
+    for (Point base = Point::of(point); rows.size() < kNumberBytes * kByteValues;) {
+      rows.push_back(Point::infinity());
+      for (std::size_t i = 1; i < kByteValues; ++i) rows.push_back(rows.back() + base);
+      base = rows.back() + base;
+    }
+    const auto table = to_affine(std::span<const Point>(rows));
+    std::vector<Point> products(k.size(), Point::infinity());
+    in_parallel(threads, (k.size() + kPart - 1) / kPart, [&](unsigned, std::size_t part) {
+      for (std::size_t i = part * kPart; i < std::min(k.size(), (part + 1) * kPart); ++i) {
+        const auto bytes = std::bit_cast<std::array<std::uint8_t, kNumberBytes>>(k[i].value());
+        for (std::size_t j = 0; j < bytes.size(); ++j) {
+          products[i] = products[i] + table[j * kByteValues + bytes[j]];
+        }
+      }
+    });
+    return pack(std::span<const Point>(products));
   }
 
   template <class Coordinate>

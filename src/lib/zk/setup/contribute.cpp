@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "arithmetic.hpp"
-#include "field/ratio.hpp"
+#include "contributions.hpp"
 #include "formats/ceremony.hpp"
 #include "prover/key_prover.hpp"
 #include "prover/resources.hpp"
@@ -28,54 +28,6 @@ struct Secret {
   Fr x;
   Fr inverse;
 };
-
-void add(Transcript& transcript, const Contribution& contribution) {
-  transcript.add(contribution.delta);
-  transcript.add(contribution.s);
-  transcript.add(contribution.sx);
-  transcript.add(contribution.spx);
-  transcript.add(contribution.transcript);
-}
-
-/// Returns the digest from which a contribution's G2 point is derived. It covers the transcript so
-/// far, s and x·s.
-std::string transcript_of(const Transcript& before, const G1& s, const G1& sx) {
-  Transcript transcript = before;
-  transcript.add(s);
-  transcript.add(sx);
-  return transcript.digest();
-}
-
-/// Returns true if `next` proves that its author multiplied `delta` by a factor that they knew.
-bool follows(const Contribution& next, const G1& delta, const Transcript& before) {
-  if (!on_curve(next.delta) || !on_curve(next.s) || !on_curve(next.sx)) return false;
-  if (!in_subgroup(next.spx)) return false;
-  if (next.transcript != transcript_of(before, next.s, next.sx)) return false;
-  const G2 sp = point_from(next.transcript);
-  return same_ratio(next.s, next.sx, sp, next.spx) && same_ratio(delta, next.delta, sp, next.spx);
-}
-
-/// Checks that each contribution follows from the previous ones and that the last one's δ is
-/// `delta`. Returns the transcript after all contributions.
-Result<Transcript> check_contributions(const Contributions& contributions, const G1& delta) {
-  Transcript transcript;
-  transcript.add(contributions.circuit);
-  G1 last = G1::generator();
-  for (std::size_t i = 0; i < contributions.list.size(); ++i) {
-    const Contribution& next = contributions.list[i];
-    if (!follows(next, last, transcript)) {
-      return fail(Code::invalid,
-                  "contribution " + std::to_string(i + 1) +
-                      " of the key does not follow from the previous state of the key");
-    }
-    add(transcript, next);
-    last = next.delta;
-  }
-  if (last != delta) {
-    return fail(Code::invalid, "delta of the key does not match its contributions");
-  }
-  return transcript;
-}
 
 /// Returns a random point with an unknown discrete logarithm.
 G1 random_point(Random& random) {
@@ -116,11 +68,9 @@ Result<NewKey> contribute(Zkey key, const Contributions& before, std::string_vie
   key.c = c;
   key.h = h;
 
-  Transcript own;
-  add(own, mine);
   const std::string last = before.circuit + little_endian(before.list.size() + 1) +
                            std::string(before.records) + to_record(mine, name);
-  return NewKey{.zkey = to_zkey(key, last, kSnarkjsOrder), .hash = own.digest()};
+  return NewKey{.zkey = to_zkey(key, last, kSnarkjsOrder), .hash = hash_of(mine)};
 }
 
 }  // namespace

@@ -6,9 +6,9 @@
 #include "arithmetic.hpp"
 #include "field/adx.hpp"
 #include "field/ratio.hpp"
+#include "first_key.hpp"
 #include "prover/resources.hpp"
 #include "transcript.hpp"
-#include "vcp/base/check.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/zk/setup.hpp"
 
@@ -52,26 +52,6 @@ Result<> check_secrets(const Ptau& tau) {
 std::size_t domain_for(const R1cs& circuit) {
   const std::size_t rows = circuit.a.rows() + circuit.public_outputs + circuit.public_inputs + 1;
   return std::max(std::bit_ceil(rows), std::size_t{2});
-}
-
-/// Returns the smallest `.ptau` power that supports a domain of size n. See `vanishing_powers`.
-std::uint32_t least_power(std::size_t n) {
-  return static_cast<std::uint32_t>(std::countr_zero(n <= kHashChunkPoints ? n : 2 * n));
-}
-
-/// Reads powers of tau for a domain of size n. Every error states the required size, so that users
-/// do not prepare or download another file only to learn that it is too small.
-Result<Ptau> read_powers_for(std::size_t n, std::string_view file) {
-  const std::string needs =
-      "the circuit needs powers of tau for 2^" + std::to_string(least_power(n)) + " constraints";
-  auto tau = read_ptau(file);
-  if (!tau) {
-    return fail(tau.error().code, "the powers of tau: " + tau.error().message + "; " + needs);
-  }
-  if (tau->power >= least_power(n)) return tau;
-  return fail(Code::invalid,
-              needs + ", and these are for 2^" + std::to_string(tau->power) +
-                  (n > kHashChunkPoints ? " (a circuit this large needs twice its own size)" : ""));
 }
 
 /// Adds a row to A for the constant one and for each public signal. This makes their polynomials
@@ -125,17 +105,6 @@ void add_array(Transcript& transcript, std::string_view points, Point (*read)(By
   add_points(transcript, points, read);
 }
 
-/// Returns τⁿ⁺ⁱ − τⁱ, which the circuit hash covers in place of H. This is for i < n − 1, or for
-/// i < n if n ≥ 2^15, because snarkjs reads whole chunks of 2^14 points. In that case a file for n
-/// constraints is one point short and snarkjs hashes whatever follows, so we require a larger file.
-std::string vanishing_powers(const SetupArithmetic& arithmetic, std::string_view powers,
-                             std::size_t n) {
-  const std::size_t count = n <= kHashChunkPoints ? n - 1 : n;
-  VCP_CHECK(powers.size() >= (n + count) * kG1Bytes);
-  return arithmetic.differences(powers.substr(n * kG1Bytes, count * kG1Bytes),
-                                powers.substr(0, count * kG1Bytes));
-}
-
 std::string circuit_hash(const Zkey& key, std::string_view ic, std::string_view vanishing) {
   Transcript transcript;
   transcript.add(key.verifying.alpha);
@@ -160,57 +129,89 @@ std::vector<G1> read_points(std::string_view points) {
   return list;
 }
 
-/// Builds the initial key. `circuit` must already have its public rows.
-NewKey make_key(const R1cs& circuit, const Ptau& tau, std::size_t n, std::string_view vanishing,
-                const SetupArithmetic& arithmetic, unsigned threads) {
-  const std::uint32_t public_signals = circuit.public_outputs + circuit.public_inputs;
-  const Queries queries = arithmetic.queries(circuit, tau, n, threads);
-  const std::string entries = coefficients(circuit);
-  const std::string h = odd_points(Ptau::over(2 * n, tau.lagrange, kG1Bytes));
-  const std::string_view mixed = queries.mixed;
-  const std::string_view ic = mixed.substr(0, (public_signals + 1) * kG1Bytes);
-  const Zkey key{.verifying = {.alpha = tau.alpha,
-                               .beta = tau.beta2,
-                               .gamma = G2::generator(),
-                               .delta = G2::generator(),
-                               .ic = read_points(ic)},
-                 .beta = tau.beta,
-                 .delta = G1::generator(),
-                 .wires = circuit.wires,
-                 .public_signals = public_signals,
-                 .domain_size = static_cast<std::uint32_t>(n),
-                 .coefficients = entries,
-                 .a = queries.a,
-                 .b1 = queries.b1,
-                 .b2 = queries.b2,
-                 .c = mixed.substr(ic.size()),
-                 .h = h};
-  const std::string hash = circuit_hash(key, ic, vanishing);
-  return {.zkey = to_zkey(key, hash + little_endian(0), kSnarkjsSetupOrder), .hash = hash};
+}  // namespace
+
+// snarkjs announces n − 1 points, but reads whole chunks of 2^14. From n = 2^15 on, a file for n
+// constraints is therefore one point short, and snarkjs hashes whatever follows.
+std::size_t Qap::hashed_points() const { return n <= kHashChunkPoints ? n - 1 : n; }
+
+std::uint32_t Qap::power_for_key() const { return static_cast<std::uint32_t>(std::countr_zero(n)); }
+
+std::uint32_t Qap::power_for_hash() const {
+  return hashed_points() < n ? power_for_key() : power_for_key() + 1;
 }
 
-Result<NewKey> set_up_circuit(R1cs circuit, std::string_view ptau, unsigned threads,
-                              Random& random) {
-  const std::uint32_t public_signals = circuit.public_outputs + circuit.public_inputs;
+Result<Qap> read_qap(std::string_view r1cs) {
+  auto circuit = read_r1cs(r1cs);
+  if (!circuit) return fail(circuit.error().code, "the circuit: " + circuit.error().message);
+  const std::uint32_t public_signals = circuit->public_outputs + circuit->public_inputs;
   if (public_signals > kMaxPublicSignals) {
     return fail(Code::invalid, "the circuit has more than " + std::to_string(kMaxPublicSignals) +
                                    " public signals");
   }
-  const std::size_t n = domain_for(circuit);
+  const std::size_t n = domain_for(*circuit);
   if (n > kMaxDomain) {
     return fail(Code::invalid, "the circuit has 2^27 or more constraints and public signals");
   }
-  VCP_TRY_ASSIGN(const auto tau, read_powers_for(n, ptau));
-  add_public_rows(circuit, public_signals);
-  const auto arithmetic = make_setup_arithmetic();
-  const std::string vanishing = vanishing_powers(*arithmetic, tau.powers, n);
-  Result<> good = check_secrets(tau);
-  if (good) good = arithmetic->check(tau, n, threads, random);
-  if (!good) return fail(good.error().code, "the powers of tau: " + good.error().message);
-  return make_key(circuit, tau, n, vanishing, *arithmetic, threads);
+  add_public_rows(*circuit, public_signals);
+  return Qap{.circuit = std::move(*circuit), .n = n};
 }
 
-}  // namespace
+// Every error states the required size, so that users do not prepare or download another file only
+// to learn that it is too small.
+Result<Ptau> read_powers_for(const Qap& qap, std::uint32_t power, std::string_view ptau) {
+  const std::string needs =
+      "the circuit needs powers of tau for 2^" + std::to_string(power) + " constraints";
+  auto tau = read_ptau(ptau);
+  if (!tau) {
+    return fail(tau.error().code, "the powers of tau: " + tau.error().message + "; " + needs);
+  }
+  if (tau->power >= power) return tau;
+  return fail(
+      Code::invalid,
+      needs + ", and these are for 2^" + std::to_string(tau->power) +
+          (power > qap.power_for_key() ? " (a circuit this large needs twice its own size)" : ""));
+}
+
+Result<KeyPoints> derive_points(const Qap& qap, const Ptau& tau, unsigned threads, Random& random) {
+  const auto arithmetic = make_setup_arithmetic();
+  Result<> good = check_secrets(tau);
+  if (good) good = arithmetic->check(tau, qap.n, threads, random);
+  if (!good) return fail(good.error().code, "the powers of tau: " + good.error().message);
+  const std::string_view high = tau.powers.substr(qap.n * kG1Bytes, qap.hashed_points() * kG1Bytes);
+  return KeyPoints{.alpha = tau.alpha,
+                   .beta = tau.beta,
+                   .beta2 = tau.beta2,
+                   .queries = arithmetic->queries(qap.circuit, tau, qap.n, threads),
+                   .h = odd_points(Ptau::over(2 * qap.n, tau.lagrange, kG1Bytes)),
+                   .vanishing = arithmetic->differences(high, tau.powers.substr(0, high.size()))};
+}
+
+NewKey make_first_key(const Qap& qap, const KeyPoints& points) {
+  const R1cs& circuit = qap.circuit;
+  const std::uint32_t public_signals = circuit.public_outputs + circuit.public_inputs;
+  const std::string entries = coefficients(circuit);
+  const std::string_view mixed = points.queries.mixed;
+  const std::string_view ic = mixed.substr(0, (public_signals + 1) * kG1Bytes);
+  const Zkey key{.verifying = {.alpha = points.alpha,
+                               .beta = points.beta2,
+                               .gamma = G2::generator(),
+                               .delta = G2::generator(),
+                               .ic = read_points(ic)},
+                 .beta = points.beta,
+                 .delta = G1::generator(),
+                 .wires = circuit.wires,
+                 .public_signals = public_signals,
+                 .domain_size = static_cast<std::uint32_t>(qap.n),
+                 .coefficients = entries,
+                 .a = points.queries.a,
+                 .b1 = points.queries.b1,
+                 .b2 = points.queries.b2,
+                 .c = mixed.substr(ic.size()),
+                 .h = points.h};
+  const std::string hash = circuit_hash(key, ic, points.vanishing);
+  return {.zkey = to_zkey(key, hash + little_endian(0), kSnarkjsSetupOrder), .hash = hash};
+}
 
 std::unique_ptr<const SetupArithmetic> make_setup_arithmetic() {
 #if defined(__x86_64__)
@@ -222,9 +223,10 @@ std::unique_ptr<const SetupArithmetic> make_setup_arithmetic() {
 Result<NewKey> set_up(std::string_view r1cs, std::string_view ptau, unsigned threads,
                       Random& random) {
   return with_resources([&]() -> Result<NewKey> {
-    auto circuit = read_r1cs(r1cs);
-    if (!circuit) return fail(circuit.error().code, "the circuit: " + circuit.error().message);
-    return set_up_circuit(std::move(*circuit), ptau, threads, random);
+    VCP_TRY_ASSIGN(const auto qap, read_qap(r1cs));
+    VCP_TRY_ASSIGN(const auto tau, read_powers_for(qap, qap.power_for_hash(), ptau));
+    VCP_TRY_ASSIGN(const auto points, derive_points(qap, tau, threads, random));
+    return make_first_key(qap, points);
   });
 }
 

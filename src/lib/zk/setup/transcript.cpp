@@ -52,8 +52,9 @@ class WordStream {
   std::uint64_t block_ = 0;
 };
 
-/// Draws 254-bit numbers until one is below p, and interprets it as being in Montgomery form.
-Fp next_coordinate(WordStream& words) {
+/// Draws 254-bit numbers until one is below the prime, and takes it as a Montgomery form.
+template <class Number>
+Number next_number(WordStream& words) {
   while (true) {
     Limbs limbs;
     for (std::uint64_t& limb : limbs) {
@@ -61,7 +62,7 @@ Fp next_coordinate(WordStream& words) {
       limb = high << 32 | words.next();
     }
     limbs[3] &= (std::uint64_t{1} << 62) - 1;
-    if (const auto number = Fp::from_montgomery(limbs)) return *number;
+    if (const auto number = Number::from_montgomery(limbs)) return *number;
   }
 }
 
@@ -109,11 +110,20 @@ G2 point_from(std::string_view digest) {
   WordStream words(digest);
   std::optional<G2> point;
   while (!point) {
-    const Fp c0 = next_coordinate(words);
-    const Fp c1 = next_coordinate(words);
+    const Fp c0 = next_number<Fp>(words);
+    const Fp c1 = next_number<Fp>(words);
     point = g2_from_x({.c0 = c0, .c1 = c1}, words.next() % 2 == 1);
   }
   return to_public(multiply(kCofactor, Affine<E>(*point)).affine());
+}
+
+BeaconSecret beacon_secret_from(std::string_view digest) {
+  WordStream words(digest);
+  const Fr x = next_number<Fr>(words);
+  while (true) {
+    const Fp coordinate = next_number<Fp>(words);
+    if (const auto s = g1_from_x(coordinate, words.next() % 2 == 1)) return {.x = x, .s = *s};
+  }
 }
 
 }  // namespace vcp::zk

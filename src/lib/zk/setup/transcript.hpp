@@ -33,4 +33,13 @@ class Transcript {
 /// then multiplies by the cofactor.
 [[nodiscard]] G2 point_from(std::string_view digest);
 
+/// What a beacon uses in place of a contributor's random factor and random point.
+struct BeaconSecret {
+  Fr x;
+  G1 s;
+};
+
+/// Draws a beacon's secret from ChaCha20, keyed with a 32-byte digest, as snarkjs does.
+[[nodiscard]] BeaconSecret beacon_secret_from(std::string_view digest);
+
 }  // namespace vcp::zk

@@ -178,6 +178,8 @@ def signed_changes() -> Iterator[Json]:
     yield signed(
         "with more risk", "automatic", "verification", [["/verification/max_wrong", "0.1"]]
     )
+    unsafe = [["/verification/unsafe_development_key", True]]
+    yield signed("with a development key", "private", UNCHECKED, unsafe)
     yield signed("unverified", "gang", "verification", [["/verification", NONE]])
     for judgement, expected in {"disputed": "verification", "inconclusive": PASSES}.items():
         answers = [answer(1), answer(2), answer(3, "41\n", judgement=judgement)]

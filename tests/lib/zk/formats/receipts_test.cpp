@@ -136,8 +136,13 @@ TEST_P(ReleasedReceipt, IsRefusedWithAByteMore) {
 TEST_P(ReleasedReceipt, IsRefusedUnderTheSelectorOfAnotherRelease) {
   for (const ReceiptRelease& release : receipt_releases()) {
     if (GetParam().version == release.versions) continue;
-    EXPECT_FALSE(
-        outcome(with_seal(receipt(), 0, from_hex(release.selector).value()), kAllowed).valid);
+    const Receipt other = with_seal(receipt(), 0, from_hex(release.selector).value());
+    const Circuit circuit = fixture::circuit(other.circuit, kAllowed);
+    if (release.zkvm == circuit.format()) {
+      EXPECT_FALSE(fixture::outcome(circuit, other.proof).valid);
+    } else {
+      EXPECT_EQ(fixture::pointers(fixture::present(circuit, other.proof)), "/proof");
+    }
   }
 }
 

@@ -102,6 +102,14 @@ std::size_t words_of(SignalLayout layout) {
   return layout == SignalLayout::sp1_v6 ? 3 * kEvmWord : 0;
 }
 
+const ReceiptRelease* find_release(Format zkvm, std::string_view seal) {
+  const std::string selector = to_hex(seal.substr(0, kSelectorBytes));
+  for (const ReceiptRelease& release : receipt_releases()) {
+    if (release.zkvm == zkvm && release.selector == selector) return &release;
+  }
+  return nullptr;
+}
+
 Presentation flawed(std::string flaw) {
   return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = std::move(flaw)};
 }
@@ -156,11 +164,8 @@ Presentation read_receipt(const ReceiptVerifiers& verifiers, const Program& prog
   if (selector == kDevelopmentSelector) {
     return flawed("a receipt from development mode proves nothing");
   }
-  const auto release =
-      std::ranges::find_if(receipt_releases(), [&](const ReceiptRelease& candidate) {
-        return candidate.zkvm == program.zkvm && candidate.selector == to_hex(selector);
-      });
-  if (release == receipt_releases().end()) {
+  const ReceiptRelease* const release = find_release(program.zkvm, seal);
+  if (release == nullptr) {
     return flawed("no known release of " + std::string(display_name(program.zkvm)) +
                   " has the selector " + to_hex(selector));
   }
@@ -182,6 +187,17 @@ Presentation read_receipt(const ReceiptVerifiers& verifiers, const Program& prog
   const auto proof = read_words_proof(seal.substr(kSelectorBytes + words));
   if (!proof) return flawed(proof.error().message);
   return {.key = verifiers.state().key(*release), .proof = *proof, .signals = *signals, .flaw = {}};
+}
+
+bool has_selector_of(Format zkvm, std::string_view seal) {
+  return find_release(zkvm, seal) != nullptr;
+}
+
+bool has_size_of_seal(std::string_view seal) {
+  return seal.starts_with(kDevelopmentSelector) ||
+         std::ranges::any_of(receipt_releases(), [seal](const ReceiptRelease& release) {
+           return seal.size() == kSelectorBytes + words_of(release.layout) + kProofBytes;
+         });
 }
 
 std::size_t latest_public_signals(Format zkvm) {

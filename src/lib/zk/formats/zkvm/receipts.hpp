@@ -21,6 +21,12 @@ struct Program {
 [[nodiscard]] Presentation read_receipt(const ReceiptVerifiers& verifiers, const Program& program,
                                         std::string_view seal, std::string_view output);
 
+/// Returns true if the seal begins with the selector of a known release of this zkVM.
+[[nodiscard]] bool has_selector_of(Format zkvm, std::string_view seal);
+
+/// Returns true if the seal has the size of some release, or is from development mode.
+[[nodiscard]] bool has_size_of_seal(std::string_view seal);
+
 /// Returns the number of public signals in the latest release of a zkVM.
 [[nodiscard]] std::size_t latest_public_signals(Format zkvm);
 
