@@ -7,9 +7,12 @@
 #include "files/files.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/zk/files.hpp"
+#include "vcp/zk/verify.hpp"
+#include "verify_key.hpp"
 
 namespace vcp::cli {
 
@@ -33,6 +36,7 @@ Result<std::string> upload_key(Session& session, const std::string& path) {
   VCP_TRY_ASSIGN(const auto key, read_file(path, kMaxVerifyingKeyBytes));
   VCP_TRY_ASSIGN(auto verifiers, zk::ReceiptVerifiers::make());
   VCP_TRY_ASSIGN(const auto body, zk::circuit_body(key, std::move(verifiers)));
+  if (zk::is_development_key(key)) warn_of_development_key();
   return session.post("/circuits", body, "application/json");
 }
 
@@ -72,9 +76,14 @@ Result<Exit> add(Session& session, const CircuitArguments& arguments) {
   return print_member(circuit, "circuit_id", arguments.json);
 }
 
+std::string as_circuit_format(const Json& circuit) {
+  const bool is_unsafe = cell(circuit, "/unsafe_development_key") == "true";
+  return cell(circuit, "/format") + (is_unsafe ? " (unsafe development key)" : "");
+}
+
 constexpr auto kCircuitColumns = std::to_array<Column>({
     {"CIRCUIT", "/circuit_id"},
-    {"FORMAT", "/format"},
+    {"FORMAT", "", as_circuit_format},
     {"SIGNALS", "/n_public"},
     {"AGE", "/created_at", as_age},
 });
@@ -123,6 +132,7 @@ void add_circuits(CLI::App& app, Commands& commands) {
 
   add_compile(*circuits, commands);
   add_setup(*circuits, commands);
+  add_verify_key(*circuits, commands);
   add_list(
       *circuits, "List circuits", commands,
       [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },

@@ -44,6 +44,7 @@ constexpr std::array kFileKinds{
     KindInfo{FileKind::batch, "a batch of proofs"},
     KindInfo{FileKind::inputs, "a JSON object of input signals"},
     KindInfo{FileKind::salt, "a file with a salt", {}, true},
+    KindInfo{FileKind::number, "a single large number", {}, true},
 };
 
 const KindInfo& kind_info(FileKind kind) {
@@ -55,13 +56,17 @@ bool is_missing_argument(const std::string& path) {
   return !path.empty() && path != "-" && !fs::exists(path, error) && !error;
 }
 
+bool has_program_id(const json::Value& value) {
+  return value.find("image_id") || value.find("program_vkey");
+}
+
 FileKind kind_of_json(const json::Value& value) {
   if (value.is(json::Kind::array)) {
     const bool has_objects = value.size() > 0 && (*value.begin()).value.is(json::Kind::object);
     return has_objects ? FileKind::batch : FileKind::public_signals;
   }
   const auto has = [&value](std::string_view name) { return value.find(name).has_value(); };
-  if (has("IC") || has("image_id") || has("program_vkey") || (has("format") && has("key"))) {
+  if (has("IC") || has_program_id(value) || (has("format") && has("key"))) {
     return FileKind::verification_key;
   }
   if (has("pi_a")) return FileKind::proof;
@@ -83,7 +88,7 @@ FileKind kind_of_file(const std::string& path) {
   if (bytes.empty() || bytes.size() > kMaxParsedBytes) return FileKind::unknown;
   std::string converted;
   const std::string_view text = as_utf8(bytes, converted);
-  if (is_bare_salt(text)) return FileKind::salt;
+  if (is_bare_salt(text)) return FileKind::number;
   json::Document document;
   if (const auto value = document.parse(text)) return kind_of_json(*value);
   // The keys of gnark and arkworks have no magic number.
@@ -149,6 +154,13 @@ std::string_view trim_whitespace(std::string_view text) {
 
 bool is_bare_salt(std::string_view text) {
   return wasm2r1cs::read_salt(trim_whitespace(text)).has_value();
+}
+
+bool is_zkvm_program(std::string_view key) {
+  std::string converted;
+  json::Document document;
+  const auto value = document.parse(as_utf8(key, converted));
+  return value && has_program_id(*value);
 }
 
 Result<> FileArguments::check_inputs() const {

@@ -29,7 +29,8 @@ enum class FileKind : std::uint8_t {
   public_signals,
   batch,
   inputs,  ///< any other JSON object
-  salt,    ///< inputs with a salt, the opening of a commitment, or just the number
+  salt,    ///< inputs with a salt, or the opening of a commitment
+  number,  ///< one large number, which may be a salt, a commitment or a short journal
 };
 
 /// Returns whether the argument names a regular file, rather than "-", a pipe or a device.
@@ -40,6 +41,9 @@ enum class FileKind : std::uint8_t {
 
 /// Returns whether the text consists only of a number that is a valid salt.
 [[nodiscard]] bool is_bare_salt(std::string_view text);
+
+/// Returns whether the contents of a key file name the program of a zkVM.
+[[nodiscard]] bool is_zkvm_program(std::string_view key);
 
 struct FileArgument {
   std::string_view role;  ///< the argument's name in the help, such as "ZKEY" or "--ptau"

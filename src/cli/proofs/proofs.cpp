@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -12,6 +13,7 @@
 #include "json/exact.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
 #include "proving.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/try.hpp"
@@ -44,6 +46,8 @@ Exit unreadable(const Error& error) {
 std::string verdict_json(Json object, const zk::Outcome& outcome) {
   object["valid"] = outcome.valid;
   if (!outcome.valid) object["reason"] = outcome.reason;
+  if (outcome.is_unreadable) object["unreadable"] = true;
+  if (outcome.development_key) object["unsafe_development_key"] = true;
   return to_text(object);
 }
 
@@ -56,6 +60,7 @@ Exit report_verdict(std::string_view text, bool valid) {
 
 Exit print_outcome(const zk::Outcome& outcome, bool as_json) {
   std::string line = outcome.valid ? "valid" : "invalid: " + outcome.reason;
+  if (outcome.development_key) warn_of_development_key();
   if (as_json) line = verdict_json({}, outcome);
   return report_verdict(line + "\n", outcome.valid);
 }
@@ -65,14 +70,17 @@ Exit print_outcomes(const std::vector<zk::Outcome>& outcomes, bool as_json) {
   std::string text;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     all = all && outcomes[i].valid;
+    if (outcomes[i].development_key) warn_of_development_key();
     if (as_json) {
       text += verdict_json({{"index", i}}, outcomes[i]) + '\n';
     } else if (!outcomes[i].valid) {
-      text += "proof " + std::to_string(i) + " is invalid: " + outcomes[i].reason + "\n";
+      const char* const verdict = outcomes[i].is_unreadable ? " is unreadable: " : " is invalid: ";
+      text += "proof " + std::to_string(i) + verdict + outcomes[i].reason + "\n";
     }
   }
   if (!as_json && all) text += "all " + std::to_string(outcomes.size()) + " are valid\n";
-  return report_verdict(text, all);
+  const Exit exit = report_verdict(text, all);
+  return !all && std::ranges::all_of(outcomes, &zk::Outcome::is_unreadable) ? Exit::usage : exit;
 }
 
 using SharedVerifiers = std::shared_ptr<const zk::ReceiptVerifiers>;
@@ -111,7 +119,7 @@ Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
     outcome->valid = outcome->reason.empty();
     if (outcome->valid) {
       std::cerr << "vcp: note: the key decides which program was proved, and is not compared with "
-                   "the manifest. See \"Checking someone else's key\" in circuits.md\n";
+                   "the manifest. See \"Check someone else's key\" in circuits.md\n";
     }
   }
   return print_outcome(*outcome, arguments.json);
@@ -124,14 +132,19 @@ Result<Exit> verify_proof(const ProofArguments& arguments) {
   }
   const auto verifiers = zk::ReceiptVerifiers::make(arguments.allowed);
   if (!verifiers) return usage_error(verifiers.error().message);
+  const auto key = read_file(arguments.key, kMaxFileBytes);
+  // A program can write any bytes, so its output may look like any other kind of file.
+  const FileKind statement =
+      key && is_zkvm_program(*key) ? FileKind::unknown : FileKind::public_signals;
   const FileArguments files{.inputs = {{"KEY", arguments.key, FileKind::verification_key},
                                        {"PROOF", arguments.proof, FileKind::proof},
-                                       {"PUBLIC", arguments.statement, FileKind::public_signals},
+                                       {"PUBLIC", arguments.statement, statement},
                                        {"--batch", arguments.batch, FileKind::batch},
                                        {"--manifest", arguments.manifest, FileKind::manifest}}};
   const auto verdict = files.run([&]() -> Result<Exit> {
-    VCP_TRY_ASSIGN(const auto key, read_file(arguments.key, kMaxFileBytes));
-    return batch ? verify_many(arguments, key, *verifiers) : verify_one(arguments, key, *verifiers);
+    VCP_TRY(key);
+    return batch ? verify_many(arguments, *key, *verifiers)
+                 : verify_one(arguments, *key, *verifiers);
   });
   return verdict ? *verdict : unreadable(verdict.error());
 }
@@ -144,9 +157,11 @@ struct GetArguments {
 
 /// Prints the proof with which a task was accepted, or saves it as files for `vcp proofs verify`.
 Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
-  VCP_TRY_ASSIGN(const auto id, string_member(session.get("/tasks/" + arguments.task), "proof_id"));
-  if (id.empty()) return fail(Code::not_found, "task " + arguments.task + " has no proof");
-  const auto evidence = session.get("/proofs/" + id);
+  VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + arguments.task));
+  if (task.proof_id.empty())
+    return fail(Code::not_found, "task " + arguments.task + " has no proof");
+  if (task.unsafe_development_key) warn_of_development_key();
+  const auto evidence = session.get("/proofs/" + task.proof_id);
   if (!evidence || (arguments.proof.empty() && arguments.statement.empty())) {
     return print_object(evidence, true);
   }
@@ -207,7 +222,7 @@ void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& 
       "--manifest", arguments->manifest,
       "NAME.json from vcp circuits compile, used only to locate the commitment. "
       "It is not compared with KEY: to check that they match, compile the module again "
-      "and run snarkjs zkey verify and zkey export verificationkey");
+      "and run vcp circuits verify-key and export-key");
   commitment->needs(manifest)->excludes(batch);
   manifest->type_name("FILE")->needs(commitment);
   verify->add_option("--allow-withdrawn", arguments->allowed,

@@ -24,6 +24,7 @@
 #include "vcp/wasm2r1cs/call.hpp"
 #include "vcp/zk/files.hpp"
 #include "vcp/zk/setup.hpp"
+#include "vcp/zk/verify.hpp"
 
 namespace vcp::cli {
 
@@ -172,6 +173,7 @@ Result<Exit> submit_proved(Session& session, Submission submission, const std::s
   VCP_TRY_ASSIGN(const auto zkey, read_file(name + ".zkey", kMaxProvingKeyBytes));
   const auto key = zk::export_key(zkey);
   if (!key) return fail(key.error().code, name + ".zkey: " + key.error().message);
+  if (zk::is_development_key(zkey)) warn_of_development_key();
   VCP_TRY_ASSIGN(
       const auto circuit,
       register_circuit(session, {.name = name, .manifest = manifest, .zkey = zkey, .key = *key},

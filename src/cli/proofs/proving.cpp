@@ -12,6 +12,7 @@
 #include "files/files.hpp"
 #include "files/output_file.hpp"
 #include "files/secret_files.hpp"
+#include "output/warning.hpp"
 #include "salts.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/kept_log.hpp"
@@ -45,6 +46,7 @@ Result<Exit> prove(const ProveArguments& arguments) {
   SystemRandom random;
   VCP_TRY_ASSIGN(const auto prover,
                  zk::Prover::open(arguments.zkey, cache / "zkeys", arguments.threads, random));
+  if (zk::is_development(prover.verifying_key())) warn_of_development_key();
   VCP_TRY_ASSIGN(const auto proven, prover.prove(wtns, arguments.threads, random));
   const std::string signals = zk::to_snarkjs_json(proven.signals);
   VCP_TRY(write_file(arguments.statement, signals, 0666));

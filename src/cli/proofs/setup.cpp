@@ -13,11 +13,13 @@
 #include "files/output_file.hpp"
 #include "files/secret_files.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/system/cgroup.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/zk/verify.hpp"
 
 namespace vcp::cli {
 
@@ -28,6 +30,7 @@ struct SetupArguments {
   std::string ptau;
   std::string out;
   std::string name;
+  bool development = false;
   unsigned threads = usable_processors();
 };
 
@@ -42,7 +45,7 @@ bool is_in_place(const SetupArguments& arguments) {
 Result<> keep_finished_key(const std::string& path) {
   if (!is_regular_argument(path)) return {};
   const auto file = MappedFile::open(path);
-  if (!file || !zk::export_key(file->bytes())) return {};
+  if (!file || !zk::export_key(file->bytes()) || zk::is_development_key(file->bytes())) return {};
   VCP_TRY_ASSIGN(const auto kept, keep_copy(path));
   std::cerr << "vcp: the earlier key, which has contributions, is kept in " << kept << '\n';
   return {};
@@ -53,11 +56,15 @@ Result<Exit> save_key(const Result<zk::NewKey>& made, const SetupArguments& argu
   VCP_TRY(made);
   VCP_TRY(is_in_place(arguments) ? Result<>() : keep_finished_key(arguments.out));
   VCP_TRY(write_file(arguments.out, made->zkey, 0666));
+  if (zk::is_development_key(made->zkey)) warn_of_development_key();
   return print(to_hex(made->hash) + "\n");
 }
 
 Result<Exit> set_up(const SetupArguments& arguments) {
   VCP_TRY_ASSIGN(const auto circuit, MappedFile::open(arguments.in));
+  if (arguments.development) {
+    return save_key(zk::set_up_for_development(circuit.bytes(), arguments.threads), arguments);
+  }
   VCP_TRY_ASSIGN(const auto tau, MappedFile::open(arguments.ptau));
   SystemRandom random;
   return save_key(zk::set_up(circuit.bytes(), tau.bytes(), arguments.threads, random), arguments);
@@ -73,10 +80,14 @@ Result<Exit> contribute(const SetupArguments& arguments) {
 Result<Exit> export_key(const SetupArguments& arguments) {
   VCP_TRY_ASSIGN(const auto file, MappedFile::open(arguments.in));
   VCP_TRY_ASSIGN(const auto key, zk::export_key(file.bytes()));
+  if (zk::is_development_key(file.bytes())) warn_of_development_key();
   return to_exit(write_file(arguments.out, key, 0666));
 }
 
 Result<Exit> run_set_up(const SetupArguments& arguments) {
+  if (arguments.ptau.empty() && !arguments.development) {
+    return usage_error("--ptau is required, or --development for an unsafe key to try things with");
+  }
   const FileArguments files{.inputs = {{"R1CS", arguments.in, FileKind::r1cs},
                                        {"--ptau", arguments.ptau, FileKind::ptau}},
                             .outputs = {{"ZKEY", arguments.out, FileKind::zkey}}};
@@ -112,11 +123,17 @@ void add_setup(CLI::App& circuits, Commands& commands) {
   setup->add_option("R1CS", arguments->in, "the .r1cs from circom")->required();
   setup
       ->add_option("ZKEY", arguments->out,
-                   "file for the key, which needs a contribution before it can be used")
+                   "file for the key; one from --ptau needs a contribution before it can be used")
       ->required();
-  setup->add_option("--ptau", arguments->ptau, "powers of tau from snarkjs, prepared for phase 2")
-      ->type_name("FILE")
-      ->required();
+  CLI::Option* const ptau = setup
+                                ->add_option("--ptau", arguments->ptau,
+                                             "powers of tau from snarkjs, prepared for phase 2")
+                                ->type_name("FILE");
+  setup
+      ->add_flag(
+          "--development", arguments->development,
+          "make a finished but unsafe key without powers of tau: anyone can forge its proofs")
+      ->excludes(ptau);
   add_threads(*setup, *arguments);
   commands.push_back(offline_command(setup, [arguments] { return run_set_up(*arguments); }));
 

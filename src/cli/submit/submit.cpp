@@ -7,6 +7,7 @@
 #include "delivery.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
+#include "json/responses.hpp"
 #include "output/print.hpp"
 #include "packages.hpp"
 #include "proofs/commitments.hpp"
@@ -15,6 +16,7 @@
 #include "task_files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
+#include "waiting.hpp"
 
 namespace vcp::cli {
 
@@ -109,7 +111,11 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   // Submit without waiting, so that the task's id is known from the start.
   const std::string body = submission_body(arguments.submission, program.module_id, input, sent);
   const auto response = session.post("/tasks", body, "application/json");
-  if (!response || arguments.no_wait) return print_member(response, "task_id", arguments.json);
+  VCP_TRY(response);
+  if (arguments.no_wait) {
+    warn_if_doubtful(parse_response<TaskInfo>(*response).value_or(TaskInfo()));
+    return print_member(response, "task_id", arguments.json);
+  }
   return deliver(session, *response, arguments.json, arguments.out,
                  sources_of(files, arguments.submission.input));
 }

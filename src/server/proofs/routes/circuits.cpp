@@ -63,7 +63,8 @@ Result<PutCircuit> store_circuit(ProofState& api, const http::Request& request) 
                   .size = circuit.canonical().size(),
                   .format = circuit.format(),
                   .public_signals = static_cast<std::uint32_t>(circuit.public_signals()),
-                  .created_at = api.now()},
+                  .created_at = api.now(),
+                  .development_key = circuit.has_development_key()},
       .pin = std::move(pin)};
 }
 

@@ -31,6 +31,10 @@ constexpr std::size_t kProofsPerJob = 500;
 
 constexpr Parameter kProofId{"id", param::Id<Digest>{"Digest"}, "The proof's id."};
 
+void mark_development_key(json::Writer& writer, bool is_development) {
+  if (is_development) writer.member("unsafe_development_key", true);
+}
+
 /// Loads the circuit named in the request, ready for verification.
 Result<zk::Circuit> load_circuit(ProofState& api, const http::Principal& who, Fields& fields) {
   const auto id = fields.digest("circuit_id");
@@ -79,6 +83,7 @@ Result<std::string> verify_one(ProofState& api, const http::Request& request) {
   writer.member("verified_at", to_rfc3339(api.now()))
       .member("verification_time_ms", checked.seconds * 1e3);
   if (!checked.outcome.valid) writer.member("reason", checked.outcome.reason);
+  mark_development_key(writer, circuit.has_development_key());
   writer.end_object();
   return response;
 }
@@ -118,8 +123,8 @@ zk::Presentation present_or_flaw(const zk::Circuit& circuit, const Value& item) 
   FieldErrors errors;
   Fields fields(item, errors);
   auto presentation = parse_presentation(circuit, item, fields);
-  if (presentation) return std::move(*presentation);
-  return {.key = std::nullopt, .proof = {}, .signals = {}, .flaw = presentation.error().message};
+  return presentation ? std::move(*presentation)
+                      : zk::Presentation::unreadable(presentation.error());
 }
 
 /// Claims and verifies the next chunk of proofs. Returns false if none are left.
@@ -163,9 +168,12 @@ std::string render(const Batch& batch) {
     const zk::Outcome& outcome = batch.outcomes[i];
     writer.begin_object().member("index", i).member("valid", outcome.valid);
     if (!outcome.valid) writer.member("reason", outcome.reason);
+    if (outcome.is_unreadable) writer.member("unreadable", true);
     writer.end_object();
   }
-  writer.end_array().end_object();
+  writer.end_array();
+  mark_development_key(writer, batch.circuit && batch.circuit->has_development_key());
+  writer.end_object();
   return response;
 }
 
@@ -199,6 +207,8 @@ Async<Handled> get_proof(ProofState& api, http::Request& request) {
   std::string body;
   json::Writer writer(body);
   writer.begin_object().member("proof_id", id->to_string()).member("task_id", task->id.to_string());
+  const auto& demand = task->spec->verification.proof;
+  mark_development_key(writer, demand && demand->development_key);
   // The document is a JSON object too, so splice its members into this one.
   co_return json_response(body + "," + document.substr(1));
 }
@@ -245,6 +255,8 @@ void define_proof_requests(Endpoints& endpoints) {
 
 void define_proof_responses(Endpoints& endpoints) {
   const Schema reason = Schema::string().help("Why the proof is not valid.");
+  const Schema unsafe = Schema::boolean().help(
+      "Present if the circuit has a development key, under which anyone can forge proofs.");
   endpoints.define("ProofVerdict",
                    Schema::object()
                        .required("valid", Schema::boolean())
@@ -252,12 +264,19 @@ void define_proof_responses(Endpoints& endpoints) {
                        .optional("task_id", Schema::string().help("As sent."))
                        .required("verified_at", Schema::named("Time"))
                        .required("verification_time_ms", Schema::number().at_least(0))
-                       .optional("reason", reason));
-  const Schema verdict = Schema::object()
-                             .required("index", Schema::integer().at_least(0))
-                             .required("valid", Schema::boolean())
-                             .optional("reason", reason);
-  endpoints.define("ProofVerdicts", Schema::object().required("results", Schema::array(verdict)));
+                       .optional("reason", reason)
+                       .optional("unsafe_development_key", unsafe));
+  const Schema verdict =
+      Schema::object()
+          .required("index", Schema::integer().at_least(0))
+          .required("valid", Schema::boolean())
+          .optional("reason", reason)
+          .optional("unreadable",
+                    Schema::boolean().help("Present if the proof could not be read, for example "
+                                           "because it is in another format."));
+  endpoints.define("ProofVerdicts", Schema::object()
+                                        .required("results", Schema::array(verdict))
+                                        .optional("unsafe_development_key", unsafe));
   endpoints.define(
       "Proof",
       Schema::object()
@@ -266,6 +285,7 @@ void define_proof_responses(Endpoints& endpoints) {
                                     "`public_signals` in canonical JSON (RFC 8785)."))
           .required("task_id", Schema::named("TaskId"))
           .required("circuit_id", Schema::named("Digest"))
+          .optional("unsafe_development_key", unsafe)
           .required("proof", Schema::named("ProofData"))
           .optional("public_signals",
                     Schema::array(Schema::string())
@@ -281,7 +301,8 @@ void add_proof_endpoints(Endpoints& endpoints) {
                  .roles = kSubmitters,
                  .summary = "Verify a proof",
                  .detail = "A proof that is wrong in any way gives `valid: false` and the reason. "
-                           "422 is returned only for JSON of the wrong shape or undecodable bytes.",
+                           "422 is returned only for JSON of the wrong shape, undecodable bytes, "
+                           "or a proof in another format than the circuit's.",
                  .body = Body::json("ProofVerification", endpoints.limits().body_bytes),
                  .success = {.schema = "ProofVerdict"},
                  .handler = post_proof});
