@@ -4,7 +4,7 @@
 import { find, get, path } from "../api.js";
 import { ago, duration, make, pairsOf, shortId, state, words } from "../dom.js";
 import { setName, setProgress } from "../sets/progress.js";
-import { itemLink, programText } from "../ui/links.js";
+import { itemLink, programLink } from "../ui/links.js";
 import { ownerColumn } from "../ui/lists.js";
 import { clipped, commandOf } from "./call.js";
 
@@ -60,7 +60,7 @@ export function nodesOf(task) {
 export const programOf = (task) =>
   task.task_type === "zk_proof" && task.verification.circuit_id
     ? itemLink("circuits", task.verification.circuit_id, "a circuit")
-    : itemLink("programs", task.module_id, programText(task));
+    : programLink(task.module_id, task.program);
 
 /**
  * Returns what tells a row from others of the same name.

@@ -60,7 +60,7 @@ export async function programName(id) {
 /**
  * Returns the name of a task's program. If the task lacks it, it is filled in later, so that no
  * view waits for it.
- * @param {Api.TaskInfo} task
+ * @param {Pick<Api.TaskInfo, "program" | "module_id">} task
  */
 export function programText({ program, module_id: id }) {
   if (program) return program;
@@ -72,3 +72,7 @@ export function programText({ program, module_id: id }) {
   });
   return text;
 }
+
+/** @type {(id: string, program?: string) => HTMLElement} */
+export const programLink = (id, program) =>
+  itemLink("programs", id, programText({ module_id: id, program }));

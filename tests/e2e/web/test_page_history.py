@@ -124,7 +124,8 @@ def test_a_redraw_keeps_selection_focus_details_and_scroll_position(page):
           const draw = (isLater) => show(root, isLater, () => [
             isLater && make("a", {href: "#/new"}, "new"), make("p", {}, "a word"),
             make("a", {href: "#/old"}, "old"),
-            make("details", {}, make("summary", {}, "More"), textBlock("Text", "x\\n".repeat(99)))]);
+            make("details", {}, make("summary", {}, "More"),
+                 textBlock("Text", "x\\n".repeat(99)))]);
           const find = (selector) => root.querySelector(selector);
           draw(false);
           find("details").open = true;
