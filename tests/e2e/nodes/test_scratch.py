@@ -83,12 +83,16 @@ def test_dev_null_exists_on_request_and_takes_no_space(
 
 
 @pytest.mark.usefixtures("real_node")
-def test_a_receipt_states_dev_null_and_can_be_replayed(client: Any, vcp: Any, server: Any) -> None:
+def test_a_receipt_states_dev_null_and_can_be_replayed(
+    client: Any, vcp: Any, server: Any, tmp_path: Path
+) -> None:
     task = tasks.completed(client, overwriting("dev/null"), limits={"dev_null": 1})["task_id"]
-    receipt = json.loads(vcp("receipts", "get", task).stdout)["receipt"]
+    saved = tmp_path / "receipt.json"
+    saved.write_bytes(vcp("receipts", "get", task).stdout)
+    receipt = json.loads(saved.read_text())["receipt"]
     assert (receipt["version"], receipt["limits"]["dev_null"]) == (5, 1)
     key = server.anonymous.get("/log/key").body.decode().strip()
-    exactly = ("receipts", "verify", task, "--key", key, "--exact")
+    exactly = ("receipts", "verify", saved, "--key", key, "--exact")
     assert vcp(*exactly, "--dev-null").returncode == 0
     refused = vcp(*exactly)
     assert refused.returncode == 1 and b"--dev-null" in refused.stderr, refused
