@@ -97,8 +97,11 @@ def test_a_server_that_is_too_old_is_named(programs: Programs, tmp_path: Path) -
     def greet(server: socket.socket) -> None:
         with server.accept()[0] as client:
             client.recv(4096)
-            version = b"server_version\x0013.9\x00"
-            for kind, body in ((b"R", bytes(4)), (b"S", version), (b"Z", b"I")):
+            # Without the last two, libpq would ask whether the server accepts writes.
+            told = ["server_version 13.9", "in_hot_standby off",
+                    "default_transaction_read_only off"]
+            statuses = [(b"S", f"{each} ".replace(" ", "\0").encode()) for each in told]
+            for kind, body in ((b"R", bytes(4)), *statuses, (b"Z", b"I")):
                 client.sendall(kind + (len(body) + 4).to_bytes(4, "big") + body)
             client.recv(4096)
 
