@@ -14,14 +14,12 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
 
-import numpy
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 import ambient_vcp
-from ambient_vcp import fl
 from harness import modules
 from harness.authority import (
     carrying,
@@ -310,14 +308,6 @@ def test_a_new_token_carries_the_fingerprint(server: Daemon, vcp: Connect) -> No
     for bearer in (token, secret):
         assert ok(server.client(bearer).get("whoami"))["role"] == "reader"
     problem(server.client(token[:-1]).get("whoami"), 401)
-
-
-def test_a_token_for_a_site_carries_the_fingerprint(server: Daemon) -> None:
-    with ambient_vcp.Mesh(server.url, server.admin_token) as mesh:
-        job = fl.Job.create(mesh, {"w": numpy.zeros(2, numpy.float32)}, rounds=1, clients=1)
-        token = job.token("a")
-    with ambient_vcp.Mesh(server.url, token) as site:
-        assert site.request("GET", "/whoami").json()["role"] == "fl_client"
 
 
 def test_python_needs_only_the_token(server: Daemon) -> None:

@@ -11,6 +11,7 @@ import pytest
 
 from ambient_vcp import ApiError, Mesh, MeshWarning, Unreachable
 from ambient_vcp.net import transport
+from harness.authority import with_auto_tls
 from harness.wait import eventually
 
 SECONDS = 120
@@ -233,3 +234,11 @@ def test_a_file_from_torch_save_is_named_as_such(create, mesh, tmp_path):
 def test_a_wrong_result_of_training_is_explained(create, result, message):
     with pytest.raises((TypeError, ValueError), match=message):
         create().join(lambda weights: result, "a")
+
+
+def test_a_token_for_a_site_needs_no_certificate_file(fl, make_daemon):
+    daemon = with_auto_tls(make_daemon).start()
+    with Mesh(daemon.url, daemon.admin_token) as mesh:
+        token = fl.Job.create(mesh, {"w": 0.0}, rounds=1, clients=1).token("a")
+    with Mesh(daemon.url, token) as site:
+        assert site.request("GET", "/whoami").json()["role"] == "fl_client"
