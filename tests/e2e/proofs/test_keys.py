@@ -68,8 +68,9 @@ def swapped(points: bytes, at: int, size: int = POINT) -> bytes:
 
 @pytest.fixture
 def run(vcp: Callable[..., CompletedProcess[bytes]], tmp_path: Path) -> Run:
-    for ending in ("r1cs", "zkey", "wtns", "wasm"):
+    for ending in ("r1cs", "wtns", "wasm"):
         (tmp_path / f"c.{ending}").write_bytes(zk.file("product", f"product.{ending}"))
+    (tmp_path / "first.zkey").write_bytes(zk.file("product", "uncontributed.zkey"))
     (tmp_path / "c.ptau").write_bytes(zk.file("product", "powers.ptau"))
     write(tmp_path / "square.r1cs", square())
     write(tmp_path / "cut.ptau", truncated(read(tmp_path / "c.ptau"), 2))
@@ -81,6 +82,13 @@ def succeed(run: Run, command: str) -> CompletedProcess[bytes]:
     ran = run(command)
     assert ran.returncode == 0, ran
     return ran
+
+
+@pytest.fixture
+def key(run: Run, tmp_path: Path) -> Sections:
+    """Finishes the first key that snarkjs made, as c.zkey."""
+    succeed(run, "circuits contribute first.zkey c.zkey")
+    return read(tmp_path / "c.zkey")
 
 
 @pytest.mark.parametrize("private_inputs", [1, 5])
@@ -168,7 +176,8 @@ def test_development_keys_depend_on_the_circuit_alone(run: Run, tmp_path: Path) 
     assert keys[0]["vk_alpha_1"][0].startswith("147153923310237712953371827952")
 
 
-def test_a_key_of_snarkjs_is_verified_with_its_contributions(run: Run) -> None:
+@pytest.mark.usefixtures("key")
+def test_a_key_is_verified_with_its_contributions(run: Run) -> None:
     added = succeed(run, "circuits contribute c.zkey more.zkey --name A\x1bda").stdout.decode()
     ran = succeed(run, "circuits verify-key c.r1cs more.zkey --ptau c.ptau")
     assert f'{added.strip()} "A\\x1bda"'.encode() in ran.stdout
@@ -187,16 +196,16 @@ def test_a_key_of_snarkjs_is_verified_with_its_contributions(run: Run) -> None:
     [(3, 0, POINT), (5, 2, POINT), (6, 2, POINT), (7, 2, 2 * POINT), (8, 0, POINT), (9, 6, POINT)],
 )
 def test_an_altered_key_is_invalid(
-    run: Run, tmp_path: Path, section: int, at: int, size: int
+    run: Run, tmp_path: Path, key: Sections, section: int, at: int, size: int
 ) -> None:
-    key = read(tmp_path / "c.zkey")
     write(tmp_path / "c.zkey", key | {section: swapped(key[section], at, size)})
     ran = run("circuits verify-key c.r1cs c.zkey --ptau c.ptau")
     assert ran.returncode == 1 and b"altered" in ran.stdout, ran
 
 
-def test_a_key_without_the_record_of_its_contributions_is_invalid(run: Run, tmp_path: Path) -> None:
-    key = read(tmp_path / "c.zkey")
+def test_a_key_without_the_record_of_its_contributions_is_invalid(
+    run: Run, tmp_path: Path, key: Sections
+) -> None:
     write(tmp_path / "c.zkey", key | {10: key[10][:64] + bytes(4)})
     ran = run("circuits verify-key c.r1cs c.zkey --ptau c.ptau")
     assert ran.returncode == 1 and b"does not match its contributions" in ran.stdout, ran
@@ -211,6 +220,7 @@ def test_a_key_without_the_record_of_its_contributions_is_invalid(run: Run, tmp_
         ("c.r1cs missing --ptau c.ptau", 2, b"missing"),
     ],
 )
+@pytest.mark.usefixtures("key")
 def test_the_wrong_files_for_a_key_are_named(run: Run, files: str, code: int, said: bytes) -> None:
     ran = run(f"circuits verify-key {files}")
     assert ran.returncode == code and said in ran.stdout + ran.stderr, ran
@@ -233,7 +243,7 @@ def test_keys_and_beacons_agree_with_snarkjs(run: Run, tmp_path: Path) -> None:
     snarkjs("zkey beacon ours.zkey public.zkey c0ffee 10")
     code, said = verify("public.zkey")
     assert code == 1 and b"are beacons" in said
-    succeed(run, "circuits contribute public.zkey key.zkey")
+    snarkjs("zkey contribute public.zkey key.zkey -e=test")
     code, said = verify("key.zkey")
     assert code == 0 and b"beacon c0ffee, hashed 2^10 times" in said
     write(tmp_path / "other.ptau", truncated(read(powers_of_tau()), 2))
