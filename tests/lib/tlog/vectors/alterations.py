@@ -142,6 +142,9 @@ def receipt_members() -> Iterator[Json]:
                 yield vector(f"unsigned {pointer}", base, "evidence", patch)
     patch = [[RECEIPT + "/sources_omitted", 1]]
     yield vector("unsigned /sources_omitted", "chain", "evidence", patch)
+    unsafe = "/verification/unsafe_development_key"
+    yield vector(f"unsigned {unsafe}", "private", "evidence", [[RECEIPT + unsafe, True]])
+    yield signed(unsafe, "private", UNCHECKED, [[unsafe, True]])
     yield vector("unsigned removal", "quorum", "evidence", [[RECEIPT + "/files"]])
     yield vector("unsigned fraction", "quorum", "evidence", [[RECEIPT + "/gas_used", 100.5]])
     for base, rows in SIGNED.items():
@@ -178,8 +181,6 @@ def signed_changes() -> Iterator[Json]:
     yield signed(
         "with more risk", "automatic", "verification", [["/verification/max_wrong", "0.1"]]
     )
-    unsafe = [["/verification/unsafe_development_key", True]]
-    yield signed("with a development key", "private", UNCHECKED, unsafe)
     yield signed("unverified", "gang", "verification", [["/verification", NONE]])
     for judgement, expected in {"disputed": "verification", "inconclusive": PASSES}.items():
         answers = [answer(1), answer(2), answer(3, "41\n", judgement=judgement)]
