@@ -292,7 +292,7 @@ def test_a_webhook_is_added_and_its_deliveries_are_inspected(enter, start_daemon
     page.sees("pending 2")
     page.click("Replay")
     page.click("Send them again")
-    page.sees("Sending 1 event again")
+    page.sees("Sending 1 event again", "dialog")
     page.click("Done")
     page.click("Change URL")
     page.fill("URL", f"{daemon.url}/moved")
