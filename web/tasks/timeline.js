@@ -258,11 +258,12 @@ export function timelineSection(id) {
       if (!epochs.has(epoch) && entries.delete(epoch)) entry.element.remove();
     }
     const span = spanOf(timeline);
+    const isGang = attempts.some((each) => each.rank);
     let previous = first;
     for (const attempt of shown) {
       const entry = entries.get(attempt.epoch) ?? makeEntry(id);
       entries.set(attempt.epoch, entry);
-      entry.update(attempt, span, gasLimit);
+      entry.update(isGang ? attempt : { ...attempt, rank: null }, span, gasLimit);
       if (previous.nextSibling !== entry.element) previous.after(entry.element);
       previous = entry.element;
     }

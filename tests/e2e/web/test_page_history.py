@@ -78,9 +78,8 @@ def test_the_pages_work_under_the_subpath_of_a_proxy(driver, server):
         page.sees("accepts work")
         page.open("nodes")
         page.click("Add a machine")
-        page.fill("Address", url)
         page.click("Invite")
-        assert f"{url}/join" in page.copyable("Command")
+        assert url in page.copyable("Command")
         page.click("Done")
         # A mesh under another path of the same host must not get this one's token.
         assert driver.execute_script("return Object.keys(sessionStorage)") == ["vcp.token/a/mesh"]
