@@ -17,12 +17,13 @@ std::string_view advice_for(std::string_view reason, std::string_view detail,
   // library, Rust, Go and Python all word their errors in this way.
   if (log.contains("fatal error: out of memory")) return "; to allow more, use --memory-mb";
   if (log.contains("No space left on device")) return "; to allow more, use --scratch-mb";
-  if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
-    return "; to let it write outside /out, use --scratch-mb";
-  }
   // Python prints the exception that ended it last. The program has handled any earlier ones.
   const std::string_view text = log.substr(0, log.find_last_not_of("\r\n") + 1);
   const std::string_view exception = text.substr(text.rfind('\n') + 1);
+  if (exception.contains("/dev/std")) return "; the standard streams have no names in /dev";
+  if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
+    return "; to let it write outside /out, use --scratch-mb";
+  }
   if (exception.contains("MemoryError")) return "; to allow more, use --memory-mb";
   if (exception.contains("/dev/null")) return "; for /dev/null, use --dev-null";
   if (exception.contains("No module named 'numpy'")) {

@@ -82,6 +82,12 @@ def test_dev_null_exists_on_request_and_takes_no_space(
         assert (run.returncode, run.stdout) == (0, b""), run
 
 
+def test_dev_stdout_does_not_become_a_scratch_file(vcp: Any, wat: Wat) -> None:
+    flags = ("--dev-null", "--scratch-mb", "1")
+    assert vcp("run", wat(overwriting("stdout")), *flags).returncode == 0
+    assert vcp("run", wat(overwriting("dev/stdout")), *flags).returncode != 0
+
+
 @pytest.mark.usefixtures("real_node")
 def test_a_receipt_states_dev_null_and_can_be_replayed(
     client: Any, vcp: Any, server: Any, tmp_path: Path

@@ -168,8 +168,8 @@ void FileTree::add_scratch() {
 void FileTree::add_dev_null() {
   TreeNodePtr directory = find_entry(root_, "dev");
   if (directory == nullptr) {
+    // It is read-only, or what a program writes to /dev/stdout would be lost in a scratch file.
     directory = add(root_, "dev", FileType::directory);
-    directory->writable = root_->writable;
     ++max_names_;
   }
   if (!directory->is(FileType::directory)) return;
