@@ -158,6 +158,7 @@ def test_a_development_key_is_marked_on_the_mesh(run: Run, server: Any, tmp_path
         ran = succeed(run, f"{command} {task['task_id']}")
         assert UNSAFE in ran.stderr, command
 
+    assert json.loads(ran.stdout)["receipt"]["version"] == 5  # Older checkers must refuse it.
     (tmp_path / "receipt.json").write_bytes(ran.stdout)
     (tmp_path / "log.key").write_bytes(httpx.get(f"{server.url}/log/key", trust_env=False).content)
     assert UNSAFE in succeed(run, "receipts verify receipt.json --key log.key").stderr

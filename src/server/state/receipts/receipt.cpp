@@ -77,7 +77,8 @@ std::uint8_t version_of(const Receipt& receipt) {
     if (field.version > version && protocol::has_content(member)) version = field.version;
   };
   model::for_each_leaf(raise, receipt);
-  return version;
+  // An older reader would overlook the mark, and take a proof that anyone can forge for a real one.
+  return proof && proof->development_key ? std::max<std::uint8_t>(version, 5) : version;
 }
 
 void write_part(json::Writer& writer, const Answers& answers) {
