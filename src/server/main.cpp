@@ -129,6 +129,15 @@ Result<> load_certificates(const daemon_::Settings& settings, vcp::http::ServerO
   return daemon_::open_witness_clients(witnesses);
 }
 
+/// Warns if nodes with default settings would be marked offline between their heartbeats.
+void warn_of_short_heartbeats(const daemon_::Settings& settings) {
+  if (3 * settings.heartbeat_interval_ms > daemon_::Settings().heartbeat_interval_ms) return;
+  spdlog::warn(
+      "heartbeat_interval_ms: with {} ms, nodes keep going offline unless you lower their "
+      "heartbeat_sec too",
+      settings.heartbeat_interval_ms);
+}
+
 /// Fails if a file is in the way. Permissions are not checked, since a service is another user.
 Result<> check_can_be_directory(const std::string& data_dir) {
   std::error_code error;
@@ -160,6 +169,7 @@ int main(int argc, char** argv) {
   settings.data_dir = data_dir->path;
   daemon_::set_up_log(settings);
   if (!data_dir->warning.empty()) spdlog::warn("{}", data_dir->warning);
+  warn_of_short_heartbeats(settings);
   auto server_options = daemon_::server_options(settings);
   if (!server_options) return report(server_options.error(), 2);
   const auto options = daemon_::coordinator_options(settings);

@@ -243,7 +243,8 @@ void add_tasks(CLI::App& app, Commands& commands) {
             CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
     verb.add_option("--updated-after", arguments->updated_after,
                     "only tasks that changed after this time, such as 2030-01-01T00:00:00Z");
-    verb.add_option("--node", arguments->node, "only tasks that this node runs or has run");
+    verb.add_option("--node", arguments->node,
+                    "only tasks that this node is running or has returned a result for");
     verb.add_option("--name", arguments->name, "only tasks with this name");
     verb.add_option("--tag", arguments->tags, "only tasks with this tag, as K=V; can be repeated")
         ->allow_extra_args(false);

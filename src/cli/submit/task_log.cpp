@@ -113,6 +113,7 @@ Result<> TaskLog::read_event(std::string_view data) {
   }
   if (event.status) {
     ended_ = true;
+    was_cancelled_ = event.status == "cancelled";
     truncated_ = event.log_truncated;
   }
   return {};
@@ -141,6 +142,10 @@ Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
                      all = text;
                      return {};
                    }));
+    if (log.was_cancelled()) {
+      std::cerr
+          << "vcp: note: a cancelled run keeps only what arrived while its log was followed\n";
+    }
     if (ended) return print(printed.next(all));
     return fail(Code::conflict, "the task has not ended; --follow shows its log as it grows");
   }

@@ -34,6 +34,8 @@ class TaskLog {
   /// Reads until the task has ended or the time is up. Returns whether it has ended.
   [[nodiscard]] Result<bool> follow(std::chrono::seconds at_most, const Show& show);
 
+  [[nodiscard]] bool was_cancelled() const { return was_cancelled_; }
+
  private:
   [[nodiscard]] Result<> read_event(std::string_view data);
 
@@ -43,6 +45,7 @@ class TaskLog {
   KeptLog log_;
   bool truncated_ = false;
   bool ended_ = false;
+  bool was_cancelled_ = false;
 };
 
 /// Tracks how much of a log has been printed. The log restarts if its attempt is discarded.

@@ -30,7 +30,9 @@ Result<> check_ended(const TaskStore& tasks, const scheduler::Scheduler& schedul
     }
     if (after.on_failure == model::AfterFailure::cancel &&
         task->status != model::TaskStatus::completed) {
-      return fail_field(pointer, "has ended without completing");
+      return fail_field(pointer, "task " + id.to_string() +
+                                     " has ended without completing; retry it with its dependents, "
+                                     "or wait for its retry instead");
     }
   }
   return {};
