@@ -84,11 +84,11 @@ struct AttemptLog {
   bool hit_quota = false;   ///< It was shortened to fit the owner's quota.
 };
 
-/// What a task keeps of its attempts, apart from their results. No decision depends on it.
+/// The record of a task's attempts, apart from their results. No decision depends on it.
 struct TaskHistory {
   std::vector<EndedLease> leases = {};  ///< In the order in which they ended.
   std::vector<AttemptLog> logs = {};    ///< Sorted by epoch.
-  std::uint64_t counted_bytes = 0;      ///< What the logs add to the owner's usage.
+  std::uint64_t counted_bytes = 0;      ///< The logs' share of the owner's usage.
 };
 
 /// A node that took the task and let go of it, in ways that use up no retry.

@@ -219,7 +219,7 @@ struct TaskSpec {
   /// If not empty, the task is copied when it is much slower than its owner's other tasks of this
   /// group. A set with copies gives its tasks its own id.
   BoxedDefault<std::string> copy_group = {};
-  BoxedDefault<std::string> program = {};  ///< What the module was called at submission.
+  BoxedDefault<std::string> program = {};  ///< The module's name at submission.
 
   /// Returns whether any arguments or the input are private to the nodes that run the task.
   [[nodiscard]] bool is_private() const {

@@ -12,7 +12,7 @@
 /// advice never offers the new key, and always leads to the operator.
 namespace vcp::cli {
 
-/// What a checkpoint with only unknown signers says of itself. None of it is verified.
+/// The claims of a checkpoint with only unknown signers. None of them is verified.
 struct UnknownSigner {
   std::string log_name;  ///< safe to print
   bool is_another_log;   ///< whether none of the trusted keys has that name

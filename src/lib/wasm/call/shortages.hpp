@@ -7,8 +7,8 @@
 
 namespace vcp::wasm {
 
-/// What a program lacked while it ran. It may cope with each of these, so they never decide an
-/// outcome, and only explain a failure to people.
+/// The things that a running program lacked. It may cope with each of these, so they never decide
+/// an outcome, and only explain a failure to people.
 struct Shortages {
   bool memory = false;
   bool stack = false;  ///< the stack that the program keeps in its own memory

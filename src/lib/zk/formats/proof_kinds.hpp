@@ -15,7 +15,7 @@ namespace vcp::zk {
 /// than `expected`, and otherwise nullopt.
 [[nodiscard]] std::optional<std::string> find_other_format(Format expected, std::string_view bytes);
 
-/// Returns true if proofs in this binary format can have so many bytes.
+/// Returns true if proofs in this binary format can have the size of `bytes`.
 [[nodiscard]] bool has_size_of_proof(Format format, std::string_view bytes);
 
 /// Decodes hexadecimal digits, ignoring surrounding white space and a 0x prefix. Returns nullopt if

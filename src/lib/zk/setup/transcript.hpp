@@ -33,7 +33,7 @@ class Transcript {
 /// then multiplies by the cofactor.
 [[nodiscard]] G2 point_from(std::string_view digest);
 
-/// What a beacon uses in place of a contributor's random factor and random point.
+/// The values that a beacon uses in place of a contributor's random factor and random point.
 struct BeaconSecret {
   Fr x;
   G1 s;

@@ -73,7 +73,7 @@ std::unexpected<Error> unparsed_url(std::string_view url, std::string_view compl
   const std::string key(complaint.substr(0, complaint.rfind('"')));
   const std::string problem =
       "libpq " + std::to_string(PQlibVersion() / 10'000) + " does not know ";
-  // What follows `password=` or comes before an @ may be a piece of the password.
+  // Text after `password=` or before an @ may be a piece of the password.
   const std::size_t at = url.rfind(key + "=");
   const bool is_safe = at != std::string_view::npos && !url.substr(at).contains('@') &&
                        !url.substr(0, at).contains("password") &&
