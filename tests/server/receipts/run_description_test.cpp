@@ -34,7 +34,7 @@ Members members_outside_the_run(const TaskSpec& r) {
           &r.name,        &r.tags,         &r.set,
           &r.parameters,  &r.after,        &r.reuse,
           &r.borrowed,    &r.segments,     &r.keep_state,
-          &r.lineage,     &r.copy_group};
+          &r.lineage,     &r.copy_group,   &r.program};
 }
 
 /// Returns the members that honest nodes may disagree on, and `output`, for which its hash stands.
