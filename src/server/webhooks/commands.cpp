@@ -83,7 +83,7 @@ Result<WebhookPtr> EnableWebhook::run(Transaction& transaction) const {
 
 Result<WebhookPtr> SetWebhookUrl::run(Transaction& transaction) const {
   const EnableWebhook enable{.id = id, .token = token};
-  VCP_TRY_ASSIGN(const WebhookPtr enabled, enable.run(transaction));
+  VCP_TRY_ASSIGN(WebhookPtr enabled, enable.run(transaction));
   if (enabled->spec.url == url) return enabled;
   WebhookOutbox& outbox = outbox_of(transaction);
   for (const DeliveryPtr& delivery : outbox.registry().deliveries(id, DeliveryStatus::pending)) {
