@@ -73,7 +73,6 @@ constexpr auto kModuleColumns = std::to_array<Column>({
     {"AGE", "/created_at", as_age},
     {"NAME", "/name"},
     {"PUBLISHED", "/published"},
-    {"FILE", "/file_name"},
 });
 
 Result<std::string> get_module(Session& session, const std::string& module) {

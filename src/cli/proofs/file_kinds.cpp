@@ -194,7 +194,9 @@ Result<> FileArguments::check_outputs() const {
                                      std::string(other.role) + ", and would overwrite it");
     }
     const FileKind found = kind_of_file(output.path);
-    if (found != output.kind && kind_info(found).is_precious) {
+    const bool is_same_kind =
+        found == output.kind || (found == FileKind::number && output.kind == FileKind::salt);
+    if (!is_same_kind && kind_info(found).is_precious) {
       return fail(Code::invalid, describe_kind(output, found) + " and would be overwritten with " +
                                      std::string(kind_info(output.kind).name) +
                                      ": name another file, or remove this one first");

@@ -37,8 +37,7 @@ std::string explain_signer(const UnknownSigner& signer) {
   return cause +
          ", but an impostor would look the same. Ask the operator what happened, and get the key "
          "over a channel that you trust, not from this server. Saved receipts need the key of "
-         "their "
-         "time, so keep the old one too";
+         "their time, so keep the old one too";
 }
 
 }  // namespace vcp::cli
