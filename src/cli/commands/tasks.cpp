@@ -79,8 +79,8 @@ std::string as_short_id(const Json& id) {
 Result<Exit> print_tasks(Session& session, const std::string& target,
                          const TaskArguments& arguments) {
   std::vector<Column> columns(kTaskColumns.begin(), kTaskColumns.end());
-  if (arguments.suspect) columns.push_back({"RETRY", "/retry_id"});
-  columns.push_back({"PROGRAM", "", as_call});
+  columns.push_back(arguments.suspect ? Column{"RETRY", "/retry_id"}
+                                      : Column{"PROGRAM", "", as_call});
   if (terminal::terminal_width() > 0) {
     columns.front().format = as_short_id;
     std::erase_if(columns, [](const Column& column) { return column.heading == "MODULE"; });
