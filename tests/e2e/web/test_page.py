@@ -184,7 +184,7 @@ def test_the_browser_keeps_a_pinned_key_and_requires_witnesses(driver, server, m
         page.sign_in(daemon.admin_token)
         page.sees("Newest tasks")
         page.open(f"tasks/{task}")
-        page.find("//summary", "the keys").click()
+        page.find("//summary[starts-with(., 'Pin')]", "the keys").click()
         page.fill("Key of the log", server.anonymous.get("/log/key").body.decode())
         page.click("Verify it in this browser")
         page.sees("not signed with the log’s key")
