@@ -57,3 +57,13 @@ def installed(place, wanted, *steps):
                 succeed(*step, cwd=place)
             done.write_text(stamp)
     return place
+
+
+def from_conda_forge(name, *packages):
+    """Returns the folder of programs of pinned `packages`, which the cache keeps as `name`."""
+    if shutil.which("micromamba") is None:
+        pytest.skip("no micromamba")
+    place = CACHE / name
+    create = ["micromamba", "create", "--quiet", "--yes", "--prefix", place / "environment",
+              "--override-channels", "--channel", "conda-forge", *packages]
+    return installed(place, packages, create) / "environment/bin"
