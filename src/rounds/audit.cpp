@@ -37,7 +37,8 @@ Result<fl::Round> gather_inputs(const Receipt& receipt, const Opening& opening,
   if (receipt.unmasking) {
     VCP_TRY_ASSIGN(round.unmasking, parse<fl::Unmasking>(opening.unmasking));
     const bool is_private = !receipt.privacy.empty();
-    if (round.unmasking->unit != rule.unit || round.unmasking->is_private != is_private) {
+    if (round.unmasking->unit != rule.unit || round.unmasking->bits != rule.bits ||
+        round.unmasking->is_private != is_private) {
       return fail(Code::corrupt, "the sum was not scaled as the receipt says");
     }
   }

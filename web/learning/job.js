@@ -27,6 +27,7 @@ const summary = (job) => [
   facts([
     ["State", state(job.state)],
     ["Why", job.state === "waiting" ? "it has no first model yet" : job.reason],
+    ["Warnings", job.warnings.join(". ")],
     ["Rounds done", jobProgress(job)],
     [
       `Updates in round ${job.round}`,

@@ -36,4 +36,9 @@ void describe(Visitor& visit, Is<TensorRoles> auto& r) {
 /// of batch normalisation. Fails with `invalid` if a pattern matches no tensor.
 [[nodiscard]] Result<> assign_roles(Layout& layout, const TensorRoles& roles);
 
+/// Returns warnings about tensors that will never change although the job seems to want them to,
+/// and about patterns without any effect. `layout` has its roles from assign_roles().
+[[nodiscard]] std::vector<std::string> warn_of_untrained(const Layout& layout,
+                                                         const TensorRoles& roles);
+
 }  // namespace vcp::fl

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,6 +20,13 @@ namespace vcp::fl {
 inline constexpr std::size_t kSecretBytes = 32;  ///< also the size of a share and of a public key
 inline constexpr std::uint32_t kMaxSecureClients = 100;
 inline constexpr std::uint32_t kMaxSecureMetrics = 32;
+
+/// The usual width of a masked value, and the only one of the protocol vcp-secure-1.
+inline constexpr std::uint64_t kNarrowBits = 32;
+
+[[nodiscard]] constexpr bool is_masked_width(std::uint64_t bits) {
+  return bits == kNarrowBits || bits == 64 || bits == 128;
+}
 
 /// The one secret of a client that its peers have opened.
 struct OpenedSecret {
@@ -40,9 +48,10 @@ void describe(Visitor& visit, Is<OpenedSecret> auto& r) {
 struct Unmasking {
   Digest context;  ///< identifies the attempt; all keys are derived with it
   std::vector<OpenedSecret> secrets = {};
-  double unit = 0;                        ///< the value of the integer 1
-  bool is_private = false;                ///< if so, all clients have the same weight
-  std::vector<std::string> metrics = {};  ///< in the order in which the files have them
+  double unit = 0;                         ///< the value of the integer 1
+  bool is_private = false;                 ///< if so, all clients have the same weight
+  std::vector<std::string> metrics = {};   ///< in the order in which the files have them
+  std::optional<std::uint64_t> bits = {};  ///< of each value, if more than kNarrowBits
 };
 
 template <class Visitor>
@@ -52,6 +61,7 @@ void describe(Visitor& visit, Is<Unmasking> auto& r) {
   visit(r.unit, {.name = "unit", .required = true});
   visit(r.is_private, {.name = "private"});
   visit(r.metrics, {.name = "metrics", .count = kMaxSecureMetrics});
+  visit(r.bits, {.name = "bits"});
 }
 
 /// The sums that the clients of a round without privacy report besides their updates.
@@ -74,10 +84,13 @@ using MaskedTotals = std::map<std::string, std::string>;
                                                  const Unmasking& unmasking);
 
 /// Returns the size of a masked file.
-[[nodiscard]] std::uint64_t masked_bytes(std::uint64_t parameters, std::size_t metrics);
+[[nodiscard]] std::uint64_t masked_bytes(std::uint64_t parameters, std::size_t metrics,
+                                         std::uint64_t bits = kNarrowBits);
 
-/// Returns the unit with which the sum of `clients` weighted changes fits in 32 bits.
-[[nodiscard]] double weighted_unit(std::uint64_t clients, double range, std::uint64_t max_samples);
+/// Returns the unit with which the sum of `clients` weighted changes fits in `bits`. Half of the
+/// bits beyond kNarrowBits widen the range, and the other half refine the unit.
+[[nodiscard]] double weighted_unit(std::uint64_t clients, double range, std::uint64_t max_samples,
+                                   std::uint64_t bits);
 
 /// Returns the unit with which the sum of `clients` clipped updates fits in 32 bits, together with
 /// ten standard deviations of their noise. Any `honest` of them add `multiplier` times `clip`.

@@ -23,7 +23,8 @@ struct Rule {
   fl::Strategy strategy = {};
   fl::TensorRoles tensors = {};
   double variance_floor = 0;
-  std::optional<double> unit = {};  ///< the value of the integer 1, in a secure job
+  std::optional<double> unit = {};         ///< the value of the integer 1, in a secure job
+  std::optional<std::uint64_t> bits = {};  ///< of a masked value, if more than 32
 };
 
 template <class Visitor>
@@ -32,6 +33,7 @@ void describe(Visitor& visit, Is<Rule> auto& r) {
   visit(r.tensors, {.name = "tensors"});
   visit(r.variance_floor, {.name = "variance_floor"});
   visit(r.unit, {.name = "unit"});
+  visit(r.bits, {.name = "bits"});
 }
 
 /// The noise of a private round, and the budget that is spent once the round has closed.

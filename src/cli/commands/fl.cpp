@@ -14,6 +14,7 @@
 #include "json/responses.hpp"
 #include "output/curve.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
 #include "vcp/base/text/append.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
@@ -88,6 +89,8 @@ Result<Exit> create(Session& session, const FlArguments& arguments) {
   if (!arguments.model.empty()) {
     job = start(session, made.job_id, model);
     VCP_TRY(job);
+    VCP_TRY_ASSIGN(const auto started, parse_response<JobInfo>(*job));
+    for (const std::string& warning : started.warnings) print_warning(warning);
   }
   warn_if_budget_short(made);
   return print_member(job, "job_id", arguments.json);

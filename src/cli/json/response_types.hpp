@@ -210,9 +210,10 @@ struct JobInfo {
   std::optional<std::uint64_t> affordable_rounds;
   JobCohort cohort;
   std::vector<std::string> waiting_for;
+  std::vector<std::string> warnings;
   void describe(auto visit) { visit("job_id", job_id, "name", name, "state", state, "reason",
     reason, "round", round, "rounds", rounds, "affordable_rounds", affordable_rounds, "cohort",
-    cohort, "waiting_for", waiting_for); }
+    cohort, "waiting_for", waiting_for, "warnings", warnings); }
 };
 
 struct RoundEvaluation {

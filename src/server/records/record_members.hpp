@@ -196,6 +196,7 @@ void describe(Visitor& visit, Is<FlJob> auto& r) {
         r.closes_at, r.extended, r.clip, r.models, r.optimizer, r.trainings);
   visit(r.receipts, {.since = 5});
   visit(r.secure, {.since = 5});
+  visit(r.warnings, {.since = 6});
 }
 
 template <class Visitor>

@@ -57,14 +57,15 @@ Result<FlJobView> SetFlModel::run(Transaction& transaction) const {
     return fail(Code::conflict, "the job already has its first model");
   }
   if (const FlTerms& terms = editor.entry().job->terms; terms.secure) {
-    const std::uint64_t bytes = fl::masked_bytes(parameters, terms.secure->metrics->size());
+    const std::uint64_t bytes =
+        fl::masked_bytes(parameters, terms.secure->metrics->size(), terms.secure->width());
     if (bytes > terms.max_update_bytes) {
       return fail(Code::too_large, "a masked update of this model has " + std::to_string(bytes) +
                                        " bytes, which exceeds the job's max_update_bytes");
     }
-    editor.start_secure(model, bytes);
+    editor.start_secure(model, warnings, bytes);
   } else {
-    editor.start(model);
+    editor.start(model, warnings);
   }
   return editor.entry().view();
 }

@@ -29,6 +29,7 @@ struct SetFlModel {
   FlJobId id;
   StoredFile model;  ///< must be pinned
   std::uint64_t parameters = 0;
+  std::vector<std::string> warnings = {};
 
   [[nodiscard]] Result<FlJobView> run(Transaction& transaction) const;
 };

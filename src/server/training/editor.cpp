@@ -69,7 +69,8 @@ FlJobView FlJobEditor::create(Transaction& transaction, FlJob job,
 
 // --- The life of a job
 
-void FlJobEditor::start(const StoredFile& model) {
+void FlJobEditor::start(const StoredFile& model, const std::vector<std::string>& warnings) {
+  job_.warnings = warnings;
   transaction_.refer(job_.owner, model.digest, model.size);
   job_.models.push_back({.round = 1, .file = model});
   job_.state = FlState::running;

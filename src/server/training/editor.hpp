@@ -30,10 +30,11 @@ class FlJobEditor {
   [[nodiscard]] const FlJobEntry& entry() const { return entry_; }
 
   /// Opens round 1, which trains from `model`.
-  void start(const StoredFile& model);
+  void start(const StoredFile& model, const std::vector<std::string>& warnings);
 
   /// Writes a secure job's charter, and opens round 1.
-  void start_secure(const StoredFile& model, std::uint64_t upload_bytes);
+  void start_secure(const StoredFile& model, const std::vector<std::string>& warnings,
+                    std::uint64_t upload_bytes);
 
   /// Adds a checked message to a secure job's current step, with its masked update if it has one.
   void add_message(const SecureMessage& message, const std::optional<StoredFile>& file);

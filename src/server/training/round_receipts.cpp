@@ -82,7 +82,10 @@ Digest issue_round_receipt(Transaction& transaction, FlJobEntry& entry,
   rounds::Rule rule{.strategy = aggregation.round.strategy,
                     .tensors = aggregation.round.tensors,
                     .variance_floor = aggregation.round.variance_floor};
-  if (unmasking) rule.unit = unmasking->unit;
+  if (unmasking) {
+    rule.unit = unmasking->unit;
+    rule.bits = unmasking->bits;
+  }
   rounds::Receipt receipt{
       .job = job.id,
       .round = job.round,

@@ -20,11 +20,16 @@ static_assert(std::endian::native == std::endian::little);
 
 constexpr std::uint64_t kLargestSum = (1ULL << 31) - 1;
 
+__extension__ using WidestWord = unsigned __int128;
+__extension__ using SignedWidestWord = __int128;
+
 }  // namespace
 
-double weighted_unit(std::uint64_t clients, double range, std::uint64_t max_samples) {
+double weighted_unit(std::uint64_t clients, double range, std::uint64_t max_samples,
+                     std::uint64_t bits) {
   const std::uint64_t limit = kLargestSum / clients;
-  return range * static_cast<double>(max_samples) / static_cast<double>(limit);
+  const double narrow = range * static_cast<double>(max_samples) / static_cast<double>(limit);
+  return std::ldexp(narrow, -static_cast<int>((bits - kNarrowBits) / 2));
 }
 
 double private_unit(std::uint64_t clients, std::uint64_t honest, double clip, double multiplier) {
@@ -39,14 +44,17 @@ Result<std::unique_ptr<MaskedMean>> MaskedMean::open(const Layout& layout,
                                                      std::span<const Update> uploads,
                                                      const Unmasking& unmasking) {
   if (uploads.empty()) return fail(Code::invalid, "a round needs at least one update");
+  const std::uint64_t bits = unmasking.bits.value_or(kNarrowBits);
+  if (!is_masked_width(bits)) return fail(Code::invalid, "masked values have 32, 64 or 128 bits");
   auto mean = std::make_unique<MaskedMean>();
+  mean->word_bytes_ = bits / 8;
   const std::uint64_t parameters = mean->locate_tensors(layout);
-  const std::uint64_t end = parameters * sizeof(Word);
+  const std::uint64_t end = parameters * mean->word_bytes_;
   MaskedTotals survivors;
   for (const Update& upload : uploads) {
     VCP_TRY_ASSIGN(File file, File::open(upload.file, O_RDONLY));
     VCP_TRY_ASSIGN(const std::uint64_t size, file.size());
-    if (size != masked_bytes(parameters, unmasking.metrics.size())) {
+    if (size != masked_bytes(parameters, unmasking.metrics.size(), bits)) {
       return fail(Code::invalid, "the upload of client " + json::quote(upload.client_id) +
                                      " does not have the size of the model");
     }
@@ -67,8 +75,9 @@ Result<std::unique_ptr<MaskedMean>> MaskedMean::open(const Layout& layout,
   return mean;
 }
 
-Result<std::vector<MaskedMean::Word>> MaskedMean::sum(std::uint64_t offset,
-                                                      std::size_t count) const {
+template <class Word, class SignedWord>
+Result<> MaskedMean::sum(std::uint64_t offset, std::span<double> out) const {
+  const std::size_t count = out.size();
   std::vector<Word> sums(count);
   std::vector<Word> terms(count);
   const std::span<char> bytes(reinterpret_cast<char*>(terms.data()), count * sizeof(Word));
@@ -84,16 +93,28 @@ Result<std::vector<MaskedMean::Word>> MaskedMean::sum(std::uint64_t offset,
       for (std::size_t i = 0; i < count; ++i) sums[i] += terms[i];
     }
   }
-  return sums;
+  for (std::size_t i = 0; i < count; ++i) {
+    out[i] = static_cast<double>(static_cast<SignedWord>(sums[i]));
+  }
+  return {};
 }
 
 Result<> MaskedMean::compute(const Tile& tile, std::span<const double> w, std::span<double> center,
                              Workspace& /*workspace*/) const {
-  const std::uint64_t offset = offsets_[tile.tensor] + tile.first * sizeof(Word);
-  VCP_TRY_ASSIGN(const auto sums, sum(offset, tile.count));
+  const std::uint64_t offset = offsets_[tile.tensor] + tile.first * word_bytes_;
+  const std::span<double> sums = center.first(tile.count);
+  Result<> summed;
+  if (word_bytes_ == sizeof(std::uint32_t)) {
+    summed = sum<std::uint32_t, std::int32_t>(offset, sums);
+  } else if (word_bytes_ == sizeof(std::uint64_t)) {
+    summed = sum<std::uint64_t, std::int64_t>(offset, sums);
+  } else {
+    summed = sum<WidestWord, SignedWidestWord>(offset, sums);
+  }
+  if (!summed) return summed;
   for (std::size_t i = 0; i < tile.count; ++i) {
     const double scale = is_relative_ ? std::max(1.0, std::fabs(w[i])) : 1.0;
-    center[i] = w[i] + static_cast<std::int32_t>(sums[i]) * step_ * scale;
+    center[i] = w[i] + sums[i] * step_ * scale;
   }
   return {};
 }
@@ -106,7 +127,7 @@ std::uint64_t MaskedMean::locate_tensors(const Layout& layout) {
   offsets_.resize(layout.tensors.size());
   std::uint64_t parameters = 0;
   for (const auto& [name, i] : by_name) {
-    offsets_[i] = parameters * sizeof(Word);
+    offsets_[i] = parameters * word_bytes_;
     parameters += layout.tensors[i].elements();
   }
   return parameters;

@@ -28,10 +28,9 @@ class MaskedMean final : public Center {
   [[nodiscard]] const SecureTotals& totals() const { return totals_; }
 
  private:
-  using Word = std::uint32_t;
-
-  /// Returns the sums of `count` integers that begin at byte `offset` of each upload.
-  [[nodiscard]] Result<std::vector<Word>> sum(std::uint64_t offset, std::size_t count) const;
+  /// Writes to `out` the sums of the integers that begin at byte `offset` of each upload.
+  template <class Word, class SignedWord>
+  [[nodiscard]] Result<> sum(std::uint64_t offset, std::span<double> out) const;
 
   /// Fills in `offsets_`, and returns the number of parameters.
   std::uint64_t locate_tensors(const Layout& layout);
@@ -40,6 +39,7 @@ class MaskedMean final : public Center {
   std::vector<Mask> masks_;
   std::vector<std::uint64_t> offsets_;  // where each tensor of the layout begins in an upload
   SecureTotals totals_;
+  std::size_t word_bytes_ = 0;
   double step_ = 0;           // the change of the mean for each unit of the sum
   bool is_relative_ = false;  // whether the step grows with values beyond ±1
 };

@@ -42,8 +42,8 @@ SecureTotals::Means metric_means(std::span<const std::string> names, std::span<c
 
 }  // namespace
 
-std::uint64_t masked_bytes(std::uint64_t parameters, std::size_t metrics) {
-  return parameters * sizeof(std::uint32_t) + count_totals(metrics) * sizeof(Total);
+std::uint64_t masked_bytes(std::uint64_t parameters, std::size_t metrics, std::uint64_t bits) {
+  return parameters * (bits / 8) + count_totals(metrics) * sizeof(Total);
 }
 
 Result<SecureTotals> add_totals(const MaskedTotals& masked, std::uint64_t offset,

@@ -224,6 +224,7 @@ struct FlJob {
   std::vector<TaskId> trainings = {};        ///< training tasks submitted for nodes
   std::optional<FlReceiptChain> receipts = {};  ///< set when a round opens
   std::optional<SecureProgress> secure = {};
+  std::vector<std::string> warnings = {};
 
   /// Returns whether the job is waiting for clients until `closes_at`.
   [[nodiscard]] bool is_collecting() const {

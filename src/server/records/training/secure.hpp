@@ -16,7 +16,11 @@
 /// The records of secure aggregation. See docs/internals/secure-aggregation.md.
 namespace vcp::server {
 
+/// The first protocol. Its name is also the label in the signatures and keys of the second.
 inline constexpr std::string_view kSecureProtocol = "vcp-secure-1";
+
+/// The protocol of jobs with options that sites of the first would silently ignore.
+inline constexpr std::string_view kSecondSecureProtocol = "vcp-secure-2";
 
 /// The member `secure` of a job. settle_secure_terms() fills in the optional members.
 struct SecureTerms {
@@ -26,6 +30,9 @@ struct SecureTerms {
   double range = 64;
   std::optional<std::vector<std::string>> metrics = {};
   std::uint64_t grace_sec = 30;
+  std::optional<std::uint64_t> bits = {};  ///< stays empty for fl::kNarrowBits
+
+  [[nodiscard]] std::uint64_t width() const { return bits.value_or(fl::kNarrowBits); }
 
   /// Returns the least number of honest clients in any sum.
   [[nodiscard]] std::uint64_t honest() const { return *threshold - *colluding; }
@@ -64,6 +71,14 @@ void describe(Visitor& visit, Is<SecureTerms> auto& r) {
                               "once `min_clients` have taken them.",
                       .least = 1,
                       .greatest = 24 * 60 * 60});
+  visit(r.bits, {.name = "bits",
+                 .help = "The width of a masked value: 32, the default, 64 or 128. Each further 32 "
+                         "bits make `range` 65,536 times wider and the steps as much finer. Sites "
+                         "of release 0.3.0 refuse more than 32.",
+                 .least = 32,
+                 .greatest = 128,
+                 .since = 6,
+                 .empty = Empty::left_out});
 }
 
 enum class SecureStep : std::uint8_t { keys, shares, upload, confirm, reveal };

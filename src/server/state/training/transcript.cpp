@@ -51,7 +51,8 @@ bool is_signed_by_site(const FlJob& job, const SecureMessage& message) {
 double secure_unit(const FlTerms& terms, const fl::PrivacyPlan* plan) {
   const SecureTerms& secure = *terms.secure;
   const std::uint64_t n = secure.clients.size();
-  if (plan == nullptr) return fl::weighted_unit(n, secure.range, *terms.max_samples);
+  if (plan == nullptr)
+    return fl::weighted_unit(n, secure.range, *terms.max_samples, secure.width());
   return fl::private_unit(n, secure.honest(), plan->first_clip(), plan->noise_multiplier());
 }
 
@@ -143,7 +144,8 @@ fl::Unmasking SecureTranscript::unmasking(const FlJob& job, const fl::PrivacyPla
   fl::Unmasking opened{.context = attempt_context(job),
                        .unit = secure_unit(job.terms, plan),
                        .is_private = plan != nullptr,
-                       .metrics = *job.terms.secure->metrics};
+                       .metrics = *job.terms.secure->metrics,
+                       .bits = job.terms.secure->bits};
   for (const auto& [client, message] : of(SecureStep::shares)) {
     const std::string& keys = of(SecureStep::keys).at(client).body;
     opened.secrets.push_back({.client = client,

@@ -53,7 +53,10 @@ Async<Handled> put_fl_model(State& api, Exchange& exchange) {
                     co_await receive_model(api, exchange, job.job->owner, std::move(incoming),
                                            api.limits.fl_model_bytes));
   const server::SetFlModel command{
-      .id = job.job->id, .model = received.file(), .parameters = received.layout.parameters()};
+      .id = job.job->id,
+      .model = received.file(),
+      .parameters = received.layout.parameters(),
+      .warnings = fl::warn_of_untrained(received.layout, job.job->terms.tensors)};
   VCP_CO_TRY_ASSIGN(auto started,
                     co_await api.coordinator.send(command, token_of(exchange.request().principal)));
   VCP_CO_TRY_ASSIGN(auto response, co_await show_fl_job(api, exchange.request(), started));

@@ -52,6 +52,9 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(job.reason, {.name = "reason",
                      .help = "Why the job is paused, or was completed before its last round.",
                      .empty = Empty::null});
+  visit(job.warnings, {.name = "warnings",
+                       .help = "What the job's owner may not have intended, such as tensors that "
+                               "never train."});
   visit(job.round, {.name = "round",
                     .help = "The round that trains from the newest model. 0 before the first "
                             "model; at the end, one more than the last round."});

@@ -75,6 +75,23 @@ void check_secure_features(const FlTerms& terms, std::vector<FieldError>& errors
   }
 }
 
+void settle_bits(FlTerms& terms, std::vector<FieldError>& errors) {
+  SecureTerms& secure = *terms.secure;
+  if (secure.width() == fl::kNarrowBits) {
+    secure.bits.reset();
+  } else if (!fl::is_masked_width(secure.width())) {
+    errors.push_back({"/secure/bits", "must be 32, 64 or 128"});
+  } else if (terms.privacy) {
+    errors.push_back(
+        {"/secure/bits", "must be 32 with privacy, whose noise is far larger than any rounding"});
+  }
+}
+
+/// Returns the oldest protocol that has all options of the job, so that old sites join if they can.
+std::string_view protocol_of(const FlTerms& terms) {
+  return terms.secure->bits ? kSecondSecureProtocol : kSecureProtocol;
+}
+
 }  // namespace
 
 std::vector<FieldError> settle_secure_terms(FlTerms& terms) {
@@ -85,6 +102,7 @@ std::vector<FieldError> settle_secure_terms(FlTerms& terms) {
   std::vector<FieldError> errors;
   check_site_keys(*terms.secure, errors);
   settle_threshold(terms, errors);
+  settle_bits(terms, errors);
   check_secure_features(terms, errors);
   return errors;
 }
@@ -96,7 +114,7 @@ std::string write_charter(const FlJob& job, const Digest& first_model,
   std::string text;
   json::Writer writer(text);
   writer.begin_object()
-      .member("protocol", kSecureProtocol)
+      .member("protocol", protocol_of(terms))
       .member("job_id", job.id.to_string())
       .member("first_model", first_model.to_string());
   protocol::MemberWriter members(writer);

@@ -9,10 +9,11 @@
 
 namespace vcp::server {
 
-void FlJobEditor::start_secure(const StoredFile& model, std::uint64_t upload_bytes) {
+void FlJobEditor::start_secure(const StoredFile& model, const std::vector<std::string>& warnings,
+                               std::uint64_t upload_bytes) {
   job_.secure = SecureProgress{.charter = write_charter(job_, model.digest, entry_.plan.get()),
                                .upload_bytes = upload_bytes};
-  start(model);
+  start(model, warnings);
 }
 
 void FlJobEditor::add_message(const SecureMessage& message, const std::optional<StoredFile>& file) {

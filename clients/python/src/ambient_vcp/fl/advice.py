@@ -4,7 +4,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
+from functools import cache
 from typing import Any
 
 from ..base.errors import warn
@@ -12,19 +13,57 @@ from . import tensors
 from .tensors import Array
 
 HEAVY_CLIPPING = 10  # Clipping by a smaller factor is a normal part of private training.
+HEAVY_ROUNDING = 0.5  # the share of a tensor's update that its type may lose without a warning
+MOST_NAMED = 5
 
 
-def check_integers(
-    update: Mapping[str, Array], types: Mapping[str, str], terms: Mapping[str, Any]
+def some_of(items: Sequence[str]) -> str:
+    """Lists the first items, and counts the others."""
+    others = len(items) - MOST_NAMED
+    return ", ".join(items[:MOST_NAMED]) + (f" and {others} more" if others > 0 else "")
+
+
+def check_discarded(
+    update: Mapping[str, Array], types: Mapping[str, str], model: bytes, terms: Mapping[str, Any]
 ) -> None:
-    """Warns of tensors that were trained as floats, but whose `types` in the model are integers."""
+    """Warns of tensors whose changes never reach the model, in which they have these `types`."""
+    before = cache(lambda: tensors.load(model)[0])  # `train` may have changed its own copy.
     for name, array in update.items():
-        is_integer = types.get(name, "").startswith(("I", "U"))
-        if is_integer and array.dtype.kind == "f" and not tensors.is_frozen(name, terms):
+        kind = types.get(name, "")
+        if tensors.is_frozen(name, terms):
+            if tensors.is_listed(name, terms, "trained"):
+                warn(
+                    f"the tensor {name!r} is not trained in spite of the job's tensors.trained, "
+                    "because tensors.frozen comes first; narrow the frozen patterns"
+                )
+        elif kind.startswith(("I", "U")):
+            if array.dtype.kind == "f" or (
+                not _is_counter(name, array) and not tensors.are_equal(array, before()[name])
+            ):
+                warn(
+                    f"the tensor {name!r} is not trained, because it has integers in the job's "
+                    "first model; to train it, create the job with floating-point values, such "
+                    "as 0.0"
+                )
+        elif kind in ("F16", "BF16") and _is_rounded_away(name, array, kind, before):
             warn(
-                f"the tensor {name!r} is not trained, because it has integers in the job's first "
-                "model; to train it, create the job with floating-point values, such as 0.0"
+                f"most of the update of {name!r} is rounded away, because the job's first model "
+                f"has it as {kind}; create the job from a model in float32"
             )
+
+
+def _is_counter(name: str, array: Array) -> bool:
+    """Recognises the counters of batch normalisation, which Flower's lists name by position."""
+    return name.endswith("num_batches_tracked") or (name.isdigit() and array.size == 1)
+
+
+def _is_rounded_away(
+    name: str, array: Array, kind: str, before: Callable[[], Mapping[str, Array]]
+) -> bool:
+    error = tensors.distance(array, tensors.rounded(array, kind))
+    if not 0 < error < math.inf or before()[name].shape != array.shape:
+        return False
+    return error > HEAVY_ROUNDING * tensors.distance(array, before()[name])
 
 
 def check_clipping(update: Mapping[str, Array], model: bytes, terms: Mapping[str, Any]) -> None:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..base.errors import ApiError
+from ..base.errors import ApiError, warn
 from ..blocking import Mesh
 from ..net.connection import token_text
 from ..receipts.checks.rounds import RoundChecker
@@ -46,7 +46,9 @@ class Job:
         job = cls(mesh, _submit(mesh, _plain({"rounds": rounds, "min_clients": clients, **terms})))
         try:
             headers = {"Content-Type": tensors.MEDIA_TYPE}
-            mesh.request("PUT", f"{job._path}/model", content=file, headers=headers)
+            started = mesh.request("PUT", f"{job._path}/model", content=file, headers=headers)
+            for warning in started.json().get("warnings", []):
+                warn(warning)
         except BaseException:
             mesh.request("DELETE", job._path)
             raise

@@ -90,7 +90,7 @@ class Learner:
             # Jobs that release 0.2.0 created have the shape (1,) for every scalar.
             if name in arrays and _is_scalar(arrays[name]):
                 arrays[name] = arrays[name].reshape(shape)
-        advice.check_integers(arrays, weights.types, terms)
+        advice.check_discarded(arrays, weights.types, model, terms)
         advice.check_clipping(arrays, model, terms)
         reported = _numbers(metrics[0]) if metrics else {}
         return Update(arrays, types | weights.types, _count(samples), reported)

@@ -96,9 +96,23 @@ def describe_order(arrays: Mapping[str, Array]) -> dict[str, str]:
 
 def is_frozen(name: str, terms: Mapping[str, Any]) -> bool:
     """Returns whether the job with these terms keeps a tensor as it is in the first model."""
-    patterns = terms.get("tensors", {}).get("frozen", [])
+    return is_listed(name, terms, "frozen")
+
+
+def is_listed(name: str, terms: Mapping[str, Any], role: str) -> bool:
+    """Returns whether a tensor matches one of the job's patterns for this role."""
+    patterns = terms.get("tensors", {}).get(role, [])
     # Only `*` is special in a job's patterns.
     return any(fnmatchcase(name, re.sub(r"[\[?]", r"[\g<0>]", each)) for each in patterns)
+
+
+def rounded(array: Array, stored: str) -> Array:
+    """Returns the values that an array has in a file of this type."""
+    return _decode("", {"dtype": stored, "shape": array.shape, "data": _encode(array, stored)})
+
+
+def are_equal(first: Array, second: Array) -> bool:
+    return bool(numpy.array_equal(first, second))
 
 
 def distance(first: Array, second: Array) -> float:

@@ -6,15 +6,40 @@ from __future__ import annotations
 import base64
 import json
 import math
+from collections.abc import Iterator
 from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 from .. import tensors
 from ..presence import Request
-from .messages import MAX_CLIENTS, PROTOCOL, ProtocolError, require
+from .messages import MAX_CLIENTS, PROTOCOL, SECOND_PROTOCOL, ProtocolError, require
 from .noise import epsilon_after
 from .primitives import digest_text, sha256
+
+# The members that this package knows, by the object that has them. Those of `config` are the
+# user's, and those of `strategy` tell only the coordinator what to do with a sum.
+MEMBERS = {
+    "": """protocol job_id first_model name rounds strategy min_clients target_clients
+        max_samples_per_client max_update_bytes privacy sampling tensors config config_schedule
+        secure keep_updates""",
+    "secure.": "clients threshold colluding range metrics grace_sec bits",
+    "privacy.": "mechanism clip noise_multiplier epsilon delta",
+    "tensors.": "frozen variances statistics trained",
+    "config_schedule.": "from_round config",
+}
+# Sites of release 0.3.0 would ignore these, so only the second protocol may have them.
+NEW_MEMBERS = {"secure.bits"}
+NARROW_BITS = 32
+
+
+def _members(value: Any, prefix: str = "") -> Iterator[tuple[str, bool]]:
+    """Yields the path of each member of a charter, and whether this package knows it."""
+    for part in value if isinstance(value, list) else [value or {}]:
+        for name, member in part.items():
+            yield prefix + name, name in MEMBERS[prefix].split()
+            if f"{prefix}{name}." in MEMBERS:
+                yield from _members(member, f"{prefix}{name}.")
 
 
 class Charter:
@@ -28,10 +53,7 @@ class Charter:
         self.fingerprint = digest_text(sha256(text.encode()))
         try:
             self.terms: dict[str, Any] = json.loads(text)
-            require(
-                self.terms["protocol"] == PROTOCOL,
-                f"the job uses the protocol {self.terms['protocol']!r}; upgrade this package",
-            )
+            self._check_protocol()
             secure = self.terms["secure"]
             self.first_model: str = self.terms["first_model"]
             self.rounds: int = self.terms["rounds"]
@@ -39,6 +61,7 @@ class Charter:
             self.threshold: int = secure["threshold"]
             self.colluding: int = secure["colluding"]
             self.honest = self.threshold - self.colluding  # at least, in any sum
+            self.bits: int = secure.get("bits", NARROW_BITS)
             self.metrics: list[str] = secure.get("metrics", [])
             self.clients: dict[str, str] = dict(sorted(secure["clients"].items()))
             self.keys = {
@@ -83,7 +106,24 @@ class Charter:
                 f"round {round} would bring epsilon to {spent:.4g}, past the budget of {budget}",
             )
 
+    def _check_protocol(self) -> None:
+        protocol = self.terms["protocol"]
+        require(
+            protocol in (PROTOCOL, SECOND_PROTOCOL),
+            f"the job uses the protocol {protocol!r}; upgrade this package",
+        )
+        for path, is_known in _members(self.terms):
+            if protocol == PROTOCOL:
+                require(path not in NEW_MEMBERS, f"a charter of {protocol} cannot have {path!r}")
+            else:
+                require(is_known, f"the charter's member {path!r} is unknown; upgrade this package")
+
     def _check(self) -> None:
+        widths = (NARROW_BITS,) if self.privacy else (NARROW_BITS, 64, 128)
+        require(
+            type(self.bits) is int and self.bits in widths,
+            f"this job cannot have values of {self.bits!r} bits",
+        )
         n, t, c = len(self.clients), self.threshold, self.colluding
         require(
             c >= 0 and c + 2 <= t <= n <= MAX_CLIENTS and 2 * t > n + c,

@@ -9,26 +9,30 @@ from collections.abc import Iterator, Mapping
 import numpy
 
 from ...base.errors import logger, warn
+from ..advice import some_of
 from ..learner import Evaluation, Update
-from .charter import Charter
+from .charter import NARROW_BITS, Charter
 from .noise import discrete_gaussian
-from .primitives import CHUNK_WORDS, Array, Masks
+from .primitives import CHUNK_WORDS, Array, Masks, to_words
 
 LARGEST_SUM = 2**31 - 1
 NOISE_MARGIN = 10  # standard deviations of the total noise that fit beside the updates
 LEAST_SIGMA = 16  # From here on, a sum of discrete Gaussians is as private as a single one.
-LARGEST_ROUNDING = 0.1  # the share of an update's norm that rounding may change without a warning
+LARGEST_ROUNDING = 0.1  # the share of a tensor's update that rounding may change without a warning
+FLOAT_ERROR = 2.0**-23  # Smaller relative changes are the rounding errors of training itself.
 METRIC_SCALE = 2.0**56
 LARGEST_METRIC = 2.0**64  # of a value times its samples, so that 100 of them fit in 128 bits
 
 
 def unit_of(charter: Charter) -> float:
-    """Returns the value of the integer 1, with which the sum of all uploads fits in 32 bits."""
+    """Returns the value of the integer 1, with which the sum of all uploads fits in its bits."""
     n, terms, privacy = len(charter.clients), charter.terms, charter.privacy
     if privacy:
         noise = NOISE_MARGIN * privacy["noise_multiplier"] * math.sqrt(n / charter.honest)
         return float(privacy["clip"] * (n + noise) / (LARGEST_SUM - 2**12))
-    return float(terms["secure"]["range"] * terms["max_samples_per_client"] / (LARGEST_SUM // n))
+    narrow = terms["secure"]["range"] * terms["max_samples_per_client"] / (LARGEST_SUM // n)
+    # Half of the further bits refine the unit, and the other half widen the range.
+    return math.ldexp(narrow, (NARROW_BITS - charter.bits) // 2)
 
 
 class _Rounding:
@@ -115,28 +119,49 @@ class Encoder:
                 f"the job's max_samples_per_client, not {samples}"
             )
         self._clipped = {}
-        limit = LARGEST_SUM // len(self._charter.clients)
+        bits = self._charter.bits
+        limit = math.ldexp(LARGEST_SUM // len(self._charter.clients), bits - NARROW_BITS)
         unit = unit_of(self._charter)
-        rounding = _Rounding(sum(self._model[name].size for name in self._names))
+        roundings = {name: _Rounding(self._model[name].size) for name in self._names}
         for name, before, change in self._changes():
             change *= samples / unit
             # Large values, such as the variances of raw features, get a range in proportion.
             if numpy.abs(before, out=before).max() > 1:
                 change /= numpy.maximum(before, 1, out=before)
-            rounding.apply(change)
+            roundings[name].apply(change)
             if change.max() > limit or change.min() < -limit:
                 count = int(numpy.count_nonzero(numpy.abs(change) > limit))
                 self._clipped[name] = self._clipped.get(name, 0) + count
                 change.clip(-limit, limit, out=change)
-            yield change.astype("<i4")
-        if rounding.share() > LARGEST_ROUNDING:
+            yield to_words(change, bits)
+        self._warn_of_losses({name: each.share() for name, each in roundings.items()})
+
+    def _warn_of_losses(self, shares: Mapping[str, float]) -> None:
+        """Warns of each tensor by itself, because the norm of a large one hides the small ones."""
+        has_widest = self._charter.bits == 128
+        lost = [
+            f"{name!r} by {shares[name]:.0%}"
+            for name in sorted(shares, key=shares.__getitem__, reverse=True)
+            if shares[name] > LARGEST_ROUNDING and self._has_moved(name)
+        ]
+        if lost:
+            cure = "a lower secure.range" if has_widest else "more secure.bits"
             warn(
-                f"round {self.round}: rounding changed the update by {rounding.share():.0%}; "
-                "the job needs a lower max_samples_per_client or secure.range"
+                f"round {self.round}: rounding changed the update of {some_of(lost)}; the job "
+                f"needs {cure}, or a max_samples_per_client closer to the sites' counts"
             )
         if self._clipped:
             counts = ", ".join(f"{count} of {name!r}" for name, count in self._clipped.items())
-            warn(f"round {self.round}: values were clipped to the job's secure.range: {counts}")
+            cure = "a higher one" if has_widest else "more secure.bits, which cost no precision"
+            warn(
+                f"round {self.round}: values were clipped to the job's secure.range: {counts}; "
+                f"the job needs {cure}"
+            )
+
+    def _has_moved(self, name: str) -> bool:
+        old, new = self._model[name], self._update.arrays[name]
+        error = FLOAT_ERROR if old.dtype != numpy.float64 else numpy.finfo(old.dtype).eps
+        return not numpy.allclose(new, old, rtol=error, atol=0)
 
     def _noisy_words(self, privacy: Mapping[str, float]) -> Iterator[Array]:
         clip, z = privacy["clip"], privacy["noise_multiplier"]

@@ -10,7 +10,8 @@ from typing import Any
 
 from ...base.errors import MeshError
 
-PROTOCOL = "vcp-secure-1"
+PROTOCOL = "vcp-secure-1"  # also the label in the signatures and keys of the second protocol
+SECOND_PROTOCOL = "vcp-secure-2"
 STEPS = ("keys", "shares", "upload", "confirm", "reveal")
 MAX_CLIENTS = 100
 

@@ -74,6 +74,29 @@ def split(secret: bytes, threshold: int, points: Iterable[int]) -> list[bytes]:
     return shares
 
 
+def to_words(values: Array, bits: int) -> Array:
+    """Converts whole floats to integers. One of 128 bits is a row of its low and its high half."""
+    if bits < 128:
+        return values.astype(f"<i{bits // 8}")
+
+    def halves(magnitudes: Array) -> Array:
+        high, low = numpy.divmod(magnitudes, 2.0**64)
+        return numpy.stack([low, high], axis=1).astype("<u8")
+
+    words = halves(numpy.maximum(values, 0))
+    _add(words, halves(numpy.maximum(-values, 0)), -1)
+    return words
+
+
+def _add(words: Array, terms: Array, sign: int) -> None:
+    """Adds or subtracts in place, and wraps around."""
+    apply = numpy.add if sign > 0 else numpy.subtract
+    if words.ndim == 2:
+        carries = (~words[:, 0] if sign > 0 else words[:, 0]) < terms[:, 0]
+        apply(words[:, 1], carries, out=words[:, 1])
+    apply(words, terms, out=words)
+
+
 class Masks:
     """The AES-256-CTR streams that hide one upload. Each key has a sign of 1 or -1."""
 
@@ -82,17 +105,17 @@ class Masks:
             (sign, Cipher(algorithms.AES(key), modes.CTR(bytes(BLOCK_BYTES))).encryptor())
             for sign, key in keys
         ]
-        self._zeros = bytes(4 * CHUNK_WORDS)
-        self._buffer: Any = bytearray(4 * CHUNK_WORDS + BLOCK_BYTES)
+        self._zeros = bytes(BLOCK_BYTES * CHUNK_WORDS)
+        self._buffer: Any = bytearray(BLOCK_BYTES * (CHUNK_WORDS + 1))
 
     def hide_words(self, words: Array) -> bytes:
-        """Masks up to CHUNK_WORDS 32-bit integers in place, and returns their bytes."""
+        """Masks up to CHUNK_WORDS integers from `to_words` in place, and returns their bytes."""
         zeros = self._zeros[: words.nbytes]
-        mask = numpy.frombuffer(self._buffer, "<i4", words.size)
+        mask = numpy.frombuffer(self._buffer, words.dtype, words.size).reshape(words.shape)
         for sign, stream in self._streams:
             stream.update_into(zeros, self._buffer)
-            (numpy.add if sign > 0 else numpy.subtract)(words, mask, out=words)
-        return bytes(words.data)
+            _add(words, mask, sign)
+        return bytes(words.tobytes())
 
     def hide_number(self, number: int) -> bytes:
         """Masks one 128-bit integer."""

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from ...base.errors import warn
 from ...receipts.checks.basics import Json, require, step
 from ...receipts.checks.rounds import RoundChecker, SentUpdate
-from .charter import Charter
+from .charter import NARROW_BITS, Charter
 from .encoding import unit_of
 
 
@@ -49,5 +49,6 @@ class SecureChecker(RoundChecker):
             and count >= charter.threshold
             and rule["tensors"] == charter.terms["tensors"]
             and math.isclose(rule["unit"], unit_of(charter))
+            and rule.get("bits", NARROW_BITS) == charter.bits
             and math.isclose(rule["variance_floor"], noise / math.sqrt(charter.honest * count))
         )
