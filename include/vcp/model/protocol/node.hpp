@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -95,6 +96,7 @@ struct HeartbeatReply {
   bool safe_mode = false;
   std::vector<LeaseRef> cancelled = {};  ///< Leases that the node has lost and should stop.
   std::string version = {};
+  std::chrono::milliseconds interval{0};  ///< 0 from coordinators of releases up to 0.3.0.
 };
 
 template <class Visitor>
@@ -109,6 +111,8 @@ void describe(Visitor& visit, Is<HeartbeatReply> auto& r) {
   visit(r.version, {.name = "version",
                     .help = "The coordinator's release, which is that of the `vcp-node` it offers.",
                     .greatest = 64});
+  visit(r.interval, {.name = "interval_ms",
+                     .help = "The node should send its heartbeats at least this often."});
 }
 
 /// The next part of what a program writes to standard error.
@@ -222,6 +226,11 @@ struct Registration {
   std::string engine = {};  ///< See wasm::Engine::name.
   std::vector<std::string> features = {};
   bool leaving = false;  ///< The node is shutting down.
+
+  // Coordinators of releases up to 0.3.0 refuse a registration that sets one of these.
+  bool ephemeral = false;
+  std::string host = {};
+  std::optional<std::uint32_t> time_left_sec = {};
 };
 
 template <class Visitor>
@@ -259,7 +268,20 @@ void describe(Visitor& visit, Is<Registration> auto& r) {
          .count = 64});
   visit(r.leaving, {.name = "leaving",
                     .help = "The node is shutting down. It is `offline` from now on, until it "
-                            "registers again or sends a heartbeat."});
+                            "registers again or sends a heartbeat. An ephemeral node is removed."});
+  visit(r.ephemeral,
+        {.name = "ephemeral",
+         .help = "The node is removed when it leaves or is lost, and the tasks that it loses use "
+                 "no retry. Its first registration needs a join token with `ephemeral`."});
+  visit(r.host, {.name = "host",
+                 .help = "The machine that it runs on. The replicas of a quorum avoid nodes of one "
+                         "owner on the same host.",
+                 .greatest = 255,
+                 .text = Text::one_line});
+  visit(r.time_left_sec,
+        {.name = "time_left_sec",
+         .help = "In how many seconds the node will hand back the tasks that it has not finished.",
+         .greatest = 1e9});
 }
 
 }  // namespace vcp::protocol
