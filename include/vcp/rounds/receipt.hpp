@@ -12,6 +12,7 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/fl/record_privacy.hpp"
 #include "vcp/fl/round.hpp"
 
 /// The receipts of federated learning rounds, which the coordinator writes and an auditor reads.
@@ -54,6 +55,18 @@ void describe(Visitor& visit, Is<PrivacySpent> auto& r) {
   visit(r.delta, {.name = "delta"});
 }
 
+/// What a job asks for each record, and the most that a client says it has spent so far.
+struct RecordPrivacyClaim {
+  fl::RecordPrivacy asked = {};
+  double epsilon_claimed = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<RecordPrivacyClaim> auto& r) {
+  describe(visit, r.asked);
+  visit(r.epsilon_claimed, {.name = "epsilon_claimed"});
+}
+
 /// The files that one round passes on to the next.
 struct TrainingState {
   Digest model = {};
@@ -84,6 +97,7 @@ struct Receipt {
   std::optional<Digest> charter = {};     ///< set in a secure job
   std::optional<std::uint64_t> attempt = {};  ///< the one that was unmasked, in a secure job
   std::optional<Digest> unmasking = {};       ///< the hash of Opening::unmasking, in a secure job
+  std::string record_privacy = {};            ///< a RecordPrivacyClaim, if the job asks for that
 
   [[nodiscard]] bool has_secret_noise() const { return !privacy.empty() && !unmasking; }
 };
@@ -104,6 +118,7 @@ void describe(Visitor& visit, Is<Receipt> auto& r) {
   visit(r.charter, {.name = "charter"});
   visit(r.attempt, {.name = "attempt", .greatest = 1e15});
   visit(r.unmasking, {.name = "unmasking"});
+  visit(r.record_privacy, {.name = "record_privacy"});
 }
 
 /// Everything about an update that influences the next model, with the salt that hides it.

@@ -122,6 +122,9 @@ void add_round(const RoundInfo& round, TrainingView& training) {
     if (training.metric == name) training.values.push_back(value.value_or(0));
   }
   if (round.epsilon_spent) append(line, "  epsilon ", Numeral(*round.epsilon_spent));
+  if (const auto claim = round.record_epsilon_claimed) {
+    append(line, "  epsilon for a record, as the sites claim, ", Numeral(*claim));
+  }
   training.news.push_back(std::move(line));
 }
 

@@ -227,9 +227,11 @@ struct RoundInfo {
   std::uint64_t client_count = 0;
   Members<std::optional<double>> metrics;
   std::optional<double> epsilon_spent;
+  std::optional<double> record_epsilon_claimed;
   RoundEvaluation evaluation;
   void describe(auto visit) { visit("round", round, "client_count", client_count, "metrics",
-    metrics, "epsilon_spent", epsilon_spent, "evaluation", evaluation); }
+    metrics, "epsilon_spent", epsilon_spent, "record_epsilon_claimed", record_epsilon_claimed,
+    "evaluation", evaluation); }
 };
 
 struct DeletionCounts {

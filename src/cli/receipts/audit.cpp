@@ -71,6 +71,10 @@ class RoundAuditor {
     if (!last_->privacy.empty()) {
       lines += "privacy: " + terminal::strip_controls(last_->privacy) + "\n";
     }
+    if (!last_->record_privacy.empty()) {
+      lines += "privacy for each record, which the sites claim and no audit can check: " +
+               terminal::strip_controls(last_->record_privacy) + "\n";
+    }
     if (last_->charter) lines += "charter: " + last_->charter->to_string() + "\n";
     return print(lines + "model: " + last_->after.model.to_string() +
                  "\nreceipt: " + sha256(rounds::render(*last_)).to_string() + "\n");

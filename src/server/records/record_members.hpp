@@ -197,6 +197,7 @@ void describe(Visitor& visit, Is<FlJob> auto& r) {
   visit(r.receipts, {.since = 5});
   visit(r.secure, {.since = 5});
   visit(r.warnings, {.since = 6});
+  visit(r.record_epsilon, {.since = 6});
 }
 
 template <class Visitor>
@@ -214,6 +215,7 @@ template <class Visitor>
 void describe(Visitor& visit, Is<FlRound> auto& r) {
   visit(r.round, r.opened_at, r.closed_at, r.count, r.clients, r.metrics);
   visit(r.secure, {.since = 5});
+  visit(r.record_epsilon, {.since = 6});
 }
 
 }  // namespace vcp::server

@@ -88,6 +88,7 @@ Result<Stored<FlUpdate>> AcceptFlUpdate::run(Transaction& transaction) const {
   if (node && !end_training(transaction, *entry.job, *node, update.round)) {
     return fail(Code::conflict, "this node has no active training lease for " + round);
   }
+  editor.note_claim(record_epsilon);
   editor.add_update(update);
   return Stored<FlUpdate>{.record = update, .is_new = true};
 }
@@ -153,6 +154,11 @@ Result<FlJobView> ExtendFlJob::run(Transaction& transaction) const {
   if (job.secure && rounds != job.terms.rounds) {
     return fail(Code::conflict,
                 "the charter of a secure job fixes its rounds; create another job from its model");
+  }
+  if (job.terms.record_privacy && rounds != job.terms.rounds) {
+    return fail(Code::conflict,
+                "the job's clients divide record_privacy.epsilon among the rounds that it was "
+                "created with; create another job from its model");
   }
   if (job.terms.trainer && !transaction.has_module(job.owner, job.terms.trainer->module)) {
     return fail(Code::conflict, "the job's training module was deleted; upload it again");

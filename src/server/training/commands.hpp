@@ -39,6 +39,7 @@ struct SetFlModel {
 struct AcceptFlUpdate {
   FlJobId id;
   FlUpdate update;  ///< its file must be pinned
+  double record_epsilon = 0;
 
   [[nodiscard]] Result<Stored<FlUpdate>> run(Transaction& transaction) const;
   [[nodiscard]] bool replay(Transaction& transaction, const OriginalResponse& original) const;

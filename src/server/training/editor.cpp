@@ -233,6 +233,12 @@ void FlJobEditor::announce_client(const std::string& client, Duration term) {
   if (entry_.deadline() < deadline) rounds_.watch_deadlines();
 }
 
+void FlJobEditor::note_claim(double record_epsilon) {
+  if (record_epsilon <= job_.record_epsilon) return;
+  job_.record_epsilon = record_epsilon;
+  save();
+}
+
 void FlJobEditor::draw_cohort() {
   if (job_.terms.sampling != FlSampling::random || !entry_.check_accepts(job_.round)) return;
   // A cohort that has missed one timeout may never deliver, so ask everyone rather than pause.

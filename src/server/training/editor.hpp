@@ -42,6 +42,10 @@ class FlJobEditor {
   /// Adds an update to the open round, which closes if that was the last one it wanted.
   void add_update(FlUpdate update);
 
+  /// Notes what a client claims to have spent on each record. It stays spent even if the update
+  /// never counts.
+  void note_claim(double record_epsilon);
+
   /// Starts or renews a client's announcement, or ends it if `term` is zero.
   void announce_client(const std::string& client, Duration term);
 

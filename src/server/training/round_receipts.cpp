@@ -97,6 +97,10 @@ Digest issue_round_receipt(Transaction& transaction, FlJobEntry& entry,
       .updates = rounds::commit_to(inputs.opening.updates),
       .rule = protocol::to_json(rule),
       .privacy = render_privacy_spent(entry)};
+  if (const auto& asked = job.terms.record_privacy) {
+    receipt.record_privacy = protocol::to_json(
+        rounds::RecordPrivacyClaim{.asked = *asked, .epsilon_claimed = job.record_epsilon});
+  }
   if (job.optimizer) receipt.before.optimizer = job.optimizer->digest;
   if (aggregated.optimizer) receipt.after.optimizer = aggregated.optimizer->pin.digest();
   if (unmasking) {

@@ -16,6 +16,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/fl/privacy.hpp"
+#include "vcp/fl/record_privacy.hpp"
 #include "vcp/fl/round.hpp"
 #include "vcp/fl/strategy.hpp"
 
@@ -120,12 +121,13 @@ struct FlTerms {
   std::vector<FlConfigChange> config_schedule = {};  ///< sorted by round
   bool keep_updates = false;
   std::optional<SecureTerms> secure = {};
+  std::optional<fl::RecordPrivacy> record_privacy = {};
 
   /// Returns the clients' settings for a round, as a JSON object.
   [[nodiscard]] std::string config_of(std::uint64_t round) const;
 
   /// Returns whether the job records the metrics that single clients report.
-  [[nodiscard]] bool takes_metrics() const { return !privacy && !secure; }
+  [[nodiscard]] bool takes_metrics() const { return !privacy && !record_privacy && !secure; }
 
   [[nodiscard]] fl::NoiseSource noise_source() const {
     return secure ? fl::NoiseSource::clients : fl::NoiseSource::coordinator;
@@ -191,6 +193,7 @@ void describe(Visitor& visit, Is<FlTerms> auto& r) {
          .help = "Keep the inputs of every round until the job is deleted, so that `vcp fl audit` "
                  "can recompute it. They count against the owner's quota.",
          .since = 5});
+  visit(r.record_privacy, {.name = "record_privacy", .since = 6, .schema = "FlRecordPrivacy"});
 }
 
 /// The state from which a job's next receipt is made.
@@ -225,6 +228,7 @@ struct FlJob {
   std::optional<FlReceiptChain> receipts = {};  ///< set when a round opens
   std::optional<SecureProgress> secure = {};
   std::vector<std::string> warnings = {};
+  double record_epsilon = 0;  ///< the most that a client claims to have spent on a record
 
   /// Returns whether the job is waiting for clients until `closes_at`.
   [[nodiscard]] bool is_collecting() const {
@@ -277,6 +281,7 @@ struct FlRound {
   std::vector<Member> clients;  ///< empty if the job is private
   FlMetrics metrics;            ///< sample-weighted means; empty if the job is private
   std::optional<SecureSums> secure = {};
+  double record_epsilon = 0;  ///< that of the job when the round closed
 
   friend bool operator==(const FlRound&, const FlRound&) = default;
 };

@@ -120,6 +120,7 @@ FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates) {
                 .count = updates.size(),
                 .clients = {},
                 .metrics = {}};
+  round.record_epsilon = job.record_epsilon;
   if (job.terms.privacy) return round;
   for (const FlUpdate* update : updates) {
     round.clients.push_back({update->client, update->num_samples, update->norm, update->metrics});

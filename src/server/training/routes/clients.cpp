@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes the announcements of clients, and lists the clients of a job.
 #include "access.hpp"
+#include "declaration.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
@@ -24,6 +25,7 @@ Async<Handled> announce_fl_client(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto view, find_fl_job(api, request));
   VCP_CO_TRY_ASSIGN(const auto client, sender_of(request, query));
   VCP_CO_TRY_ASSIGN(const auto seconds, query.get(kAnnouncedFor));
+  VCP_CO_TRY(check_declared(query, view.job->terms));
   const server::AnnounceFlClient command{
       .id = view.job->id, .client = client, .term = std::chrono::seconds(seconds)};
   VCP_CO_TRY_ASSIGN(const auto instructions,
@@ -78,7 +80,7 @@ void add_fl_client_endpoints(Endpoints& endpoints) {
        .summary = "Announce that a client is available, and learn whether it should train",
        .detail = "Repeat this before `valid_sec` has passed, also while training. Otherwise "
                  "another client is drawn in this one's place.",
-       .parameters = {kFlJobId, kClientId, kAnnouncedFor},
+       .parameters = {kFlJobId, kClientId, kAnnouncedFor, kRecordPrivacy},
        .body = Body::ignored(),
        .success = {.schema = "FlInstructions"},
        .errors = {507},

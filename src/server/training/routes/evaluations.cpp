@@ -101,7 +101,7 @@ Result<std::string> metrics_csv(const server::FlJobs& jobs, const server::FlJob&
 Async<Handled> get_fl_metrics(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(const auto view, find_fl_job(api, request));
   VCP_CO_TRY_ASSIGN(const bool with_clients, query.get(kWithClients));
-  if (view.job->terms.privacy) {
+  if (view.job->terms.privacy || view.job->terms.record_privacy) {
     co_return fail(Code::conflict, "a private job shows no metrics, because they have no noise");
   }
   VCP_CO_TRY(co_await api.coordinator.durable(view.commit));

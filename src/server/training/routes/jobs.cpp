@@ -139,6 +139,10 @@ constexpr std::string_view kPrivacy =
     "With `epsilon` alone, the noise is chosen so that all rounds fit. With both, `epsilon` is the "
     "budget.";
 
+constexpr std::string_view kRecordPrivacyHelp =
+    "Differential privacy for each record. Clients clip each record's gradient, add noise and keep "
+    "their own accounts. They send no metrics, and 1 as `num_samples`.";
+
 constexpr std::string_view kTensors =
     "Tensors that are not ordinary weights, by names in which `*` matches any text. Each name must "
     "match a tensor, and the first list that matches applies. The statistics of batch "
@@ -151,6 +155,7 @@ void define_fl_job_schemas(Endpoints& endpoints) {
                                                 "its parameters. Responses include the defaults.",
                                                 fl::Strategy{}));
   endpoints.define("FlPrivacy", request_schema(kPrivacy, fl::Privacy{}));
+  endpoints.define("FlRecordPrivacy", request_schema(kRecordPrivacyHelp, fl::RecordPrivacy{}));
   endpoints.define("FlTensors", request_schema(kTensors, fl::TensorRoles{}));
   endpoints.define("FlExtension", request_schema("", FlExtension{}));
   endpoints.define("FlJobList", list_schema("FlJob"));

@@ -6,6 +6,7 @@
 
 #include "access.hpp"
 #include "content/routes/content.hpp"
+#include "declaration.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
@@ -68,6 +69,10 @@ Async<Handled> put_fl_model(State& api, Exchange& exchange) {
 Async<Result<>> get_fl_model(State& api, Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(const auto view, find_fl_job(api, exchange.request()));
   VCP_CO_TRY_ASSIGN(const auto round, query.get(kModelRound));
+  // Not every client announces itself, but none can train without the model.
+  if (only_client(exchange.request().principal) && view.job->state != FlState::completed) {
+    VCP_CO_TRY(check_declared(query, view.job->terms));
+  }
   const FlModel* const model = view.job->model(round == 0 ? view.job->round : round);
   if (model == nullptr) co_return not_found("model: it does not exist yet, or is no longer kept");
   VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
@@ -120,7 +125,7 @@ void add_fl_model_endpoints(Endpoints& endpoints) {
        .detail =
            "`X-FL-Round` has the number of the round that trains from it; after the last round, "
            "that is `rounds` + 1. 404 if the model does not exist yet or is no longer kept.",
-       .parameters = {kFlJobId, kModelRound},
+       .parameters = {kFlJobId, kModelRound, kRecordPrivacy},
        .success = {.media_type = kSafetensors, .ranges = true},
        .handler = get_fl_model});
 }

@@ -33,6 +33,17 @@ void describe(Visitor& visit, const Cohort& r) {
   visit(r.target, {.name = "target_clients"});
 }
 
+constexpr FieldSpec kRecordEpsilonClaimed{
+    .name = "record_epsilon_claimed",
+    .help =
+        "With `record_privacy`: the most that a client claims to have spent on a record in this "
+        "job so far. The coordinator cannot check it.",
+    .empty = Empty::left_out};
+
+std::optional<double> claim_in(const FlTerms& terms, double record_epsilon) {
+  return terms.record_privacy ? std::optional(record_epsilon) : std::nullopt;
+}
+
 struct FlJobResponse {
   const FlJobView& view;
   std::optional<fl::Privacy> privacy = {};
@@ -90,6 +101,9 @@ void describe(Visitor& visit, const FlJobResponse& r) {
         {.name = "affordable_rounds",
          .help = "For a private job: how many rounds fit in its budget. The job completes after "
                  "that many rounds."});
+  visit(terms.record_privacy,
+        {.name = "record_privacy", .empty = Empty::left_out, .schema = "FlRecordPrivacy"});
+  visit(claim_in(terms, job.record_epsilon), kRecordEpsilonClaimed);
   visit(is_open ? std::optional(job.opened_at) : std::nullopt, {.name = "opened_at"});
   visit(runs ? std::optional(job.closes_at) : std::nullopt, {.name = "closes_at"});
   visit(job.extended,
@@ -213,6 +227,7 @@ void describe(Visitor& visit, const FlRoundResponse& r) {
          .help = "FedProx: the weight of the client's proximal term.",
          .empty = Empty::left_out});
   visit(r.view.epsilon_after(is_closed ? round.round : round.round - 1), {.name = "epsilon_spent"});
+  visit(claim_in(r.view.job->terms, round.record_epsilon), kRecordEpsilonClaimed);
 }
 
 struct FlUpdateResponse {

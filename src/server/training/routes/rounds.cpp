@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "access.hpp"
+#include "declaration.hpp"
 #include "models.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
@@ -150,6 +151,7 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const Query
   const Request& request = exchange.request();
   auto update = parse_update(request, query, *view.job, round);
   VCP_CO_TRY(update);
+  VCP_CO_TRY_ASSIGN(const double claim, read_claim(query, view.job->terms));
   if (!request.has_header("Idempotency-Key")) {
     // Fail early. A request with a key may be a repeat, which is only known once the body is read.
     VCP_CO_TRY(api.views.fl_jobs.may_send(view.job->id, round, update->client));
@@ -159,8 +161,8 @@ Async<Result<Created>> accept_update(State& api, Exchange& exchange, const Query
   VCP_CO_TRY_ASSIGN(
       const auto idempotency_key,
       idempotency_key_of(request, fingerprint(request, received.pin.digest()), update->client));
-  Result<server::AcceptFlUpdate> command =
-      server::AcceptFlUpdate{.id = view.job->id, .update = std::move(*update)};
+  Result<server::AcceptFlUpdate> command = server::AcceptFlUpdate{
+      .id = view.job->id, .update = std::move(*update), .record_epsilon = claim};
   const auto render = [&job = *view.job, &received](const server::Stored<FlUpdate>& stored) {
     return StoredResponse{.status = stored.is_new ? 202U : 200U,
                           .body = render_fl_update(job, stored.record, received.ignored_metrics),
@@ -238,7 +240,7 @@ void add_fl_round_endpoints(Endpoints& endpoints) {
            "200 if the same update was already accepted. 409, with `open_round`, if the round is "
            "closed, full or not open yet, the job is paused or completed, the client has announced "
            "itself but was not drawn, or it already sent a different update.",
-       .parameters = {kFlJobId, kRoundNumber, kClientId, kNumSamples, kUpdateKind},
+       .parameters = {kFlJobId, kRoundNumber, kClientId, kNumSamples, kUpdateKind, kRecordEpsilon},
        .body = Body::bytes(endpoints.limits().fl_model_bytes, {kSafetensors, kBytes}),
        .success = {.status = 202, .schema = "FlUpdate", .or_existing = true},
        .errors = {409},

@@ -2,6 +2,7 @@
 // Relays the messages of secure aggregation.
 #include "access.hpp"
 #include "content/routes/content.hpp"
+#include "declaration.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
@@ -104,6 +105,7 @@ Async<Handled> put_fl_masked_update(State& api, Exchange& exchange, Query query)
   VCP_CO_TRY_ASSIGN(const auto text, query.require(kUploadMessage));
   VCP_CO_TRY_ASSIGN(auto command, parse_secure_message(request, *view.job, text));
   VCP_CO_TRY(server::check_attempt(*view.job, command.attempt));
+  VCP_CO_TRY_ASSIGN(command.record_epsilon, read_claim(query, view.job->terms));
   const std::uint64_t expected = view.job->secure->upload_bytes;
   std::uint64_t size = 0;
   CheckPart check = [&](std::string_view part) -> Result<> {
@@ -163,7 +165,7 @@ void add_fl_secure_endpoints(Endpoints& endpoints) {
                  .roles = kFlSites,
                  .summary = "Send a client's masked update, with the message that has its hash",
                  .detail = "409 if the step is not waiting for it, or the job is paused.",
-                 .parameters = {kFlJobId, kSecureAttempt, kUploadMessage},
+                 .parameters = {kFlJobId, kSecureAttempt, kUploadMessage, kRecordEpsilon},
                  .body = Body::bytes(endpoints.limits().fl_model_bytes, {kBytes}),
                  .success = {.status = 204},
                  .errors = {409, 507},

@@ -71,11 +71,28 @@ void check_secure(Fields& fields, FlTerms& terms) {
   }
 }
 
+void check_record_privacy(Fields& fields, FlTerms& terms) {
+  if (terms.trainer) {
+    fields.fail("record_privacy",
+                "cannot be combined with training on nodes, because they run whatever the "
+                "coordinator sends them and keep no ledger");
+  }
+  if (terms.privacy) {
+    fields.fail("record_privacy", "cannot be combined with privacy, which protects whole clients");
+  }
+  if (terms.max_samples.value_or(1) != 1) {
+    fields.fail("max_samples_per_client",
+                "must be left out with record_privacy, because clients withhold their counts");
+  }
+  terms.max_samples = 1;
+}
+
 FlRequest read_job(Fields& fields, const Limits& limits) {
   FlRequest asked;
   FlTerms& terms = asked.terms;
   protocol::read_members(fields, asked);
   terms.round_timeout_ms = static_cast<std::uint64_t>(std::llround(asked.round_timeout_sec * 1e3));
+  if (terms.record_privacy) check_record_privacy(fields, terms);
   if (terms.secure) check_secure(fields, terms);
   if (terms.target_clients == 0) terms.target_clients = terms.min_clients;
   if (terms.target_clients < terms.min_clients) {

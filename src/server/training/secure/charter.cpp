@@ -70,7 +70,7 @@ void check_secure_features(const FlTerms& terms, std::vector<FieldError>& errors
                       "missing: a secure job scales its updates by it, so give roughly the number "
                       "of samples of the largest client, rounded up"});
   }
-  if (terms.privacy && !terms.secure->metrics->empty()) {
+  if ((terms.privacy || terms.record_privacy) && !terms.secure->metrics->empty()) {
     errors.push_back({"/secure/metrics", "a private job sums no metrics, as they have no noise"});
   }
 }
@@ -89,7 +89,7 @@ void settle_bits(FlTerms& terms, std::vector<FieldError>& errors) {
 
 /// Returns the oldest protocol that has all options of the job, so that old sites join if they can.
 std::string_view protocol_of(const FlTerms& terms) {
-  return terms.secure->bits ? kSecondSecureProtocol : kSecureProtocol;
+  return terms.secure->bits || terms.record_privacy ? kSecondSecureProtocol : kSecureProtocol;
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ std::string_view protocol_of(const FlTerms& terms) {
 std::vector<FieldError> settle_secure_terms(FlTerms& terms) {
   if (auto& metrics = terms.secure->metrics; !metrics) {
     metrics.emplace();
-    if (!terms.privacy) metrics->assign({"loss", "accuracy"});
+    if (!terms.privacy && !terms.record_privacy) metrics->assign({"loss", "accuracy"});
   }
   std::vector<FieldError> errors;
   check_site_keys(*terms.secure, errors);

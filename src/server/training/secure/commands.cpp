@@ -31,6 +31,7 @@ Result<> AcceptSecureMessage::run(Transaction& transaction) const {
   if (entry.transcript.contains(message)) return {};
   VCP_TRY(entry.transcript.check(*entry.job, message));
   VCP_TRY(check_masked_file(*entry.job->secure, message, file));
+  editor.note_claim(record_epsilon);
   editor.add_message(message, file);
   return {};
 }

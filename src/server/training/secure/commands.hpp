@@ -15,6 +15,7 @@ struct AcceptSecureMessage {
   std::uint64_t attempt;
   SecureMessage message;
   std::optional<StoredFile> file = {};  ///< the masked update; must be pinned
+  double record_epsilon = 0;
 
   [[nodiscard]] Result<> run(Transaction& transaction) const;
 };
