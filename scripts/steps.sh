@@ -8,7 +8,7 @@ plain_steps=(build quick)
 # The sanitizers come early, so that a slow machine reaches them within the time limit.
 all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package)
 long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
-  science release asan-api tsan-api pgo)
+  science buckets release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -31,6 +31,7 @@ declare -A titles=(
   [peers]='Proofs compared with snarkjs, arkworks and gnark'
   [calls]='Python calls compared with Dask and Ray'
   [science]='numpy and pandas in the sandbox, beside the native ones'
+  [buckets]='Content in the buckets of SeaweedFS and Garage'
   [models]='Real models compared with onnxruntime and PyTorch'
   [learning]="Federated learning with PyTorch and Flower's quickstarts"
   [wheels]='Python packages from PyPI in the sandbox'
@@ -243,6 +244,16 @@ step_science() {
   "$python" -B "$tests/numpy_suite.py" "${programs[@]}"
   "$python" -B "$tests/numpy_suite.py" --pandas "${programs[@]}"
   "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
+}
+
+step_buckets() {
+  local server
+  build release
+  # The step `slow` runs these with MinIO.
+  for server in seaweedfs garage; do
+    "$python" -B -m pytest -q "$root/tests/e2e/buckets" --s3 "$server" \
+      --bin-dir "$root/build/release/bin"
+  done
 }
 
 step_release() {

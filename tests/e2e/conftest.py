@@ -12,6 +12,7 @@ from harness.identity import Identity  # noqa: E402
 from harness.node import FakeNode  # noqa: E402
 from harness.programs import NO_LOGIN, Daemon, NodeAgent, Programs  # noqa: E402
 from harness.postgresql.shared import Database  # noqa: E402
+from harness.tools.s3 import SERVERS  # noqa: E402
 
 pytest_plugins = ["harness.addresses", "harness.verdicts"]
 
@@ -24,6 +25,7 @@ def pytest_addoption(parser):
     parser.addoption("--tls", action="store_true", help="the programs speak TLS to one another")
     parser.addoption("--postgresql", action="store_true",
                      help="each vcpd has a database in place of its own store")
+    parser.addoption("--s3", choices=SERVERS, default="minio", help="the server of the buckets")
     parser.addoption("--kills", type=int, default=25, help="kills of the kill test")
     parser.addoption("--seed", type=int, default=None, help="seed of the kill test")
 
@@ -43,6 +45,20 @@ def programs(request, tmp_path_factory):
         found.end(process)
     if database:
         database.end()
+
+
+@pytest.fixture(scope="session")
+def s3(request, tmp_path_factory):
+    """An S3 server that the tests of a session share."""
+    started = SERVERS[request.config.getoption("--s3")](tmp_path_factory.mktemp("s3")).start()
+    yield started
+    started.stop()
+
+
+@pytest.fixture
+def bucket(s3):
+    """An empty bucket."""
+    return s3.new_bucket()
 
 
 @pytest.fixture(scope="session")

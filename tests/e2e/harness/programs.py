@@ -57,7 +57,9 @@ class Programs:
 
     def environment(self, extra=None):
         """The environment without settings of the person who runs the tests."""
-        kept = {name: value for name, value in os.environ.items() if not name.startswith("VCP_")}
+        kept = {name: value for name, value in os.environ.items()
+                if not name.startswith(("VCP_", "AWS_"))}
+        kept |= {"AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull}
         if self.identity is not None:
             kept |= {"VCP_TLS_CERTIFICATE": str(self.identity.certificate),
                      "VCP_TLS_KEY": str(self.identity.key),
