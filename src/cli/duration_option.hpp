@@ -1,28 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <chrono>
-#include <cstddef>
-#include <map>
-#include <optional>
 #include <string>
-#include <string_view>
 
-#include "vcp/base/time.hpp"
+#include "vcp/config/duration.hpp"
 
 namespace vcp::cli {
-
-/// Reads a number with a unit, such as "30d".
-[[nodiscard]] inline std::optional<Duration> parse_duration(std::string_view text) {
-  using namespace std::chrono_literals;
-  static const std::map<char, Duration> kUnits{{'s', 1s}, {'m', 1min}, {'h', 1h}, {'d', 24h}};
-  constexpr std::size_t kMaxDigits = 9;
-  const std::size_t digits = text.find_first_not_of("0123456789");
-  if (digits == 0 || digits > kMaxDigits || digits + 1 != text.size()) return std::nullopt;
-  const auto unit = kUnits.find(text.back());
-  if (unit == kUnits.end()) return std::nullopt;
-  return std::stoi(std::string(text)) * unit->second;
-}
 
 /// Returns what is wrong with a duration, or "" if it is valid. Suits the check of an option.
 [[nodiscard]] inline std::string duration_problem(const std::string& text) {

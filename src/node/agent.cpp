@@ -11,6 +11,7 @@
 #include "breaker.hpp"
 #include "content/disk_cache.hpp"
 #include "content/fetcher.hpp"
+#include "content/shared_downloads.hpp"
 #include "leases/lease_table.hpp"
 #include "leases/log_sharing.hpp"
 #include "leases/prefetch.hpp"
@@ -90,6 +91,7 @@ class Agent::Impl {
   Async<void> heartbeat_loop();
   Async<void> watch();
 
+  Registration registration() const;
   Async<Result<>> register_node();
   Async<void> register_again();
   Async<void> drain();
@@ -119,6 +121,7 @@ class Agent::Impl {
   const Clock& clock_;
   Random& random_;
   const std::unique_ptr<DiskCache> cache_;
+  const std::unique_ptr<SharedDownloads> shared_;  // may be null
   LeaseTable lease_table_;
   Fetcher fetcher_;
   Reporter reporter_;
@@ -142,6 +145,7 @@ class Agent::Impl {
   double others_cpu_percent_;
   std::optional<double> latency_ms_;
   std::optional<milliseconds> lease_time_;
+  milliseconds asked_interval_{0};  // the coordinator's wish for heartbeats; 0 if it has none
   std::string node_id_;
   std::string newer_version_;
   std::string paused_;
@@ -162,11 +166,15 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
       clock_(clock),
       random_(random),
       cache_(std::move(cache)),
+      shared_(options_.shared_downloads.empty()
+                  ? nullptr
+                  : std::make_unique<SharedDownloads>(options_.shared_downloads,
+                                                      options_.cache_bytes, *cache_)),
       lease_table_({.slots = options_.registration.slots,
                     .threads = options_.registration.threads,
                     .memory_mb = options_.memory_mb,
                     .file_bytes = options_.cache_bytes}),
-      fetcher_(executor_, link_, *cache_, lease_table_, random_,
+      fetcher_(executor_, link_, *cache_, shared_.get(), lease_table_, random_,
                [this](std::size_t leases) { on_fetch_done(leases); }),
       reporter_(executor_, link_, lease_table_, random_,
                 {.load = [this] { return load(); },
@@ -228,10 +236,20 @@ void Agent::Impl::stop() {
 
 // Registration
 
+Registration Agent::Impl::registration() const {
+  Registration current = options_.registration;
+  if (options_.work_ends) {
+    const seconds left = std::chrono::floor<seconds>(*options_.work_ends - Steady::now());
+    current.time_left_sec = static_cast<std::uint32_t>(std::max(left, seconds(0)).count());
+  }
+  return current;
+}
+
 Async<Result<>> Agent::Impl::register_node() {
   Backoff backoff(random_, milliseconds(200), seconds(5));
   while (!stop_requested_) {
-    auto registered = co_await link_.register_node(options_.registration);
+    const Registration current = registration();
+    auto registered = co_await link_.register_node(current);
     if (registered) {
       {
         const std::scoped_lock lock(mutex_);
@@ -437,6 +455,7 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
   if (!reply.cancelled.empty()) room_wakeup_.notify();
   const std::scoped_lock lock(mutex_);
   block_reason_ = block_reason_of(reply.node_status);
+  asked_interval_ = reply.interval;
   const bool is_newer = parse_release(reply.version) > parse_release(kVersion);
   if (is_newer && reply.version != newer_version_) {
     spdlog::warn(
@@ -450,6 +469,7 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
 milliseconds Agent::Impl::heartbeat_wait() const {
   std::scoped_lock lock(mutex_);
   auto wait = options_.heartbeat_interval;
+  if (asked_interval_.count() > 0) wait = std::min(wait, asked_interval_);
   if (lease_time_) wait = std::min(wait, *lease_time_ / 3);
   return std::max(wait, kShortestHeartbeat);
 }
@@ -517,6 +537,7 @@ Async<void> Agent::Impl::drain() {
   lease_table_.close();
   lease_table_.hand_back_unstarted();
   fetcher_.stop();
+  if (shared_) shared_->stop();
   link_.interrupt();
   room_wakeup_.notify();
   watch_wakeup_.notify();
@@ -554,7 +575,7 @@ Async<void> Agent::Impl::drain() {
 /// during the interrupted last poll are reassigned immediately instead of at their deadline.
 Async<void> Agent::Impl::leave() {
   if (!registered_) co_return;
-  Registration last = options_.registration;
+  Registration last = registration();
   last.leaving = true;
   link_.cancel_calls_after(kLeavingGrace);
   const auto told = co_await link_.register_node(last);

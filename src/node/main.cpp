@@ -10,15 +10,19 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <optional>
 #include <string>
 
 #include "join/installation.hpp"
 #include "join/join.hpp"
 #include "join/leave.hpp"
 #include "program/data_dir.hpp"
+#include "program/lifetime.hpp"
 #include "program/recorder.hpp"
+#include "program/scratch_dir.hpp"
 #include "program/serve.hpp"
 #include "program/settings.hpp"
+#include "program/shared_dir.hpp"
 #include "program/status.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -70,6 +74,10 @@ void warn_of_missing_sensors(const node::Settings& settings) {
 /// Replaces a data directory that was given with the path that it stands for.
 Result<> settle_data_dir(const CLI::App& app, node::Settings& settings) {
   if (settings.data_dir.empty()) return {};
+  if (settings.ephemeral) {  // It has no earlier data that a wrong choice could miss.
+    VCP_TRY_ASSIGN(settings.data_dir, vcp::expand_home(settings.data_dir));
+    return {};
+  }
   VCP_TRY_ASSIGN(const vcp::DataDirChoice choice,
                  vcp::choose_data_dir(app, settings.data_dir,
                                       {"lock", "node.id", "node.token", "registration.nonce"}));
@@ -78,11 +86,18 @@ Result<> settle_data_dir(const CLI::App& app, node::Settings& settings) {
   return {};
 }
 
-Result<> enter_data_dir(const node::Settings& settings) {
+/// Locks and returns the node's data directory. That of an ephemeral node lives in `scratch`.
+Result<std::filesystem::path> open_data_dir(const node::Settings& settings,
+                                            std::optional<node::ScratchDir>& scratch) {
+  if (settings.ephemeral) {
+    VCP_TRY_ASSIGN(auto created, node::ScratchDir::create(settings.data_dir));
+    return scratch.emplace(std::move(created)).path();
+  }
   VCP_TRY_ASSIGN(const auto directory, settings.data_dir.empty()
                                            ? node::default_data_dir(settings.node_id)
                                            : Result<std::filesystem::path>(settings.data_dir));
-  return vcp::ownership::enter_data_dir(directory, node::kDataDirEntries);
+  VCP_TRY(vcp::ownership::enter_data_dir(directory, node::kDataDirEntries));
+  return node::lock_node_dir(settings.data_dir, settings.node_id, !settings.token_file.empty());
 }
 
 /// Returns the join token, if there is one, and the fingerprint from the flag or from that token.
@@ -100,13 +115,19 @@ Result<vcp::client::Token> read_join_token(const node::Settings& settings) {
 Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
              vcp::node::Machine& machine, const vcp::wasm::CompilerProgram& compiler_program,
              node::OnHangup on_hangup) {
-  VCP_TRY(enter_data_dir(settings));
+  const node::Lifetime lifetime = node::plan_lifetime(settings, options);
+  std::optional<node::ScratchDir> scratch;
+  VCP_TRY_ASSIGN(const auto data_dir, open_data_dir(settings, scratch));
   keep_freed_memory();
   warn_of_missing_sensors(settings);
   VCP_TRY_ASSIGN(auto coordinators, vcp::client::parse_urls(settings.coordinator));
   VCP_TRY_ASSIGN(const auto join_token, read_join_token(settings));
-  VCP_TRY_ASSIGN(auto data_dir, node::lock_node_dir(settings.data_dir, settings.node_id));
   options.cache_directory = data_dir / "content";
+  node::SharedDir shared;
+  if (!settings.shared_dir.empty()) {
+    VCP_TRY_ASSIGN(shared, node::open_shared_dir(settings.shared_dir));
+  }
+  options.shared_downloads = shared.downloads;
 
   VCP_TRY_ASSIGN(auto data, node::training_data(settings));
 
@@ -117,12 +138,15 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
   VCP_TRY_ASSIGN(auto engine, vcp::wasm::Engine::create());
   options.registration.engine = engine.name();
   const vcp::wasm::CacheOptions cache_options{
-      .directory = data_dir / "compiled",
+      .directory = shared.compiled.empty() ? data_dir / "compiled" : shared.compiled,
       .disk_bytes = options.cache_bytes,
       .compilations = static_cast<int>(std::min(options.registration.threads, 2U)),
-      .shape = {.module_bytes = settings.max_module_mb << 20}};
-  const vcp::wasm::Compiler compiler(compiler_program,
-                                     {.cpu = std::chrono::seconds(settings.max_compile_sec)});
+      .shape = {.module_bytes = settings.max_module_mb << 20},
+      .is_shared = !shared.compiled.empty()};
+  vcp::wasm::CompileLimits limits{.cpu = std::chrono::seconds(settings.max_compile_sec)};
+  limits.threads =
+      std::min(limits.threads, static_cast<int>(options.registration.capabilities.cpu_cores));
+  const vcp::wasm::Compiler compiler(compiler_program, limits);
   VCP_TRY_ASSIGN(auto modules, vcp::wasm::ModuleCache::open(engine, compiler, cache_options));
   const vcp::wasm::SandboxUse use{.threads = options.registration.threads,
                                   .directories = data.directories};
@@ -156,9 +180,10 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
   VCP_TRY_ASSIGN(auto agent, vcp::node::Agent::create(io, std::move(options), **link,
                                                       recorder.recording(std::move(execute)),
                                                       machine, clock, random));
-  Result<> served = node::serve(io, *agent, recorder, on_hangup);
+  Result<> served = node::serve(io, *agent, recorder, on_hangup, lifetime);
   if (served && agent->summary().running > 0) {
     recorder.close();
+    scratch.reset();
     // Don't wait for a task that could not be interrupted, such as one that is being compiled.
     std::quick_exit(0);
   }
@@ -216,6 +241,11 @@ int main(int argc, char** argv) {
     }
   }
   if (outcome && !app.get_subcommands().empty()) {
+    if (join->parsed() && settings.ephemeral) {
+      return report(
+          {.code = Code::invalid, .message = "--ephemeral: needs a join token, not an invitation"},
+          2);
+    }
     Result<> done;
     if (status->parsed()) done = node::print_status(settings, as_json, std::cout);
     if (join->parsed()) done = node::join_mesh(app, settings, as_service, compiler_program);

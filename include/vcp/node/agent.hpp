@@ -31,6 +31,10 @@ struct AgentOptions {
   std::chrono::milliseconds heartbeat_interval{10'000};
   std::chrono::seconds poll_wait{30};       ///< how long one lease request waits for work
   std::chrono::milliseconds grace{20'000};  ///< time for running tasks to finish on shutdown
+  /// Where nodes pass on their downloads, if anywhere. It is limited to `cache_bytes` too.
+  std::filesystem::path shared_downloads = {};
+  /// When the node will hand back its tasks. It is only declared: the caller must call stop().
+  std::optional<std::chrono::steady_clock::time_point> work_ends = {};
 };
 
 /// A node's current state.

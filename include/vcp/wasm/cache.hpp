@@ -23,6 +23,8 @@ struct CacheOptions {
   int compilations = 2;  ///< maximum concurrent compilations; others wait
   ShapeLimits shape = {};
   std::vector<Import> host = {};  ///< allowed imports, if the modules run in a Session
+  /// Whether to wait for another process that is compiling a module, instead of compiling it too.
+  bool is_shared = false;
 };
 
 /// A cache of compiled modules, in memory and on disk, keyed by the digest of their binaries.

@@ -30,11 +30,12 @@ constexpr std::uint64_t kMeasuredBytes = 256 * 1024;
 
 }  // namespace
 
-Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, LeaseTable& lease_table,
-                 Random& random, std::function<void(std::size_t)> on_done)
+Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, SharedDownloads* shared,
+                 LeaseTable& lease_table, Random& random, std::function<void(std::size_t)> on_done)
     : executor_(executor),
       link_(link),
       cache_(cache),
+      shared_(shared),
       lease_table_(lease_table),
       random_(random),
       on_done_(std::move(on_done)) {}
@@ -100,17 +101,26 @@ std::optional<Digest> Fetcher::next() {
 
 Async<void> Fetcher::process_queue() {
   while (auto content = next()) {
-    auto result = co_await fetch(*content);
+    auto result = co_await obtain(*content);
     done(*content, result);
   }
 }
 
-Async<Result<>> Fetcher::fetch(Digest content) {
+Async<Result<>> Fetcher::obtain(Digest content) {
+  const SharedDownloads::Download download = [this, content](Claim& claim) {
+    return fetch(content, claim);
+  };
+  if (shared_ != nullptr) co_return co_await shared_->fetch(content, download);
+  Claim none;
+  co_return co_await download(none);
+}
+
+Async<Result<>> Fetcher::fetch(Digest content, Claim& claim) {
   client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
   // Set at the first failure, because a download may run for longer than the retry period.
   std::optional<std::chrono::steady_clock::time_point> until;
   for (int attempt = 1;; ++attempt) {
-    auto result = co_await try_fetch(content);
+    auto result = co_await try_fetch(content, claim);
     if (result) co_return result;
     if (!until) until = std::chrono::steady_clock::now() + kRetryPeriod;
     const Code code = result.error().code;
@@ -128,10 +138,11 @@ Async<Result<>> Fetcher::fetch(Digest content) {
   }
 }
 
-Async<Result<>> Fetcher::try_fetch(Digest content) {
+Async<Result<>> Fetcher::try_fetch(Digest content, Claim& claim) {
   VCP_CO_TRY_ASSIGN(auto incoming, cache_.begin());
   std::uint64_t bytes = 0;
-  const ByteSink sink = [&incoming, &bytes](std::string_view part) {
+  const ByteSink sink = [&incoming, &bytes, &claim](std::string_view part) {
+    claim.renew();
     bytes += part.size();
     return incoming.append(part);
   };

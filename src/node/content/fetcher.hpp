@@ -11,6 +11,7 @@
 
 #include "disk_cache.hpp"
 #include "leases/lease_table.hpp"
+#include "shared_downloads.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/node/link.hpp"
@@ -22,9 +23,9 @@ namespace vcp::node {
 class Fetcher {
  public:
   /// `on_done` is called after each download with the number of leases that failed because of it,
-  /// which is usually zero.
-  Fetcher(Executor executor, Link& link, DiskCache& cache, LeaseTable& lease_table, Random& random,
-          std::function<void(std::size_t)> on_done);
+  /// which is usually zero. `shared` may be null.
+  Fetcher(Executor executor, Link& link, DiskCache& cache, SharedDownloads* shared,
+          LeaseTable& lease_table, Random& random, std::function<void(std::size_t)> on_done);
 
   /// Marks `held` ready as soon as its content is available, or ends it if the content cannot be
   /// fetched.
@@ -42,8 +43,9 @@ class Fetcher {
  private:
   [[nodiscard]] std::optional<Digest> attach_cached_content(LeaseEntry& held);
   [[nodiscard]] Async<void> process_queue();
-  [[nodiscard]] Async<Result<>> fetch(Digest content);
-  [[nodiscard]] Async<Result<>> try_fetch(Digest content);
+  [[nodiscard]] Async<Result<>> obtain(Digest content);
+  [[nodiscard]] Async<Result<>> fetch(Digest content, Claim& claim);
+  [[nodiscard]] Async<Result<>> try_fetch(Digest content, Claim& claim);
   [[nodiscard]] std::optional<Digest> next();
   void done(const Digest& content, const Result<>& result);
   [[nodiscard]] std::optional<std::string> too_large_reason(const Digest& content) const;
@@ -52,6 +54,7 @@ class Fetcher {
   Executor executor_;
   Link& link_;
   DiskCache& cache_;
+  SharedDownloads* shared_;
   LeaseTable& lease_table_;
   Random& random_;
   std::function<void(std::size_t)> on_done_;

@@ -2,6 +2,7 @@
 #include "vcp/node/http_link.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -12,6 +13,7 @@
 #include "identity.hpp"
 #include "leases/report_log.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
@@ -59,6 +61,19 @@ std::chrono::milliseconds retry_after_of(const client::Api& calls) {
   return std::min<std::chrono::milliseconds>(calls.asked_pause(), kMaxRetryAfter);
 }
 
+/// Removes the members that the next older coordinators reject: `host` and `time_left_sec` up to
+/// release 0.3.0, `leaving` up to 0.2.0, and `features` in 0.1.0. Returns false if it has none.
+bool drop_newest_members(Registration& registration, const Error& refusal) {
+  if (!registration.host.empty() || registration.time_left_sec) {
+    spdlog::warn("registering without the node's host and time limit: {}", refusal.message);
+    registration.host.clear();
+    registration.time_left_sec.reset();
+    return true;
+  }
+  return std::exchange(registration.leaving, false) ||
+         !std::exchange(registration.features, {}).empty();
+}
+
 /// Parses the coordinator's response with `parse`. A response that cannot be parsed is reported as
 /// `unavailable`, so that the request is retried.
 template <class Parse>
@@ -89,37 +104,51 @@ class HttpLink::Impl {
         node_id_(std::move(node_id)),
         cancel_timer_(executor_) {}
 
-  /// Older coordinators reject unknown members, so this retries without them: `leaving` is unknown
-  /// up to release 0.2.0, and `features` in 0.1.0.
+  /// Older coordinators reject unknown members, so this retries without those that are optional.
   Async<Result<std::string>> register_node(const Registration& registration) {
     Registration sent = registration;
     while (true) {
       auto registered = co_await try_to_register(sent, !registration.leaving);
-      const bool is_plain = !sent.leaving && sent.features.empty();
-      if (registered || registered.error().code != Code::invalid || is_plain) co_return registered;
-      if (!std::exchange(sent.leaving, false)) sent.features.clear();
+      if (registered || registered.error().code != Code::invalid) co_return registered;
+      if (sent.ephemeral) {
+        registered.error().message +=
+            " (--ephemeral needs a coordinator of release 0.4.0 or later)";
+        co_return registered;
+      }
+      if (!drop_newest_members(sent, registered.error())) co_return registered;
     }
   }
 
   Async<Result<std::string>> try_to_register(const Registration& registration, bool may_join) {
-    Registration named = registration;
-    named.node_id = node_id_;
-    std::string body = wire::registration_body(named);
     if (!identity_.token().empty()) {
-      const std::string no_key;
-      auto known = co_await post_registration(body, identity_.token(), no_key);
-      if (known) co_return settle(*known);
-      bool try_joining =
-          may_join && known.error().code == Code::unauthenticated && !options_.join_token.empty();
-      if (!try_joining) co_return std::unexpected(std::move(known.error()));
+      auto known = co_await register_as_known(registration);
+      const bool try_joining = !known && may_join && known.error().code == Code::unauthenticated &&
+                               !options_.join_token.empty();
+      if (!try_joining) co_return known;
     }
     if (options_.join_token.empty()) {
       co_return fail(Code::unauthenticated, "the first registration needs a token file");
     }
-    if (node_id_.empty()) {
-      node_id_ = named.node_id = options_.host_name;
-      body = wire::registration_body(named);
-    }
+    if (registration.ephemeral) co_return co_await join_as_ephemeral(registration);
+    auto joined = co_await join(registration);
+    if (!joined || !registration.time_left_sec) co_return joined;
+    co_return co_await register_as_known(registration);
+  }
+
+  Async<Result<std::string>> register_as_known(const Registration& registration) {
+    const std::string body = body_with_name(registration);
+    const std::string no_key;
+    VCP_CO_TRY_ASSIGN(const auto known,
+                      co_await post_registration(body, identity_.token(), no_key));
+    co_return settle(known);
+  }
+
+  Async<Result<std::string>> join(const Registration& registration) {
+    if (node_id_.empty()) node_id_ = options_.host_name;
+    // A retry gets the lost response only if it has the same body, and the time left changes.
+    Registration timeless = registration;
+    timeless.time_left_sec.reset();
+    const std::string body = body_with_name(std::move(timeless));
     VCP_CO_TRY(identity_.save_name(node_id_));
     VCP_CO_TRY_ASSIGN(auto key, identity_.registration_key(body, random_));
     auto response = co_await post_registration(body, options_.join_token, key);
@@ -129,14 +158,22 @@ class HttpLink::Impl {
                                          ": choose a different name with --node-id, or remove the "
                                          "other node first if this one replaces it");
     }
-    VCP_CO_TRY(response);
-    // The system service of `vcp-node join` gets the node's own token as its token file.
-    if (response->was_known) response->token = options_.join_token;
-    if (response->token.empty()) {
-      co_return fail(Code::unavailable, "the coordinator returned no node_token");
+    co_return admit(std::move(response));
+  }
+
+  /// Sends no Idempotency-Key, which the coordinator would store for far longer than the node. If a
+  /// response is lost, the retry finds the name taken and becomes another node.
+  Async<Result<std::string>> join_as_ephemeral(const Registration& registration) {
+    const bool was_forgotten = !identity_.token().empty();
+    if (was_forgotten || node_id_.empty()) node_id_ = invent_name();
+    const std::string body = body_with_name(registration);
+    const std::string no_key;
+    auto response = co_await post_registration(body, options_.join_token, no_key);
+    if (!response && response.error().code == Code::conflict) {
+      node_id_ = invent_name();
+      response.error().code = Code::unavailable;  // so that the agent tries again
     }
-    VCP_CO_TRY(identity_.save_token(response->token));
-    co_return settle(*response);
+    co_return admit(std::move(response));
   }
 
   Async<Result<HeartbeatReply>> heartbeat(const Heartbeat& beat) {
@@ -290,6 +327,32 @@ class HttpLink::Impl {
     auto registered = with_url(read(response, wire::parse_registered));
     if (registered) registered->was_known = response->status == 200;
     co_return registered;
+  }
+
+  [[nodiscard]] std::string body_with_name(Registration registration) const {
+    registration.node_id = node_id_;
+    return wire::registration_body(registration);
+  }
+
+  /// Returns the chosen name or else the host's, with a random suffix.
+  [[nodiscard]] std::string invent_name() const {
+    constexpr std::size_t kMaxStemBytes = 50;  // Names have at most 64.
+    std::array<char, 5> suffix{};
+    random_.fill(std::as_writable_bytes(std::span(suffix)));
+    const std::string& stem = options_.node_id.empty() ? options_.host_name : options_.node_id;
+    return stem.substr(0, kMaxStemBytes) + "-" + to_hex({suffix.data(), suffix.size()});
+  }
+
+  /// Stores the token that a registration with the join token has returned.
+  Result<std::string> admit(Result<wire::Registered> response) {
+    VCP_TRY(response);
+    // The system service of `vcp-node join` gets the node's own token as its token file.
+    if (response->was_known) response->token = options_.join_token;
+    if (response->token.empty()) {
+      return fail(Code::unavailable, "the coordinator returned no node_token");
+    }
+    VCP_TRY(identity_.save_token(response->token));
+    return settle(*response);
   }
 
   /// Adopts the name under which the coordinator knows this node's token.

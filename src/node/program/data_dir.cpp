@@ -9,10 +9,12 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
+#include <fstream>
 #include <functional>
 #include <system_error>
 
 #include "machine_mark.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/try.hpp"
 
@@ -22,8 +24,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Records which machine uses a directory that was chosen without a node id, since home directories
-/// may be shared between machines.
+/// Records which machine and host uses a directory that was chosen without a node id, since home
+/// directories may be shared between machines.
 constexpr const char* kMachineFile = "machine";
 
 Result<fs::path> default_parent() {
@@ -34,17 +36,36 @@ Result<fs::path> default_parent() {
   return fail(Code::invalid, "--data-dir: required when HOME is not set");
 }
 
+/// Returns the name of the host that last used the directory. Releases up to 0.3.0 did not record
+/// it, but named the directory after it.
+std::string host_of(const fs::path& directory) {
+  std::ifstream file(directory / kMachineFile);
+  std::string machine;
+  std::string host;
+  return file >> machine >> host ? host : directory.filename().string();
+}
+
 /// Returns the candidate directories for this machine's node: first the ones that it used before,
 /// then the one named after the host.
-std::vector<fs::path> machine_dirs(const fs::path& parent) {
+std::vector<fs::path> machine_dirs(const fs::path& parent, bool can_join) {
   const std::string host = default_node_id();
   const std::string machine = hash_of_machine_id();
   std::vector<fs::path> found;
+  std::vector<fs::path> of_other_hosts;
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator(parent, ignored)) {
-    const auto mark = first_line(entry.path() / kMachineFile);
-    if (mark != machine || is_marked_by_another_machine(entry.path())) continue;
-    found.push_back(entry.path());
+    const fs::path& path = entry.path();
+    if (first_line(path / kMachineFile) != machine || is_marked_by_another_machine(path)) continue;
+    const bool has_joined_here = !can_join && fs::exists(path / kMachineMarkFile, ignored);
+    const bool is_own = has_joined_here || host_of(path) == host || !has_machine_id();
+    (is_own ? found : of_other_hosts).push_back(path);
+  }
+  // A renamed host looks exactly like a new one with the same image and home directory. Only a node
+  // that cannot be new, for lack of a join token, is therefore taken for renamed.
+  if (found.empty() && of_other_hosts.size() == 1 && !fs::exists(parent / host, ignored)) {
+    if (!can_join) return of_other_hosts;
+    spdlog::warn("this host becomes a new node; if it is the renamed {}, use --data-dir {}",
+                 host_of(of_other_hosts.front()), of_other_hosts.front().string());
   }
   std::ranges::sort(found);
   if (std::ranges::find(found, parent / host) == found.end()) found.push_back(parent / host);
@@ -53,9 +74,9 @@ std::vector<fs::path> machine_dirs(const fs::path& parent) {
 
 /// Locks the directory in `parent` that belongs to this machine. If the machine has no id, as in
 /// containers, any unlocked directory of a machine without an id may be used.
-Result<fs::path> lock_machine_dir(const fs::path& parent) {
+Result<fs::path> lock_machine_dir(const fs::path& parent, bool can_join) {
   Result<> taken;
-  for (const fs::path& directory : machine_dirs(parent)) {
+  for (const fs::path& directory : machine_dirs(parent, can_join)) {
     taken = lock_data_dir(directory);
     if (taken) taken = mark_as_this_machines(directory);
     if (taken) return directory;
@@ -83,11 +104,12 @@ std::string default_node_id() {
 Result<fs::path> default_data_dir(const std::string& node_id) {
   VCP_TRY_ASSIGN(auto parent, default_parent());
   if (!node_id.empty()) return parent / node_id;
-  return machine_dirs(parent).front();
+  return machine_dirs(parent, false).front();
 }
 
 Result<> mark_as_this_machines(const fs::path& directory) {
-  return replace_file(directory / kMachineFile, hash_of_machine_id() + "\n");
+  return replace_file(directory / kMachineFile,
+                      hash_of_machine_id() + "\n" + default_node_id() + "\n");
 }
 
 Result<> lock_data_dir(const fs::path& directory) {
@@ -115,10 +137,11 @@ bool is_locked(const fs::path& directory) {
   return taken;
 }
 
-Result<fs::path> lock_node_dir(const std::string& data_dir, const std::string& node_id) {
+Result<fs::path> lock_node_dir(const std::string& data_dir, const std::string& node_id,
+                               bool can_join) {
   if (data_dir.empty() && node_id.empty()) {
     const auto parent = default_parent();
-    return parent ? lock_machine_dir(*parent) : parent;
+    return parent ? lock_machine_dir(*parent, can_join) : parent;
   }
   auto directory = data_dir.empty() ? default_data_dir(node_id) : Result<fs::path>(data_dir);
   VCP_TRY(directory);

@@ -39,8 +39,10 @@ inline const std::initializer_list<std::string_view> kDataDirEntries{
 /// Returns true if a process has locked the directory.
 [[nodiscard]] bool is_locked(const std::filesystem::path& directory);
 
-/// Locks and returns the data directory for these settings, either of which may be empty.
+/// Locks and returns the data directory for these settings, either of which may be empty. A node
+/// that `can_join` with a token never takes the directory of another host name.
 [[nodiscard]] Result<std::filesystem::path> lock_node_dir(const std::string& data_dir,
-                                                          const std::string& node_id);
+                                                          const std::string& node_id,
+                                                          bool can_join);
 
 }  // namespace vcp::node

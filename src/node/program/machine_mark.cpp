@@ -21,6 +21,7 @@ std::string text_or_empty(const std::filesystem::path& file) {
   return read_text_file(file, kMaxMarkBytes).value_or("");
 }
 
+std::string machine_id() { return first_line("/etc/machine-id").value_or(""); }
 std::string machine_line() { return "machine " + hash_of_machine_id() + "\n"; }
 std::string host_line() { return "host " + default_node_id() + "\n"; }
 
@@ -42,9 +43,9 @@ std::vector<std::string> card_lines() {
 
 }  // namespace
 
-std::string hash_of_machine_id() {
-  return sha256("vcp-node " + first_line("/etc/machine-id").value_or("")).hex();
-}
+std::string hash_of_machine_id() { return sha256("vcp-node " + machine_id()).hex(); }
+
+bool has_machine_id() { return !machine_id().empty(); }
 
 std::string mark_of_this_machine() {
   std::string mark = machine_line() + host_line();

@@ -15,6 +15,9 @@ inline constexpr std::string_view kMachineMarkFile = "joined-on";
 /// Returns a hash of /etc/machine-id, because the id itself is confidential.
 [[nodiscard]] std::string hash_of_machine_id();
 
+/// Returns whether /etc/machine-id names this machine. In containers, it is often empty.
+[[nodiscard]] bool has_machine_id();
+
 /// Returns a line each for the machine id, the host name and every network card.
 [[nodiscard]] std::string mark_of_this_machine();
 

@@ -13,6 +13,7 @@
 
 #include "vcp/base/logging.hpp"
 #include "vcp/service/systemd.hpp"
+#include "wakeup.hpp"
 
 namespace vcp::node {
 
@@ -52,44 +53,81 @@ Async<void> report_status_loop(const Agent& agent, Recorder& recorder) {
   }
 }
 
-/// Calls `handle` for every SIGHUP. A terminal that closes may cause several.
-Async<void> watch_hangups(const std::function<void()>& handle) {
+/// Calls `handle` every time that the signal arrives.
+Async<void> watch_signal(int number, const std::function<void()>& handle) {
   auto executor = co_await asio::this_coro::executor;
-  asio::basic_signal_set<Executor> hangups(executor, SIGHUP);
+  asio::basic_signal_set<Executor> signals(executor, number);
   while (true) {
-    co_await hangups.async_wait(use_async);
+    co_await signals.async_wait(use_async);
     handle();
+  }
+}
+
+/// Calls `end` with the reason as soon as the node's time is up, or it has been idle for too long.
+Async<void> watch_lifetime(const Agent& agent, const Lifetime& lifetime,
+                           const std::function<void(const std::string&)>& end) {
+  constexpr std::chrono::milliseconds kStep{200};
+  auto executor = co_await asio::this_coro::executor;
+  auto busy_at = Lifetime::Clock::now();
+  std::uint64_t reported = 0;
+  while (lifetime.stop_at || lifetime.idle_exit) {
+    const auto now = Lifetime::Clock::now();
+    const AgentSummary summary = agent.summary();
+    // Short tasks come and go between two looks.
+    if (std::exchange(reported, summary.reported) != summary.reported || summary.held > 0) {
+      busy_at = now;
+    }
+    const bool is_late = lifetime.stop_at && now >= *lifetime.stop_at;
+    if (is_late || (lifetime.idle_exit && now - busy_at >= *lifetime.idle_exit)) {
+      end(is_late ? "its time limit is near" : "it has had no work for the time of --idle-exit");
+      break;
+    }
+    co_await pause_for(executor, kStep);
   }
 }
 
 }  // namespace
 
-Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder, OnHangup on_hangup) {
+Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder, OnHangup on_hangup,
+               const Lifetime& lifetime) {
   asio::basic_signal_set<Executor> signals(io.get_executor(), SIGTERM, SIGINT);
   bool is_stopping = false;
-  const auto stop = [&] {
+  // A warning to stop is usually followed by SIGTERM, which must not cut the hand-over short.
+  const std::function<void()> stop = [&] {
     if (std::exchange(is_stopping, true)) return;
     spdlog::info("stopping");
     systemd::notify("STOPPING=1");
-    signals.clear();  // a second signal ends the program immediately
     agent.stop();
   };
   signals.async_wait([&](const boost::system::error_code& ec, int) {
-    if (!ec) stop();
+    if (ec) return;
+    signals.clear();  // a second signal ends the program immediately
+    stop();
   });
   const std::function<void()> handle_hangup = [&] {
     if (on_hangup == OnHangup::stop) return stop();
     spdlog::info("SIGHUP is ignored: restart the node to change its settings");
   };
+  Result<> result;
+  const std::function<void(const std::string&)> end_lifetime = [&](const std::string& reason) {
+    if (is_stopping) return;
+    spdlog::info("the node ends, because {}", reason);
+    // A launcher must learn that more nodes like this one would not help.
+    if (const AgentSummary summary = agent.summary(); summary.node_id.empty()) {
+      result = fail(Code::unavailable, "the node never registered; it " + summary.state);
+    }
+    stop();
+  };
   const auto rethrow = [](const std::exception_ptr& thrown) {
     if (thrown) std::rethrow_exception(thrown);
   };
-  asio::co_spawn(io, watch_hangups(handle_hangup), rethrow);
+  asio::co_spawn(io, watch_signal(SIGHUP, handle_hangup), rethrow);
+  asio::co_spawn(io, watch_signal(SIGUSR1, stop), rethrow);
+  asio::co_spawn(io, watch_lifetime(agent, lifetime, end_lifetime), rethrow);
   asio::co_spawn(io, report_status_loop(agent, recorder), rethrow);
-  Result<> result;
   asio::co_spawn(io, agent.run(), [&](std::exception_ptr thrown, Result<> value) {
     if (thrown) std::rethrow_exception(thrown);
-    result = std::move(value);
+    if (!value) result = std::move(value);
     io.stop();
   });
   io.run();

@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
 
+#include "lifetime.hpp"
 #include "recorder.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
@@ -13,9 +14,9 @@ namespace vcp::node {
 
 enum class OnHangup : std::uint8_t { ignore, stop };
 
-/// Runs the agent until a signal stops it. Reports its state to the recorder, and to systemd if the
-/// program runs as a service.
+/// Runs the agent until a signal stops it or its lifetime ends. Reports its state to the recorder,
+/// and to systemd if the program runs as a service.
 [[nodiscard]] Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder,
-                             OnHangup on_hangup);
+                             OnHangup on_hangup, const Lifetime& lifetime);
 
 }  // namespace vcp::node

@@ -4,13 +4,18 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cmath>
+#include <cstdlib>
 #include <filesystem>
 
 #include "data_dir.hpp"
+#include "machine/slurm.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/version.hpp"
 #include "vcp/client/authority.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/config/duration.hpp"
 #include "vcp/config/paths.hpp"
+#include "vcp/wasm/invocation.hpp"
 
 namespace vcp::node {
 
@@ -26,7 +31,22 @@ constexpr std::uint32_t kMaxSlots = 4096;
 /// world. The number of leases actually requested depends on how long tasks take.
 constexpr std::uint32_t kDefaultSlots = 1024;
 
+/// Returns the memory for tasks if the owner has not chosen it: half of what the node may use.
+std::uint64_t default_memory_mb(const Machine& machine, const slurm::Share& share) {
+  const std::uint64_t usable = machine.memory_mb() / share.processes;
+  if (!share.memory_mb) return std::max(usable / 2, kMinMemoryMb);
+  // A job exists only to run tasks, so a small one should still fit a task with the default limit.
+  const std::uint64_t allocated = std::min(usable, *share.memory_mb);
+  const std::uint64_t one_task = wasm::CallLimits{}.memory_bytes / kMiB;
+  return std::max({allocated / 2, std::min(one_task, allocated * 3 / 4), kMinMemoryMb});
+}
+
 }  // namespace
+
+std::optional<Duration> duration_of(const std::string& setting) {
+  const auto with_unit = parse_duration(setting);
+  return with_unit ? with_unit : parse_duration(setting + "s");
+}
 
 void declare(CLI::App& app, Settings& s) {
   using CLI::IsMember, CLI::Range, CLI::Validator;
@@ -74,6 +94,26 @@ void declare(CLI::App& app, Settings& s) {
   repeated("--label", s.labels, "label that tasks can require, as KEY=VALUE; can be repeated");
   app.add_flag("--gpu", s.gpu, "report that the machine has a GPU");
   option("--data-dir", s.data_dir, "directory for the node's token and caches");
+  option("--shared-dir", s.shared_dir,
+         "directory in which the nodes of one user share downloads and compiled code, also between "
+         "hosts; no other user may be able to write to it");
+  app.add_flag("--ephemeral", s.ephemeral,
+               "be a new node that leaves the mesh when it ends, with a temporary directory in "
+               "--data-dir or $TMPDIR; needs a join token that was created with --ephemeral");
+  option("--host", s.host,
+         "name of the physical machine, which replicas avoid sharing (default: the host name, for "
+         "ephemeral nodes and in Slurm jobs)");
+  const auto duration = [&](const char* name, std::string& field, const char* help) {
+    const auto problem = [](const std::string& text) -> std::string {
+      if (duration_of(text) > Duration::zero()) return "";
+      return "'" + text + "' is not a positive number of seconds, or one followed by s, m, h or d";
+    };
+    option(name, field, help, Validator(problem, ""))->type_name("DURATION");
+  };
+  duration("--time-limit", s.time_limit,
+           "hand back all tasks and exit within this time, such as 3600 or 4h (default: the time "
+           "that is left to the Slurm job, which also applies if it is shorter)");
+  duration("--idle-exit", s.idle_exit, "exit after this time without work, such as 300 or 5m");
   option("--ca-file", s.ca_file,
          "PEM file with certificate authorities to trust in addition to the system's");
   option("--ca-fingerprint", s.ca_fingerprint,
@@ -83,7 +123,8 @@ void declare(CLI::App& app, Settings& s) {
   option("--bandwidth-mbps", s.bandwidth_mbps,
          "network bandwidth to report to the coordinator, in Mbit/s", Range(0.0, 100000.0));
   option("--memory-mb", s.memory_mb,
-         "total memory for running tasks (default: half of the machine's memory)",
+         "total memory for running tasks (default: half of the memory of the machine, cgroup or "
+         "Slurm job)",
          Range(kMinMemoryMb, std::uint64_t{10'000'000}));
   option("--cpu-percent", s.cpu_percent, "limit on average CPU usage, as a percentage of all cores",
          Range(1.0, 100.0));
@@ -125,6 +166,7 @@ void declare(CLI::App& app, Settings& s) {
 
   as_path(app.get_option("--token-file"));
   as_path(app.get_option("--ca-file"));
+  as_path(app.get_option("--shared-dir"));
   as_named_path(app.get_option("--fl-data"));
 }
 
@@ -153,7 +195,11 @@ Result<TrainingData> training_data(const Settings& settings) {
 
 Result<AgentOptions> to_options(const Settings& settings, const Machine& machine) {
   AgentOptions options;
-  double cores = std::min(machine.cores(), kMaxSlots);
+  const slurm::Share share = slurm::read_share(std::getenv);
+  for (const std::string& name : share.unreadable) {
+    spdlog::warn("{} is ignored, because it does not have the form that Slurm gives it", name);
+  }
+  double cores = std::min({machine.cores(), share.processors.value_or(kMaxSlots), kMaxSlots});
   double given_cores = cores * settings.cpu_percent / 100;
   auto slots = settings.slots != 0 ? settings.slots : kDefaultSlots;
   auto threads = settings.threads != 0 ? settings.threads : static_cast<std::uint32_t>(cores);
@@ -161,8 +207,8 @@ Result<AgentOptions> to_options(const Settings& settings, const Machine& machine
     threads = std::min(threads, static_cast<std::uint32_t>(std::ceil(given_cores)));
     options.rest = std::max(threads / given_cores - 1, 0.0);
   }
-  options.memory_mb = settings.memory_mb != 0 ? settings.memory_mb
-                                              : std::max(machine.memory_mb() / 2, kMinMemoryMb);
+  options.memory_mb =
+      settings.memory_mb != 0 ? settings.memory_mb : default_memory_mb(machine, share);
   options.cache_bytes = settings.disk_mb * kMiB / 2;  // the other half is for compiled modules
   options.heartbeat_interval = std::chrono::seconds(settings.heartbeat_sec);
   options.grace = std::chrono::seconds(settings.grace_sec);
@@ -184,6 +230,10 @@ Result<AgentOptions> to_options(const Settings& settings, const Machine& machine
       .safety_policy = {.max_temperature_c = settings.max_temperature_c,
                         .max_latency_ms = settings.max_latency_ms,
                         .max_consecutive_errors = settings.max_consecutive_errors}};
+  options.registration.ephemeral = settings.ephemeral;
+  const bool shares_host = settings.ephemeral || !slurm::job_id(std::getenv).empty();
+  options.registration.host =
+      settings.host.empty() && shares_host ? default_node_id() : settings.host;
   for (const std::string& label : settings.labels) {
     std::size_t equals = label.find('=');
     if (equals == 0 || equals == std::string::npos) {

@@ -30,6 +30,11 @@ struct Settings {
   std::vector<std::string> labels;
   bool gpu = false;
   std::string data_dir;
+  std::string shared_dir;
+  bool ephemeral = false;
+  std::string host;
+  std::string time_limit;
+  std::string idle_exit;
   std::string ca_file;
   std::string ca_fingerprint;
   double bandwidth_mbps = 100;
@@ -52,6 +57,9 @@ struct Settings {
 
 /// Declares every setting as an option of the program.
 void declare(CLI::App& app, Settings& settings);
+
+/// Reads a duration that is a number of seconds or has a unit. Returns nullopt unless it is one.
+[[nodiscard]] std::optional<Duration> duration_of(const std::string& setting);
 
 /// Converts the settings to agent options, filling in the defaults for this machine.
 [[nodiscard]] Result<AgentOptions> to_options(const Settings& settings, const Machine& machine);

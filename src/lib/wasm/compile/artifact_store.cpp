@@ -25,7 +25,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kKeyName = "key";
-constexpr std::size_t kMacBytes = crypto_auth_hmacsha256_BYTES;
+constexpr std::string_view kUnfinishedPrefix = ".new-";
+constexpr std::size_t kMacBytes = crypto_generichash_BYTES;
 constexpr std::size_t kSizeBytes = sizeof(std::uint64_t);
 
 /// Returns true if the file belongs to this user and no other user has access to it.
@@ -58,6 +59,7 @@ Result<TemporaryFile> write_temporary(const DigestDirectory& files,
   SystemRandom random;
   VCP_TRY_ASSIGN(TemporaryFile file, TemporaryFile::create(files.temporary_path(random)));
   for (const std::string_view part : parts) VCP_TRY(file.append(part));
+  VCP_TRY(file.sync());  // Other hosts must not see the name before the bytes.
   return file;
 }
 
@@ -85,7 +87,7 @@ Result<> prepare_directory(const fs::path& directory) {
 Result<std::string> prepare_key(const DigestDirectory& files) {
   const fs::path path = files.root() / kKeyName;
   if (auto key = read_private_file(path)) return std::move(*key);
-  std::string fresh(crypto_auth_hmacsha256_KEYBYTES, '\0');
+  std::string fresh(crypto_generichash_KEYBYTES, '\0');
   SystemRandom().fill(std::as_writable_bytes(std::span(fresh)));
   const auto temporary = write_temporary(files, {fresh});
   if (!temporary) return fail(Code::io, temporary.error().message);
@@ -97,7 +99,9 @@ Result<std::string> prepare_key(const DigestDirectory& files) {
 }  // namespace
 
 Result<ArtifactStore> ArtifactStore::open(fs::path directory, std::uint64_t budget_bytes) {
-  DigestDirectory files(std::move(directory), {.temporary_prefix = ".new-"});
+  // This also selects the fastest code for the MAC.
+  if (sodium_init() < 0) return fail(Code::internal, "libsodium cannot be initialised");
+  DigestDirectory files(std::move(directory), {.temporary_prefix = kUnfinishedPrefix});
   if (acts_for_another_user()) {
     // Root must not run machine code that the user can write. A random key matches no file, and a
     // budget of zero prevents saving.
@@ -152,18 +156,27 @@ void ArtifactStore::save(const Digest& name, std::string_view binary,
   if (file) (void)files_.evict(budget_bytes_);
 }
 
+Claim ArtifactStore::claim(const Digest& name, std::chrono::seconds patience,
+                           const std::stop_token& stop) const {
+  return Claim::await({.file = files_.root() / (std::string(kUnfinishedPrefix) + name.hex()),
+                       .product = files_.path(name),
+                       .patience = patience},
+                      stop);
+}
+
 /// Covers the name as well as the content, so that one file cannot be substituted for another.
+/// This is keyed BLAKE2b, because HMAC-SHA-256 would take most of the time of loading a module.
 std::string ArtifactStore::mac(const Digest& name, std::string_view content) const {
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
   };
   const std::string hex = name.hex();
-  crypto_auth_hmacsha256_state state;
-  crypto_auth_hmacsha256_init(&state, key_.data(), key_.size());
-  crypto_auth_hmacsha256_update(&state, bytes(hex), hex.size() + 1);
-  crypto_auth_hmacsha256_update(&state, bytes(content), content.size());
+  crypto_generichash_state state;
+  crypto_generichash_init(&state, key_.data(), key_.size(), kMacBytes);
+  crypto_generichash_update(&state, bytes(hex), hex.size() + 1);
+  crypto_generichash_update(&state, bytes(content), content.size());
   std::array<unsigned char, kMacBytes> tag;
-  crypto_auth_hmacsha256_final(&state, tag.data());
+  crypto_generichash_final(&state, tag.data(), tag.size());
   return std::string(tag.begin(), tag.end());
 }
 

@@ -2,14 +2,17 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/claim.hpp"
 #include "vcp/base/system/digest_directory.hpp"
 
 namespace vcp::wasm {
@@ -36,6 +39,10 @@ class ArtifactStore {
   /// Stores an entry, then evicts the least recently used entries to stay within the budget. A
   /// failure is only logged, and causes a cache miss later.
   void save(const Digest& name, std::string_view binary, std::string_view artifact) const;
+
+  /// Waits while another process is making the entry, as Claim::await does.
+  [[nodiscard]] Claim claim(const Digest& name, std::chrono::seconds patience,
+                            const std::stop_token& stop) const;
 
  private:
   using Key = std::array<std::uint8_t, 32>;

@@ -8,10 +8,12 @@
 #include <mutex>
 #include <semaphore>
 #include <string>
+#include <thread>
 #include <unordered_map>
 #include <utility>
 
 #include "artifact_store.hpp"
+#include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
@@ -24,6 +26,11 @@ constexpr std::size_t kMaxRefused = 1'000;
 
 /// How often a caller that is waiting for a compilation checks for a stop request.
 constexpr std::chrono::milliseconds kStopPollInterval{50};
+
+/// How long to wait for another process that is alive, but does not finish a compilation: a base
+/// and an amount for each MiB of the module. This is several times what compiling usually takes.
+constexpr std::chrono::seconds kBasePatience{30};
+constexpr std::chrono::seconds kPatiencePerMiB{10};
 
 /// An LRU cache of modules, bounded by the total size of their machine code. Not thread-safe.
 class RecentModules {
@@ -82,9 +89,10 @@ struct ModuleCache::State {
     recent.insert(digest, module);
   }
 
-  /// Returns the module's file name, which differs between engines.
+  /// Returns the module's file name, which differs between engines. It also names the MAC, so that
+  /// releases with different ones do not take each other's files for damaged.
   [[nodiscard]] Digest file_name(const Digest& digest) const {
-    return sha256(std::string(digest.view()) + engine.name());
+    return sha256(std::string(digest.view()) + engine.name() + "/blake2b");
   }
 
   CompiledPtr load_from_disk(const Digest& digest) {
@@ -115,10 +123,25 @@ struct ModuleCache::State {
     return compiler.compile(binary, stop);
   }
 
+  /// Compiles the module, unless another process that shares the directory does.
+  Loaded compile_once(const Digest& digest, std::string_view binary, const std::stop_token& stop) {
+    const auto patience = kBasePatience + kPatiencePerMiB * static_cast<int>(binary.size() >> 20);
+    Claim claim = disk.claim(file_name(digest), patience, stop);
+    if (stop.stop_requested()) return stopped();
+    if (auto module = load_from_disk(digest)) return module;
+    const std::jthread renewer([&claim](const std::stop_token& done) {
+      for (; !done.stop_requested(); sleep_for(Claim::kRenewal, done)) claim.renew();
+    });
+    return compile(digest, binary, stop);
+  }
+
   Loaded load_or_compile(const Digest& digest, std::string_view binary,
                          const std::stop_token& stop) {
-    auto module = load_from_disk(digest);
-    Loaded loaded = module != nullptr ? Loaded(std::move(module)) : compile(digest, binary, stop);
+    Loaded loaded = load_from_disk(digest);
+    if (*loaded == nullptr) {
+      loaded =
+          options.is_shared ? compile_once(digest, binary, stop) : compile(digest, binary, stop);
+    }
     if (loaded) remember(digest, *loaded);
     if (!loaded && loaded.error().code == Code::too_large) refuse(digest, loaded.error());
     return loaded;

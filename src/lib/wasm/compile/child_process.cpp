@@ -51,7 +51,8 @@ class SpawnSetup {
     sigset_t signals;
     sigemptyset(&signals);
     // Block these from the start, so that there is no window in which they could kill the child.
-    for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) sigaddset(&signals, signal);
+    for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1})
+      sigaddset(&signals, signal);
     posix_spawnattr_setsigmask(&attributes_, &signals);
     sigfillset(&signals);
     posix_spawnattr_setsigdefault(&attributes_, &signals);

@@ -2,6 +2,7 @@
 #include "configuration.hpp"
 
 #include <fmt/format.h>
+#include <sys/auxv.h>
 #include <sys/mman.h>
 
 #include <array>
@@ -89,7 +90,13 @@ std::string instruction_set() {
   };
   std::string text = "x86_64";
 #elif defined(__aarch64__)
-  const std::array<CpuFeature, 0> features{};
+  const unsigned long present = getauxval(AT_HWCAP);
+  const std::array features{
+      CpuFeature{"lse", (present & HWCAP_ATOMICS) != 0},
+      CpuFeature{"pauth", (present & HWCAP_PACA) != 0},
+      CpuFeature{"fp16", (present & HWCAP_FPHP) != 0},
+      CpuFeature{"dotprod", (present & HWCAP_ASIMDDP) != 0},
+  };
   std::string text = "aarch64";
 #else
 #error "Wasmtime compiles for x86_64 and aarch64 only in this build"
