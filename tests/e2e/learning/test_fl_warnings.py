@@ -3,7 +3,7 @@
 
 import pytest
 
-from ambient_vcp import Mesh, MeshWarning
+from ambient_vcp import ApiError, Mesh, MeshWarning
 from harness.wait import eventually
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -21,11 +21,51 @@ def create(fl, mesh):
     return lambda model, **terms: fl.Job.create(mesh, model, **{"rounds": 1, "clients": 1} | terms)
 
 
-def test_training_an_integer_tensor_warns_but_counting_in_one_does_not(create):
-    model = {"w": [0, 0], "b": 0.0}
-    create(model).join(lambda weights: ({"w": weights["w"] + 1, "b": 1.0}, 1), "a")
+def count(weights):
+    return {name: array + 1 for name, array in weights.items()}, 1
+
+
+@pytest.mark.parametrize("train", [step, count])
+def test_the_owner_and_the_site_are_warned_of_an_integer_tensor(create, train):
+    with pytest.warns(MeshWarning, match='"w" is not trained'):
+        job = create({"w": [0, 0], "b": 0.0})
+    assert len(job.info()["warnings"]) == 1
     with pytest.warns(MeshWarning, match="'w' is not trained"):
-        create(model).join(step, "a")
+        job.join(train, "a")
+
+
+def test_counters_masks_and_frozen_integers_are_silent(create):
+    create({"w": 0.0, "bn.num_batches_tracked": 0, "ids": [1, 2], "mask": [True]},
+           tensors={"frozen": ["ids"]}).join(
+               lambda weights: (count(weights)[0] | {"mask": weights["mask"]}, 1), "a")
+    create({"0": [0.0, 0.0], "1": [1.0, 1.0], "2": 0}).join(count, "a")
+
+
+def test_adapters_inside_a_frozen_pattern_warn_and_stay_frozen(create):
+    model = {"encoder.w": 0.0, "encoder.lora_A": 0.0, "encoder.lora_B": 0.0, "head": 0.0}
+    with pytest.warns(MeshWarning, match='lora_A" and 1 more are not trained in spite of'):
+        job = create(model, tensors={"frozen": ["encoder.*"], "trained": ["*lora*"]})
+    with pytest.warns(MeshWarning, match="'encoder.lora_.' is not trained"):
+        job.join(step, "a")
+    assert (job.model()["encoder.lora_A"], job.model()["head"]) == (0, 0.5)
+
+
+def test_a_pattern_without_effect_warns_and_one_without_a_match_is_refused(create):
+    model = {"w": 0.0, "bn.num_batches_tracked": 0}
+    with pytest.warns(MeshWarning, match="under tensors.statistics has no effect"):
+        create(model, tensors={"statistics": ["bn.*"]})
+    for role in ("frozen", "trained", "statistics", "variances"):
+        with pytest.raises(ApiError, match="no tensor of the model matches"):
+            create(model, tensors={role: ["decoder.*"]})
+
+
+def test_an_update_that_the_models_type_rounds_away_warns(create, np):
+    def nudge(by):
+        return lambda weights: ({"w": weights["w"].astype("f4") + by}, 1)
+
+    create({"w": np.ones(3, "f2")}).join(nudge(0.01), "a")
+    with pytest.warns(MeshWarning, match="update of 'w' is rounded away.*F16"):
+        create({"w": np.ones(3, "f2")}).join(nudge(1e-4), "a")
 
 
 def test_heavy_clipping_names_the_tensor_unless_it_is_frozen(create):

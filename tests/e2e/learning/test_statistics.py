@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Statistics of the sites' tables: exactness, each site's policy, suppression and noise."""
+
+import math
+
+import pytest
+
+from ambient_vcp import MeshError, MeshWarning
+from harness.calls.frames import native_packages
+
+SECONDS = 120
+EDGES = [0, 20, 40, 60, 80, 100]
+
+
+@pytest.fixture(scope="module")
+def pd(load):
+    load("numpy")
+    with native_packages():
+        return load("pandas")
+
+
+@pytest.fixture
+def study(load, fl, mesh, background, tmp_path):
+    """Asks sites with these tables, and returns the job once all have answered."""
+    def run(tables, columns, policy=None, is_secure=False, ledgers=None, **options):
+        names = [f"site{number}" for number in range(len(tables))]
+        sites = {name: load("ambient_vcp.secure").Site(tmp_path / name) for name in names}
+        if is_secure:
+            options["secure"] = {"clients": {name: each.public_key for name, each in sites.items()}}
+        job = fl.Statistics.ask(mesh, columns, clients=len(tables), **options)
+        answers = []
+        for number, name in enumerate(names):
+            keys = {"site": sites[name], "charter": job.charter().fingerprint} if is_secure else {}
+            own = policy[number] if isinstance(policy, list) else policy or fl.Policy(columns, 1)
+            answers.append(background(fl.Statistics(mesh, job.id).answer, tables[number], own, name,
+                                      ledger=ledgers and ledgers[number], **keys))
+        for answer in answers:
+            answer.result(SECONDS)
+        return job
+    return run
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+@pytest.mark.parametrize("is_secure", [False, True])
+def test_results_equal_those_of_pandas_at_any_scale(study, np, pd, is_secure):
+    draw = np.random.default_rng(1)
+    pooled = pd.DataFrame({
+        "age": [0, 100, -3, 104, 40, *draw.uniform(0, 100, 295)],
+        "large": 1e9 + draw.normal(0, 1, 300), "tiny": draw.normal(-1e-9, 1e-10, 300),
+        "huge": draw.normal(0, 1e36, 300), "least": draw.normal(1e-30, 1e-31, 300),
+        "running_var": np.full(300, -0.1), "beds": pd.array([None, 3, 4] * 100, "Int32"),
+        "sex": ["f", "m", None, "f", "x"] * 60})
+    pooled.loc[10:30, "age"] = math.nan
+    plain = {name: column.tolist() for name, column in pooled[200:].items()}
+    columns = dict.fromkeys(pooled) | {"age": EDGES, "sex": ["f", "m"]}
+    result = study([pooled[:200], plain, pooled[:0]], columns, is_secure=is_secure).result()
+
+    assert list(result) == list(pooled)
+    for name, column in pooled.items():
+        found = result[name]
+        assert (found.sites, found.count, found.missing) == (3, column.count(), column.isna().sum())
+        if name not in ("sex", "running_var"):
+            assert abs(found.mean - column.mean()) <= 1e-12 * column.abs().mean()
+            assert found.variance == pytest.approx(column.var(), rel=1e-9, abs=0)
+    assert (result["running_var"].mean, result["running_var"].std) == (-0.1, 0)
+    assert (result["sex"].histogram, result["sex"].above) == ([120, 60], 60)
+    age = result["age"]
+    assert age.histogram == np.histogram(pooled["age"].dropna(), EDGES)[0].tolist()
+    assert (age.below, age.above, age.quantile(0), age.quantile(1)) == (1, 1, -math.inf, math.inf)
+    for q in (0.1, 0.5, 0.9):
+        assert age.quantile(q) == pytest.approx(pooled["age"].quantile(q), abs=5)
+
+
+def test_columns_that_differ_are_named_and_show_nothing(study, fl):
+    columns = {"same": None, "absent": None, "text": None, "secret": None, "binned": EDGES}
+    table = {name: [1, 2] for name in columns}
+    other = {"same": [3], "text": ["n/a"], "secret": [1], "binned": [1]}
+    narrow = fl.Policy({"same": None, "absent": None, "text": None, "binned": [0, 50, 100]}, 1)
+    with pytest.warns(MeshWarning, match="does not answer for the column 'secret'"):
+        job = study([table, other], columns, [fl.Policy(columns, 1), narrow], is_secure=True)
+    with pytest.warns(MeshWarning) as told:
+        assert {name: each.mean for name, each in job.result().items()} == {"same": 2}
+    for warning, name, reason in zip(told, list(columns)[1:],
+                                     ["lacks", "not numbers", "not allow", "other bins"], strict=True):
+        assert f"{name!r} is left out: at 1 of 2 sites" in str(warning.message)
+        assert reason in str(warning.message)
+    sums = job.model()[b"absent".hex() + ".sums"]
+    assert min(sums[5:8]) > 100, "the sum must not show the counts of the only site with the column"
+
+
+@pytest.mark.filterwarnings("ignore::ambient_vcp.MeshWarning")
+@pytest.mark.parametrize(("rare", "common", "own"), [
+    (90.5, [1.5, 2.5, 3.5, 4.5], EDGES),  # a small bin
+    (None, [1.5, 2.5, 3.5, 4.5], EDGES),  # few missing values
+    (1, [0], None),                       # a rare diagnosis, which the mean would count
+    (1, [0], [0, 100]),
+])
+def test_no_question_shows_the_size_of_a_small_cell(study, fl, rare, common, own):
+    policy = fl.Policy({"x": own})
+    questions = [None] if own is None else [None, own, [own[0], own[-1]]]
+    for bins in questions:
+        seen = set()
+        for count in (1, 4):
+            values = (common * 100)[:100 - count] + [rare] * count
+            found = study([{"x": values}], {"x": bins}, policy).result()["x"]
+            assert min(common) <= found.mean <= max(common)
+            assert found.variance < 1.4
+            seen.add((found.count, found.missing, found.withheld, *found.histogram))
+        [(count, missing, withheld, *_)] = seen
+        assert (count, missing, withheld) == (95, 0, 5)
+
+
+def test_a_table_that_is_too_small_shows_only_its_size(study, fl):
+    with pytest.warns(MeshWarning, match="'x' lack 3 records"):
+        found = study([{"x": [1, 2, 3]}], ["x"], fl.Policy(["x"])).result()["x"]
+    assert found.count == 0 and math.isnan(found.mean)
+
+
+def test_noise_is_charged_to_the_ledger_and_a_ledger_demands_it(study, load, np, tmp_path):
+    ledgers = load("ambient_vcp.fl.records.ledger")
+    ledger = ledgers.Ledger.create(tmp_path / "ledger", epsilon=1.2, delta=1e-5)
+    ages = np.random.default_rng(2).uniform(20, 80, 20_000)
+    ask = ([{"age": [1e30, *ages]}], {"age": EDGES})
+    found = study(*ask, ledgers=[ledger], epsilon=1).result()["age"]
+    assert 0 < abs(found.mean - (ages.sum() + 100) / 20_001) < 0.2
+    assert found.std == pytest.approx(ages.std(), abs=0.5)
+    assert found.count == pytest.approx(20_001, abs=150)
+    assert ledger.spent() == pytest.approx(1, abs=0.01)
+    with pytest.raises(ledgers.BudgetExceeded):
+        study(*ask, ledgers=[ledger], epsilon=1)
+    with pytest.raises(MeshError, match="only statistics with an epsilon"):
+        study(*ask, ledgers=[ledger])
+    with pytest.raises(MeshError, match="pass this site's ledger"):
+        study(*ask, epsilon=1)
+
+
+def test_noise_has_the_scale_that_was_charged(load, fl, np):
+    noise = load("ambient_vcp.fl.statistics.policy").Noise(multiplier=10, columns=3)
+    edges = list(range(4001))
+    tally = fl.Policy({"x": edges}).tally({"x": []}, "x", edges, noise)
+    assert np.std(tally.cells) == pytest.approx(10 * math.sqrt(3 * 3), rel=0.1)
+
+
+def test_bad_questions_are_refused(fl, mesh):
+    for bins in (10, [1], [2, 1], [0, math.inf], ["a", "a"], [0, "a"]):
+        with pytest.raises(ValueError, match="the bins of 'x'"):
+            fl.Statistics.ask(mesh, {"x": bins}, clients=1)
+    with pytest.raises(TypeError, match="no option 'privacy'"):
+        fl.Statistics.ask(mesh, ["x"], clients=1, privacy={})
+    job = fl.Statistics.ask(mesh, ["x"], clients=1)
+    job.stop()
+    with pytest.raises(MeshError, match="without statistics"):
+        job.result()
