@@ -54,6 +54,14 @@ def test_a_job_may_be_saved_as_windows_does(vcp, tmp_path):
         assert vcp("fl", "create", tmp_path / "job.json")
 
 
+def test_a_tensor_that_will_never_train_is_told(run, tmp_path):
+    body = job_body(tensors={"frozen": ["base.*"], "trained": ["base.adapter"]})
+    (tmp_path / "job.json").write_text(json.dumps(body))
+    (tmp_path / "first").write_bytes(model(**{"w": [0.0], "base.adapter": [0.0]}))
+    created = run("fl", "create", tmp_path / "job.json", "--model", tmp_path / "first")
+    assert b'warning: the tensor "base.adapter" is not trained' in created.stderr
+
+
 def test_a_budget_that_does_not_last_is_told_and_is_no_success(run, server, tmp_path):
     privacy = {"mechanism": "gaussian", "clip": 1, "noise_multiplier": 1, "epsilon": 5,
                "delta": 1e-5}

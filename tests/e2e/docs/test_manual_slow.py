@@ -106,6 +106,11 @@ def test_secure_aggregation(reader):
     reader.follow("docs/guides/secure-aggregation.md")
 
 
+def test_statistics(reader):
+    give_wheels(reader)
+    reader.follow("docs/guides/statistics.md")
+
+
 def test_checking_rounds(reader):
     give_wheels(reader)
     reader.follow("docs/guides/checking-rounds.md")

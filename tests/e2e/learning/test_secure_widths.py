@@ -38,12 +38,13 @@ def test_tensors_of_very_different_scales_keep_their_precision(create, np, bits,
     assert sites.job.charter().terms["protocol"] == "vcp-secure-2"
 
 
-def test_an_audit_recomputes_a_wide_round(create, server, programs):
+def test_an_audit_recomputes_a_wide_round(create, server, vcp):
     sites = create(secure={"bits": 128}, keep_updates=True)
     assert sites.run()["w"] == pytest.approx(3, rel=1e-14)
     receipt = ok(server.admin.get(f"fl/jobs/{sites.job.id}/rounds/1/receipt"))["receipt"]
     assert json.loads(receipt["rule"])["bits"] == 128
-    AUDIT
+    audit = vcp("fl", "audit", sites.job.id)
+    assert audit.returncode == 0 and b"recomputed to the bit" in audit.stdout, audit
 
 
 def test_a_tensor_that_is_rounded_away_beside_a_large_one_is_named(create):
