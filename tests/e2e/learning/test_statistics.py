@@ -80,8 +80,8 @@ def test_columns_that_differ_are_named_and_show_nothing(study, fl):
         job = study([table, other], columns, [fl.Policy(columns, 1), narrow], is_secure=True)
     with pytest.warns(MeshWarning) as told:
         assert {name: each.mean for name, each in job.result().items()} == {"same": 2}
-    for warning, name, reason in zip(told, list(columns)[1:],
-                                     ["lacks", "not numbers", "not allow", "other bins"], strict=True):
+    reasons = {"absent": "lacks", "text": "not numbers", "secret": "not allow", "binned": "bins"}
+    for warning, (name, reason) in zip(told, reasons.items(), strict=True):
         assert f"{name!r} is left out: at 1 of 2 sites" in str(warning.message)
         assert reason in str(warning.message)
     sums = job.model()[b"absent".hex() + ".sums"]
