@@ -41,6 +41,14 @@ bool Node::is_transient() const {
   return std::ranges::count(registration.features, kTransientFeature) > 0;
 }
 
+std::string Node::party() const {
+  return registration.invited_with ? "node " + id().value : registration.owner;
+}
+
+std::string Node::host_of_party() const {
+  return registration.host.empty() ? "" : party() + '/' + registration.host;
+}
+
 std::uint32_t Node::probation_left() const {
   if (offences() == 0) return 0;
   const std::uint32_t length = kFirstProbation << std::min(offences() - 1, kMaxProbationDoublings);

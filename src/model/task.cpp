@@ -64,6 +64,11 @@ std::vector<const Payload*> TaskSpec::payloads() const {
   return all;
 }
 
+bool TimeNeed::is_met_by(const Node& node) const {
+  return node.has_time(std::chrono::seconds(seconds)) ||
+         (!parties.empty() && !std::ranges::binary_search(parties, node.party()));
+}
+
 const NodeResult* Task::accepted(std::uint32_t rank) const {
   const auto found = std::ranges::find_if(node_results, [rank](const NodeResult& node_result) {
     return node_result.lease.rank == rank && node_result.judgement == Judgement::accepted &&

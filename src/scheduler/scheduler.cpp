@@ -152,6 +152,7 @@ Result<> Scheduler::remove_node(Time now, const NodeId& id) {
   parts.candidates.remove_node(*node);
   parts.draws.remove_node(*node);
   parts.presence.remove_node(*node);
+  parts.stragglers.forget_node(id);
   parts.nodes.remove(*node);
   return {};
 }
@@ -432,7 +433,11 @@ Counts Scheduler::counts() const {
 }
 
 std::uint64_t Scheduler::nodes_joined_with(const TokenId& token) const {
-  return parts_->nodes.count_joined_with(token);
+  return parts_->nodes.families().size_of(token);
+}
+
+bool Scheduler::had_offender(const TokenId& token) const {
+  return parts_->nodes.families().had_offender(token);
 }
 
 std::vector<NodeId> Scheduler::expired_nodes(Time now) const { return parts_->nodes.expired(now); }

@@ -129,12 +129,12 @@ Result<> load_certificates(const daemon_::Settings& settings, vcp::http::ServerO
   return daemon_::open_witness_clients(witnesses);
 }
 
-/// Warns if nodes with default settings would be marked offline between their heartbeats.
+/// Warns if old nodes, which do not follow the interval, would be marked offline between their heartbeats.
 void warn_of_short_heartbeats(const daemon_::Settings& settings) {
   if (3 * settings.heartbeat_interval_ms > daemon_::Settings().heartbeat_interval_ms) return;
   spdlog::warn(
-      "heartbeat_interval_ms: with {} ms, nodes keep going offline unless you lower their "
-      "heartbeat_sec too",
+      "heartbeat_interval_ms: with {} ms, nodes of releases up to 0.3.0 keep going offline unless "
+      "you lower their heartbeat_sec too",
       settings.heartbeat_interval_ms);
 }
 

@@ -68,6 +68,9 @@ struct Registration {
   std::optional<TokenId> joined_with = {};   ///< The join token used at first registration.
   std::vector<std::string> features = {};    ///< Supported lease features; none in release 0.1.0.
   std::optional<TokenId> invited_with = {};  ///< The id of the invitation that it redeemed.
+  bool ephemeral = false;                    ///< It is removed when it leaves or is lost.
+  std::string host = {};                     ///< Empty if not declared.
+  std::optional<std::uint32_t> life_sec = {};  ///< The time that it had left when it registered.
 
   /// Returns the join token or the invitation that admitted the node, if any.
   [[nodiscard]] const std::optional<TokenId>& credential() const {
@@ -88,6 +91,8 @@ struct Node {
   Time last_seen;
   Time redeclared_at = {};  ///< When its labels, region, type or GPU availability last changed.
   std::optional<Telemetry> telemetry;  ///< From the last heartbeat.
+  std::optional<Time> ends_at = {};
+  std::optional<Duration> time_left = {};  ///< As of its last heartbeat or poll. Not durable.
 
   bool offline = false;      ///< The node shut down or missed too many heartbeats.
   bool draining = false;     ///< An administrator has stopped new work for the node.
@@ -117,6 +122,19 @@ struct Node {
 
   /// Returns whether the node has declared kTransientFeature.
   [[nodiscard]] bool is_transient() const;
+
+  /// Returns whether the node is ephemeral, offline and without leases, and is to be removed.
+  [[nodiscard]] bool is_lost() const { return registration.ephemeral && offline && leases == 0; }
+
+  [[nodiscard]] bool has_time(Duration needed) const { return !time_left || *time_left >= needed; }
+
+  /// Returns a name for those who can vouch for the node: its owner or, because an invitation may
+  /// be passed on to anybody, only the node itself. What a node says of its host and its end
+  /// affects no other party, or it could keep honest nodes out of its quorums.
+  [[nodiscard]] std::string party() const;
+
+  /// Returns a name for its host that no other party can claim, or an empty string if it has none.
+  [[nodiscard]] std::string host_of_party() const;
 
   /// Returns how many results a check has contradicted, whether or not the node was to blame. This
   /// decides how far its other results are trusted.

@@ -30,6 +30,18 @@ enum class TaskStatus : std::uint8_t { pending, running, verifying, completed, f
 /// Returns whether a task with this status has ended.
 [[nodiscard]] constexpr bool is_final(TaskStatus status) { return status >= TaskStatus::completed; }
 
+/// What a lease keeps of an ephemeral node, whose own record may be gone before its result is
+/// judged.
+struct Holder {
+  Time registered_at;  ///< Tells the node from a later one with the same name.
+  std::string owner;
+  TokenId joined_with;
+  std::string host;
+  std::string engine;
+
+  friend bool operator==(const Holder&, const Holder&) = default;
+};
+
 /// The right of one node to run one rank of a task, fenced by its epoch. The deadline changes with
 /// every renewal, so the scheduler keeps it outside the record.
 struct Lease {
@@ -43,6 +55,7 @@ struct Lease {
   /// Probation and audits apply to its result. They do not for leases of releases up to 0.3.0.
   bool screened = false;
   bool audit = false;  ///< Granted to audit a quorum. This is a secret until the task has ended.
+  BoxedOptional<Holder> holder = {};  ///< Set if the node is ephemeral.
 
   friend bool operator==(const Lease&, const Lease&) = default;
 };
@@ -104,6 +117,16 @@ template <class Visitor>
 void describe(Visitor& visit, Is<Drop> auto& r) {
   visit(r.node, r.count, r.losses);
 }
+
+/// The time that a node must have left to get a task, after an attempt was cut short.
+struct TimeNeed {
+  std::uint32_t seconds = 0;
+  std::vector<std::string> parties = {};  ///< Sorted. Unless empty, it applies only to their nodes.
+
+  [[nodiscard]] bool is_met_by(const Node& node) const;
+
+  friend auto operator<=>(const TimeNeed&, const TimeNeed&) = default;
+};
 
 /// Says who repeats a task whose refereed quorum has agreed.
 enum class Audit : std::uint8_t { undecided, nobody, coordinator, node };
@@ -241,6 +264,7 @@ struct Task {
   bool rechecked = false;             ///< The coordinator's run confirmed the result.
   bool recounted = false;             ///< The gas count comes from that run.
   std::uint8_t transient_losses = 0;  ///< Transient nodes that could not finish it.
+  std::uint8_t excused_losses = 0;    ///< Leases that were lost to pre-emption, and used no retry.
   Audit audit = Audit::undecided;
   bool referee_called = false;  ///< Its quorum got a referee, because it has nodes on probation.
   std::optional<RunStatus> reason;              ///< Why the task failed.
@@ -258,6 +282,7 @@ struct Task {
   BoxedDefault<std::vector<CoordinatorRun>> coordinator_runs;
   BoxedDefault<TaskCopies> copies;
   BoxedDefault<std::vector<Drop>> drops;
+  BoxedDefault<TimeNeed> time_need;
   std::shared_ptr<const TaskHistory> history;  ///< Null if there is nothing to keep.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.

@@ -25,6 +25,10 @@ struct ConstraintCheck {
 /// transient node gets the same number of tries.
 inline constexpr std::uint8_t kMaxTransientLosses = 3;
 
+/// This many leases of a task may be lost on ephemeral nodes, or at the end of a node's time,
+/// without using a retry. Further ones count, which stops a task that kills every node.
+inline constexpr std::uint8_t kMaxExcusedLosses = 10;
+
 /// Returns whether a transient node has used up its tries at a task.
 [[nodiscard]] inline bool has_lost_too_often(const Drop& drop) {
   return drop.losses >= kMaxTransientLosses;

@@ -175,6 +175,9 @@ class Scheduler {
   /// Returns how many of the current nodes registered with the join token.
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;
 
+  /// Returns whether a node with the join token was caught with a wrong result, and is gone.
+  [[nodiscard]] bool had_offender(const TokenId& token) const;
+
   /// Returns the offline nodes that have been silent for long enough to be removed.
   [[nodiscard]] std::vector<NodeId> expired_nodes(Time now) const;
 

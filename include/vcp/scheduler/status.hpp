@@ -79,7 +79,9 @@ enum class Obstacle : std::uint8_t {
   handed_back,  ///< It handed the task back or lost it.
   failed,       ///< The task failed there.
   same_owner,   ///< A node of its owner has taken part.
+  related,      ///< It may be the same machine as a node that has taken part.
   transient,    ///< Several transient nodes could not finish the task.
+  ends_soon,    ///< It has less time left than the task needs since it was cut short.
   probation,    ///< The task needs a confirmation, which a node on probation cannot give.
   excluded,     ///< The task itself rules it out.
   busy,         ///< It has no room for the task, or is paused.

@@ -23,6 +23,7 @@ struct TokenArguments {
   std::string job;
   std::string client;
   std::uint32_t max_nodes = 0;
+  bool ephemeral = false;
   ListArguments list;
   bool json = false;
 };
@@ -40,6 +41,7 @@ Result<Exit> create(Session& session, const TokenArguments& arguments) {
   if (!arguments.name.empty()) body["name"] = arguments.name;
   if (!arguments.expires_at.empty()) body["expires_at"] = arguments.expires_at;
   if (arguments.max_nodes > 0) body["max_nodes"] = arguments.max_nodes;
+  if (arguments.ephemeral) body["ephemeral"] = true;
   if (!arguments.job.empty())
     body["fl"] = {{"job_id", arguments.job}, {"client_id", arguments.client}};
   const auto token = session.post("/tokens", to_text(body), "application/json");
@@ -88,6 +90,8 @@ void add_tokens(CLI::App& app, Commands& commands) {
       ->add_option("--max-nodes", arguments->max_nodes,
                    "for the join role: how many nodes may be registered with the token at a time")
       ->check(CLI::Range(1, 1'000'000));
+  create_app->add_flag("--ephemeral", arguments->ephemeral,
+                       "for the join role: admit nodes that come and go, such as batch jobs");
   create_app->add_flag("--json", arguments->json, "print JSON");
   commands.push_back({create_app, [arguments](Session& s) { return create(s, *arguments); }});
 

@@ -65,7 +65,8 @@ bool Lottery::is_eligible(const Sibling& sibling, Handle node) const {
          !is_unfit(record, task) && has_memory(record, *task.spec) &&
          meets(record, task.spec->requirements.constraints) &&
          !sibling.group.pace.is_slow(record.id()) && !has_tried(sibling, record.id()) &&
-         !is_busy_with_copy(node) &&
+         !is_busy_with_copy(node) && task.time_need->is_met_by(record) &&
+         !backlog_.relatives_of(task).include(record) &&
          !std::ranges::binary_search(backlog_.barred_owners(task), record.registration.owner);
 }
 

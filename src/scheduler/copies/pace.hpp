@@ -34,6 +34,7 @@ class Pace {
   void note_start(const NodeId& node);
   void note_time(const NodeId& node, Duration took);
   void note_overdue(const NodeId& node);
+  void forget(const NodeId& node) { votes_.erase(node); }
 
  private:
   struct Vote {

@@ -43,6 +43,10 @@ void Stragglers::observe(TaskEntry& entry) {
   follow_pace(group);
 }
 
+void Stragglers::forget_node(const NodeId& node) {
+  for (auto& [key, group] : groups_) group.pace.forget(node);
+}
+
 Sibling* Stragglers::find(const TaskId& id) {
   const auto found = siblings_.find(id);
   return found == siblings_.end() ? nullptr : &found->second;

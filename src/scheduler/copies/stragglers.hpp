@@ -61,6 +61,9 @@ class Stragglers {
   /// Catches up with the record of a task that has a `copy_group`. Repeating it has no effect.
   void observe(TaskEntry& entry);
 
+  /// Drops the times of a node that is being removed.
+  void forget_node(const NodeId& node);
+
   /// Returns null if the task has not started, has ended, or may not be copied.
   [[nodiscard]] Sibling* find(const TaskId& id);
 

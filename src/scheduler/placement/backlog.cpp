@@ -48,7 +48,8 @@ QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
           .excluded = barred_nodes(task),
           .excluded_owners = barred_owners(task),
           .excludes_transient = avoids_transient_nodes(task),
-          .excludes_probation = seeks_confirmation(task)};
+          .excludes_probation = seeks_confirmation(task),
+.time_need = *task.time_need};
 }
 
 std::vector<std::string> Backlog::barred_owners(const Task& task) const {
@@ -56,7 +57,32 @@ std::vector<std::string> Backlog::barred_owners(const Task& task) const {
   return nodes_.owners_involved(task);
 }
 
-/// Excludes, for a while, the nodes that failed the task or handed it back. Returns until when.
+Relatives Backlog::relatives_of(const Task& task) const {
+  if (task.started == 0 || !replication_of(task).votes()) return {};
+  Relatives relatives{.hosts = nodes_.hosts_involved(task)};
+  for (const NodeResult& result : task.node_results) {
+    const BoxedOptional<Holder>& holder = result.lease.holder;
+    if (holder) relatives.answers.emplace_back(holder->joined_with, result.reported_at);
+  }
+  return relatives;
+}
+
+/// Excludes each kind of relatives for as long as other nodes are present. Returns whether the task
+/// has any relatives.
+bool Backlog::avoid_relatives(const Task& task, QueueKey& key) const {
+  Relatives all = relatives_of(task);
+  if (all.empty()) return false;
+  const auto avoid = [&](auto& excluded, auto& wanted) {
+    excluded = std::move(wanted);
+    if (!excluded.empty() && !has_nodes_for(task, key, /*only_present=*/true)) excluded.clear();
+  };
+  avoid(key.relatives.hosts, all.hosts);
+  avoid(key.relatives.answers, all.answers);
+  return true;
+}
+
+/// Excludes, for a while, the nodes that failed the task or handed it back, and the relatives of
+/// those that have taken part. Returns until when.
 std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const {
   const Task& task = *entry.record;
   std::optional<Time> until;
@@ -71,6 +97,7 @@ std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey&
       until = clock_.now() + kOtherNodesCheckInterval;
     }
   }
+  if (avoid_relatives(task, key)) until = clock_.now() + kOtherNodesCheckInterval;
   const Time preference_end = entry.not_before + settings_.prefer_other_node;
   if (preference_end <= clock_.now() || (task.failures.empty() && !task.handed_back_by)) {
     return until;

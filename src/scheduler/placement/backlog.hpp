@@ -75,6 +75,9 @@ class Backlog {
   /// are all owners that are already involved.
   [[nodiscard]] std::vector<std::string> barred_owners(const Task& task) const;
 
+  /// Returns the nodes that the task's further replicas should avoid.
+  [[nodiscard]] Relatives relatives_of(const Task& task) const;
+
   void advance();
 
   /// Returns the next event. The end of an avoidance matters only if some node `is_polling`.
@@ -82,6 +85,7 @@ class Backlog {
 
  private:
   [[nodiscard]] std::optional<Time> avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const;
+  [[nodiscard]] bool avoid_relatives(const Task& task, QueueKey& key) const;
   [[nodiscard]] bool has_nodes_for(const Task& task, const QueueKey& key, bool only_present) const;
 
   const Settings& settings_;

@@ -10,7 +10,7 @@
 namespace vcp::scheduler {
 namespace {
 
-/// How many nodes are examined in the search for one that is unrelated to a task's other nodes.
+/// How many nodes are examined in the search for one that suits a task better.
 constexpr std::size_t kMaxSamples = 32;
 
 }  // namespace
@@ -82,8 +82,10 @@ void Candidates::set_aside_excluded(const Queue& queue) {
   for (const NodeId& id : queue.excluded) {
     if (const auto node = nodes_.find(id)) set_aside(ready, *node);
   }
-  if (queue.excluded_owners.empty() && !queue.excludes_transient && !queue.excludes_probation)
+  if (queue.excluded_owners.empty() && !queue.excludes_transient && !queue.excludes_probation &&
+      queue.relatives.empty() && queue.time_need.seconds == 0) {
     return;
+  }
   const std::vector<Handle> all = ready.all();
   for (const Handle node : all) {
     if (queue.excludes(nodes_[node])) set_aside(ready, node);
@@ -117,7 +119,7 @@ std::vector<Handle> Candidates::pick(const TaskEntry& entry) {
   std::vector<Handle> chosen;
   if (ready.size() + more.size() < queue.width) return chosen;
   while (chosen.size() < queue.width && ready.size() > 0) {
-    chosen.push_back(choose(task, ready));
+    chosen.push_back(choose(task, *queue.task_class));
     if (chosen.size() < queue.width) ready.erase(chosen.back());
   }
   const std::size_t missing = queue.width - chosen.size();
@@ -159,9 +161,26 @@ std::vector<Handle> Candidates::available_of_drawn(const TaskEntry& gang,
   return nodes;
 }
 
-Handle Candidates::choose(const Task& task, ReadyNodes& ready) {
-  if (replication_of(task).votes()) return choose_unrelated(task, ready.all());
-  return ready.choose(random_, nodes_.regions());
+Handle Candidates::choose(const Task& task, TaskClass& task_class) {
+  ReadyNodes& ready = task_class.ready;
+  const Handle chosen = replication_of(task).votes() ? choose_unrelated(task, ready.all())
+                                                     : ready.choose(random_, nodes_.regions());
+  // Declaring much time must not get one party into the quorums of others.
+  if (task_class.quorums && !task_class.quorums->pool.is_one_party()) return chosen;
+  return prefer_more_time(chosen, time_limit(*task.spec), ready.all());
+}
+
+/// Replaces a node that may end before the task does by one that has a free thread and more time.
+Handle Candidates::prefer_more_time(Handle chosen, Duration limit, const std::vector<Handle>& all) {
+  if (nodes_[chosen].has_time(limit)) return chosen;
+  const auto time_of = [&](Handle node) { return nodes_[node].time_left.value_or(limit); };
+  const std::size_t start = random_.below(all.size());
+  for (std::size_t i = 0; i < std::min(all.size(), kMaxSamples) && time_of(chosen) < limit; ++i) {
+    const Handle node = all[(start + i) % all.size()];
+    const bool has_free_thread = nodes_[node].leases < nodes_[node].registration.threads;
+    if (has_free_thread && time_of(node) > time_of(chosen)) chosen = node;
+  }
+  return chosen;
 }
 
 /// Picks a random node, if possible of an owner that is not yet involved in the task.
@@ -200,7 +219,7 @@ void Candidates::reserve(const TaskEntry& gang, std::vector<Handle>& reserved) {
   for (const Handle node : reserved) set_aside(ready, node);
   set_aside_excluded(queue);
   while (reserved.size() < queue.width && ready.size() > 0) {
-    keep(choose(*gang.record, ready));
+    keep(choose(*gang.record, *queue.task_class));
     ready.erase(reserved.back());
   }
   if (reserved.size() == queue.width) return;

@@ -92,8 +92,10 @@ const Reservation* Gangs::find(const TaskEntry& entry) const {
 /// are enough eligible nodes.
 bool Gangs::may_reserve(const TaskEntry& gang) const {
   VCP_CHECK(gang.queue != nullptr);  // A task that leaves its queue is forgotten here as well.
-  return gang.queue->listed &&
-         nodes_.has_eligible(*gang.record->spec, gang.queue->width, accepts_work);
+  const auto may_run_it = [&gang](const Node& node) {
+    return accepts_work(node) && gang.queue->time_need.is_met_by(node);
+  };
+  return gang.queue->listed && nodes_.has_eligible(*gang.record->spec, gang.queue->width, may_run_it);
 }
 
 bool Gangs::can_start(const Reservation& reservation) const {

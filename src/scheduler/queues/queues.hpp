@@ -85,6 +85,20 @@ struct Owner {
   std::map<Digest, std::uint64_t> content_uses;  ///< Reference counts from its active tasks.
 };
 
+/// The nodes that may be the same machine as one that holds a replica of a quorum or has answered.
+struct Relatives {
+  std::vector<std::string> hosts = {};  ///< Sorted. See Node::host_of_party.
+
+  /// The join token of each ephemeral node that has answered, and when it did. It may since have
+  /// left, and come back under another name.
+  std::vector<std::pair<TokenId, Time>> answers = {};
+
+  [[nodiscard]] bool empty() const { return hosts.empty() && answers.empty(); }
+  [[nodiscard]] bool include(const Node& node) const;
+
+  friend auto operator<=>(const Relatives&, const Relatives&) = default;
+};
+
 /// The properties that all tasks in a queue share.
 struct QueueKey {
   Owner* owner = nullptr;
@@ -96,6 +110,8 @@ struct QueueKey {
   std::vector<std::string> excluded_owners = {};  ///< Owners whose nodes are also excluded.
   bool excludes_transient = false;                ///< So are all transient nodes.
   bool excludes_probation = false;                ///< So are all nodes on probation.
+  Relatives relatives = {};                       ///< So are these.
+  TimeNeed time_need = {};                        ///< So are the nodes that do not meet it.
 
   /// Returns whether the node must not get the tasks, although it may suit their class.
   [[nodiscard]] bool excludes(const Node& node) const;

@@ -19,6 +19,16 @@ bool awaits_auditor(const Task& task) {
                                 task.verification().agree);
 }
 
+BoxedOptional<Holder> holder_if_ephemeral(const Node& node) {
+  const Registration& declared = node.registration;
+  if (!declared.ephemeral) return {};
+  return Holder{.registered_at = node.registered_at,
+                .owner = declared.owner,
+                .joined_with = declared.joined_with.value_or(TokenId()),
+                .host = declared.host,
+                .engine = declared.engine};
+}
+
 }  // namespace
 
 void Leases::add_node(Handle node) {
@@ -48,7 +58,8 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
                          .copy = kind == LeaseKind::copy,
                          .spare = kind == LeaseKind::copy,
                          .screened = true,
-                         .audit = awaits_auditor(task)});
+                         .audit = awaits_auditor(task),
+.holder = holder_if_ephemeral(nodes_[node])});
   ++task.started;
   const Lease& lease = task.leases.back();
   const Time deadline = hold(entry, lease, node).deadline;

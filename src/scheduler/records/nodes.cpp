@@ -45,6 +45,30 @@ Nodes::Entry* Nodes::find_entry(const NodeId& id) {
   return found == entries_.end() ? nullptr : &found->second;
 }
 
+std::optional<Handle> Nodes::find_holder(const Lease& lease) const {
+  const std::optional<Handle> node = find(lease.node);
+  if (node && lease.holder && (*this)[*node].registered_at != lease.holder->registered_at) {
+    return std::nullopt;
+  }
+  return node;
+}
+
+Node Nodes::stand_in_for(const Lease& lease) const {
+  Node node;
+  node.registered_at = lease.holder->registered_at;
+  node.registration.id = lease.node;
+  node.registration.owner = lease.holder->owner;
+  node.registration.joined_with = lease.holder->joined_with;
+  node.registration.host = lease.holder->host;
+  families_.pass_on_standing(node);
+  return node;
+}
+
+NodePtr Nodes::holder_of(const Lease& lease) const {
+  if (const std::optional<Handle> node = find_holder(lease)) return share(*node);
+  return lease.holder ? std::make_shared<const Node>(stand_in_for(lease)) : nullptr;
+}
+
 /// Gives a new or restored node an entry and a handle.
 Nodes::Entry& Nodes::insert(std::shared_ptr<Node> node) {
   const NodeId id = node->id();
@@ -60,17 +84,11 @@ Nodes::Entry& Nodes::insert(std::shared_ptr<Node> node) {
   entry.region = regions_.intern(entry.record->registration.region);
   entry.stored_last_seen = entry.record->last_seen;
   entry.version = ++last_version_;
+  families_.put(entry.handle, *entry.record);
   return entry;
 }
 
 Handle Nodes::restore(std::shared_ptr<Node> node) { return insert(std::move(node)).handle; }
-
-void Nodes::remember_offender(const Node& node) {
-  const std::optional<TokenId>& credential = node.registration.credential();
-  if (!credential || !node.is_on_probation()) return;
-  std::uint64_t& offences = unserved_offences_[*credential];
-  offences = std::max(offences, node.offences());
-}
 
 void Nodes::start() {
   for (auto& [id, entry] : entries_) {
@@ -78,6 +96,8 @@ void Nodes::start() {
     // because a node that shut down while the coordinator was stopped could not report it.
     if (!entry.record->offline) set_heartbeat_timeout(entry, 1);
     entry.unseen = true;
+    if (const auto& end = entry.record->ends_at) entry.ends_at = clock_.to_monotonic(*end);
+    update_time_left(entry);
     recount(entry);
   }
 }
@@ -86,29 +106,29 @@ Handle Nodes::add(Registration registration) {
   auto fresh = std::make_shared<Node>();
   fresh->registration = std::move(registration);
   fresh->registered_at = clock_.wall_clock();
-  inherit_standing(*fresh);
+  families_.pass_on_standing(*fresh);
   Entry& entry = insert(std::move(fresh));
   entry.record.mark_new(changed_, entry.handle);
+  begin_life(entry);
   mark_seen(entry);
   return entry.handle;
 }
 
-/// Gives a new node the worst probation and debt among the nodes with its credential, so that a new
-/// name gains nothing.
-void Nodes::inherit_standing(Node& fresh) const {
-  const std::optional<TokenId>& credential = fresh.registration.credential();
-  if (!credential) return;
-  if (const auto found = unserved_offences_.find(*credential); found != unserved_offences_.end()) {
-    fresh.shared_offences = found->second;
+/// Starts the time that a node has declared with its registration.
+void Nodes::begin_life(Entry& entry) {
+  Node& record = edit(entry, true);
+  entry.ends_at.reset();
+  record.ends_at.reset();
+  record.time_left.reset();
+  if (const std::optional<std::uint32_t>& life = record.registration.life_sec) {
+    entry.ends_at = clock_.now() + std::chrono::seconds(*life);
+    record.ends_at = clock_.to_wall(*entry.ends_at);
   }
-  for (const Entry* const entry : by_handle_) {
-    if (entry == nullptr || entry->record->registration.credential() != credential) continue;
-    const Node& sibling = *entry->record;
-    fresh.credit = std::min(fresh.credit, sibling.credit);
-    if (sibling.is_on_probation()) {
-      fresh.shared_offences = std::max(fresh.shared_offences, sibling.offences());
-    }
-  }
+}
+
+void Nodes::update_time_left(Entry& entry) {
+  if (!entry.ends_at) return;
+  edit(entry, false).time_left = std::max(*entry.ends_at - clock_.now(), Duration::zero());
 }
 
 void Nodes::register_again(Handle node, Registration registration) {
@@ -117,8 +137,10 @@ void Nodes::register_again(Handle node, Registration registration) {
   Node& record = edit(entry, true);
   registration.joined_with = record.registration.joined_with;
   registration.invited_with = record.registration.invited_with;
+  registration.ephemeral = record.registration.ephemeral;
   if (!declares_same(record.registration, registration)) record.redeclared_at = clock_.wall_clock();
   record.registration = std::move(registration);
+  begin_life(entry);
   mark_seen(entry);
 }
 
@@ -130,18 +152,15 @@ void Nodes::remove(Handle node) {
   std::erase(changed_, node);
   std::erase(stale_, node);
   free_handles_.push_back(node);
+  families_.erase(node, *entry.record);
+  const bool seems_alive = entry.counted && entry.counted->status != NodeStatus::offline;
+  if (entry.record->registration.ephemeral && seems_alive) departed_.push_back(entry.record->id());
   if (entry.record->contradicted() > 0) {
     remember_offender(*entry.record);
     removed_offenders_.push_back(entry.record.share());
   }
   removed_.push_back(entry.record->id());
   entries_.erase(removed_.back());
-}
-
-std::uint64_t Nodes::count_joined_with(const TokenId& token) const {
-  return static_cast<std::uint64_t>(std::ranges::count_if(entries_, [&](const auto& each) {
-    return each.second.record->registration.joined_with == token;
-  }));
 }
 
 std::vector<NodeId> Nodes::expired(Time now) const {
@@ -154,14 +173,24 @@ std::vector<NodeId> Nodes::expired(Time now) const {
   return ids;
 }
 
-std::vector<std::string> Nodes::owners_involved(const Task& task) const {
-  std::set<std::string> owners;
-  const auto involve = [&](const NodeId& id) {
-    if (const Node* const node = find_record(id)) owners.insert(node->registration.owner);
+std::vector<std::string> Nodes::involved(const Task& task, auto name_of) const {
+  std::set<std::string> names;
+  const auto involve = [&](const Lease& lease) {
+    if (const NodePtr node = holder_of(lease)) names.insert(name_of(*node));
   };
-  for (const NodeResult& node_result : task.node_results) involve(node_result.lease.node);
-  for (const Lease& lease : task.leases) involve(lease.node);
-  return {owners.begin(), owners.end()};
+  for (const NodeResult& node_result : task.node_results) involve(node_result.lease);
+  for (const Lease& lease : task.leases) involve(lease);
+  return {names.begin(), names.end()};
+}
+
+std::vector<std::string> Nodes::owners_involved(const Task& task) const {
+  return involved(task, [](const Node& node) { return node.registration.owner; });
+}
+
+std::vector<std::string> Nodes::hosts_involved(const Task& task) const {
+  auto hosts = involved(task, [](const Node& node) { return node.host_of_party(); });
+  std::erase(hosts, "");
+  return hosts;
 }
 
 // --- Health
@@ -175,6 +204,7 @@ void Nodes::heartbeat(Handle node, const Telemetry& telemetry) {
 
 void Nodes::note_poll(Handle node) {
   if (by_handle_[node]->unseen) mark_seen(*by_handle_[node]);
+  update_time_left(*by_handle_[node]);
 }
 
 /// Records contact with a node. The time is stored once a day, so that the node does not appear to
@@ -187,6 +217,7 @@ void Nodes::mark_seen(Entry& entry) {
   record.last_seen = seen;
   record.offline = false;
   entry.unseen = false;
+  update_time_left(entry);
   set_heartbeat_timeout(entry, settings_.missed_heartbeats);
 }
 
@@ -306,25 +337,36 @@ void Nodes::note_hand_back(Handle node) {
   set_cooldown(entry, std::max(from, std::min(from + kCooldown, now + kMaxCooldown)));
 }
 
-void Nodes::note_accepted(const NodeId& id, bool confirmed) {
-  Entry* const entry = find_entry(id);
-  if (entry == nullptr) return;
-  Node& record = edit(*entry, true);
+void Nodes::note_accepted(const Lease& lease, bool confirmed) {
+  const std::optional<Handle> node = find_holder(lease);
+  if (!node) return;
+  Node& record = edit(*by_handle_[*node], true);
   ++record.completed;
-  if (confirmed) ++record.valid_in_a_row;
+  if (!confirmed) return;
+  ++record.valid_in_a_row;
+  if (record.offences() > 0) families_.put(*node, record);
 }
 
-void Nodes::note_offence(Offence offence) {
-  Entry* const entry = find_entry(offence.node);
-  if (entry == nullptr) return;
-  Node& record = edit(*entry, true);
-  ++(offence.is_doubt ? record.doubted : record.disputed);
-  if (!offence.is_doubt) ++record.failed;
-  record.valid_in_a_row = 0;
-  record.credit = std::min(record.credit, 0);
-  record.caught_at = clock_.wall_clock();
-  offence.shared_with = share_offences(record);
-  offences_.push_back(std::move(offence));
+void Nodes::note_offence(const Lease& lease, Offence offence) {
+  const auto charge = [&](Node& record) {
+    ++(offence.is_doubt ? record.doubted : record.disputed);
+    if (!offence.is_doubt) ++record.failed;
+    record.valid_in_a_row = 0;
+    record.credit = std::min(record.credit, 0);
+    record.caught_at = clock_.wall_clock();
+    offence.shared_with = share_offences(record);
+    offences_.push_back(std::move(offence));
+  };
+  if (const std::optional<Handle> node = find_holder(lease)) {
+    Node& record = edit(*by_handle_[*node], true);
+    charge(record);
+    families_.put(*node, record);
+  } else if (lease.holder) {
+    auto gone = std::make_shared<Node>(stand_in_for(lease));
+    charge(*gone);
+    remember_offender(*gone);
+    removed_offenders_.push_back(std::move(gone));
+  }
 }
 
 /// Returns how many other nodes have taken over the offences.
@@ -332,12 +374,12 @@ std::uint64_t Nodes::share_offences(const Node& offender) {
   const std::optional<TokenId>& credential = offender.registration.credential();
   if (!credential) return 0;
   std::uint64_t siblings = 0;
-  for (Entry* const entry : by_handle_) {
-    if (entry == nullptr || entry->record->registration.credential() != credential) continue;
-    const Node& sibling = *entry->record;
+  for (const Handle node : families_.nodes_of(*credential)) {
+    const Node& sibling = (*this)[node];
     if (sibling.valid_in_a_row > 0 || sibling.offences() >= offender.offences()) continue;
-    const std::uint64_t shared = offender.offences() - sibling.contradicted();
-    edit(*entry, true).shared_offences = shared;
+    Node& record = edit(*by_handle_[node], true);
+    record.shared_offences = offender.offences() - record.contradicted();
+    families_.put(node, record);
     ++siblings;
   }
   return siblings;
@@ -346,12 +388,14 @@ std::uint64_t Nodes::share_offences(const Node& offender) {
 void Nodes::add_credit(Handle node, std::int32_t amount) {
   Node& record = edit(*by_handle_[node], false);
   record.credit = std::clamp(record.credit + amount, kMinCredit, kMaxCredit);
+  families_.put(node, record);
 }
 
 void Nodes::halve_credit(bool only_debts) {
-  for (Entry* const entry : by_handle_) {
+  families_.halve_debts();
+  for (const Entry* const entry : by_handle_) {
     const std::int32_t credit = entry == nullptr ? 0 : entry->record->credit;
-    if (credit < 0 || (credit > 0 && !only_debts)) edit(*entry, false).credit /= 2;
+    if (credit < 0 || (credit > 0 && !only_debts)) add_credit(entry->handle, credit / 2 - credit);
   }
 }
 
@@ -409,6 +453,10 @@ bool Nodes::recount(Entry& entry) {
 }
 
 void Nodes::publish(Changes& changes, std::uint64_t commit) {
+  for (NodeId& id : std::exchange(departed_, {})) {
+    changes.transitions.push_back(
+        {clock_.wall_clock(), Transition::OfNode{std::move(id), NodeStatus::offline}});
+  }
   for (const Handle node : changed_) {
     Entry& entry = *by_handle_[node];
     if (recount(entry)) {

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "clock.hpp"
+#include "families.hpp"
 #include "queues/ready.hpp"
 #include "timers.hpp"
 #include "tracked.hpp"
@@ -37,6 +37,10 @@ class Nodes {
   /// Returns the node's record, or null if the node has been removed.
   [[nodiscard]] const Node* find_record(const NodeId& id) const;
 
+  /// Returns the record of the node that held a lease. For an ephemeral node that is gone, returns
+  /// a stand-in with the standing of its family, and for any other removed node null.
+  [[nodiscard]] NodePtr holder_of(const Lease& lease) const;
+
   /// Returns a number that is greater than every handle.
   [[nodiscard]] Handle handle_limit() const { return static_cast<Handle>(by_handle_.size()); }
   [[nodiscard]] bool is_in_use(Handle node) const { return by_handle_[node] != nullptr; }
@@ -44,7 +48,7 @@ class Nodes {
   [[nodiscard]] Handle restore(std::shared_ptr<Node> node);
 
   /// Remembers a removed node, so that new nodes with its credential take over its probation.
-  void remember_offender(const Node& node);
+  void remember_offender(const Node& node) { families_.remember_offender(node); }
 
   /// Finishes recovery, and gives each node one heartbeat interval.
   void start();
@@ -64,12 +68,15 @@ class Nodes {
              meets(*entry->record, spec.requirements.constraints) && --count == 0;
     });
   }
-  [[nodiscard]] std::uint64_t count_joined_with(const TokenId& token) const;
+  [[nodiscard]] const Families& families() const { return families_; }
   [[nodiscard]] std::vector<NodeId> expired(Time now) const;
 
   /// Returns the owners of the nodes that hold a lease of the task or have returned a result,
   /// sorted.
   [[nodiscard]] std::vector<std::string> owners_involved(const Task& task) const;
+
+  /// Returns the hosts of the same nodes, sorted. See Node::host_of_party.
+  [[nodiscard]] std::vector<std::string> hosts_involved(const Task& task) const;
 
   /// Returns the totals over all nodes as of the last `publish`. The other members are zero.
   [[nodiscard]] const Counts& counts() const { return counts_; }
@@ -78,7 +85,8 @@ class Nodes {
 
   void heartbeat(Handle node, const Telemetry& telemetry);
 
-  /// Counts a poll as a heartbeat if it is the node's first contact since the scheduler started.
+  /// Counts a poll as a heartbeat if it is the node's first contact since the scheduler started,
+  /// and updates the time that the node has left.
   void note_poll(Handle node);
   void set_offline(Handle node);
   void set_draining(Handle node, bool draining);
@@ -115,11 +123,12 @@ class Nodes {
   void note_hand_back(Handle node);
 
   /// Records an accepted result. `confirmed` means that other nodes or the coordinator verified it.
-  void note_accepted(const NodeId& id, bool confirmed);
+  void note_accepted(const Lease& lease, bool confirmed);
 
   /// Records a contradicted result. This puts the node on probation, and with it the nodes that
-  /// have the same credential and no confirmed result.
-  void note_offence(Offence offence);
+  /// have the same credential and no confirmed result. The latter also applies if it is an
+  /// ephemeral node that is gone.
+  void note_offence(const Lease& lease, Offence offence);
 
   void add_credit(Handle node, std::int32_t amount);
   void halve_credit(bool only_debts);
@@ -157,6 +166,7 @@ class Nodes {
     Time stored_last_seen;       ///< The value of `last_seen` in the store.
     Time offline_at;             ///< When the node goes offline without a heartbeat.
     Time cooldown_until;         ///< Only valid during a cooldown.
+    std::optional<Time> ends_at;  ///< Node::ends_at on the monotonic clock.
     std::optional<Epoch> trial;  ///< The lease whose result can end safe mode.
     std::uint32_t hand_back_credits = kInitialHandBackCredits;
     bool unseen = false;  ///< No contact since the scheduler started.
@@ -166,7 +176,11 @@ class Nodes {
 
   [[nodiscard]] Entry* find_entry(const NodeId& id);
   Entry& insert(std::shared_ptr<Node> node);
-  void inherit_standing(Node& fresh) const;
+  [[nodiscard]] std::optional<Handle> find_holder(const Lease& lease) const;
+  [[nodiscard]] Node stand_in_for(const Lease& lease) const;
+  [[nodiscard]] std::vector<std::string> involved(const Task& task, auto name_of) const;
+  void begin_life(Entry& entry);
+  void update_time_left(Entry& entry);
   std::uint64_t share_offences(const Node& offender);
   Node& edit(Entry& entry, bool durable);
   Node& edit_load(Entry& entry);
@@ -181,6 +195,7 @@ class Nodes {
   std::unordered_map<NodeId, Entry> entries_;
   std::vector<Entry*> by_handle_;  // Null for free handles.
   std::vector<Handle> free_handles_;
+  Families families_;
   Regions regions_;
   Counts counts_;
   TimerQueue<Handle> heartbeat_timeouts_;
@@ -190,7 +205,7 @@ class Nodes {
   std::vector<NodeId> removed_;
   std::vector<NodePtr> removed_offenders_;
   std::vector<Offence> offences_;
-  std::map<TokenId, std::uint64_t> unserved_offences_;  // Removed nodes left them.
+  std::vector<NodeId> departed_;  // Ephemeral nodes that were removed while they were not offline.
   std::uint64_t last_version_ = 0;
   std::uint64_t grants_ = 0;
 };

@@ -133,14 +133,14 @@ void Judge::accept(NodeResult& node_result, bool confirmed) {
   node_result.judgement = Judgement::accepted;
   const bool earns_trust = confirmed && !depends_on_engine(node_result.outcome, node_result.rules);
   if (earns_trust) ++counts_.confirmed;
-  nodes_.note_accepted(node_result.lease.node, earns_trust);
+  nodes_.note_accepted(node_result.lease, earns_trust);
 }
 
 void Judge::reject(const TaskId& task, NodeResult& node_result, Fault fault) {
   node_result.judgement = fault == Fault::wrong ? Judgement::disputed : Judgement::inconclusive;
   if (fault == Fault::none) return;
   if (fault == Fault::wrong) ++counts_.disputed;
-  nodes_.note_offence(
+  nodes_.note_offence(node_result.lease,
       {.node = node_result.lease.node, .task = task, .is_doubt = fault == Fault::doubt});
 }
 

@@ -50,7 +50,7 @@ void Planner::mark_probation(Task& task) const {
   if (!replication_of(task).is_verified()) return;
   for (NodeResult& result : task.node_results) {
     if (!is_undecided(result) || !result.lease.screened) continue;
-    const Node* const node = nodes_.find_record(result.lease.node);
+    const NodePtr node = nodes_.holder_of(result.lease);
     if (node != nullptr && node->is_on_probation()) result.on_probation = true;
   }
 }
@@ -94,7 +94,7 @@ bool Planner::needs_coordinator_run(const Task& task) {
 /// since. The task's `automatic` plan may be older than that.
 bool Planner::has_suspect_node(const Task& task) const {
   return std::ranges::any_of(task.node_results, [this](const NodeResult& node_result) {
-    const Node* const node = nodes_.find_record(node_result.lease.node);
+    const NodePtr node = nodes_.holder_of(node_result.lease);
     return node != nullptr && node->contradicted() > 0 && node->valid_in_a_row == 0;
   });
 }

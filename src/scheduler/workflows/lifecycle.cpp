@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "preemption.hpp"
 #include "replication/quorum.hpp"
 #include "vcp/base/full_stack.hpp"
 #include "vcp/model/history.hpp"
@@ -96,8 +97,9 @@ void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus out
   }
   const bool has_vanished = outcome == RunStatus::node_lost && is_on_transient_node(lease);
   if (!is_deterministic(outcome)) credits_.note_drop(entry, lease.node);
-  if (has_vanished) refusals_.note_drop(entry, lease.node, /*is_loss=*/true);
-  if (has_vanished || lease.copy) return run_again(entry);
+  const bool is_excused = has_vanished || (outcome == RunStatus::node_lost && excuse_loss(entry, lease));
+  if (is_excused) refusals_.note_drop(entry, lease.node, /*is_loss=*/has_vanished);
+  if (is_excused || lease.copy) return run_again(entry);
   Task& task = tasks_.edit(entry);
   task.failures.push_back(attempt);
   if (retries_exhausted(entry)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
@@ -138,8 +140,25 @@ void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& re
   credits_.note_drop(entry, lease.node);
   refusals_.note_drop(entry, lease.node, /*is_loss=*/report.unfit && is_on_transient_node(lease));
   if (lease.copy) return run_again(entry);
+  if (!report.unfit) note_if_cut_short(entry, lease);
   // The delay doubles each time, because the cause may persist.
   requeue(entry, back_off(refusals_.note_hand_back(entry, report)));
+}
+
+/// Returns whether the lease has ended because its node's time is up.
+bool Lifecycle::note_if_cut_short(TaskEntry& entry, const Lease& lease) {
+  const Node& node = *nodes_.find_record(lease.node);
+  if (lease.copy || !has_reached_its_end(node, settings_.heartbeat_interval)) return false;
+  insist_on_more_time(tasks_.edit(entry), lease, node);
+  return true;
+}
+
+/// Returns whether an expired lease is put down to pre-emption, and uses no retry.
+bool Lifecycle::excuse_loss(TaskEntry& entry, const Lease& lease) {
+  const bool was_preempted = note_if_cut_short(entry, lease) || (lease.holder && !lease.copy);
+  if (!was_preempted || entry.record->excused_losses >= kMaxExcusedLosses) return false;
+  ++tasks_.edit(entry).excused_losses;
+  return true;
 }
 
 bool Lifecycle::is_on_transient_node(const Lease& lease) const {
@@ -165,6 +184,7 @@ void Lifecycle::abandon(Epoch epoch, bool may_have_crashed) {
   const Lease lease = leases_.record_of(epoch);
   credits_.note_drop(entry, lease.node);
   refusals_.note_drop(entry, lease.node, may_have_crashed && is_on_transient_node(lease));
+  note_if_cut_short(entry, lease);
   revoke(epoch, "the node restarted, left or was removed");
 }
 

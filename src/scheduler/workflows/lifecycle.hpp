@@ -58,7 +58,8 @@ class Lifecycle {
   // --- Retrying tasks
 
   /// Records that an ended lease produced no result, then either retries or fails its task.
-  /// A copy uses up no retry, and neither does a lease that was lost on a transient node.
+  /// A copy uses up no retry, and neither does a lease that was lost on a transient node or, up
+  /// to kMaxExcusedLosses times, to pre-emption.
   void fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome, std::string detail);
 
   /// Requeues a task if it needs another run, without a delay and without using up a retry.
@@ -87,6 +88,8 @@ class Lifecycle {
   void spare(TaskEntry& entry);
   void requeue(TaskEntry& entry, Duration delay);
   void restart_gang(TaskEntry& entry);
+  bool note_if_cut_short(TaskEntry& entry, const Lease& lease);
+  [[nodiscard]] bool excuse_loss(TaskEntry& entry, const Lease& lease);
   [[nodiscard]] bool is_on_transient_node(const Lease& lease) const;
   [[nodiscard]] Duration back_off(std::size_t doublings) const;
 

@@ -39,8 +39,7 @@ void Placement::place() {
 void Placement::serve_reservations() {
   std::size_t at = 0;
   while (const Reservation* const reservation = gangs_.serve(at)) {
-    const std::vector<Handle> reserved = reservation->nodes;
-    start(*reservation->gang, reserved);  // This ends the reservation.
+    start(*reservation->gang, reservation->nodes);  // This ends the reservation.
     candidates_.refresh();
   }
 }
@@ -86,10 +85,11 @@ bool Placement::place_first(const Queue& queue) {
   if (queue.width == 1 && entry.record->started > 0 && draws_.governs(entry)) {
     return draw_next_node(entry);
   }
-  const std::vector<Handle> chosen = candidates_.pick(entry);
-  if (!chosen.empty()) start(entry, chosen);
+  std::vector<Handle> chosen = candidates_.pick(entry);
+  const bool has_nodes = !chosen.empty();
+  if (has_nodes) start(entry, std::move(chosen));
   candidates_.refresh();
-  return !chosen.empty();
+  return has_nodes;
 }
 
 /// Draws a node for a queued task, and either starts the task there or moves it to the node's line.
@@ -108,7 +108,7 @@ bool Placement::draw_next_node(TaskEntry& entry) {
 }
 
 /// Leases the task to the chosen nodes: either all of its initial nodes, or one additional node.
-void Placement::start(TaskEntry& entry, const std::vector<Handle>& chosen) {
+void Placement::start(TaskEntry& entry, std::vector<Handle> chosen) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
   const auto width = static_cast<std::uint32_t>(chosen.size());
@@ -121,6 +121,10 @@ void Placement::start(TaskEntry& entry, const std::vector<Handle>& chosen) {
   draws_.note_start(entry, chosen.front());
   backlog_.dequeue(entry);
   dependencies_.forget(task.id);
+  // Neighbours get different ranks. Among several parties, this would let a node pick its partner.
+  if (width > 1 && policy.votes() && entry.ticket.task_class.quorums->pool.is_one_party()) {
+    std::ranges::stable_sort(chosen, {}, [this](Handle node) { return nodes_[node].registration.host; });
+  }
   for (std::uint32_t i = 0; i < width; ++i) {
     const Node& node = nodes_[chosen[i]];
     planner_.plan(task, node);

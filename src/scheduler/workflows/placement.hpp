@@ -43,7 +43,7 @@ class Placement {
   void serve_queues();
   [[nodiscard]] bool place_first(const Queue& queue);
   [[nodiscard]] bool draw_next_node(TaskEntry& entry);
-  void start(TaskEntry& entry, const std::vector<Handle>& chosen);
+  void start(TaskEntry& entry, std::vector<Handle> chosen);
 
   Queues& queues_;
   const Nodes& nodes_;

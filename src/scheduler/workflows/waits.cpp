@@ -28,6 +28,8 @@ Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& 
   if (std::ranges::binary_search(key.excluded_owners, node.registration.owner)) {
     return Obstacle::same_owner;
   }
+  if (!key.time_need.is_met_by(node)) return Obstacle::ends_soon;
+  if (key.relatives.include(node)) return Obstacle::related;
   return key.excludes_transient && node.is_transient() ? Obstacle::transient : Obstacle::probation;
 }
 

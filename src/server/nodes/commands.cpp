@@ -29,6 +29,24 @@ Result<> check_join_limit(const Transaction& transaction, const TokenId& id) {
                                    " nodes; its limit is " + std::to_string(most));
 }
 
+/// Fails with `forbidden` unless the node came with a join token for ephemeral nodes, or was
+/// admitted as such a node before. Any other could use its removal to get rid of its record.
+Result<> check_may_be_ephemeral(const Transaction& transaction, const model::Registration& node,
+                                bool again) {
+  if (again) {
+    const NodePtr known = transaction.scheduler.find_node(node.id);
+    if (!known || known->registration.ephemeral) return {};
+    return fail(Code::forbidden, "the node " + node.id.value + " has joined as a lasting node, and "
+                                 "cannot become ephemeral");
+  }
+  if (node.joined_with) {
+    const auto token = transaction.views.tokens.find(*node.joined_with);
+    if (!token || token->ephemeral) return {};
+  }
+  return fail(Code::forbidden, "an ephemeral node needs a token from `vcp tokens create --role join "
+                               "--ephemeral`");
+}
+
 void revoke_node_token(Transaction& transaction, const NodeId& node) {
   if (const auto token = transaction.views.tokens.find_for_node(node)) {
     erase_token(transaction, token->id);
@@ -77,6 +95,8 @@ Result<bool> is_needed_by_a_task(const Transaction& transaction, const NodeId& n
 
 /// Returns why a node may not remove itself, or an empty string if it may.
 Result<std::string> reason_to_keep(const Transaction& transaction, const model::Node& node) {
+  // Its leases and its family keep what could be held against it.
+  if (node.registration.ephemeral) return "";
   // It could register again with that token, and be rid of its track record.
   if (node.registration.joined_with) return "it registered with a join token";
   // A wrong result could not be held against it, and another node of its owner could confirm it.
@@ -88,9 +108,10 @@ Result<std::string> reason_to_keep(const Transaction& transaction, const model::
 
 Result<NodePtr> RegisterNode::run(Transaction& transaction) {
   scheduler::Scheduler& scheduler = transaction.scheduler;
-  if (node.joined_with) VCP_TRY(check_join_limit(transaction, *node.joined_with));
   const bool again =
       kind == Kind::local ? scheduler.find_node(node.id) != nullptr : kind == Kind::returning;
+  if (node.ephemeral) VCP_TRY(check_may_be_ephemeral(transaction, node, again));
+  if (node.joined_with) VCP_TRY(check_join_limit(transaction, *node.joined_with));
   VCP_TRY_ASSIGN(NodePtr registered,
                  scheduler.register_node(transaction.now, std::move(node), again, leaving));
   if (leaving) {
@@ -98,6 +119,7 @@ Result<NodePtr> RegisterNode::run(Transaction& transaction) {
   }
   if (kind == Kind::joining) renew_node_token(transaction, *registered, secret);
   if (kind == Kind::local) revoke_node_token(transaction, registered->id());
+  if (registered->is_lost()) VCP_TRY(RemoveNode{registered->id()}.run(transaction));
   return registered;
 }
 

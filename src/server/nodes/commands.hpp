@@ -12,7 +12,8 @@
 
 namespace vcp::server {
 
-/// Registers a node, or registers it again, which requeues the tasks that it had leased.
+/// Registers a node, or registers it again, which requeues the tasks that it had leased. Removes an
+/// ephemeral node that is leaving.
 struct RegisterNode {
   enum class Kind : std::uint8_t {
     joining,    ///< a new node, which gets a token; fails if its join token is at its node limit

@@ -175,6 +175,9 @@ model::Registration to_registration(protocol::Registration given, std::string ow
       asked.max_consecutive_errors.value_or(policy.max_consecutive_errors);
   node.engine = std::move(given.engine);
   node.features = std::move(given.features);
+  node.ephemeral = given.ephemeral;
+  node.host = std::move(given.host);
+  node.life_sec = given.time_left_sec;
   return node;
 }
 
@@ -202,6 +205,7 @@ Async<Result<protocol::HeartbeatReply>> handle_heartbeat(const Core& core, NodeI
   answer.health_score = without_track_record(*reply.node).health_score();
   answer.node_status = to_string(reply.node->status());
   answer.safe_mode = reply.node->safe_mode;
+  answer.interval = core.views.settings.heartbeat_interval;
   for (const scheduler::LeaseRef& lease : reply.cancelled) {
     answer.cancelled.push_back({lease.task.to_string(), lease.epoch});
   }

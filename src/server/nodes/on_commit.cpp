@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "commands.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::server {
@@ -71,7 +72,34 @@ struct RemoveSilentNodes {
   }
 };
 
+struct RemoveLostNodes {
+  std::vector<NodeId> nodes;
+
+  void run(Transaction& transaction) const {
+    for (const NodeId& id : nodes) {
+      const model::NodePtr node = transaction.scheduler.find_node(id);
+      if (!node || !node->is_lost()) continue;
+      const Result<> removed = RemoveNode{id}.run(transaction);
+      static_cast<void>(removed);  // cannot fail: the node exists
+    }
+  }
+};
+
 }  // namespace
+
+Result<> SilentNodes::load(RecoveredState& stored) {
+  for (const auto& node : stored.nodes) {
+    if (node->is_lost()) lost_.push_back(node->id());
+  }
+  return {};
+}
+
+void SilentNodes::on_commit(scheduler::Changes& changes, CommitCycle& /*cycle*/) {
+  for (const auto& change : changes.nodes) {
+    if (change.record->is_lost()) lost_.push_back(change.record->id());
+  }
+  if (!lost_.empty()) queue_.send(RemoveLostNodes{std::exchange(lost_, {})});
+}
 
 void SilentNodes::sweep(Transaction& transaction) {
   if (transaction.scheduler.expired_nodes(transaction.now).empty()) return;

@@ -42,15 +42,18 @@ class LeasePolls final : public Consumer {
   std::unordered_map<scheduler::PollId, Poll> polls_;
 };
 
-/// Removes the nodes that have been silent for too long.
+/// Removes the nodes that have been silent for too long, and the ephemeral ones that are lost.
 class SilentNodes final : public Consumer {
  public:
   explicit SilentNodes(CommandQueue& queue) : queue_(queue) {}
 
+  Result<> load(RecoveredState& stored) override;
+  void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
   void sweep(Transaction& transaction) override;
 
  private:
   CommandQueue& queue_;
+  std::vector<NodeId> lost_;
 };
 
 }  // namespace vcp::server

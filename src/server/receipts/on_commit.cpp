@@ -24,7 +24,8 @@ std::string engine_of_result(const model::Task& task, const NodeRegistry& nodes)
   if (named && named->rules == model::kCurrentRules && other != task.node_results.end()) {
     named = &*other;
   }
-  return named ? nodes.engine_of(named->lease.node) : std::string();
+  if (named == nullptr) return {};
+  return named->lease.holder ? named->lease.holder->engine : nodes.engine_of(named->lease.node);
 }
 
 void link_to_previous(model::Task& segment, const model::Link& previous) {

@@ -55,6 +55,7 @@ struct Token {
   std::optional<std::uint32_t> max_nodes = {};  ///< for a join token, its node limit
   std::optional<TokenId> parent = {};           ///< the token that it is revoked with
   bool is_session = false;                      ///< whether it came from a sign-in link
+  bool ephemeral = false;                       ///< for a join token, whether it admits such nodes
 
   friend bool operator==(const Token&, const Token&) = default;
 };
@@ -96,6 +97,12 @@ void describe(Visitor& visit, Is<Token> auto& r) {
          .when = r.role == "join"});
   visit(r.parent, {.since = 5});
   visit(r.is_session, {.since = 5});
+  visit(r.ephemeral,
+        {.name = "ephemeral",
+         .help = "For `join`: whether the token also admits ephemeral nodes, which free their "
+                 "place when they leave or are lost.",
+         .since = 6,
+         .when = r.role == "join"});
 }
 
 /// The owner of the modules that administrators publish for all owners. No token can have it.

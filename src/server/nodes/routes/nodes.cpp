@@ -257,7 +257,7 @@ void add_node_endpoints(Endpoints& endpoints) {
            "registers again, for example after a restart, sends that token. It then gets "
            "200, and the tasks it held go back in the queue. Without the token, an id that is "
            "already taken returns 409, as does `local` while the server runs tasks itself. A node "
-           "that shuts down registers a last time, with `leaving`, and is then `offline`.",
+           "that shuts down registers a last time, with `leaving`, and is then `offline`, or removed if it is ephemeral.",
        .body = Body::json("NodeRegistration"),
        .success = {.status = 201, .schema = "Node", .or_existing = true},
        .errors = {409},
@@ -292,7 +292,7 @@ void add_node_endpoints(Endpoints& endpoints) {
                  .detail =
                      "Revokes the node's token and removes the node. It stays listed as `offline` "
                      "instead if it registered with a join token, or if an unfinished task with "
-                     "`distinct_owners` has a result from it.",
+                     "`distinct_owners` has a result from it. An ephemeral node never stays.",
                  .parameters = {kNodeId},
                  .body = Body::ignored(),
                  .success = {.schema = "Departure"},

@@ -75,6 +75,11 @@ void describe(Visitor& visit, const NodeResponse& r) {
         {.name = "share",
          .help = "Its weight in the draws for quorums; 1 for a newcomer. In responses to the node "
                  "itself, this and the three members above are those of a newcomer."});
+  visit(registered.ephemeral, {.name = "ephemeral",
+                               .help = "Present if the node is removed when it leaves or is lost.",
+                               .empty = Empty::left_out});
+  visit(registered.host, {.name = "host", .help = "Present if it has declared its host.", .empty = Empty::left_out});
+  visit(node.ends_at, {.name = "ends_at", .help = "Present if it has declared when it will end.", .empty = Empty::left_out});
   visit(r.token,
         {.name = "node_token",
          .help = "The node's own token. Only the response to its first registration has it.",

@@ -139,12 +139,15 @@ bool ran_where_allowed(const model::Task& task, const TaskSpec& wanted, const Ta
 
 /// Returns whether the result relies on a node that was caught returning a wrong result. A removed
 /// node counts as well, because its track record is lost and dishonest nodes tend to be removed.
+/// An ephemeral one leaves as a matter of course, so its token answers for it.
 bool relies_on_suspect_node(const model::Task& task, const scheduler::Scheduler& scheduler) {
   return !task.rechecked &&
          std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
            if (node_result.judgement != model::Judgement::accepted) return false;
            const model::NodePtr node = author(scheduler, node_result);
-           return !node || node->contradicted() > 0;
+           if (node) return node->contradicted() > 0;
+           const auto& holder = node_result.lease.holder;
+           return !holder || scheduler.had_offender(holder->joined_with);
          });
 }
 

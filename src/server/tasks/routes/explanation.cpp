@@ -84,7 +84,7 @@ struct Exclusion {
   std::string_view several;
 };
 
-constexpr std::array<Exclusion, 8> kExclusions{{
+constexpr std::array<Exclusion, 10> kExclusions{{
     {Obstacle::refuted, "has returned a result that was rejected",
      "have returned results that were rejected"},
     {Obstacle::took_part, "has taken part already", "have taken part already"},
@@ -94,6 +94,9 @@ constexpr std::array<Exclusion, 8> kExclusions{{
      "have the same owner as a node that has taken part"},
     {Obstacle::transient, "is transient, and such nodes could not finish it",
      "are transient, and such nodes could not finish it"},
+    {Obstacle::related, "may be the same machine as a node that has taken part",
+     "may be the same machine as a node that has taken part"},
+    {Obstacle::ends_soon, "has too little time left", "have too little time left"},
     {Obstacle::probation, "is on probation", "are on probation"},
     {Obstacle::excluded, "is excluded from it", "are excluded from it"},
 }};
@@ -125,7 +128,9 @@ std::string lacking(const Task& task, const scheduler::WaitStatus& wait_status) 
 std::string unsuitable(const Task& task, const scheduler::WaitStatus& wait_status,
                        const std::vector<NodePtr>& nodes) {
   const TaskSpec& spec = *task.spec;
-  if (nodes.empty()) return "no node has joined yet";
+  if (nodes.empty()) {
+    return task.started > 0 ? "the mesh has no nodes any more" : "no node has joined yet";
+  }
   std::vector<std::string> reasons;
   const auto count = [&](const auto& passes, const std::string& otherwise) {
     const auto removed =
@@ -187,6 +192,21 @@ std::string running(const Task& task, const scheduler::WaitStatus& wait_status) 
   const std::string waits = list(preparing) + (preparing.size() == 1 ? " is" : " are") +
                             " still downloading and compiling what it needs";
   return running.empty() ? waits : runs + "; " + waits;
+}
+
+/// Says how the ends of nodes affect an active task, or returns an empty string if they do not.
+std::string time_remark(const Task& task, const std::vector<NodePtr>& nodes) {
+  if (const std::uint32_t needed = task.time_need->seconds; needed > 0) {
+    return fmt::format("; an attempt was cut short by the time limit of its node, so it needs a node with at least {} s left", needed);
+  }
+  const std::chrono::seconds limit(task.spec->requirements.max_execution_time_sec);
+  for (const NodePtr& node : nodes) {
+    const auto lease = std::ranges::find(task.leases, node->id(), &model::Lease::node);
+    if (lease != task.leases.end() && node->ends_at && *node->ends_at < lease->granted_at + limit) {
+      return fmt::format("; {} ends at {}, before the task's time limit", node->id().value, to_rfc3339(*node->ends_at));
+    }
+  }
+  return {};
 }
 
 std::string predecessors(const scheduler::WaitStatus& wait_status) {
@@ -251,7 +271,9 @@ bool is_preparing(const scheduler::WaitStatus& wait_status, const model::Lease& 
 std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,
                     const std::vector<NodePtr>& nodes) {
   std::string text = reason(task, wait_status, nodes);
-  if (task.failures.empty() || is_final(task.status)) return text;
+  if (is_final(task.status)) return text;
+  text += time_remark(task, nodes);
+  if (task.failures.empty()) return text;
   const model::Attempt& last = task.failures.back();
   text += "; the last attempt ended on " + last.node.value + " with " +
           std::string(to_string(last.outcome));

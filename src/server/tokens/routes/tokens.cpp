@@ -61,6 +61,9 @@ void describe(Visitor& visit, const TokenResponse& r) {
   visit(token.max_nodes, {.name = "max_nodes",
                           .help = "Present only if the token has this limit.",
                           .empty = Empty::left_out});
+  visit(token.ephemeral, {.name = "ephemeral",
+                          .help = "Present only if the token admits ephemeral nodes.",
+                          .empty = Empty::left_out});
   visit(token.parent,
         {.name = "parent_id",
          .help = "The token that created this one, if revoking it revokes this one too.",
