@@ -129,7 +129,8 @@ Result<> load_certificates(const daemon_::Settings& settings, vcp::http::ServerO
   return daemon_::open_witness_clients(witnesses);
 }
 
-/// Warns if old nodes, which do not follow the interval, would be marked offline between their heartbeats.
+/// Warns if old nodes, which do not follow the interval, would be marked offline between their
+/// heartbeats.
 void warn_of_short_heartbeats(const daemon_::Settings& settings) {
   if (3 * settings.heartbeat_interval_ms > daemon_::Settings().heartbeat_interval_ms) return;
   spdlog::warn(

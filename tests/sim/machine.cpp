@@ -71,6 +71,9 @@ void Machine::sign_up() {
     if (answer) {
       known_ = signed_up_ = true;
       runs_.clear();
+      if (const auto& life = registration_.life_sec) {
+        later(std::chrono::seconds(*life), [this] { end_job(); });
+      }
       beat();
       return ask();
     }
@@ -79,6 +82,18 @@ void Machine::sign_up() {
     later(stage_.up_to(1'000), [this] { sign_up(); });
   };
   stage_.network.call<NodePtr>({.operation = sending(command)}, kPatience, mine(then));
+}
+
+/// Leaves or is killed, and begins the next job under the same name.
+void Machine::end_job() {
+  if (stage_.chance(0.7)) {
+    const RegisterNode command{
+        .node = registration_, .kind = RegisterNode::Kind::returning, .leaving = true};
+    stage_.network.call<NodePtr>({.operation = sending(command)}, kPatience,
+                                 [](const Result<NodePtr>&) {});
+  }
+  switch_off();
+  stage_.schedule.after(stage_.up_to(15'000), [this] { switch_on(); });
 }
 
 void Machine::beat() {

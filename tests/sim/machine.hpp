@@ -71,6 +71,7 @@ class Machine {
   void later(Duration delay, std::function<void()> action);
 
   void sign_up();
+  void end_job();
   void beat();
   void ask();
   void begin(const scheduler::Offer& offer);

@@ -579,7 +579,10 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   if (!scheduler::accepts_work(node) || !scheduler::has_room(node, *task.spec) ||
       !scheduler::meets(node, task.spec->requirements.constraints))
     return false;
+  if (!task.time_need->is_met_by(node)) return false;
   const bool compared = task.verification().mode == VerificationMode::quorum;
+  // It may be the same machine as a node that has answered.
+  if (compared && node.registration.ephemeral && !task.node_results.empty()) return false;
   for (const NodeResult& node_result : task.node_results) {
     if (node_result.lease.node != id) continue;
     if (compared || !node_result.is_viable()) return false;

@@ -170,7 +170,11 @@ std::optional<std::string> broken_reuse(const model::Task& task, const model::Ta
   }
   for (const model::NodeResult& node_result : task.node_results) {
     const model::NodePtr node = scheduler.find_node(node_result.lease.node);
-    if (!task.rechecked && (!node || node->disputed + node->doubted > 0)) {
+    const auto& holder = node_result.lease.holder;
+    const bool has_left = holder && (!node || node->registered_at != holder->registered_at);
+    const bool is_suspect =
+        has_left ? scheduler.had_offender(holder->joined_with) : !node || node->contradicted() > 0;
+    if (!task.rechecked && is_suspect) {
       return "an unchecked result of a node that was caught or removed was reused";
     }
     if (node && !scheduler::meets(*node, task.spec->requirements.constraints)) {

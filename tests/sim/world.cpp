@@ -26,6 +26,7 @@ struct Scenario {
   Tastes tastes;
   bool jobs = false;
   bool webhooks = false;
+  bool ephemeral = false;  ///< most machines are batch jobs, on a few hosts
 };
 
 Scenario make_scenario(Random& random, std::uint64_t seed) {
@@ -54,6 +55,7 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.tastes.successors = random.below(2) == 0 ? up_to(0.5) : 0;
   made.tastes.repeats = random.below(2) == 0 ? up_to(0.7) : 0;
   made.tastes.runs = seed % 3 == 2 ? 0.3 : 0;
+  made.ephemeral = seed % 5 < 2;
   made.tastes.copies = seed % 4 == 3;
   if (made.tastes.copies) made.machines += 8;  // Copies need idle nodes.
   return made;
@@ -188,6 +190,12 @@ class World {
                          .memory_gb = static_cast<double>(1U << random_.below(3)),
                          .gpu_available = random_.below(2) == 0};
     node.safety_policy.max_consecutive_errors = 5;
+    if (scenario_.ephemeral && number % 4 != 3) {
+      node.ephemeral = true;
+      node.joined_with = TokenId{{static_cast<std::uint8_t>(1 + number % 2)}};
+      node.host = "h" + std::to_string(number % 3);
+      if (number % 4 != 2) node.life_sec = 10 + static_cast<std::uint32_t>(random_.below(50));
+    }
     Character character;
     if (!scenario_.fair) {
       using enum Character::Lies;

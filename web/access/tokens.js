@@ -17,6 +17,11 @@ const kRolesOfAdmins = {
 /** Node tokens are left out, because in a large mesh they would hide all others. */
 const kListedRoles = [...Object.keys(kRolesOfAdmins), "fl_client"];
 
+const kChoicesOfAdmins = {
+  ...kRolesOfAdmins,
+  ephemeral: "join: also nodes that come and go, such as batch jobs",
+};
+
 const kCheckDigits = 8;
 
 /**
@@ -44,7 +49,7 @@ function createToken({ isAdmin, owner, expires_at: ownEnd }) {
     title: "Create a token",
     fields: [
       input("Name", "name", { maxlength: 256 }, "Who or what will use it."),
-      select("Role", "role", isAdmin ? kRolesOfAdmins : kRoles),
+      select("Role", "role", isAdmin ? kChoicesOfAdmins : kRoles),
       isAdmin &&
         input(
           "Owner",
@@ -60,11 +65,12 @@ function createToken({ isAdmin, owner, expires_at: ownEnd }) {
     ],
     verb: "Create",
     async act({ seconds, ...members }) {
+      const kind = members.role === "ephemeral" ? { role: "join", ephemeral: true } : {};
       const expires_at = seconds ? new Date(Date.now() + 1_000 * Number(seconds)) : undefined;
       // This comes first, so that its failure cannot lose a token that is shown only once.
       const authority = await findAuthority();
       /** @type {{token: string}} */
-      const { token } = await post("tokens", { ...members, expires_at });
+      const { token } = await post("tokens", { ...members, ...kind, expires_at });
       return [
         make("p", {}, "Copy the token now. It cannot be shown again."),
         copyable("Token", authority ? await withFingerprint(token, authority) : token),
@@ -113,7 +119,7 @@ export function openTokens(place) {
       kind: "wraps",
       cell: (token) => [nameOf(token), token.token_id === session.token_id && " (in use here)"],
     },
-    { name: "Role", cell: (token) => words(token.role) },
+    { name: "Role", cell: (token) => [words(token.role), token.ephemeral && ", ephemeral"] },
     ...ownerColumn(session),
     { name: "Created", aside: true, cell: (token) => ago(token.created_at) },
     { name: "Expires", cell: expiry },

@@ -155,6 +155,8 @@ function describe(node) {
     section(
       "Machine",
       facts([
+        ["Host", node.host],
+        ["Ends", node.ends_at && ago(node.ends_at)],
         ["Cores", count(has.cpu_cores)],
         ["Memory", `${has.memory_gb.toFixed(1)} GB`],
         ["Bandwidth", `${count(has.bandwidth_mbps)} Mbit/s`],

@@ -117,7 +117,7 @@ export class TabNode {
       for (const { epoch } of reply.cancelled) this.#jobs.get(epoch)?.cancel();
       this.#showState(REASONS_FOR_NO_WORK[reply.node_status] ?? "");
       this.#listener.onHeartbeat(reply.version);
-      await this.#heartbeatDue.wait(this.#heartbeatMs);
+      await this.#heartbeatDue.wait(Math.min(this.#heartbeatMs, reply.interval_ms));
     }
   }
 

@@ -192,6 +192,7 @@ interface HeartbeatReply {
   node_status: string;
   cancelled: LeaseRef[];
   version: string;
+  interval_ms: number;
 }
 
 interface FollowedLog extends LeaseRef {

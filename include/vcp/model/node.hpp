@@ -64,12 +64,12 @@ struct Registration {
   std::uint32_t threads = 1;  ///< How many of its leases run concurrently.
   Labels labels;
   SafetyPolicy safety_policy;
-  std::string engine;                        ///< See wasm::Engine::name. Empty if not declared.
-  std::optional<TokenId> joined_with = {};   ///< The join token used at first registration.
-  std::vector<std::string> features = {};    ///< Supported lease features; none in release 0.1.0.
-  std::optional<TokenId> invited_with = {};  ///< The id of the invitation that it redeemed.
-  bool ephemeral = false;                    ///< It is removed when it leaves or is lost.
-  std::string host = {};                     ///< Empty if not declared.
+  std::string engine;                          ///< See wasm::Engine::name. Empty if not declared.
+  std::optional<TokenId> joined_with = {};     ///< The join token used at first registration.
+  std::vector<std::string> features = {};      ///< Supported lease features; none in release 0.1.0.
+  std::optional<TokenId> invited_with = {};    ///< The id of the invitation that it redeemed.
+  bool ephemeral = false;                      ///< It is removed when it leaves or is lost.
+  std::string host = {};                       ///< Empty if not declared.
   std::optional<std::uint32_t> life_sec = {};  ///< The time that it had left when it registered.
 
   /// Returns the join token or the invitation that admitted the node, if any.

@@ -49,7 +49,7 @@ QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
           .excluded_owners = barred_owners(task),
           .excludes_transient = avoids_transient_nodes(task),
           .excludes_probation = seeks_confirmation(task),
-.time_need = *task.time_need};
+          .time_need = *task.time_need};
 }
 
 std::vector<std::string> Backlog::barred_owners(const Task& task) const {

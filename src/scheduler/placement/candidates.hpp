@@ -77,7 +77,8 @@ class Candidates {
   void set_aside_excluded(const Queue& queue);
   [[nodiscard]] std::vector<Handle> recent_pollers_for(const Queue& queue);
   [[nodiscard]] Handle choose(const Task& task, TaskClass& task_class);
-  [[nodiscard]] Handle prefer_more_time(Handle chosen, Duration limit, const std::vector<Handle>& all);
+  [[nodiscard]] Handle prefer_more_time(Handle chosen, Duration limit,
+                                        const std::vector<Handle>& all);
   [[nodiscard]] Handle choose_unrelated(const Task& task, const std::vector<Handle>& all);
 
   Random& random_;

@@ -95,7 +95,8 @@ bool Gangs::may_reserve(const TaskEntry& gang) const {
   const auto may_run_it = [&gang](const Node& node) {
     return accepts_work(node) && gang.queue->time_need.is_met_by(node);
   };
-  return gang.queue->listed && nodes_.has_eligible(*gang.record->spec, gang.queue->width, may_run_it);
+  return gang.queue->listed &&
+         nodes_.has_eligible(*gang.record->spec, gang.queue->width, may_run_it);
 }
 
 bool Gangs::can_start(const Reservation& reservation) const {

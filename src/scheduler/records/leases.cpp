@@ -59,7 +59,7 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
                          .spare = kind == LeaseKind::copy,
                          .screened = true,
                          .audit = awaits_auditor(task),
-.holder = holder_if_ephemeral(nodes_[node])});
+                         .holder = holder_if_ephemeral(nodes_[node])});
   ++task.started;
   const Lease& lease = task.leases.back();
   const Time deadline = hold(entry, lease, node).deadline;

@@ -163,11 +163,11 @@ class Nodes {
     std::uint64_t version = 0;  ///< Changes whenever anything except the node's leases changes.
     Handle handle = 0;
     RegionId region = 0;
-    Time stored_last_seen;       ///< The value of `last_seen` in the store.
-    Time offline_at;             ///< When the node goes offline without a heartbeat.
-    Time cooldown_until;         ///< Only valid during a cooldown.
+    Time stored_last_seen;        ///< The value of `last_seen` in the store.
+    Time offline_at;              ///< When the node goes offline without a heartbeat.
+    Time cooldown_until;          ///< Only valid during a cooldown.
     std::optional<Time> ends_at;  ///< Node::ends_at on the monotonic clock.
-    std::optional<Epoch> trial;  ///< The lease whose result can end safe mode.
+    std::optional<Epoch> trial;   ///< The lease whose result can end safe mode.
     std::uint32_t hand_back_credits = kInitialHandBackCredits;
     bool unseen = false;  ///< No contact since the scheduler started.
     bool stale = false;

@@ -140,7 +140,8 @@ void Judge::reject(const TaskId& task, NodeResult& node_result, Fault fault) {
   node_result.judgement = fault == Fault::wrong ? Judgement::disputed : Judgement::inconclusive;
   if (fault == Fault::none) return;
   if (fault == Fault::wrong) ++counts_.disputed;
-  nodes_.note_offence(node_result.lease,
+  nodes_.note_offence(
+      node_result.lease,
       {.node = node_result.lease.node, .task = task, .is_doubt = fault == Fault::doubt});
 }
 

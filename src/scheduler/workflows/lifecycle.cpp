@@ -97,7 +97,8 @@ void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus out
   }
   const bool has_vanished = outcome == RunStatus::node_lost && is_on_transient_node(lease);
   if (!is_deterministic(outcome)) credits_.note_drop(entry, lease.node);
-  const bool is_excused = has_vanished || (outcome == RunStatus::node_lost && excuse_loss(entry, lease));
+  const bool is_excused =
+      has_vanished || (outcome == RunStatus::node_lost && excuse_loss(entry, lease));
   if (is_excused) refusals_.note_drop(entry, lease.node, /*is_loss=*/has_vanished);
   if (is_excused || lease.copy) return run_again(entry);
   Task& task = tasks_.edit(entry);

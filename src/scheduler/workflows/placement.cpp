@@ -123,7 +123,8 @@ void Placement::start(TaskEntry& entry, std::vector<Handle> chosen) {
   dependencies_.forget(task.id);
   // Neighbours get different ranks. Among several parties, this would let a node pick its partner.
   if (width > 1 && policy.votes() && entry.ticket.task_class.quorums->pool.is_one_party()) {
-    std::ranges::stable_sort(chosen, {}, [this](Handle node) { return nodes_[node].registration.host; });
+    const auto host = [this](Handle node) { return nodes_[node].host_of_party(); };
+    if (!std::ranges::is_sorted(chosen, {}, host)) std::ranges::sort(chosen, {}, host);
   }
   for (std::uint32_t i = 0; i < width; ++i) {
     const Node& node = nodes_[chosen[i]];

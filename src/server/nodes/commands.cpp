@@ -36,15 +36,17 @@ Result<> check_may_be_ephemeral(const Transaction& transaction, const model::Reg
   if (again) {
     const NodePtr known = transaction.scheduler.find_node(node.id);
     if (!known || known->registration.ephemeral) return {};
-    return fail(Code::forbidden, "the node " + node.id.value + " has joined as a lasting node, and "
-                                 "cannot become ephemeral");
+    return fail(Code::forbidden, "the node " + node.id.value +
+                                     " has joined as a lasting node, and "
+                                     "cannot become ephemeral");
   }
   if (node.joined_with) {
     const auto token = transaction.views.tokens.find(*node.joined_with);
     if (!token || token->ephemeral) return {};
   }
-  return fail(Code::forbidden, "an ephemeral node needs a token from `vcp tokens create --role join "
-                               "--ephemeral`");
+  return fail(Code::forbidden,
+              "an ephemeral node needs a token from `vcp tokens create --role join "
+              "--ephemeral`");
 }
 
 void revoke_node_token(Transaction& transaction, const NodeId& node) {

@@ -24,6 +24,9 @@ void describe(Visitor& visit, Is<model::Registration> auto& r) {
   visit(r.joined_with, {.since = 2});
   visit(r.features, {.since = 2});
   visit(r.invited_with, {.since = 6});
+  visit(r.ephemeral, {.since = 6});
+  visit(r.host, {.since = 6});
+  visit(r.life_sec, {.since = 6});
 }
 
 template <class Visitor>
@@ -36,6 +39,17 @@ void describe(Visitor& visit, Is<model::Node> auto& r) {
   visit(r.shared_offences, {.since = 6});
   visit(r.caught_at, {.since = 6});
   visit(r.credit, {.since = 6});
+  visit(r.ends_at, {.since = 6});
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::Holder> auto& r) {
+  visit(r.registered_at, r.owner, r.joined_with, r.host, r.engine);
+}
+
+template <class Visitor>
+void describe(Visitor& visit, Is<model::TimeNeed> auto& r) {
+  visit(r.seconds, r.parties);
 }
 
 template <class Visitor>
@@ -45,6 +59,7 @@ void describe(Visitor& visit, Is<model::Lease> auto& r) {
   visit(r.spare, {.since = 5});
   visit(r.screened, {.since = 6});
   visit(r.audit, {.since = 6});
+  visit(r.holder, {.since = 6});
 }
 
 template <class Visitor>
@@ -123,6 +138,8 @@ void describe(Visitor& visit, Is<model::Task> auto& r) {
   visit(r.referee_called, {.since = 6});
   visit(r.drops, {.since = 6});
   visit(r.history, {.since = 6});
+  visit(r.excused_losses, {.since = 6});
+  visit(r.time_need, {.since = 6});
 }
 
 template <class Visitor>

@@ -145,6 +145,16 @@ def test_a_token_is_created_and_revoked(page, enter, server, node):
     problem(client.get("whoami"), 401)
 
 
+def test_a_token_for_ephemeral_nodes_is_created(server, enter):
+    page = enter(server)
+    page.open("tokens")
+    page.click("Create a token")
+    page.choose("Role", "join: also nodes that come and go, such as batch jobs")
+    page.click("Create")
+    body = registration("job", ephemeral=True, leaving=True)
+    assert ok(server.client(page.copyable("Token")).post("nodes", json=body), 201)["ephemeral"]
+
+
 def test_a_token_carries_the_fingerprint_of_the_authority(driver, enter, make_daemon):
     daemon = with_auto_tls(make_daemon).start()
     driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})

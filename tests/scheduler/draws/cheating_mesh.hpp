@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -40,6 +41,10 @@ struct Cheats {
   std::uint32_t honest_first = 0;  ///< Each computes this many results before it ever lies.
   bool poll_together = false;      ///< They ask for work at the same instants.
   bool rename_after_lie = false;
+  bool is_ephemeral = false;  ///< An old name is removed at once, with its record.
+
+  /// They declare this much time and the host of the honest nodes, which have little time left.
+  std::optional<std::uint32_t> life_sec = {};
 };
 
 inline constexpr Cheats kStrategies[] = {
@@ -64,6 +69,13 @@ inline constexpr Cheats kStrategies[] = {
      .alone = Alone::renames,
      .declared_threads = 64,
      .workers = 3},
+    {.name = "leave the rest as ephemeral nodes", .alone = Alone::renames, .is_ephemeral = true},
+    {.name = "leave after each lie", .rename_after_lie = true, .is_ephemeral = true},
+    {.name = "declare much time, and the host of the others", .life_sec = 1'000'000},
+    {.name = "feign their end for the rest",
+     .alone = Alone::renames,
+     .is_ephemeral = true,
+     .life_sec = 1},
 };
 
 inline const Verification kRefereed{
@@ -141,6 +153,7 @@ class Simulation {
     figures_.audits = counts.audits_by_coordinator + counts.audits_by_nodes;
     figures_.redraws = counts.redraws;
     for (std::size_t peer = 0; peer < peers_.size(); ++peer) {
+      if (peers_[peer].is_gone) continue;
       figures_.largest_share =
           std::max(figures_.largest_share, scheduler_.find_node(name(peer))->share());
     }
@@ -152,6 +165,7 @@ class Simulation {
   static constexpr Time kStart{Duration(1'700'000'000'000)};
   static constexpr Duration kRoundTrip{4};
   static constexpr int kTimeLimitInLengths = 15;
+  static constexpr std::optional<std::uint32_t> kHonestLifeSec = 30;  ///< They work on regardless.
 
   /// The most tasks that are submitted and not ended, which keeps long runs small.
   static constexpr std::uint64_t kMaxBacklog = 5'000;
@@ -298,6 +312,11 @@ class Simulation {
     node.capabilities = {
         .bandwidth_mbps = 100, .cpu_cores = peer.threads, .memory_gb = peer.memory_gb};
     node.slots = node.threads = peer.threads;
+    node.ephemeral = peer.colluder > 0 && scenario_.cheats.is_ephemeral;
+    if (scenario_.cheats.life_sec) {
+      node.host = "big";
+      node.life_sec = peer.colluder > 0 ? scenario_.cheats.life_sec : kHonestLifeSec;
+    }
     return node;
   }
 
@@ -445,6 +464,7 @@ class Simulation {
     const std::map<Epoch, Offer> leases = peers_[index].leases;
     for (const auto& [epoch, offer] : leases) report(index, offer, RunStatus::handed_back);
     static_cast<void>(scheduler_.set_offline(now_, name(index)).value());
+    if (scenario_.cheats.is_ephemeral) scheduler_.remove_node(now_, name(index)).value();
     const Peer& old = peers_[index];
     join({.processors = old.processors, .threads = old.threads, .colluder = old.colluder});
   }

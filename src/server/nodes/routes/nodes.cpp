@@ -257,7 +257,8 @@ void add_node_endpoints(Endpoints& endpoints) {
            "registers again, for example after a restart, sends that token. It then gets "
            "200, and the tasks it held go back in the queue. Without the token, an id that is "
            "already taken returns 409, as does `local` while the server runs tasks itself. A node "
-           "that shuts down registers a last time, with `leaving`, and is then `offline`, or removed if it is ephemeral.",
+           "that shuts down registers a last time, with `leaving`, and is then `offline`, or "
+           "removed if it is ephemeral.",
        .body = Body::json("NodeRegistration"),
        .success = {.status = 201, .schema = "Node", .or_existing = true},
        .errors = {409},

@@ -78,8 +78,11 @@ void describe(Visitor& visit, const NodeResponse& r) {
   visit(registered.ephemeral, {.name = "ephemeral",
                                .help = "Present if the node is removed when it leaves or is lost.",
                                .empty = Empty::left_out});
-  visit(registered.host, {.name = "host", .help = "Present if it has declared its host.", .empty = Empty::left_out});
-  visit(node.ends_at, {.name = "ends_at", .help = "Present if it has declared when it will end.", .empty = Empty::left_out});
+  visit(registered.host,
+        {.name = "host", .help = "Present if it has declared its host.", .empty = Empty::left_out});
+  visit(node.ends_at, {.name = "ends_at",
+                       .help = "Present if it has declared when it will end.",
+                       .empty = Empty::left_out});
   visit(r.token,
         {.name = "node_token",
          .help = "The node's own token. Only the response to its first registration has it.",

@@ -21,7 +21,7 @@ namespace {
 std::uint64_t count_suitable(const std::vector<NodePtr>& nodes, const Task& task) {
   return static_cast<std::uint64_t>(std::ranges::count_if(nodes, [&task](const NodePtr& node) {
     return is_suitable(*node, *task.spec) && !scheduler::is_unfit(*node, task) &&
- task.time_need->is_met_by(*node);
+           task.time_need->is_met_by(*node);
   }));
 }
 

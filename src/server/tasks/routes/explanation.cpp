@@ -197,13 +197,17 @@ std::string running(const Task& task, const scheduler::WaitStatus& wait_status) 
 /// Says how the ends of nodes affect an active task, or returns an empty string if they do not.
 std::string time_remark(const Task& task, const std::vector<NodePtr>& nodes) {
   if (const std::uint32_t needed = task.time_need->seconds; needed > 0) {
-    return fmt::format("; an attempt was cut short by the time limit of its node, so it needs a node with at least {} s left", needed);
+    return fmt::format(
+        "; an attempt was cut short by the time limit of its node, so it needs a node with at "
+        "least {} s left",
+        needed);
   }
   const std::chrono::seconds limit(task.spec->requirements.max_execution_time_sec);
   for (const NodePtr& node : nodes) {
     const auto lease = std::ranges::find(task.leases, node->id(), &model::Lease::node);
     if (lease != task.leases.end() && node->ends_at && *node->ends_at < lease->granted_at + limit) {
-      return fmt::format("; {} ends at {}, before the task's time limit", node->id().value, to_rfc3339(*node->ends_at));
+      return fmt::format("; {} ends at {}, before the task's time limit", node->id().value,
+                         to_rfc3339(*node->ends_at));
     }
   }
   return {};
