@@ -90,6 +90,7 @@ class Churn:
 
     def sample(self, number: int) -> None:
         daemon = self.daemon
+        assert daemon.process is not None
         status = Path(f"/proc/{daemon.process.pid}/status").read_text()
         memory = 1024 * int(status.split("VmRSS:")[1].split()[0])
         directory = sum(file.stat().st_size for file in daemon.data_dir.glob("store/**/*"))

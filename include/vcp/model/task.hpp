@@ -30,8 +30,7 @@ enum class TaskStatus : std::uint8_t { pending, running, verifying, completed, f
 /// Returns whether a task with this status has ended.
 [[nodiscard]] constexpr bool is_final(TaskStatus status) { return status >= TaskStatus::completed; }
 
-/// What a lease keeps of an ephemeral node, whose own record may be gone before its result is
-/// judged.
+/// The ephemeral node that held a lease. Its own record may be gone before its result is judged.
 struct Holder {
   Time registered_at;  ///< Tells the node from a later one with the same name.
   std::string owner;

@@ -116,7 +116,7 @@ class Nodes {
   }
   [[nodiscard]] const Regions& regions() const { return regions_; }
 
-  // --- Track records. Those that take an id do nothing if the node has been removed.
+  // --- Track records. Unless they say otherwise, these ignore a node that has been removed.
 
   /// Records that the node finished a run. If that run was its `trial`, the node leaves safe mode.
   void note_result(Handle node, bool trial);

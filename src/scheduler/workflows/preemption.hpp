@@ -3,7 +3,7 @@
 
 #include "vcp/scheduler/model.hpp"
 
-/// What becomes of a task whose node ends under it. docs/internals/placement.md has the reasons.
+/// Handles a task whose node ends under it. docs/internals/placement.md has the reasons.
 namespace vcp::scheduler {
 
 /// Returns whether the node was last heard of shortly before the end that it has declared.
