@@ -35,6 +35,10 @@ const summary = (job) => [
     ],
     ["Closes", job.closes_at && ago(job.closes_at)],
     ["Privacy spent (ε)", budget(job)],
+    [
+      "Protects",
+      job.record_privacy && `each record, at δ = ${job.record_privacy.delta}, as the sites claim`,
+    ],
     ["Rounds within the budget", job.affordable_rounds != null && count(job.affordable_rounds)],
     ["Rule", job.strategy.name],
     ["Secure aggregation", job.secure && "yes"],
@@ -42,7 +46,7 @@ const summary = (job) => [
       "Noise",
       job.privacy && `${job.privacy.mechanism}, × ${job.privacy.noise_multiplier?.toPrecision(3)}`,
     ],
-    ["Clipped at", job.privacy?.clip.toPrecision(3)],
+    ["Clipped at", (job.privacy ?? job.record_privacy)?.clip?.toPrecision(3)],
     ["Owner", job.owner],
     ["Created", ago(job.created_at)],
   ]),
@@ -70,7 +74,7 @@ function changes(job, target) {
   return [
     job.state === "paused" && makeButton("Resume", () => post(`${target}/resume`), "main"),
     job.state === "running" && makeButton("Pause", () => post(`${target}/pause`)),
-    job.round > 0 && !job.secure && makeButton("Extend", extend),
+    job.round > 0 && !job.secure && !job.record_privacy && makeButton("Extend", extend),
     hasOpenRound(job)
       ? dangerButton("Stop", {
           title: `Stop ${job.name}`,
@@ -96,7 +100,7 @@ function downloads(job, target) {
     );
   return [
     job.round > 0 && saveButton("model", "safetensors"),
-    job.round > 1 && !job.privacy && saveButton("metrics", "csv"),
+    job.round > 1 && !job.privacy && !job.record_privacy && saveButton("metrics", "csv"),
   ];
 }
 

@@ -8,11 +8,14 @@ import { filterForm, ownerColumn, pagedList } from "../ui/lists.js";
 const kStates = ["waiting", "running", "paused", "completed"];
 
 /** @param {Api.FlJob} job */
-export function budget({ epsilon_spent: spent, epsilon_budget: most }) {
+export function budget(job) {
+  const spent = job.epsilon_spent ?? job.record_epsilon_claimed;
+  const most = job.epsilon_budget ?? job.record_privacy?.epsilon;
   if (spent == null) return null;
+  const whose = job.record_privacy ? " (claimed)" : "";
   return most == null
     ? spent.toFixed(2)
-    : level(spent, most, `${spent.toFixed(2)} of ${most.toFixed(2)}`);
+    : level(spent, most, `${spent.toFixed(2)} of ${most.toFixed(2)}${whose}`);
 }
 
 /** @param {Api.FlJob} job */

@@ -48,6 +48,7 @@ function curves(rounds) {
     metrics("Evaluation", (round) => round.evaluation?.metrics),
     metrics("Training", (round) => round.metrics),
     draw("Privacy spent (ε)", (round) => round.epsilon_spent),
+    draw("ε for each record, as the sites claim", (round) => round.record_epsilon_claimed),
     draw("Updates", (round) => round.client_count),
   ];
 }

@@ -12,7 +12,7 @@ from ..base.errors import ApiError, MeshError, logger, warn
 from ..receipts.checks.basics import digest
 from ..receipts.checks.rounds import RoundChecker, SentUpdate
 from . import presence, tensors
-from .learner import Learner
+from .learner import Learner, declaration_for
 from .presence import Request
 from .progress import Progress
 
@@ -100,7 +100,7 @@ class Client:
                 pause = min(pause * 1.3, longest_pause)
 
     def _announce(self, request: Request, seconds: int) -> Instructions:
-        query = {"valid_sec": seconds, **self._who}
+        query = {"valid_sec": seconds, **self._who, **declaration_for(self._terms)}
         told = request("POST", f"{self._path}/announce", params=query).json()
         return Instructions(told["state"], told["round"], told["train"], told.get("evaluate"))
 
@@ -126,8 +126,9 @@ class Client:
     def _download(self, round: int) -> Download | None:
         """Returns the model that `round` starts from, or None if the job has left it far behind."""
         if self._model is None or self._model.round != round:
+            query = {"round": round, **declaration_for(self._terms)}
             try:
-                answer = self._request("GET", f"{self._path}/model", params={"round": round})
+                answer = self._request("GET", f"{self._path}/model", params=query)
             except ApiError as refused:
                 if refused.status not in (404, 410):
                     raise
@@ -151,11 +152,12 @@ class Client:
 
     def _deliver(self, upload: Upload) -> bool:
         """Sends an update. Returns False if the job is paused or the round has no place for it."""
+        claim = self._learner.claim(self._terms)
         try:
             answer = self._request(
                 "POST",
                 f"{self._path}/rounds/{upload.round}/updates",
-                params={"num_samples": upload.samples, **self._who},
+                params={"num_samples": upload.samples, **self._who, **claim},
                 content=upload.file,
                 headers={"Content-Type": tensors.MEDIA_TYPE},
                 timeout=UPLOAD_TIMEOUT_SECONDS,
@@ -174,7 +176,10 @@ class Client:
         if ignored := answer.get("ignored_metrics"):
             warn(f"these metrics are left out, for their names or their number: {ignored}")
         name, file = answer["client_id"], digest(upload.file)
-        self._checker.sent(SentUpdate(name, upload.round, upload.model, file, upload.samples))
+        sent = SentUpdate(
+            name, upload.round, upload.model, file, upload.samples, "weights", **claim
+        )
+        self._checker.sent(sent)
         return True
 
     def _evaluate(self, round: int) -> None:

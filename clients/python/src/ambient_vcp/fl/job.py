@@ -8,16 +8,17 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..base.errors import ApiError, warn
+from ..base.errors import ApiError, MeshError, warn
 from ..blocking import Mesh
 from ..net.connection import token_text
 from ..receipts.checks.rounds import RoundChecker
 from . import presence, tensors
 from .client import Client
-from .learner import Evaluate, Learner, Train, Weights, read_weights
+from .learner import Evaluate, Learner, Terms, Train, Weights, declaration_for, read_weights
 from .tensors import Array
 
 if TYPE_CHECKING:  # Secure jobs need sqlite3, which some builds of Python lack.
+    from .records.ledger import Ledger
     from .secure.charter import Charter
     from .secure.site import Site
 
@@ -71,6 +72,7 @@ class Job:
         evaluate: Evaluate | None = None,
         site: Site | None = None,
         charter: str | None = None,
+        ledger: Ledger | None = None,
     ) -> None:
         """Trains whenever this client is drawn, until the job ends. Waits while the job is paused
         or the coordinator is away.
@@ -81,14 +83,19 @@ class Job:
 
         With `site`, and as `charter` the fingerprint that the sites have confirmed with each other,
         the client sends only masked updates, whatever the coordinator says about the job.
+
+        A job with `record_privacy` needs the site's `ledger`. With one, the client sends only what
+        `privacy.descend` or `privacy.train_torch` has made and charged, and joins no other job.
         """
         if evaluate is None and isinstance(train, Learner):
             evaluate = train.evaluate
         learner = Learner(train, evaluate)
         if site is None and charter is None:
-            checker = self._checker = RoundChecker(self.info(), self._receipts_for(client))
+            terms = self.info()
+            learner = _protected(learner, ledger, terms)
+            checker = self._checker = RoundChecker(terms, self._receipts_for(client))
             return Client(self._mesh.request, self._path, client, learner, checker).run()
-        self._join_securely(learner, client, site, charter)
+        self._join_securely(learner, client, site, charter, ledger)
 
     @property
     def checked_receipt(self) -> str | None:
@@ -103,10 +110,10 @@ class Job:
 
     def model(self, round: int | None = None) -> Weights:
         """Returns the newest model, or the one that a round starts from."""
-        answer = self._mesh.request(
-            "GET", f"{self._path}/model", params={} if round is None else {"round": round}
-        )
-        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), self.info())
+        terms = self.info()
+        query = {**({} if round is None else {"round": round}), **declaration_for(terms)}
+        answer = self._mesh.request("GET", f"{self._path}/model", params=query)
+        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), terms)
 
     def info(self) -> dict[str, Any]:
         """Returns the job's current state in the API's format."""
@@ -146,7 +153,12 @@ class Job:
         self._mesh.request("POST", f"{self._path}/extend", json={"rounds": rounds})
 
     def _join_securely(
-        self, learner: Learner, client: str | None, site: object, fingerprint: object
+        self,
+        learner: Learner,
+        client: str | None,
+        site: object,
+        fingerprint: object,
+        ledger: Ledger | None,
     ) -> None:
         from .secure import client as secure
         from .secure.receipts import SecureChecker
@@ -161,6 +173,7 @@ class Job:
         name = charter.name_of(site.public_key)
         if client not in (None, name):
             raise ValueError(f"the charter calls this site {name!r}, not {client!r}")
+        learner = _protected(learner, ledger, charter.terms)
         checker = self._checker = SecureChecker(charter, self._receipts_for(name))
         secure.Client(self._mesh.request, site, charter, learner, checker).run()
 
@@ -173,6 +186,20 @@ class Job:
 
     def _get(self, path: str, **query: str) -> dict[str, Any]:
         return dict(self._mesh.request("GET", self._path + path, params=query).json())
+
+
+def _protected(learner: Learner, ledger: Ledger | None, terms: Terms) -> Learner:
+    """Returns the learner for a site with this ledger, if both it and the job want one or none."""
+    if ledger is None:
+        if terms.get("record_privacy"):
+            raise MeshError(
+                "this job has record_privacy: pass ledger=privacy.Ledger(FOLDER) to join, and "
+                "train with privacy.descend or privacy.train_torch"
+            )
+        return learner
+    from .records.learner import RecordLearner
+
+    return RecordLearner.replacing(learner, ledger, terms)
 
 
 def _file_of(model: Model) -> bytes:

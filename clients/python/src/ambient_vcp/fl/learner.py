@@ -95,6 +95,10 @@ class Learner:
         reported = _numbers(metrics[0]) if metrics else {}
         return Update(arrays, types | weights.types, _count(samples), reported)
 
+    def claim(self, terms: Terms) -> dict[str, float]:
+        """Returns the query that says what the job has spent on each record, if that is counted."""
+        return {}
+
     def make_evaluation(self, model: bytes, round: int, terms: Terms) -> Evaluation | None:
         """Evaluates the model that `round` produced. Returns None if there is nothing to report."""
         if self.evaluate is None:
@@ -106,6 +110,11 @@ class Learner:
             raise TypeError("evaluate must return (samples, metrics)")
         samples = _count(result[0])
         return Evaluation(samples, _numbers(result[1])) if samples else None
+
+
+def declaration_for(terms: Terms) -> dict[str, bool]:
+    """Returns the query without which a job with `record_privacy` turns a client away."""
+    return {"record_privacy": True} if terms.get("record_privacy") else {}
 
 
 def read_weights(model: bytes, round: int, terms: Terms) -> Weights:

@@ -57,8 +57,8 @@ class Ledger:
     """The ledger in `folder`, which `Ledger.create` has made.
 
     Use one ledger for all jobs on the same records; several processes may share it. Never use a
-    second copy of it or restore it from a backup. A missing or damaged ledger is an error, and never
-    a fresh budget.
+    second copy of it or restore it from a backup. A missing or damaged ledger is an error, and
+    never a fresh budget.
     """
 
     def __init__(self, folder: str | os.PathLike[str]) -> None:

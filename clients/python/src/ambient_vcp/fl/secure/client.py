@@ -15,7 +15,7 @@ from ...receipts.checks.rounds import SentUpdate
 from ...tasks.uploads.content import Content
 from .. import presence, tensors
 from ..client import QUICK, UPLOAD_TIMEOUT_SECONDS
-from ..learner import Evaluation, Learner
+from ..learner import Evaluation, Learner, declaration_for
 from ..presence import Request
 from ..progress import Progress
 from .attempt import Attempt
@@ -118,7 +118,7 @@ class Client:
 
     def _train(self, prompt: Prompt) -> Encoder:
         round, terms = prompt.round, self._charter.terms
-        model = self._get("model", round=round).content
+        model = self._get("model", round=round, **declaration_for(terms)).content
         require(
             digest_text(sha256(model)) == prompt.model,
             f"the model of round {round} is not the one that the sites have signed",
@@ -139,10 +139,11 @@ class Client:
             # A second update under the same masks would reveal its difference from the first.
             warn(f"{self._upload} is missing or damaged, so this site waits for the next attempt")
             return False
+        claim = self._learner.claim(self._charter.terms)
         self._request(
             "PUT",
             path,
-            params={"message": json.dumps(message.json())},
+            params={"message": json.dumps(message.json()), **claim},
             content=content,
             headers={
                 "Content-Type": "application/octet-stream",
@@ -150,7 +151,7 @@ class Client:
             },
             timeout=UPLOAD_TIMEOUT_SECONDS,
         )
-        update = SentUpdate(self._name, prompt.round, prompt.model, content.id, 1, "delta")
+        update = SentUpdate(self._name, prompt.round, prompt.model, content.id, 1, "delta", **claim)
         self._checker.uploaded(prompt.attempt, update)
         return True
 

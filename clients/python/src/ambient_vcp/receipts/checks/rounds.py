@@ -14,7 +14,7 @@ from .basics import Json, canonical, digest, require, step
 
 @dataclass(frozen=True)
 class SentUpdate:
-    """An update that the coordinator accepted. The fields are in the order of their commitment."""
+    """An update that the coordinator accepted. All fields but the last are in its commitment."""
 
     client: str
     round: int
@@ -22,9 +22,10 @@ class SentUpdate:
     file: str  # the hash of the upload
     samples: int
     kind: str = "weights"
+    record_epsilon: float = 0  # what the client claimed with it
 
     def commitment(self, salt: str) -> str:
-        lines = ("ambient-vcp update", salt, *astuple(self))
+        lines = ("ambient-vcp update", salt, *astuple(self)[:-1])
         return digest("".join(f"{line}\n" for line in lines).encode())
 
 
@@ -40,6 +41,7 @@ class RoundChecker:
         self._first_round = job.get("first_receipt_round", math.inf)
         self._fetch = fetch
         self._strategy = job["strategy"]
+        self._record_privacy = job.get("record_privacy") or {}
         self._next: int | None = None  # the first round whose receipt is not checked yet
         self._model = ""  # the model that this round starts from
         self._due: dict[SentUpdate, int | None] = {}  # the last round in which each may count
@@ -87,9 +89,15 @@ class RoundChecker:
         with step("rule"):
             is_agreed = json.loads(receipt["rule"])["strategy"] == self._strategy
             require(is_agreed, f"round {round} was not combined by the job's rule")
+        with step("record_privacy"):
+            shown = json.loads(receipt.get("record_privacy", "{}"))
+            claimed = shown.pop("epsilon_claimed", 0)
+            require(shown == self._record_privacy, f"round {round} has another record_privacy")
         with step("update"):
             for update, due in list(self._due.items()):
                 if update.commitment(evidence["update_salt"]) in receipt["updates"]:
+                    is_shown = claimed >= update.record_epsilon
+                    require(is_shown, f"round {round} shows less epsilon than this client claimed")
                     del self._due[update]
                 else:
                     require(

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Trains in a job with `record_privacy`, and lets nothing else leave the site.
+
+An update is computed here from the round's model and from noisy sums alone. The user's function
+supplies single records' gradients; what it returns is checked, but never sent.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass
+from functools import lru_cache
+from types import MappingProxyType
+
+import numpy
+
+from ...base.errors import MeshError, warn
+from .. import tensors
+from ..learner import Learner, Terms, Update, read_weights
+from ..secure.primitives import sha256
+from ..tensors import Array
+from .accounting import Budget, Cost, check_range
+from .ledger import Ledger
+from .mechanism import noisy_sum, poisson_sample
+
+MEMBERS = {"epsilon", "delta", "clip", "sampling_rate", "steps", "batch_size"}
+
+Arrays = Mapping[str, Array]
+# Takes the weights and the positions of records, and yields each record's gradient as one vector.
+Gradients = Callable[[Arrays, list[int]], Iterable[Array]]
+# Takes the weights and a noisy gradient, and returns the weights that change.
+Step = Callable[[Arrays, Arrays], Arrays]
+
+
+@dataclass(frozen=True)
+class Plan:
+    """A job's `record_privacy`, with the cost of a round as this site has worked it out."""
+
+    budget: Budget
+    cost: Cost
+    clip: float
+    batch_size: float
+
+    @staticmethod
+    def of(terms: Terms) -> Plan:
+        asked = terms.get("record_privacy")
+        if not asked:
+            raise MeshError(
+                "this job has no record_privacy, so a site that passes ledger= sends it nothing"
+            )
+        if odd := asked.keys() ^ MEMBERS:
+            raise MeshError(
+                f"cannot follow the job's record_privacy.{min(odd)}; upgrade this package"
+            )
+        check_range("clip", asked["clip"], 1e-9, 1e9)
+        check_range("batch_size", asked["batch_size"], 1, 1e9)
+        budget, rate, steps = (
+            Budget(asked["epsilon"], asked["delta"]),
+            asked["sampling_rate"],
+            asked["steps"],
+        )
+        cost = Cost(_noise_for(budget, rate, steps * terms["rounds"]), rate, steps)
+        return Plan(budget, cost, asked["clip"], asked["batch_size"])
+
+
+_noise_for = lru_cache(Budget.noise_for)
+
+
+class Round:
+    """One round at this site. `start` is the model that it trains from."""
+
+    def __init__(self, ledger: Ledger, model: bytes, round: int, terms: Terms) -> None:
+        self.plan = Plan.of(terms)
+        self.start = read_weights(model, round, terms)
+        self.result: dict[str, Array] | None = None
+        self._ledger = ledger
+        self._terms = terms
+        self._question = json.dumps([round, sha256(model).hex(), repr(self.plan)]).encode()
+
+    def can_train(self, name: str) -> bool:
+        return self.start[name].dtype.kind == "f" and not tensors.is_frozen(name, self._terms)
+
+    def train(
+        self, records: int, names: Sequence[str], gradients: Gradients, step: Step
+    ) -> dict[str, Array]:
+        """Returns the model after the round's steps on the tensors `names`, once it is charged."""
+        if self.result is not None:
+            raise MeshError("a round has already taken its steps; for more, raise the job's steps")
+        if not names:
+            raise ValueError("the model has no floating-point tensor that is not frozen")
+
+        def compute() -> bytes:
+            weights: Arrays = _read_only(self.start)
+            for _ in range(self.plan.cost.steps):
+                sample = poisson_sample(records, self.plan.cost.sampling_rate)
+                gradient = self._noisy_gradient(weights, names, gradients(weights, sample))
+                weights = _read_only({**weights, **step(weights, gradient)})
+            return tensors.save(weights, self.start.types, tensors.describe_order(weights))
+
+        job, plan = self._terms["job_id"], self.plan
+        file = self._ledger.release(job, self._question, plan.cost, compute, plan.budget)
+        self.result = tensors.load(file)[0]
+        return {name: array.copy() for name, array in self.result.items()}
+
+    def _noisy_gradient(
+        self, weights: Arrays, names: Sequence[str], vectors: Iterable[Array]
+    ) -> Arrays:
+        plan, ends = self.plan, numpy.cumsum([weights[name].size for name in names])
+        total = noisy_sum(vectors, ends[-1], plan.clip, plan.cost.noise_multiplier)
+        parts = numpy.split(total / plan.batch_size, ends[:-1])
+        return {
+            name: part.reshape(weights[name].shape)
+            + self.start.pull * (weights[name] - self.start[name])
+            for name, part in zip(names, parts, strict=True)
+        }
+
+
+_ROUND: ContextVar[Round] = ContextVar("round")
+
+
+def current_round() -> Round:
+    """Returns the round for which `join` has called the user's function."""
+    if (round := _ROUND.get(None)) is None:
+        raise MeshError("call this in the function that job.join(train, ledger=...) trains with")
+    return round
+
+
+@dataclass(frozen=True)
+class RecordLearner(Learner):
+    """Withholds sample counts and metrics, and refuses weights that `Round.train` did not make."""
+
+    ledger: Ledger
+
+    @classmethod
+    def replacing(cls, learner: Learner, ledger: object, terms: Terms) -> RecordLearner:
+        """Checks the job before the site announces itself."""
+        if not isinstance(ledger, Ledger):
+            raise TypeError(f"ledger must be privacy.Ledger(FOLDER), not {type(ledger).__name__}")
+        Plan.of(terms)
+        if learner.evaluate:
+            warn("a job with record_privacy takes no evaluations; evaluate job.model() yourself")
+        return cls(learner.train, None, ledger)
+
+    def make_update(self, model: bytes, round: int, terms: Terms) -> Update:
+        private = Round(self.ledger, model, round, terms)
+        token = _ROUND.set(private)
+        try:
+            returned = super().make_update(model, round, terms).arrays
+        finally:
+            _ROUND.reset(token)
+        if private.result is None:
+            raise MeshError(
+                "nothing was sent: in a job with record_privacy, train must get its weights from "
+                "privacy.descend or privacy.train_torch"
+            )
+        for name, array in returned.items():
+            made = private.result.get(name)
+            if made is None or not numpy.array_equal(array, made.astype(array.dtype), True):
+                raise MeshError(
+                    f"nothing was sent: train changed {name!r} outside privacy.descend and "
+                    "privacy.train_torch, so no noise covers that change"
+                )
+        return Update(private.result, private.start.types, 1, {})
+
+    def claim(self, terms: Terms) -> dict[str, float]:
+        return {"record_epsilon": self.ledger.spent(terms["job_id"], Plan.of(terms).budget.delta)}
+
+
+def _read_only(arrays: Arrays) -> Arrays:
+    """Keeps a function that sees a record from writing it into the weights."""
+    views = {name: numpy.asarray(array).view() for name, array in arrays.items()}
+    for view in views.values():
+        view.flags.writeable = False
+    return MappingProxyType(views)
