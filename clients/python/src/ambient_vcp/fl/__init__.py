@@ -10,6 +10,19 @@ fl.Job(mesh, "019c14…").join(train)      # returns when the job has ended
 
 from .job import Job
 from .learner import Evaluate, Train, Weights
+from .statistics.job import Statistics
+from .statistics.policy import Policy
+from .statistics.summary import Summary
 from .tensors import MEDIA_TYPE, Array
 
-__all__ = ["MEDIA_TYPE", "Array", "Evaluate", "Job", "Train", "Weights"]
+__all__ = [
+    "MEDIA_TYPE",
+    "Array",
+    "Evaluate",
+    "Job",
+    "Policy",
+    "Statistics",
+    "Summary",
+    "Train",
+    "Weights",
+]
