@@ -67,7 +67,12 @@ void describe(Visitor& visit, Is<Unmasking> auto& r) {
 /// The sums that the clients of a round without privacy report besides their updates.
 struct SecureTotals {
   /// A metric's mean, weighted by the samples of the clients that reported it.
-  using Means = std::map<std::string, double>;
+  struct Mean {
+    double value = 0;
+    std::uint64_t samples = 0;
+    std::optional<std::uint64_t> clients = {};  ///< unknown if some do not count themselves
+  };
+  using Means = std::map<std::string, Mean>;
 
   std::uint64_t samples = 0;
   std::uint64_t clipped_values = 0;

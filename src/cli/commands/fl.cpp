@@ -1,25 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "fl.hpp"
 
-#include <unistd.h>
-
-#include <algorithm>
 #include <array>
-#include <chrono>
 #include <memory>
-#include <thread>
 
 #include "command.hpp"
 #include "files/files.hpp"
 #include "json/responses.hpp"
-#include "output/curve.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
-#include "vcp/base/text/append.hpp"
-#include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
@@ -27,32 +18,19 @@ namespace {
 
 constexpr std::size_t kMaxJobBytes = 1 << 20;
 constexpr std::size_t kMaxModelBytes = std::size_t{4} << 30;
-constexpr std::size_t kCurveHeight = 10;
-constexpr std::chrono::seconds kJobRefresh{1};
 
 struct FlArguments {
   std::string id;
   std::string file;
   std::string model;
   std::string state;
-  std::string metric;
   std::uint64_t round = 0;
   std::uint64_t rounds = 0;
   ListArguments list;
   bool clients = false;
+  bool best = false;
   bool json = false;
 };
-
-std::uint64_t closed_rounds(const JobInfo& job) {
-  return std::max<std::uint64_t>(job.round, 1) - 1;
-}
-
-std::string progress_of(const JobInfo& job) {
-  std::string line = plain_text(job.name) + ": " + job.state + ", ";
-  append(line, Numeral(closed_rounds(job)), " of ", Numeral(job.rounds), " rounds done, ",
-         Numeral(job.cohort.accepted), " of ", Numeral(job.cohort.target_clients), " updates");
-  return line;
-}
 
 // --- create
 
@@ -96,119 +74,12 @@ Result<Exit> create(Session& session, const FlArguments& arguments) {
   return print_member(job, "job_id", arguments.json);
 }
 
-// --- watch
-
-/// The state that `vcp fl watch` displays while a job runs.
-struct TrainingView {
-  std::string state;
-  std::string reason;             ///< why the job is paused, or ended before its last round
-  std::string line;               ///< the status line
-  std::uint64_t closed = 0;       ///< the number of closed rounds fetched so far
-  std::string metric;             ///< the metric to plot; empty until a round reports one
-  std::vector<double> values;     ///< the metric's value in each round
-  std::vector<std::string> news;  ///< one line per closed round that is not yet printed
-};
-
-void add_round(const RoundInfo& round, TrainingView& training) {
-  std::string line;
-  append(line, "round ", Numeral(round.round), ": ", Numeral(round.client_count), " clients");
-  for (const auto& [name, value] : round.metrics) {
-    if (value) {
-      append(line, "  ", name, ' ', Numeral(*value));
-    } else {
-      append(line, "  ", name, " null");
-    }
-    if (training.metric.empty()) training.metric = name;
-    if (training.metric == name) training.values.push_back(value.value_or(0));
-  }
-  if (round.epsilon_spent) append(line, "  epsilon ", Numeral(*round.epsilon_spent));
-  if (const auto claim = round.record_epsilon_claimed) {
-    append(line, "  epsilon for a record, as the sites claim, ", Numeral(*claim));
-  }
-  training.news.push_back(std::move(line));
-}
-
-Result<RoundInfo> fetch_round(Session& session, std::string_view job, std::uint64_t round) {
-  return fetch<RoundInfo>(session, fl_job_path(job) + "/rounds/" + std::to_string(round));
-}
-
-/// Appends the newest evaluation to `line`. Evaluations follow their round, so this also looks at
-/// the round before the last.
-Result<> add_evaluation(Session& session, const JobInfo& job, std::string& line) {
-  const std::uint64_t last = closed_rounds(job);
-  for (std::uint64_t number = last; number > 0 && number + 1 >= last; --number) {
-    VCP_TRY_ASSIGN(const auto round, fetch_round(session, job.job_id, number));
-    const auto& [count, metrics] = round.evaluation;
-    if (count == 0) continue;
-    append(line, "\nevaluation of round ", Numeral(number), ": ", Numeral(count), " clients");
-    for (const auto& [name, value] : metrics) {
-      if (value) append(line, "  ", name, ' ', Numeral(*value));
-    }
-    break;
-  }
-  return {};
-}
-
-/// Fetches the job's state and the rounds that have closed since the last call.
-Result<> poll_job(Session& session, const FlArguments& arguments, TrainingView& training) {
-  VCP_TRY_ASSIGN(const auto job, fetch<JobInfo>(session, fl_job_path(arguments.id)));
-  const std::uint64_t closed = closed_rounds(job);
-  training.line = progress_of(job);
-  VCP_TRY(add_evaluation(session, job, training.line));
-  training.reason = job.reason;
-  if (!training.reason.empty()) training.line += "\n" + training.reason;
-  for (const std::string& client : job.waiting_for) {
-    training.line += &client == &job.waiting_for.front() ? "\nwaiting for " : ", ";
-    training.line += client;
-  }
-  if (job.state == "paused") training.line += "\nto continue: vcp fl resume " + job.job_id;
-  for (; training.closed < closed; ++training.closed) {
-    VCP_TRY_ASSIGN(const auto round, fetch_round(session, arguments.id, training.closed + 1));
-    add_round(round, training);
-  }
-  training.state = job.state;
-  return {};
-}
-
-std::string picture(const TrainingView& training) {
-  std::string text = training.line + "\n\n";
-  if (training.values.empty()) return text;
-  return text + training.metric + "\n" +
-         curve(training.values, terminal::terminal_width(), kCurveHeight);
-}
-
-/// Returns the text to print after a poll: a full screen on a terminal, or else a line per round.
-std::string news(const TrainingView& training, bool on_terminal) {
-  if (on_terminal) return terminal::screen(picture(training), {});
-  std::string text;
-  for (const std::string& line : training.news) text += line + "\n";
-  return text;
-}
-
-/// Follows a job until it completes or pauses. Shows a chart on a terminal, or a line per round.
-Result<Exit> watch(Session& session, const FlArguments& arguments) {
-  const bool on_terminal = isatty(STDOUT_FILENO) != 0;
-  TrainingView training;
-  training.metric = arguments.metric;
-  wait_when_unreachable(session,
-                        "job " + arguments.id + " continues, and vcp is waiting to reconnect");
-  while (true) {
-    VCP_TRY(poll_job(session, arguments, training));
-    VCP_TRY(print(news(training, on_terminal)));
-    if (training.state == "completed" || training.state == "paused") break;
-    training.news.clear();
-    std::this_thread::sleep_for(kJobRefresh);
-  }
-  VCP_TRY(print(on_terminal ? "" : training.line + "\n"));
-  const bool did_all = training.state == "completed" && training.reason.empty();
-  return did_all ? Exit::success : Exit::failure;
-}
-
 // --- model
 
 Result<Exit> save_model(Session& session, const FlArguments& arguments) {
   std::string target = fl_job_path(arguments.id) + "/model";
   if (arguments.round > 0) target += "?round=" + std::to_string(arguments.round);
+  if (arguments.best) target += "?best=true";
   return save(session, std::move(target), arguments.file);
 }
 
@@ -256,6 +127,7 @@ Result<Exit> control_job(Session& session, const FlArguments& arguments, const s
       session.post(fl_job_path(arguments.id) + "/" + verb, body, "application/json");
   if (!response || arguments.json) return print_object(response, arguments.json);
   VCP_TRY_ASSIGN(const auto job, parse_response<JobInfo>(*response));
+  for (const std::string& warning : job.warnings) print_warning(warning);
   return print(progress_of(job) + "\n");
 }
 
@@ -330,14 +202,14 @@ void add_fl(CLI::App& app, Commands& commands) {
                         return print_object(s.get(fl_job_path(arguments->id)), arguments->json);
                       }});
 
-  CLI::App* watch_app =
-      add_verb("watch", "Follow a job until it ends; exits with 1 if it pauses or ends early");
-  watch_app->add_option("--metric", arguments->metric, "which of the clients' metrics to plot");
-  commands.push_back({watch_app, [arguments](Session& s) { return watch(s, *arguments); }});
+  add_fl_watch(*fl, commands);
 
   CLI::App* model_app = add_verb("model", "Download a job's global model");
-  model_app->add_option("--round", arguments->round,
-                        "download the model that this round starts from (default: the latest)");
+  CLI::Option* round =
+      model_app->add_option("--round", arguments->round,
+                            "download the model that this round starts from (default: the latest)");
+  model_app->add_flag("--best", arguments->best, "download the model that keep_best has chosen")
+      ->excludes(round);
   model_app
       ->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
       ->type_name("FILE");

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "command.hpp"
+#include "json/responses.hpp"
 
 /// Functions shared by the subcommands of `vcp fl`.
 namespace vcp::cli {
@@ -16,5 +17,10 @@ namespace vcp::cli {
 CLI::App* add_fl_verb(CLI::App& fl, const char* name, const char* help, std::string& id);
 
 void add_fl_audit(CLI::App& group, Commands& commands);
+
+/// Returns a line with a job's name, state and progress.
+[[nodiscard]] std::string progress_of(const JobInfo& job);
+
+void add_fl_watch(CLI::App& fl, Commands& commands);
 
 }  // namespace vcp::cli

@@ -200,6 +200,22 @@ struct JobCohort {
   void describe(auto visit) { visit("accepted", accepted, "target_clients", target_clients); }
 };
 
+struct KeepBest {
+  std::string metric;
+  void describe(auto visit) { visit("metric", metric); }
+};
+
+struct BestModel {
+  std::uint64_t round = 0;
+  double value = 0;
+  std::uint64_t client_count = 0;
+  bool clipped = false;
+  std::uint64_t rounds_not_compared = 0;
+  bool plateau = false;
+  void describe(auto visit) { visit("round", round, "value", value, "client_count", client_count,
+    "clipped", clipped, "rounds_not_compared", rounds_not_compared, "plateau", plateau); }
+};
+
 struct JobInfo {
   std::string job_id;
   std::string name;
@@ -211,27 +227,34 @@ struct JobInfo {
   JobCohort cohort;
   std::vector<std::string> waiting_for;
   std::vector<std::string> warnings;
+  std::optional<KeepBest> keep_best;
+  std::optional<BestModel> best;
   void describe(auto visit) { visit("job_id", job_id, "name", name, "state", state, "reason",
     reason, "round", round, "rounds", rounds, "affordable_rounds", affordable_rounds, "cohort",
-    cohort, "waiting_for", waiting_for, "warnings", warnings); }
+    cohort, "waiting_for", waiting_for, "warnings", warnings, "keep_best", keep_best, "best", best);
+    }
 };
 
 struct RoundEvaluation {
   std::uint64_t client_count = 0;
   Members<std::optional<double>> metrics;
-  void describe(auto visit) { visit("client_count", client_count, "metrics", metrics); }
+  Members<std::uint64_t> metric_clients;
+  void describe(auto visit) { visit("client_count", client_count, "metrics", metrics,
+    "metric_clients", metric_clients); }
 };
 
 struct RoundInfo {
   std::uint64_t round = 0;
   std::uint64_t client_count = 0;
   Members<std::optional<double>> metrics;
+  Members<std::uint64_t> metric_clients;
+  bool clipped = false;
   std::optional<double> epsilon_spent;
   std::optional<double> record_epsilon_claimed;
   RoundEvaluation evaluation;
   void describe(auto visit) { visit("round", round, "client_count", client_count, "metrics",
-    metrics, "epsilon_spent", epsilon_spent, "record_epsilon_claimed", record_epsilon_claimed,
-    "evaluation", evaluation); }
+    metrics, "metric_clients", metric_clients, "clipped", clipped, "epsilon_spent", epsilon_spent,
+    "record_epsilon_claimed", record_epsilon_claimed, "evaluation", evaluation); }
 };
 
 struct DeletionCounts {

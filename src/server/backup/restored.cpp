@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "records/training/records.hpp"
 #include "state/events/event_log.hpp"
 #include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
@@ -24,7 +25,8 @@ void mark_as_copy(store::Batch& batch, Time now) {
   batch.put(Table::meta, kCopiedAtKey, to_rfc3339(now));
 }
 
-Result<> skip_used_numbers(store::Batch& batch, const store::Backend& store, Time now) {
+Result<> mark_as_rewound(store::Batch& batch, const store::Backend& store, Time now) {
+  batch.put(Table::meta, kFlRewoundKey, to_rfc3339(now));
   VCP_TRY_ASSIGN(const auto last, stored_epoch(store));
   const std::chrono::microseconds since_1970 = now.time_since_epoch();
   const auto first = static_cast<std::uint64_t>(since_1970.count());
@@ -36,7 +38,7 @@ Result<> adopt_copy(store::Backend& store, Time now) {
   VCP_TRY_ASSIGN(const auto copied_at, store.get(Table::meta, kCopiedAtKey));
   if (!copied_at) return {};
   store::Batch batch;
-  VCP_TRY(skip_used_numbers(batch, store, now));
+  VCP_TRY(mark_as_rewound(batch, store, now));
   batch.erase(Table::meta, kCopiedAtKey);
   const Result<> committed = store.commit(batch);
   if (committed) spdlog::warn("this store was restored from a backup made at {}", *copied_at);

@@ -13,9 +13,9 @@ namespace vcp::server {
 void mark_as_copy(store::Batch& batch, Time now);
 
 /// Makes epochs and event numbers continue from the current time in microseconds, which is greater
-/// than any number a coordinator has used so far.
-[[nodiscard]] Result<> skip_used_numbers(store::Batch& batch, const store::Backend& store,
-                                         Time now);
+/// than any number a coordinator has used so far. Also tells learning jobs that they may have spent
+/// more privacy than they know.
+[[nodiscard]] Result<> mark_as_rewound(store::Batch& batch, const store::Backend& store, Time now);
 
 /// Turns a copy that has never been opened into an ordinary store, in a single commit, before
 /// anything is read. Does nothing if the store is not such a copy.

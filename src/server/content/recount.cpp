@@ -131,6 +131,7 @@ class Recount {
     job_owners_.emplace(key, job.owner);
     if (job.optimizer) refer(job.owner, *job.optimizer);
     for (const FlModel& model : job.models) refer(job.owner, model.file);
+    if (job.choice) refer(job.owner, job.choice->model.file);
   }
 
   void add(std::string_view key, const FlUpdate& update) {

@@ -25,6 +25,9 @@ class Consumer {
   /// Resumes the work that the last shutdown interrupted. `changes` are those of recovery.
   virtual void start(const scheduler::Changes& /*changes*/) {}
 
+  /// Acts on the time that has passed since the last cycle, before any command can.
+  virtual void before_commands(Transaction& /*transaction*/) {}
+
   /// Handles the changes of a cycle before its batch is committed. The consumer may add to the
   /// batch and to the cycle's callbacks, and may move the changes that only it needs.
   virtual void on_commit(scheduler::Changes& /*changes*/, CommitCycle& /*cycle*/) {}

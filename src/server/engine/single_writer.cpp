@@ -58,6 +58,7 @@ void SingleWriter::run_cycle(std::vector<Step> steps) {
   gate_.begin(number);
 
   follow_clock(cycle.transaction);
+  for (Consumer* consumer : consumers_) consumer->before_commands(cycle.transaction);
   decide(steps, cycle);
   consume_changes(cycle);
   commit(std::move(batch));

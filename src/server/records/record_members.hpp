@@ -203,11 +203,6 @@ void describe(Visitor& visit, Is<Event> auto& r) {
 }
 
 template <class Visitor>
-void describe(Visitor& visit, Is<FlModel> auto& r) {
-  visit(r.round, r.file);
-}
-
-template <class Visitor>
 void describe(Visitor& visit, Is<FlJob> auto& r) {
   visit(r.id, r.owner, r.terms, r.created_at, r.updated_at, r.state, r.reason, r.round, r.opened_at,
         r.closes_at, r.extended, r.clip, r.models, r.optimizer, r.trainings);
@@ -215,6 +210,8 @@ void describe(Visitor& visit, Is<FlJob> auto& r) {
   visit(r.secure, {.since = 5});
   visit(r.warnings, {.since = 6});
   visit(r.record_epsilon, {.since = 6});
+  visit(r.choice, {.since = 6});
+  visit(r.attended_at, {.since = 6});
 }
 
 template <class Visitor>
@@ -233,6 +230,7 @@ void describe(Visitor& visit, Is<FlRound> auto& r) {
   visit(r.round, r.opened_at, r.closed_at, r.count, r.clients, r.metrics);
   visit(r.secure, {.since = 5});
   visit(r.record_epsilon, {.since = 6});
+  visit(r.metric_clients, {.since = 6});
 }
 
 }  // namespace vcp::server

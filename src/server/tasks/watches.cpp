@@ -32,6 +32,16 @@ Async<Result<model::SetPtr>> Watches::ended(model::SetId id, Duration wait,
       });
 }
 
+Async<Result<std::shared_ptr<const FlJob>>> Watches::at_rest(FlJobId id, Duration wait,
+                                                             const std::stop_token& abandoned) {
+  return queue_.wait_for<std::shared_ptr<const FlJob>>(
+      [this, id, wait, abandoned](CommitCycle& cycle, auto resume) {
+        const auto view = cycle.transaction.views.fl_jobs.find(id);
+        const bool waits = view && !view->job->is_at_rest() && !closed_;
+        jobs_.add(id, waits ? clock_.steady() + wait : Time::min(), abandoned, std::move(resume));
+      });
+}
+
 void Watches::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   for (const auto& [task, durable] : changes.tasks) {
     if (!is_final(task->status)) continue;
@@ -47,10 +57,11 @@ void Watches::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
 }
 
 std::optional<Time> Watches::next_wake() const {
-  const std::optional<Time> task = tasks_.next();
-  const std::optional<Time> set = sets_.next();
-  if (task && set) return std::min(*task, *set);
-  return task ? task : set;
+  std::optional<Time> first;
+  for (const std::optional<Time>& due : {tasks_.next(), sets_.next(), jobs_.next()}) {
+    if (due && (!first || *due < *first)) first = due;
+  }
+  return first;
 }
 
 void Watches::close(CommitCycle& cycle) {
@@ -61,14 +72,16 @@ void Watches::close(CommitCycle& cycle) {
 void Watches::on_failure(const Error& failure) {
   for (auto& watch : tasks_.take_due(Time::max())) watch.resume(std::unexpected(failure));
   for (auto& watch : sets_.take_due(Time::max())) watch.resume(std::unexpected(failure));
+  for (auto& watch : jobs_.take_due(Time::max())) watch.resume(std::unexpected(failure));
 }
 
 void Watches::discard_waits() {
   std::ignore = tasks_.take_due(Time::max());
   std::ignore = sets_.take_due(Time::max());
+  std::ignore = jobs_.take_due(Time::max());
 }
 
-/// Resumes the watches that are due, with the current state of their task or set.
+/// Resumes the watches that are due, with the current state of their record.
 void Watches::time_out(CommitCycle& cycle, Time due) {
   const scheduler::Scheduler& scheduler = cycle.transaction.scheduler;
   for (auto& watch : tasks_.take_due(due)) {
@@ -76,6 +89,10 @@ void Watches::time_out(CommitCycle& cycle, Time due) {
   }
   for (auto& watch : sets_.take_due(due)) {
     cycle.respond(std::move(watch.resume), scheduler.find_set(watch.id));
+  }
+  for (auto& watch : jobs_.take_due(due)) {
+    const auto view = cycle.transaction.views.fl_jobs.find(watch.id);
+    cycle.respond(std::move(watch.resume), view.value_or(FlJobView{}).job);
   }
 }
 

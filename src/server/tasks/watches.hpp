@@ -14,6 +14,7 @@
 
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
+#include "records/training/records.hpp"
 
 namespace vcp::server {
 
@@ -48,6 +49,11 @@ class WatchList {
     }
     by_id_.erase(first, last);
     return taken;
+  }
+
+  /// Makes the watches on `id` due now.
+  void make_due(const Id& id) {
+    for (Watch& watch : take(id)) add(id, Time::min(), {}, std::move(watch.resume));
   }
 
   /// Removes and returns the watches whose deadline has passed.
@@ -93,11 +99,11 @@ class WatchList {
   std::unordered_multimap<Id, Key> by_id_;
 };
 
-/// Holds the requests that wait for a task or a set to end.
+/// Holds the requests that wait for a task, a set or a learning job to end.
 class Watches final : public Consumer {
  public:
   Watches(const Clock& clock, CommandQueue& queue)
-      : clock_(clock), queue_(queue), tasks_(queue), sets_(queue) {}
+      : clock_(clock), queue_(queue), tasks_(queue), sets_(queue), jobs_(queue) {}
 
   /// Returns the record once it has ended, `wait` has passed or `abandoned` is stopped. Returns
   /// null if it does not exist. Thread-safe.
@@ -105,6 +111,13 @@ class Watches final : public Consumer {
                                                     const std::stop_token& abandoned);
   [[nodiscard]] Async<Result<model::SetPtr>> ended(model::SetId id, Duration wait,
                                                    const std::stop_token& abandoned);
+
+  /// Does the same for a job, which may also have paused.
+  [[nodiscard]] Async<Result<std::shared_ptr<const FlJob>>> at_rest(
+      FlJobId id, Duration wait, const std::stop_token& abandoned);
+
+  /// Ends the waits for a job in this cycle. Only for commands.
+  void wake(const FlJobId& id) { jobs_.make_due(id); }
 
   void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
   [[nodiscard]] std::optional<Time> next_wake() const override;
@@ -119,6 +132,7 @@ class Watches final : public Consumer {
   CommandQueue& queue_;
   WatchList<model::Task> tasks_;
   WatchList<model::Set> sets_;
+  WatchList<FlJob> jobs_;
   bool closed_ = false;
 };
 

@@ -25,6 +25,29 @@ Result<fl::PrivacyPlan> extend_plan(const FlJobEntry& entry, std::uint64_t round
                                   std::to_string(plan.affordable_rounds()) + " rounds");
 }
 
+/// Accepts the repetition of an evaluation that has entered a score, which cannot be taken back.
+Result<> check_repeats(const store::Backend& store, const PutFlEvaluation& put) {
+  const std::string key = fl_evaluation_key(put.id, put.round, put.evaluation.client);
+  VCP_TRY_ASSIGN(const auto stored, store.get(store::Table::meta, key));
+  if (stored == encode(put.evaluation)) return {};
+  return fail(Code::conflict,
+              "this client has already evaluated the round, and a job with keep_best counts only "
+              "its first report");
+}
+
+/// Refuses to repeat a secure round whose sum was opened for the evaluation after a stop.
+Result<> check_may_continue(const FlJobEntry& entry) {
+  const FlJob& job = *entry.job;
+  if (!job.secure || job.round > job.terms.rounds || job.secure->step != SecureStep::reveal ||
+      entry.accepted > 0) {
+    return {};
+  }
+  return fail(Code::conflict,
+              "the clients have released their shares of round " + std::to_string(job.round) +
+                  " to evaluate the last model, and a second sum could reveal one of them; create "
+                  "another job from that model");
+}
+
 }  // namespace
 
 Result<FlJobView> CreateFlJob::run(Transaction& transaction) {
@@ -114,6 +137,11 @@ Result<> PutFlEvaluation::run(Transaction& transaction) const {
     return fail(Code::conflict, "round " + std::to_string(round) + " has not produced a model yet");
   }
   VCP_TRY(entry.roster.check_room(evaluation.client));
+  const auto site = entry.roster.sites().find(evaluation.client);
+  if (entry.job->terms.keep_best && site != entry.roster.sites().end() &&
+      site->second.has_evaluated(round)) {
+    return check_repeats(transaction.views.store, *this);
+  }
   editor.add_evaluation(round, evaluation);
   return {};
 }
@@ -140,6 +168,7 @@ Result<FlJobView> StopFlJob::run(Transaction& transaction) const {
   if (editor.entry().job->state != FlState::completed) {
     VCP_TRY(editor.entry().check_under_way());
     editor.complete("stopped on request");
+    editor.advance();
   }
   return editor.entry().view();
 }
@@ -163,6 +192,7 @@ Result<FlJobView> ExtendFlJob::run(Transaction& transaction) const {
   if (job.terms.trainer && !transaction.has_module(job.owner, job.terms.trainer->module)) {
     return fail(Code::conflict, "the job's training module was deleted; upload it again");
   }
+  VCP_TRY(check_may_continue(editor.entry()));
   std::optional<fl::PrivacyPlan> plan;
   if (editor.entry().plan) {
     VCP_TRY_ASSIGN(plan, extend_plan(editor.entry(), rounds));

@@ -86,7 +86,7 @@ struct StopFlJob {
 };
 
 /// Raises a job's total number of rounds, and continues the job if it has completed. Fails with
-/// `conflict` if the privacy budget does not cover the rounds.
+/// `conflict` if the privacy budget does not cover the rounds, or a secure sum would be repeated.
 struct ExtendFlJob {
   FlJobId id;
   std::uint64_t rounds;

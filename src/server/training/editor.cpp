@@ -3,15 +3,14 @@
 
 #include <algorithm>
 #include <memory>
-#include <ranges>
 #include <utility>
 
 #include "engine/transaction.hpp"
 #include "nodes.hpp"
 #include "round_receipts.hpp"
 #include "state/training/metrics.hpp"
+#include "tasks/watches.hpp"
 #include "vcp/base/check.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 
 namespace vcp::server {
@@ -23,17 +22,8 @@ namespace {
 constexpr Duration kRetryAfter{
     1'000};  ///< delay before retrying, such as during an outage of the store
 
-std::string render_metrics(const FlRound& round, const std::optional<double>& epsilon) {
-  std::string text;
-  json::Writer writer(text);
-  writer.begin_object().member("clients", round.count);
-  for (const auto& [name, value] : round.metrics | std::views::take(kMaxFlMetrics)) {
-    if (name != "clients" && name != "epsilon_spent") writer.member(name, value);
-  }
-  if (epsilon) writer.member("epsilon_spent", *epsilon);
-  writer.end_object();
-  return text;
-}
+/// Evaluations follow their model by a round or two, and may then make it the best.
+constexpr std::uint64_t kModelsAwaitingScores = 2;
 
 }  // namespace
 
@@ -70,7 +60,7 @@ FlJobView FlJobEditor::create(Transaction& transaction, FlJob job,
 // --- The life of a job
 
 void FlJobEditor::start(const StoredFile& model, const std::vector<std::string>& warnings) {
-  job_.warnings = warnings;
+  job_.warnings.insert(job_.warnings.end(), warnings.begin(), warnings.end());
   transaction_.refer(job_.owner, model.digest, model.size);
   job_.models.push_back({.round = 1, .file = model});
   job_.state = FlState::running;
@@ -105,6 +95,7 @@ void FlJobEditor::complete(std::string reason) {
   release_nodes(transaction_, job_);
   job_.state = FlState::completed;
   job_.reason = std::move(reason);
+  if (job_.secure) begin_evaluating();
   announce(job_.rounds_done(), "completed");
   save();
 }
@@ -119,6 +110,8 @@ void FlJobEditor::extend(std::uint64_t rounds, std::optional<fl::PrivacyPlan> pl
   if (job_.state != FlState::completed || job_.round > rounds) return save();
   job_.opened_at = transaction_.now;
   start_receipts();
+  if (job_.choice) job_.choice->waived = job_.choice->no_better;
+  if (job_.secure) continue_secure();
   resume();
 }
 
@@ -126,6 +119,7 @@ void FlJobEditor::erase() {
   release_nodes(transaction_, job_);
   for (const FlModel& model : job_.models) transaction_.release(job_.owner, model.file.digest);
   if (job_.optimizer) transaction_.release(job_.owner, job_.optimizer->digest);
+  if (job_.choice) transaction_.release(job_.owner, job_.choice->model.file.digest);
   for (const auto& [key, update] : entry_.updates) {
     if (update.counted_in == 0) transaction_.release(job_.owner, update.file.digest);
     transaction_.batch.erase(Table::fl_updates, fl_update_key(job_.id, update));
@@ -138,6 +132,7 @@ void FlJobEditor::erase() {
   if (job_.secure) erase_secure_records();
   transaction_.batch.erase(Table::fl_jobs, job_.id.view());
   announce(job_.round, "deleted");
+  transaction_.consumer<Watches>().wake(job_.id);
   check_locked();
   jobs_.entries_.erase(job_.id);
 }
@@ -157,6 +152,7 @@ void FlJobEditor::open_next_round() {
   release_nodes(transaction_, job_,
                 job_.terms.accepts_stale_updates() ? job_.models.front().round : job_.round);
   if (job_.round <= job_.terms.rounds && admitted) {
+    if (job_.has_plateaued()) return complete_on_plateau();
     if (job_.state == FlState::running) request_training(transaction_, entry_, job_);
     return announce(job_.round, "open");
   }
@@ -171,14 +167,6 @@ void FlJobEditor::start_receipts() {
 
 void FlJobEditor::restart_timeout() {
   job_.closes_at = transaction_.now + Duration(job_.terms.round_timeout_ms);
-}
-
-void FlJobEditor::follow_clock(Duration by) {
-  entry_.roster.follow_clock(by);
-  if (entry_.retry_at) *entry_.retry_at += by;
-  if (!job_.is_collecting()) return;
-  job_.closes_at += by;
-  save();
 }
 
 void FlJobEditor::add_update(FlUpdate update) {
@@ -196,6 +184,7 @@ void FlJobEditor::advance() {
   advance_round();
   draw_cohort();
   save_sites();
+  if (entry_.lacks_attendance(transaction_.now)) write_record();
 }
 
 void FlJobEditor::advance_round() {
@@ -251,6 +240,12 @@ void FlJobEditor::add_evaluation(std::uint64_t round, const FlEvaluation& evalua
                          encode(evaluation));
   entry_.roster.note_evaluated(evaluation.client, round);
   save_sites();
+  if (!job_.terms.keep_best) return;
+  const auto value = evaluation.metrics.find(job_.terms.keep_best->metric);
+  if (value == evaluation.metrics.end()) return;
+  add_score(round, sha256(evaluation.client), 1, evaluation.num_samples, value->second);
+  if (job_.state != FlState::completed && job_.has_plateaued()) return complete_on_plateau();
+  save();
 }
 
 // --- Closing a round
@@ -267,11 +262,14 @@ void FlJobEditor::finish_round(const FlAggregation& aggregation,
                                const Result<FlAggregated>& aggregated) {
   VCP_CHECK(entry_.closing);
   entry_.closing = false;
-  if (job_.state == FlState::completed) return;  // It was stopped, and its model is final.
-  if (aggregated) {
-    publish(aggregation, *aggregated);
-  } else if (aggregated.error().code == Code::unavailable) {
+  const bool is_stopped = job_.state == FlState::completed;  // If so, its model is final.
+  if (is_stopped && !job_.is_collecting()) return;
+  if (!aggregated && aggregated.error().code == Code::unavailable) {
     entry_.retry_at = transaction_.now + kRetryAfter;
+  } else if (is_stopped) {
+    finish_evaluating(aggregated.transform([](const FlAggregated& sums) { return sums.totals; }));
+  } else if (aggregated) {
+    publish(aggregation, *aggregated);
   } else {
     pause("round " + std::to_string(job_.round) +
           " could not be closed: " + aggregated.error().message);
@@ -290,7 +288,8 @@ void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& 
   round.closed_at = transaction_.now;
   if (job_.secure) close_attempt(aggregated.totals, round);
   transaction_.batch.put(Table::fl_rounds, fl_round_key(job_.id, round.round), encode(round));
-  announce(round.round, "closed", render_metrics(round, entry_.view().epsilon_after(round.round)));
+  announce(round.round, "closed",
+           render_round_event(round, entry_.view().epsilon_after(round.round)));
   for (const FlRound::Member& member : round.clients) entry_.roster.note_counted(member.client);
   if (job_.receipts) {
     job_.receipts->newest = issue_round_receipt(transaction_, entry_, aggregation, aggregated);
@@ -299,7 +298,8 @@ void FlJobEditor::publish(const FlAggregation& aggregation, const FlAggregated& 
 
   const StoredFile model = aggregated.model.record();
   transaction_.refer(job_.owner, model.digest, model.size);
-  job_.models.push_back({.round = job_.round + 1, .file = model});
+  job_.models.push_back(
+      {.round = job_.round + 1, .file = model, .is_clipped = round.clipped_values() > 0});
   const std::optional<StoredFile> before = std::exchange(job_.optimizer, std::nullopt);
   if (aggregated.optimizer) {
     job_.optimizer = aggregated.optimizer->record();
@@ -332,9 +332,11 @@ void FlJobEditor::spend_updates(const FlAggregation& aggregation) {
   }
 }
 
-/// Drops models beyond the retention limits, except those that pending updates were trained from.
+/// Drops models beyond the retention limits, except those that pending updates were trained from,
+/// and those that may yet be chosen.
 void FlJobEditor::drop_old_models() {
   std::uint64_t needed = job_.models.back().round;
+  if (job_.terms.keep_best) needed -= std::min(needed - 1, kModelsAwaitingScores);
   for (const auto& [key, update] : entry_.updates) {
     if (update.counted_in == 0) needed = std::min(needed, key.first);
   }
@@ -368,6 +370,12 @@ void FlJobEditor::drop_old_models() {
 
 void FlJobEditor::save() {
   job_.updated_at = transaction_.now;
+  write_record();
+  if (job_.is_at_rest()) transaction_.consumer<Watches>().wake(job_.id);
+}
+
+void FlJobEditor::write_record() {
+  job_.attended_at = transaction_.now;
   transaction_.batch.put(Table::fl_jobs, job_.id.view(), encode(job_));
   entry_.job = std::make_shared<const FlJob>(job_);
   entry_.commit = transaction_.commit;

@@ -49,7 +49,8 @@ class FlJobEditor {
   /// Starts or renews a client's announcement, or ends it if `term` is zero.
   void announce_client(const std::string& client, Duration term);
 
-  /// Stores a client's evaluation of a closed round, replacing any earlier one.
+  /// Stores a client's evaluation of a closed round, replacing any earlier one. A job that keeps
+  /// its best model must get each evaluation only once, and may then complete.
   void add_evaluation(std::uint64_t round, const FlEvaluation& evaluation);
 
   /// Closes the round if it has all its updates, or handles its timeout if that has passed.
@@ -63,7 +64,8 @@ class FlJobEditor {
   void pause(std::string reason);
   void resume();
 
-  /// Ends the job with its newest model. The open round's updates are kept in case it is extended.
+  /// Ends the job with its newest model. The open round's updates are kept in case it is extended,
+  /// unless it is a secure job that goes on to evaluate that model.
   void complete(std::string reason);
 
   /// Sets the total number of rounds, and continues a completed job that then has rounds left.
@@ -71,6 +73,13 @@ class FlJobEditor {
 
   /// Shifts the deadline after a clock adjustment, so that the round keeps its duration.
   void follow_clock(Duration by);
+
+  /// Gives the clients back the time for which the coordinator was away, and time to return.
+  void make_up_for(Duration outage);
+
+  /// Does that for a job that was just loaded. If the store has gone back in time, a private job
+  /// gets a warning and pauses.
+  void take_up(bool is_rewound);
 
   /// Deletes the job with its models, updates and rounds. The editor must not be used afterwards.
   void erase();
@@ -91,6 +100,14 @@ class FlJobEditor {
   void publish(const FlAggregation& aggregation, const FlAggregated& aggregated);
   void spend_updates(const FlAggregation& aggregation);
   void drop_old_models();
+  void doubt_budget();
+
+  // These are in choice.cpp.
+  /// Adds the mean of further clients to the score of the model that `round` produced.
+  void add_score(std::uint64_t round, const Digest& coverage, std::uint64_t clients,
+                 std::uint64_t samples, double value);
+  void choose_model(const FlModel& scored);
+  void complete_on_plateau();
 
   // These are in secure/steps.cpp.
   void advance_step();
@@ -99,12 +116,15 @@ class FlJobEditor {
   void discard_uploads();
   void begin_attempt();
   void close_attempt(const fl::SecureTotals& totals, FlRound& round);
+  void begin_evaluating();
+  void continue_secure();
   void finish_evaluating(const Result<fl::SecureTotals>& totals);
   void save_evaluation(const fl::SecureTotals& totals);
   void erase_transcript();
   void erase_secure_records();
 
   void save();
+  void write_record();  ///< like `save`, but leaves `updated_at` alone
   void save(FlUpdate update);
   void save_sites();
   void erase_sites();

@@ -20,6 +20,9 @@ struct FlOptions {
 /// has aggregated a round. The next model, the round's record, the consumed updates and the privacy
 /// spent are written in one commit, so even after a crash each update counts once and each round
 /// closes once.
+///
+/// While any job has a deadline, it runs a cycle every second, which writes nothing. A longer gap
+/// shows that the process was stopped or starved, and the deadlines then move as after a restart.
 class FlRounds final : public Consumer {
  public:
   FlRounds(Services& services, CommandQueue& queue, const FlOptions& options)
@@ -35,9 +38,11 @@ class FlRounds final : public Consumer {
 
   Result<> load(RecoveredState& stored) override;
   void start(const scheduler::Changes& changes) override;
+  void before_commands(Transaction& transaction) override;
   void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
   void on_clock_set(Transaction& transaction, Duration by) override;
   [[nodiscard]] std::optional<Time> next_wake() const override { return wakes_at_; }
+  void close(CommitCycle& cycle) override;
   void roll_back(RecoveredState& stored) override;
 
  private:
@@ -47,6 +52,8 @@ class FlRounds final : public Consumer {
   UuidSource ids_;
   std::optional<Time> wakes_at_;  ///< on the steady clock
   bool is_wake_outdated_ = false;
+  std::optional<Time> ticked_at_;  ///< empty while no job has a deadline
+  bool is_rewound_ = false;        ///< whether the store that was loaded has gone back in time
 };
 
 }  // namespace vcp::server

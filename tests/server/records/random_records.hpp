@@ -185,6 +185,7 @@ inline void RandomRecords::mend(model::Set& set) {
 
 inline void RandomRecords::mend(FlJob& job) {
   job.terms.strategy.name = "fedavgm";
+  if (!job.terms.keep_best) job.choice.reset();
   job.models.push_back({.round = job.round, .file = {}});
 }
 

@@ -29,13 +29,20 @@ void add_to_totals(std::span<Total> sums, std::string_view bytes, bool negate) {
   }
 }
 
+/// Clients newer than release 0.3.0 count themselves in the upper half of each sample count.
+std::uint64_t counted_clients(Total samples) { return static_cast<std::uint64_t>(samples >> 64); }
+
 /// Divides pairs of a sample count and a weighted sum.
-SecureTotals::Means metric_means(std::span<const std::string> names, std::span<const Total> pairs) {
+SecureTotals::Means metric_means(std::span<const std::string> names, std::span<const Total> pairs,
+                                 bool all_count) {
   SecureTotals::Means means;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const auto samples = static_cast<double>(pairs[2 * i]);
+    const auto samples = static_cast<std::uint64_t>(pairs[2 * i]);
+    if (samples == 0) continue;
     const auto weighted = static_cast<double>(static_cast<SignedTotal>(pairs[2 * i + 1]));
-    if (samples > 0) means.emplace(names[i], weighted / kMetricScale / samples);
+    SecureTotals::Mean& mean = means[names[i]];
+    mean = {.value = weighted / kMetricScale / static_cast<double>(samples), .samples = samples};
+    if (all_count) mean.clients = counted_clients(pairs[2 * i]);
   }
   return means;
 }
@@ -62,11 +69,17 @@ Result<SecureTotals> add_totals(const MaskedTotals& masked, std::uint64_t offset
   }
   if (sums[0] != 0) return fail(Code::invalid, "the masks of the uploads do not cancel");
   const std::span<const Total> pairs = std::span(sums).subspan(kLeadingTotals);
-  return SecureTotals{.samples = static_cast<std::uint64_t>(sums[1]),
-                      .clipped_values = static_cast<std::uint64_t>(sums[2]),
-                      .evaluators = static_cast<std::uint64_t>(sums[3]),
-                      .metrics = metric_means(metrics, pairs),
-                      .evaluation = metric_means(metrics, pairs.subspan(2 * metrics.size()))};
+  const bool all_count = counted_clients(sums[1]) == masked.size();
+  SecureTotals totals{
+      .samples = static_cast<std::uint64_t>(sums[1]),
+      .clipped_values = static_cast<std::uint64_t>(sums[2]),
+      .evaluators = static_cast<std::uint64_t>(sums[3]),
+      .metrics = metric_means(metrics, pairs, all_count),
+      .evaluation = metric_means(metrics, pairs.subspan(2 * metrics.size()), all_count)};
+  for (auto& [name, mean] : totals.metrics) {
+    if (mean.samples == totals.samples) mean.clients = masked.size();  // Each has some samples.
+  }
+  return totals;
 }
 
 Result<SecureTotals> unmask_totals(const MaskedTotals& masked, const Unmasking& unmasking) {

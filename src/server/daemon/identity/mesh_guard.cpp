@@ -36,7 +36,7 @@ Result<> end_log(store::Batch& batch, const store::Backend& records, const Store
   server::StoredLog::put_ended(batch, stored.ended_logs.size(),
                                {.keys = verifier_lines(verifiers_of(keys)),
                                 .checkpoint = log::sign_note(log::to_text(last), keys)});
-  return server::skip_used_numbers(batch, records, SystemClock().now());
+  return server::mark_as_rewound(batch, records, SystemClock().now());
 }
 
 void announce_new_log(const Loss& loss, const std::string& old_name,

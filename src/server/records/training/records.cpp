@@ -13,11 +13,12 @@ namespace vcp::server {
 
 namespace {
 
-/// Returns whether the job has the strategy and the model that its rounds require.
+/// Returns whether the job has the strategy, the model and the terms that its state requires.
 bool is_consistent(const FlJob& job) {
   const bool needs_model = job.state != FlState::waiting;
   const bool has_model = !job.models.empty() && job.models.back().round == job.round;
-  return fl::find_strategy(job.terms.strategy.name) && (has_model || !needs_model);
+  return fl::find_strategy(job.terms.strategy.name) && (has_model || !needs_model) &&
+         (job.terms.keep_best || !job.choice);
 }
 
 }  // namespace

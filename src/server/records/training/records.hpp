@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "models.hpp"
 #include "records/records.hpp"
 #include "secure.hpp"
 #include "vcp/base/hash.hpp"
@@ -26,6 +27,9 @@ namespace vcp::server {
 /// Metrics reported by clients, keyed by name, such as "loss" or "accuracy".
 using FlMetrics = std::map<std::string, double>;
 
+/// The number of clients behind each mean. A metric is missing if that is not known.
+using FlCounts = std::map<std::string, std::uint64_t>;
+
 enum class FlState : std::uint8_t {
   waiting,    ///< the first global model has not been uploaded
   running,    ///< a round is open
@@ -35,14 +39,6 @@ enum class FlState : std::uint8_t {
 
 [[nodiscard]] std::span<const std::string_view> names_of(FlState);
 [[nodiscard]] std::string_view to_string(FlState state);
-
-/// A global model, and the round that trains from it.
-struct FlModel {
-  std::uint64_t round = 0;
-  StoredFile file;
-
-  friend bool operator==(const FlModel&, const FlModel&) = default;
-};
 
 /// The program with which mesh nodes train, for jobs that do not rely solely on external clients.
 struct FlTrainer {
@@ -122,6 +118,7 @@ struct FlTerms {
   bool keep_updates = false;
   std::optional<SecureTerms> secure = {};
   std::optional<fl::RecordPrivacy> record_privacy = {};
+  std::optional<FlKeepBest> keep_best = {};
 
   /// Returns the clients' settings for a round, as a JSON object.
   [[nodiscard]] std::string config_of(std::uint64_t round) const;
@@ -194,6 +191,7 @@ void describe(Visitor& visit, Is<FlTerms> auto& r) {
                  "can recompute it. They count against the owner's quota.",
          .since = 5});
   visit(r.record_privacy, {.name = "record_privacy", .since = 6, .schema = "FlRecordPrivacy"});
+  visit(r.keep_best, {.name = "keep_best", .since = 6, .schema = "FlKeepBest"});
 }
 
 /// The state from which a job's next receipt is made.
@@ -229,10 +227,29 @@ struct FlJob {
   std::optional<SecureProgress> secure = {};
   std::vector<std::string> warnings = {};
   double record_epsilon = 0;  ///< the most that a client claims to have spent on a record
+  std::optional<FlChoice> choice = {};
+
+  /// When this record was stored, and so the last time at which the coordinator is known to have
+  /// been there. Releases up to 0.3.0 did not store it.
+  std::optional<Time> attended_at = {};
 
   /// Returns whether the job is waiting for clients until `closes_at`.
   [[nodiscard]] bool is_collecting() const {
-    return state == FlState::running || (secure && secure->evaluating);
+    return state == FlState::running || (secure && (secure->evaluating || secure->draining));
+  }
+
+  /// Returns whether the job has started, and nothing more will happen unless its owner acts.
+  [[nodiscard]] bool is_at_rest() const { return state != FlState::waiting && !is_collecting(); }
+
+  /// Returns whether a secure job that has ended before its last round is evaluating its model.
+  [[nodiscard]] bool evaluates_early() const {
+    return secure && secure->evaluating && round <= terms.rounds;
+  }
+
+  /// Returns whether the best model has outlasted the job's patience.
+  [[nodiscard]] bool has_plateaued() const {
+    return choice && terms.keep_best->patience &&
+           choice->no_better - choice->waived >= *terms.keep_best->patience;
   }
 
   /// Returns the model that the given round trains from, or null if it is not retained.
@@ -281,7 +298,10 @@ struct FlRound {
   std::vector<Member> clients;  ///< empty if the job is private
   FlMetrics metrics;            ///< sample-weighted means; empty if the job is private
   std::optional<SecureSums> secure = {};
-  double record_epsilon = 0;  ///< that of the job when the round closed
+  double record_epsilon = 0;     ///< that of the job when the round closed
+  FlCounts metric_clients = {};  ///< only in a secure job, whose `clients` have no metrics
+
+  [[nodiscard]] std::uint64_t clipped_values() const { return secure ? secure->clipped_values : 0; }
 
   friend bool operator==(const FlRound&, const FlRound&) = default;
 };
@@ -311,11 +331,13 @@ struct FlEvaluation {
   std::uint64_t num_samples = 1;
   FlMetrics metrics = {};
   std::uint64_t count = 1;  ///< the clients behind it; a secure job has one nameless evaluation
+  FlCounts metric_clients = {};  ///< only in that nameless one
 };
 
 template <class Visitor>
 void describe(Visitor& visit, Is<FlEvaluation> auto& r) {
   visit(r.client, r.num_samples, r.metrics, r.count);
+  visit(r.metric_clients, {.since = 6});
 }
 
 [[nodiscard]] std::string encode(const FlJob& job);
@@ -334,6 +356,9 @@ void describe(Visitor& visit, Is<FlEvaluation> auto& r) {
 /// The keys of Table::fl_rounds and Table::fl_updates, which sort by job, then by round.
 [[nodiscard]] std::string fl_round_key(const FlJobId& job, std::uint64_t round);
 [[nodiscard]] std::string fl_update_key(const FlJobId& job, const FlUpdate& update);
+
+/// This key is in Table::meta from when a store has gone back in time until the jobs know it.
+inline constexpr std::string_view kFlRewoundKey = "fl_rewound";
 
 /// The keys of sites and evaluations in Table::meta. Each ends with the client's name.
 [[nodiscard]] std::string fl_site_key(const FlJobId& job, std::string_view client);

@@ -94,12 +94,18 @@ struct SecureProgress {
   std::uint64_t upload_bytes = 0;
   std::uint64_t attempt = 1;  ///< counts through all rounds
   SecureStep step = SecureStep::keys;
-  bool evaluating = false;  ///< whether this attempt only sums the last model's evaluation
+  bool evaluating = false;      ///< whether this attempt only sums the last model's evaluation
+  bool draining = false;        ///< whether a stopped job still opens its round's sum, to evaluate
+  bool has_evaluators = false;  ///< whether any client of the last closed round evaluates
+  std::vector<std::string> busy = {};  ///< the clients that were training when the job stopped
 };
 
 template <class Visitor>
 void describe(Visitor& visit, Is<SecureProgress> auto& r) {
   visit(r.charter, r.upload_bytes, r.attempt, r.step, r.evaluating);
+  visit(r.draining, {.since = 6});
+  visit(r.has_evaluators, {.since = 6});
+  visit(r.busy, {.since = 6});
 }
 
 /// The signed message of one client in one step.

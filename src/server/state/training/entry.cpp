@@ -35,8 +35,15 @@ bool FlJobEntry::is_due(Time now) const {
   if (roster.next_expiry() <= now) return true;
   if (!job->is_collecting() || closing) return false;
   if (retry_at && *retry_at > now) return false;
+  if (lacks_attendance(now)) return true;
   if (job->secure) return transcript.awaited(*job).empty() || job->closes_at <= now;
   return accepted >= job->terms.target() || job->closes_at <= now;
+}
+
+bool FlJobEntry::lacks_attendance(Time now) const {
+  constexpr Duration kShortestInterval{30'000};
+  const Duration interval = std::max(Duration(job->terms.round_timeout_ms) / 10, kShortestInterval);
+  return job->is_collecting() && job->attended_at.value_or(job->updated_at) + interval <= now;
 }
 
 Result<> FlJobEntry::check_under_way() const {

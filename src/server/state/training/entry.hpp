@@ -64,6 +64,7 @@ struct FlJobEntry {
   FlRoster roster;
   std::map<std::uint64_t, std::shared_ptr<const FlKeptRound>> kept;  ///< by round
   SecureTranscript transcript;
+  Time patient_until = {};  ///< after an outage, no deadline falls before this
 
   [[nodiscard]] FlJobView view() const;
 
@@ -73,9 +74,13 @@ struct FlJobEntry {
   /// Returns when the open round or an announcement next needs attention, or Time::max() if never.
   [[nodiscard]] Time deadline() const;
 
-  /// Returns whether an announcement has run out, or the open round has reached its target or its
-  /// deadline and may be closed now.
+  /// Returns whether an announcement has run out, the open round has reached its target or its
+  /// deadline and may be closed now, or the job lacks attendance.
   [[nodiscard]] bool is_due(Time now) const;
+
+  /// Returns whether a job that waits for clients should be stored again. After a crash, all the
+  /// time since it was stored counts as an outage, so this bounds what a round gains by a crash.
+  [[nodiscard]] bool lacks_attendance(Time now) const;
 
   /// Fails with `conflict` unless the job has started and has not completed.
   [[nodiscard]] Result<> check_under_way() const;

@@ -26,7 +26,7 @@ Result<std::vector<Record>> read_with_prefix(const store::Backend& backend,
 
 using FlEntries = std::map<FlJobId, FlJobEntry>;
 
-Result<FlJobEntry> make_entry(FlJob job, Time now) {
+Result<FlJobEntry> make_entry(FlJob job) {
   FlJobEntry entry;
   if (job.terms.privacy) {
     auto plan = fl::PrivacyPlan::make(*job.terms.privacy, job.terms.strategy, job.terms.rounds,
@@ -34,8 +34,6 @@ Result<FlJobEntry> make_entry(FlJob job, Time now) {
     if (!plan) return fail(Code::corrupt, "a stored FL job is damaged: " + plan.error().message);
     entry.plan = std::make_shared<const fl::PrivacyPlan>(std::move(*plan));
   }
-  // The clock may have been fast when the deadline was stored.
-  job.closes_at = std::min(job.closes_at, now + Duration(job.terms.round_timeout_ms));
   entry.roster.open_round(job.round);
   entry.job = std::make_shared<const FlJob>(std::move(job));
   return entry;
@@ -81,7 +79,7 @@ Result<> FlJobs::load(Time now) {
   FlEntries entries;
   for (FlJob& job : jobs) {
     const FlJobId id = job.id;
-    VCP_TRY_ASSIGN(entries[id], make_entry(std::move(job), now));
+    VCP_TRY_ASSIGN(entries[id], make_entry(std::move(job)));
   }
   Result<> restored;
   VCP_TRY(backend_.scan(Table::fl_updates, "", "", store::Order::ascending,

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <ranges>
 
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/plain_text.hpp"
@@ -16,6 +17,36 @@ std::string csv_field(std::string_view text) {
   std::string field = text.find_first_of("=+-@") == 0 ? "'" : "";
   for (const char c : text) field.append(c == '"' ? 2 : 1, c);
   return text.find_first_of("\",;") == std::string_view::npos ? field : '"' + field + '"';
+}
+
+template <class Report>
+FlCounts count_reporters(const std::vector<Report>& reports) {
+  FlCounts counts;
+  for (const Report& report : reports) {
+    for (const auto& [name, value] : report.metrics) ++counts[name];
+  }
+  return counts;
+}
+
+/// Nobody knows whose values are in a secure mean, so it takes three clients to be sure of two
+/// others. The total of the samples goes too, because it falls by the size of a client that leaves.
+void hide_secure_sums(FlRound& round) {
+  std::erase_if(round.metric_clients, [](const auto& count) { return count.second < 3; });
+  std::erase_if(round.metrics,
+                [&round](const auto& mean) { return !round.metric_clients.contains(mean.first); });
+  round.secure.reset();
+  round.clients.clear();
+}
+
+/// Names each count after its phase and metric, so that no reader takes it for that metric.
+void add_coverage(FlMetrics& coverage, const std::string& phase, const FlMetrics& means,
+                  const FlCounts& counts, std::uint64_t most) {
+  for (const auto& [name, mean] : means) {
+    const auto count = counts.find(name);
+    const bool is_known = count != counts.end();
+    coverage.emplace(phase + '.' + name + (is_known ? ".clients" : ".clients_at_most"),
+                     static_cast<double>(is_known ? count->second : most));
+  }
 }
 
 }  // namespace
@@ -44,7 +75,23 @@ ReportedMetrics read_metrics(const std::map<std::string, std::string>& metadata)
   return metrics;
 }
 
+FlCounts metric_clients(const FlRound& round) {
+  return round.secure ? round.metric_clients : count_reporters(round.clients);
+}
+
+FlCounts metric_clients(const std::vector<FlEvaluation>& evaluations) {
+  const bool is_joint = evaluations.size() == 1 && evaluations.front().client.empty();
+  return is_joint ? evaluations.front().metric_clients : count_reporters(evaluations);
+}
+
+std::uint64_t count_evaluators(const std::vector<FlEvaluation>& evaluations) {
+  std::uint64_t count = 0;
+  for (const FlEvaluation& each : evaluations) count += each.count;
+  return count;
+}
+
 void hide_others(FlRound& round, std::string_view client) {
+  if (round.secure) return hide_secure_sums(round);
   // Rounds stored by release 0.2.0 do not say who reported a metric, so all are assumed to have.
   const bool names_reporters = std::ranges::any_of(
       round.clients, [](const FlRound::Member& member) { return !member.metrics.empty(); });
@@ -63,6 +110,30 @@ void hide_others(FlRound& round, std::string_view client) {
                 [client](const FlRound::Member& member) { return member.client != client; });
 }
 
+std::string render_round_event(const FlRound& round, const std::optional<double>& epsilon) {
+  const FlCounts counts = metric_clients(round);
+  FlMetrics figures;
+  for (const auto& [name, value] : round.metrics | std::views::take(kMaxFlMetrics)) {
+    figures[name] = value;
+    const auto count = counts.find(name);
+    if (count == counts.end() || count->second < round.count) {
+      add_coverage(figures, "training", {{name, value}}, counts, round.count);
+    }
+  }
+  if (round.clipped_values() > 0) {
+    figures["clipped_values"] = static_cast<double>(round.clipped_values());
+  }
+  std::string text;
+  json::Writer writer(text);
+  writer.begin_object().member("clients", round.count);
+  for (const auto& [name, value] : figures) {
+    if (name != "clients" && name != "epsilon_spent") writer.member(name, value);
+  }
+  if (epsilon) writer.member("epsilon_spent", *epsilon);
+  writer.end_object();
+  return text;
+}
+
 void append_metrics_csv(std::string& csv, const FlRound& round,
                         const std::vector<FlEvaluation>& evaluations, bool with_clients) {
   const auto add = [&](const char* phase, std::string_view client, const FlMetrics& metrics) {
@@ -77,10 +148,17 @@ void append_metrics_csv(std::string& csv, const FlRound& round,
   add("training", "", round.metrics);
   for (const FlRound::Member& member : round.clients)
     add("training", member.client, member.metrics);
-  add("evaluation", "", mean_metrics(evaluations));
+  const FlMetrics evaluated = mean_metrics(evaluations);
+  add("evaluation", "", evaluated);
   for (const FlEvaluation& each : evaluations) {
     if (!each.client.empty()) add("evaluation", each.client, each.metrics);
   }
+  FlMetrics coverage;
+  add_coverage(coverage, "training", round.metrics, metric_clients(round), round.count);
+  add_coverage(coverage, "evaluation", evaluated, metric_clients(evaluations),
+               count_evaluators(evaluations));
+  if (round.secure) coverage.emplace("clipped_values", static_cast<double>(round.clipped_values()));
+  add("coverage", "", coverage);
 }
 
 }  // namespace vcp::server

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,14 +27,18 @@ struct ReportedMetrics {
 /// Takes every number in `metadata` as a metric, except the update's sample count.
 [[nodiscard]] ReportedMetrics read_metrics(const std::map<std::string, std::string>& metadata);
 
+/// Returns the weight of a number of samples: exact, and small enough that no sum overflows.
+[[nodiscard]] inline double weight_of_samples(std::uint64_t samples) {
+  return static_cast<double>(samples) * 0x1p-70;
+}
+
 /// Returns the sample-weighted mean of each metric, over the clients that reported it.
 template <class Report>
 [[nodiscard]] FlMetrics mean_metrics(const std::vector<Report>& reports) {
-  constexpr double kScale = 0x1p-70;  // exact, and small enough that no sum overflows
   FlMetrics sums;
   std::map<std::string, double> weights;
   for (const Report& report : reports) {
-    const double weight = static_cast<double>(report.num_samples) * kScale;
+    const double weight = weight_of_samples(report.num_samples);
     for (const auto& [name, value] : report.metrics) {
       sums[name] += weight * value;
       weights[name] += weight;
@@ -43,12 +48,26 @@ template <class Report>
   return sums;
 }
 
-/// Removes the other clients from a round, and each mean that would give away one of their values.
+/// These return how many clients are behind each mean.
+[[nodiscard]] FlCounts metric_clients(const FlRound& round);
+[[nodiscard]] FlCounts metric_clients(const std::vector<FlEvaluation>& evaluations);
+
+/// Returns how many clients have evaluated a round, by any metric.
+[[nodiscard]] std::uint64_t count_evaluators(const std::vector<FlEvaluation>& evaluations);
+
+/// Removes the other clients from a round, and each mean or sum that would give away one of their
+/// values.
 void hide_others(FlRound& round, std::string_view client);
+
+/// Returns the figures for the event of a closed round, as a JSON object. A metric that does not
+/// cover all `clients` is followed by its own count.
+[[nodiscard]] std::string render_round_event(const FlRound& round,
+                                             const std::optional<double>& epsilon);
 
 inline constexpr std::string_view kMetricsCsvHeader = "round,phase,client_id,metric,value\n";
 
 /// Appends a line for each mean of a round and, if `with_clients` is set, for each client's values.
+/// Lines of the phase `coverage` follow, which say what the means cover.
 void append_metrics_csv(std::string& csv, const FlRound& round,
                         const std::vector<FlEvaluation>& evaluations, bool with_clients);
 

@@ -49,6 +49,12 @@ void FlRoster::follow_clock(Duration by) {
   }
 }
 
+void FlRoster::renew_all(Time now) {
+  for (const auto& [client, site] : sites_) {
+    if (site.announced_ms > 0) announce(client, Duration(site.announced_ms), now);
+  }
+}
+
 void FlRoster::open_round(std::uint64_t round) {
   round_ = round;
   sent_.clear();

@@ -48,6 +48,9 @@ class FlRoster {
   void expire(Time now);
   void follow_clock(Duration by);
 
+  /// Gives each announcement a full term.
+  void renew_all(Time now);
+
   /// Begins a round for which no client has sent an update.
   void open_round(std::uint64_t round);
 

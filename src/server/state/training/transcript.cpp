@@ -24,7 +24,8 @@ std::string step_name(SecureStep step) {
 Digest attempt_context(const FlJob& job) {
   return sha256(std::string(kSecureProtocol) + '\n' + sha256(job.secure->charter).to_string() +
                 '\n' + std::to_string(job.round) + '\n' + std::to_string(job.secure->attempt) +
-                '\n' + job.models.back().file.digest.to_string() + '\n');
+                '\n' + job.models.back().file.digest.to_string() + '\n' +
+                (job.evaluates_early() ? "evaluation\n" : ""));
 }
 
 Digest hash_senders(const SecureTranscript::Messages& messages) {

@@ -48,7 +48,7 @@ Async<Handled> show_fl_job(State& api, const Request& request, FlJobView& view) 
     api.views.fl_jobs.add_awaited(view, fl_token_holders(api)[view.job->id]);
   }
   VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
-  co_return json_response(render_fl_job(view));
+  co_return json_response(render_fl_job(view, only_client(request.principal).has_value()));
 }
 
 Result<std::string> sender_of(const Request& request, const Query& query) {

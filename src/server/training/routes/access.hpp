@@ -37,8 +37,8 @@ inline constexpr Parameter kClientId{
 /// its token, and a node only the jobs that it trains for.
 [[nodiscard]] Result<server::FlJobView> find_fl_job(State& api, const http::Request& request);
 
-/// Responds with a job once it is durable. Names the awaited clients, unless the caller is a
-/// client.
+/// Responds with a job once it is durable. Names the awaited clients and the best model, unless the
+/// caller is a client.
 [[nodiscard]] Async<Handled> show_fl_job(State& api, const http::Request& request,
                                          server::FlJobView& view);
 

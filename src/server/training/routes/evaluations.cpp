@@ -122,7 +122,8 @@ void add_fl_evaluation_endpoints(Endpoints& endpoints) {
        .summary = "Report a client's evaluation of the model that a round produced",
        .detail = "That is the model from which round `n` + 1 trains. Any client may evaluate it, "
                  "also after the job has completed, and nothing waits for this. A second report "
-                 "replaces the first. 409 if the round is not closed or the job is private.",
+                 "replaces the first, or gets 409 with `keep_best`. 409 if the round is not closed "
+                 "or the job is private.",
        .parameters = {kFlJobId, kRoundNumber, kClientId},
        .body = Body::json("FlEvaluation"),
        .success = {.status = 204},
@@ -134,7 +135,10 @@ void add_fl_evaluation_endpoints(Endpoints& endpoints) {
                  .summary = "The metrics of all closed rounds as CSV; 409 if the job is private",
                  .detail = "The columns are `round`, `phase` (`training` or `evaluation`), "
                            "`client_id` (empty for the mean), `metric` and `value`. A name that a "
-                           "spreadsheet would take for a formula is preceded by an apostrophe.",
+                           "spreadsheet would take for a formula is preceded by an apostrophe. "
+                           "Rows of the phase `coverage` have the number of clients behind each "
+                           "mean, as `PHASE.METRIC.clients` or, if it is not known, "
+                           "`PHASE.METRIC.clients_at_most`, and a secure round's `clipped_values`.",
                  .parameters = {kFlJobId, kWithClients},
                  .success = {.media_type = "text/csv"},
                  .errors = {409},

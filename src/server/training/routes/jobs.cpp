@@ -11,6 +11,7 @@
 #include "rest/pagination.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
+#include "tasks/watches.hpp"
 #include "terms.hpp"
 #include "training/commands.hpp"
 #include "vcp/base/json.hpp"
@@ -28,6 +29,9 @@ namespace {
 
 constexpr Parameter kFlState{"state", param::Choice<FlState>{"FlState"},
                              "Only jobs in this state."};
+
+constexpr Parameter kFlJobWait{"wait", param::Seconds{.greatest = 3'600},
+                               "How long to wait for the job to complete or pause."};
 
 struct FlExtension {
   std::uint64_t rounds = 1;
@@ -117,7 +121,12 @@ Async<Handled> list_fl_jobs(State& api, Request& request, Query query) {
   co_return pager.response(request);
 }
 
-Async<Handled> get_fl_job(State& api, Request& request) {
+Async<Handled> get_fl_job(WatchState& api, Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto wait, query.get(kFlJobWait));
+  if (wait > Duration::zero()) {
+    VCP_CO_TRY_ASSIGN(const auto before, find_fl_job(api, request));
+    VCP_CO_TRY(co_await api.watches.at_rest(before.job->id, wait, request.abandoned));
+  }
   VCP_CO_TRY_ASSIGN(auto job, find_fl_job(api, request));
   co_return co_await show_fl_job(api, request, job);
 }
@@ -148,6 +157,12 @@ constexpr std::string_view kTensors =
     "match a tensor, and the first list that matches applies. The statistics of batch "
     "normalisation need not be listed if they have their usual names.";
 
+constexpr std::string_view kKeepBest =
+    "Keeps the best model by the mean of an evaluation metric. Rounds are compared only if the "
+    "same "
+    "clients have evaluated them. Otherwise the one with more clients wins, and then the one with "
+    "more samples. Not for private jobs.";
+
 void define_fl_job_schemas(Endpoints& endpoints) {
   endpoints.define("FlJobRequest", request_schema("", FlRequest{}));
   endpoints.define("FlTrainer", request_schema(kTrainer, server::FlTrainer{}));
@@ -156,6 +171,7 @@ void define_fl_job_schemas(Endpoints& endpoints) {
                                                 fl::Strategy{}));
   endpoints.define("FlPrivacy", request_schema(kPrivacy, fl::Privacy{}));
   endpoints.define("FlRecordPrivacy", request_schema(kRecordPrivacyHelp, fl::RecordPrivacy{}));
+  endpoints.define("FlKeepBest", request_schema(kKeepBest, server::FlKeepBest{}));
   endpoints.define("FlTensors", request_schema(kTensors, fl::TensorRoles{}));
   endpoints.define("FlExtension", request_schema("", FlExtension{}));
   endpoints.define("FlJobList", list_schema("FlJob"));
@@ -185,8 +201,10 @@ void add_fl_job_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/fl/jobs/{id}",
                  .roles = kFlReaders,
                  .summary = "A job",
-                 .parameters = {kFlJobId},
+                 .parameters = {kFlJobId, kFlJobWait},
+                 .lenient_query = true,
                  .success = {.schema = "FlJob", .etag = true},
+                 .long_poll = true,
                  .handler = get_fl_job});
   endpoints.add(
       {.method = Method::del,
@@ -220,7 +238,8 @@ void add_fl_job_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/fl/jobs/{id}/stop",
                  .roles = kSubmitters,
                  .summary = "Complete a job now and keep its models; 409 before its first model",
-                 .detail = "The open round's updates count only if the job is extended later.",
+                 .detail = "The open round's updates count only if the job is extended later. A "
+                           "secure job discards them, and has its last model evaluated.",
                  .parameters = {kFlJobId},
                  .body = Body::ignored(),
                  .success = {.schema = "FlJob"},
@@ -230,7 +249,8 @@ void add_fl_job_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/fl/jobs/{id}/extend",
                  .roles = kSubmitters,
                  .summary = "Give a job more rounds; 409 if its privacy budget does not cover them",
-                 .detail = "A job that has completed or was stopped runs again.",
+                 .detail = "A job that has completed or was stopped runs again. 409 for a secure "
+                           "job whose last model has been evaluated.",
                  .parameters = {kFlJobId},
                  .body = Body::json("FlExtension"),
                  .success = {.schema = "FlJob"},

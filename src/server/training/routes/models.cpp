@@ -30,6 +30,30 @@ constexpr Parameter kModelRound{
     "round", param::Integer{.least = 1},
     "Return the model that this round trains from, instead of the newest."};
 
+constexpr Parameter kBestModel{"best", param::Flag{},
+                               "Return the model that the job's `keep_best` has chosen."};
+
+Result<const FlModel*> find_best_model(const Request& request, const server::FlJob& job) {
+  if (!job.terms.keep_best) return fail(Code::conflict, "the job was created without keep_best");
+  // Each change of the choice would tell a client something about the others' evaluations.
+  if (!kReaders.contains(request.principal.role) && job.state != FlState::completed) {
+    return fail(Code::conflict, "clients get the best model once the job has completed");
+  }
+  if (job.choice) return &job.choice->model;
+  return fail(Code::not_found,
+              "no evaluation has the metric " + json::quote(job.terms.keep_best->metric) + " yet");
+}
+
+Result<const FlModel*> find_asked_model(const Request& request, const Query& query,
+                                        const server::FlJob& job) {
+  VCP_TRY_ASSIGN(const auto round, query.get(kModelRound));
+  VCP_TRY_ASSIGN(const bool wants_best, query.get(kBestModel));
+  if (wants_best && round != 0) return fail_field("?best", "cannot be combined with round");
+  if (wants_best) return find_best_model(request, job);
+  if (const FlModel* const model = job.model(round == 0 ? job.round : round)) return model;
+  return not_found("model: it does not exist yet, or is no longer kept");
+}
+
 Error too_large(std::uint64_t max_bytes) {
   return {.code = Code::too_large,
           .message = "the file must not exceed " + std::to_string(max_bytes) + " bytes"};
@@ -68,13 +92,13 @@ Async<Handled> put_fl_model(State& api, Exchange& exchange) {
 
 Async<Result<>> get_fl_model(State& api, Exchange& exchange, Query query) {
   VCP_CO_TRY_ASSIGN(const auto view, find_fl_job(api, exchange.request()));
-  VCP_CO_TRY_ASSIGN(const auto round, query.get(kModelRound));
+  VCP_CO_TRY(query.check());
   // Not every client announces itself, but none can train without the model.
   if (only_client(exchange.request().principal) && view.job->state != FlState::completed) {
     VCP_CO_TRY(check_declared(query, view.job->terms));
   }
-  const FlModel* const model = view.job->model(round == 0 ? view.job->round : round);
-  if (model == nullptr) co_return not_found("model: it does not exist yet, or is no longer kept");
+  VCP_CO_TRY_ASSIGN(const FlModel* const model,
+                    find_asked_model(exchange.request(), query, *view.job));
   VCP_CO_TRY(co_await api.coordinator.durable(view.commit));
   ContentHead head{.media_type = kSafetensors,
                    .headers = {{std::string(kRoundHeader), std::to_string(model->round)}}};
@@ -121,12 +145,15 @@ void add_fl_model_endpoints(Endpoints& endpoints) {
       {.method = Method::get,
        .path = "/api/v1/fl/jobs/{id}/model",
        .roles = kFlTrainers,
-       .summary = "The newest global model, or the one that a round trains from",
+       .summary = "The newest global model, the best, or the one that a round trains from",
        .detail =
            "`X-FL-Round` has the number of the round that trains from it; after the last round, "
-           "that is `rounds` + 1. 404 if the model does not exist yet or is no longer kept.",
-       .parameters = {kFlJobId, kModelRound, kRecordPrivacy},
+           "that is `rounds` + 1. 404 if the model does not exist yet or is no longer kept. With "
+           "`best`, 409 if the job has no `keep_best`, and for a client until the job has "
+           "completed.",
+       .parameters = {kFlJobId, kModelRound, kBestModel, kRecordPrivacy},
        .success = {.media_type = kSafetensors, .ranges = true},
+       .errors = {409},
        .handler = get_fl_model});
 }
 

@@ -44,9 +44,35 @@ std::optional<double> claim_in(const FlTerms& terms, double record_epsilon) {
   return terms.record_privacy ? std::optional(record_epsilon) : std::nullopt;
 }
 
+struct BestModel {
+  server::FlChoice choice = {};
+  std::uint64_t rounds_done = 0;
+  bool has_plateaued = false;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const BestModel& r) {
+  const server::FlModel& model = r.choice.model;
+  const std::uint64_t round = model.round - 1;
+  visit(round, {.name = "round", .help = "The round that produced it."});
+  visit(model.score.value(), {.name = "value"});
+  visit(
+      model.score.clients,
+      {.name = "client_count",
+       .help = "The clients behind `value`; an upper bound with secure clients of release 0.3.0."});
+  visit(model.is_clipped, {.name = "clipped", .help = "As in that round."});
+  visit(r.choice.no_better,
+        {.name = "rounds_no_better", .help = "The later rounds that were compared with it."});
+  visit(r.rounds_done - round - r.choice.no_better,
+        {.name = "rounds_not_compared",
+         .help = "The later rounds that the same clients have not evaluated, or not in time."});
+  visit(r.has_plateaued, {.name = "plateau", .help = "Whether the job's patience has run out."});
+}
+
 struct FlJobResponse {
   const FlJobView& view;
   std::optional<fl::Privacy> privacy = {};
+  std::optional<BestModel> best = {};
 };
 
 template <class Visitor>
@@ -82,6 +108,10 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(terms.config, {.name = "config", .text = Text::json});
   visit(terms.config_schedule, {.name = "config_schedule"});
   visit(terms.secure, {.name = "secure", .empty = Empty::left_out, .schema = "FlSecure"});
+  visit(terms.keep_best, {.name = "keep_best", .empty = Empty::left_out, .schema = "FlKeepBest"});
+  visit(r.best, {.name = "best",
+                 .help = "The model that `keep_best` has chosen so far. Not shown to a client.",
+                 .empty = Empty::left_out});
   visit(r.view.awaited,
         {.name = "waiting_for",
          .help = "Up to 100 clients whose update the open round lacks: those that "
@@ -105,7 +135,8 @@ void describe(Visitor& visit, const FlJobResponse& r) {
         {.name = "record_privacy", .empty = Empty::left_out, .schema = "FlRecordPrivacy"});
   visit(claim_in(terms, job.record_epsilon), kRecordEpsilonClaimed);
   visit(is_open ? std::optional(job.opened_at) : std::nullopt, {.name = "opened_at"});
-  visit(runs ? std::optional(job.closes_at) : std::nullopt, {.name = "closes_at"});
+  visit(runs ? std::optional(job.closes_at) : std::nullopt,
+        {.name = "closes_at", .help = "An outage of the coordinator moves it."});
   visit(job.extended,
         {.name = "extended",
          .help = "Whether the open round's timeout has been extended. This happens at most once."});
@@ -162,6 +193,13 @@ void describe(Visitor& visit, const FlEvaluator& r) {
   visit(r.evaluation.metrics, {.name = "metrics"});
 }
 
+constexpr FieldSpec kMetricClients{
+    .name = "metric_clients",
+    .help =
+        "How many clients each mean covers. A metric is missing if that is not known, as in a "
+        "secure job with clients of release 0.3.0.",
+    .empty = Empty::left_out};
+
 struct FlEvaluations {
   std::uint64_t count = 0;
   std::vector<server::FlEvaluation> shown = {};
@@ -172,6 +210,7 @@ void describe(Visitor& visit, const FlEvaluations& r) {
   visit(r.count, {.name = "client_count"});
   visit(server::mean_metrics(r.shown),
         {.name = "metrics", .help = "The means over `clients`, weighted by evaluation samples."});
+  visit(server::metric_clients(r.shown), kMetricClients);
   std::vector<FlEvaluator> named(r.shown.begin(), r.shown.end());
   std::erase_if(named, [](const FlEvaluator& each) { return each.evaluation.client.empty(); });
   visit(named, {.name = "clients", .help = "Empty in a secure job."});
@@ -180,6 +219,8 @@ void describe(Visitor& visit, const FlEvaluations& r) {
 struct FlRoundResponse {
   const FlJobView& view;
   const FlRound& round;
+  server::FlCounts metric_clients = {};
+  std::optional<bool> is_clipped = {};
   FlEvaluations evaluations = {};
 };
 
@@ -215,6 +256,12 @@ void describe(Visitor& visit, const FlRoundResponse& r) {
   visit(is_private ? nullptr : &round.metrics,
         {.name = "metrics",
          .help = "The metrics sent with updates, averaged over training samples.",
+         .empty = Empty::left_out});
+  visit(r.metric_clients, kMetricClients);
+  visit(r.is_clipped,
+        {.name = "clipped",
+         .help = "Whether clients clipped values to a secure job's `range`, so that the figures "
+                 "are not those of the model that they trained. Not shown to a client.",
          .empty = Empty::left_out});
   visit(r.evaluations.count == 0 ? nullptr : &r.evaluations,
         {.name = "evaluation",
@@ -287,8 +334,13 @@ void describe(Visitor& visit, const FlInstructionsResponse& r) {
 
 }  // namespace
 
-std::string render_fl_job(const FlJobView& view) {
+std::string render_fl_job(const FlJobView& view, bool for_client) {
   FlJobResponse response{.view = view};
+  if (const FlJob& job = *view.job; job.choice && !for_client) {
+    response.best = BestModel{.choice = *job.choice,
+                              .rounds_done = job.rounds_done(),
+                              .has_plateaued = job.has_plateaued()};
+  }
   if (view.plan) {
     response.privacy = view.job->terms.privacy;
     response.privacy->clip = view.job->clip;
@@ -300,15 +352,19 @@ std::string render_fl_job(const FlJobView& view) {
 std::string render_fl_round(const FlJobView& view, FlRound round,
                             std::vector<server::FlEvaluation> evaluations,
                             const std::optional<std::string>& only_client) {
-  std::uint64_t count = 0;
-  for (const server::FlEvaluation& each : evaluations) count += each.count;
-  if (only_client && !view.job->secure) {
+  FlRoundResponse response{.view = view,
+                           .round = round,
+                           .metric_clients = server::metric_clients(round),
+                           .evaluations = {.count = server::count_evaluators(evaluations)}};
+  if (only_client) {
     server::hide_others(round, *only_client);
+    std::erase_if(response.metric_clients,
+                  [&](const auto& count) { return !round.metrics.contains(count.first); });
     std::erase_if(evaluations, [&](const auto& each) { return each.client != *only_client; });
+  } else if (!view.plan) {
+    response.is_clipped = round.clipped_values() > 0;
   }
-  const FlRoundResponse response{.view = view,
-                                 .round = round,
-                                 .evaluations = {.count = count, .shown = std::move(evaluations)}};
+  response.evaluations.shown = std::move(evaluations);
   return protocol::to_json(response, Empty::written);
 }
 

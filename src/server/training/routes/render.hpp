@@ -10,7 +10,7 @@
 
 namespace vcp::rest {
 
-[[nodiscard]] std::string render_fl_job(const server::FlJobView& view);
+[[nodiscard]] std::string render_fl_job(const server::FlJobView& view, bool for_client = false);
 
 /// Renders a round, including its clients and metrics unless the job is private. If `only_client`
 /// is set, leaves out what that client must not learn about the others.

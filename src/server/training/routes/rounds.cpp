@@ -245,16 +245,18 @@ void add_fl_round_endpoints(Endpoints& endpoints) {
        .success = {.status = 202, .schema = "FlUpdate", .or_existing = true},
        .errors = {409},
        .handler = post_fl_update});
-  endpoints.add({.method = Method::get,
-                 .path = "/api/v1/fl/jobs/{id}/rounds/{n}",
-                 .roles = kFlReaders,
-                 .summary = "A round: who took part, and what they reported",
-                 .detail =
-                     "A client sees only its own entries and evaluation. It sees a mean over other "
-                     "clients only if there are at least two of them and the round is closed.",
-                 .parameters = {kFlJobId, kRoundNumber},
-                 .success = {.schema = "FlRound", .etag = true},
-                 .handler = get_fl_round});
+  endpoints.add(
+      {.method = Method::get,
+       .path = "/api/v1/fl/jobs/{id}/rounds/{n}",
+       .roles = kFlReaders,
+       .summary = "A round: who took part, and what they reported",
+       .detail =
+           "A client sees only its own entries and evaluation. It sees a mean over other "
+           "clients only if there are at least two of them and the round is closed. In a secure "
+           "job, it sees no evaluation and no sums, and only means over three or more.",
+       .parameters = {kFlJobId, kRoundNumber},
+       .success = {.schema = "FlRound", .etag = true},
+       .handler = get_fl_round});
 }
 
 }  // namespace vcp::rest

@@ -47,10 +47,19 @@ struct PromptResponse {
 template <class Visitor>
 void describe(Visitor& visit, const PromptResponse& r) {
   const server::FlJob& job = *r.prompt.job;
-  const bool is_over = job.state == server::FlState::completed && !job.is_collecting();
+  // Clients of release 0.3.0 would train if they stayed for an early evaluation.
+  const bool is_over =
+      job.state == server::FlState::completed && (!job.is_collecting() || job.evaluates_early());
   visit(job.state, {.name = "state", .schema = "FlState"});
   visit(is_over, {.name = "finished",
-                  .help = "Whether the job has completed, and collects no evaluation either."});
+                  .help = "Whether the job has completed, and wants nothing more except as "
+                          "`evaluation_only` says."});
+  visit(job.evaluates_early(), {.name = "evaluation_only",
+                                .help = "Whether the job has ended before its last round, and this "
+                                        "attempt only sums the evaluation of `model`."});
+  visit(true,
+        {.name = "counts_clients",
+         .help = "Whether the coordinator understands totals in which clients count themselves."});
   visit(job.round, {.name = "round"});
   visit(job.secure->attempt,
         {.name = "attempt", .help = "Rises with each round, and when a round is repeated."});

@@ -3,6 +3,7 @@
 // checks the rules that involve several.
 #include "terms.hpp"
 
+#include <algorithm>
 #include <cmath>
 
 #include "training/secure/charter.hpp"
@@ -87,6 +88,18 @@ void check_record_privacy(Fields& fields, FlTerms& terms) {
   terms.max_samples = 1;
 }
 
+void check_keep_best(Fields& fields, const FlTerms& terms) {
+  if (!fields.errors().empty()) return;  // A secure job may then lack its default metrics.
+  if (terms.privacy || terms.record_privacy) {
+    fields.fail("keep_best",
+                "cannot be combined with privacy or record_privacy, because evaluations have no "
+                "noise, and the choice would give them away");
+  } else if (terms.secure &&
+             std::ranges::count(*terms.secure->metrics, terms.keep_best->metric) == 0) {
+    fields.errors().add("/keep_best/metric", "must be one of secure.metrics");
+  }
+}
+
 FlRequest read_job(Fields& fields, const Limits& limits) {
   FlRequest asked;
   FlTerms& terms = asked.terms;
@@ -105,6 +118,7 @@ FlRequest read_job(Fields& fields, const Limits& limits) {
   if (terms.trainer) check_trainer(fields, *terms.trainer, limits);
   check_strategy(fields, terms);
   check_config(fields, terms);
+  if (terms.keep_best) check_keep_best(fields, terms);
   if (terms.keep_updates && terms.privacy && !terms.secure) {
     fields.fail("keep_updates",
                 "would keep updates without noise, and no audit can repeat the coordinator's "
