@@ -15,12 +15,21 @@ import {
   show,
   state,
 } from "../dom.js";
+import { significant } from "../ui/chart.js";
 import { ask, copyable, dangerButton } from "../ui/dialogs.js";
 import { numberInput } from "../ui/forms.js";
 import { goTo, itemLink } from "../ui/links.js";
 import { pagedList } from "../ui/lists.js";
 import { budget, hasOpenRound, jobProgress, roundsDone, updates } from "./jobs.js";
-import { makeCurves } from "./rounds.js";
+import { coverage, makeCurves } from "./rounds.js";
+
+/** @param {Api.FlJob} job */
+function bestModel({ keep_best: rule, best }) {
+  if (!rule) return null;
+  if (!best) return `no evaluation has ${rule.metric} yet`;
+  const covers = coverage(best.client_count, best.clipped);
+  return `${rule.metric} ${significant(best.value)} in round ${best.round} (${covers})`;
+}
 
 /** @param {Api.FlJob} job */
 const summary = (job) => [
@@ -29,6 +38,8 @@ const summary = (job) => [
     ["Why", job.state === "waiting" ? "it has no first model yet" : job.reason],
     ["Warnings", job.warnings.join(". ")],
     ["Rounds done", jobProgress(job)],
+    ["Best model", bestModel(job)],
+    ["Later rounds not compared with it", job.best && count(job.best.rounds_not_compared)],
     [
       `Updates in round ${job.round}`,
       hasOpenRound(job) && `${updates(job)}, at least ${job.cohort.min_clients}`,
@@ -93,13 +104,14 @@ function changes(job, target) {
 
 /** @type {(job: Api.FlJob, target: string) => Content} */
 function downloads(job, target) {
-  /** @type {(part: string, extension: string) => Content} */
-  const saveButton = (part, extension) =>
-    makeButton(`Save the ${part}`, async () =>
+  /** @type {(what: string, extension: string, part?: string) => Content} */
+  const saveButton = (what, extension, part = what) =>
+    makeButton(`Save the ${what}`, async () =>
       saveBlob(await download(`${target}/${part}`), `${job.name}.${extension}`),
     );
   return [
     job.round > 0 && saveButton("model", "safetensors"),
+    job.best && saveButton("best model", "best.safetensors", "model?best=true"),
     job.round > 1 && !job.privacy && !job.record_privacy && saveButton("metrics", "csv"),
   ];
 }
@@ -147,7 +159,7 @@ export function openJob(place) {
       const job = await get(target);
       place.rename(job.name);
       show(about, job, summary);
-      show(actions, [job.state, job.rounds, job.round > 1], () => [
+      show(actions, [job.state, job.rounds, job.round > 1, Boolean(job.best)], () => [
         downloads(job, target),
         session.maySubmit && changes(job, target),
       ]);

@@ -23,6 +23,32 @@ function sample(last) {
   return last > 0 ? [...rounds, last] : [];
 }
 
+/** @typedef {Pick<Api.FlRound, "client_count" | "metrics" | "metric_clients">} Figures */
+
+/** @type {(sites: number, isClipped?: boolean) => string} */
+export const coverage = (sites, isClipped) =>
+  `${sites} ${sites === 1 ? "site" : "sites"}${isClipped ? ", clipped" : ""}`;
+
+/**
+ * Returns a metric's means. Those that are clipped or cover fewer sites than others are marked.
+ * @param {Api.FlRound[]} rounds
+ * @param {(round: Api.FlRound) => Figures | undefined} of
+ * @param {string} name
+ */
+function means(rounds, of, name) {
+  const points = rounds.flatMap((each) => {
+    const figures = of(each);
+    const value = figures?.metrics?.[name];
+    if (!figures || typeof value !== "number") return [];
+    const known = figures.metric_clients?.[name];
+    const sites = known ?? figures.client_count;
+    const covers = `${known === undefined ? "at most " : ""}${coverage(sites, each.clipped)}`;
+    return [{ round: each.round, value, sites, covers, clipped: each.clipped }];
+  });
+  const most = Math.max(...points.map((point) => point.sites));
+  return points.map((point) => ({ ...point, isMarked: point.clipped || point.sites < most }));
+}
+
 /** @param {Api.FlRound[]} rounds */
 function curves(rounds) {
   if (rounds.length === 0) return note("No round has closed yet.");
@@ -34,19 +60,20 @@ function curves(rounds) {
     });
     return points.length > 0 && curve(title, points);
   };
-  /** @type {(phase: string, of: (round: Api.FlRound) => Api.FlRound["metrics"]) => Content} */
+  /** @type {(phase: string, of: (round: Api.FlRound) => Figures | undefined) => Content} */
   const metrics = (phase, of) => {
-    const names = [...new Set(rounds.flatMap((round) => Object.keys(of(round) ?? {})))];
+    const names = [...new Set(rounds.flatMap((round) => Object.keys(of(round)?.metrics ?? {})))];
+    const series = names.slice(0, kMostMetrics).map((name) => means(rounds, of, name));
     return [
-      names
-        .slice(0, kMostMetrics)
-        .map((name) => draw(`${phase}: ${name}`, (round) => of(round)?.[name])),
+      series.map((points, i) => points.length > 0 && curve(`${phase}: ${names[i]}`, points)),
+      series.flat().some((point) => point.isMarked) &&
+        note("Squares mark values that cover fewer sites than others, or were clipped."),
       names.length > kMostMetrics && note("Save the metrics to see the others."),
     ];
   };
   return [
-    metrics("Evaluation", (round) => round.evaluation?.metrics),
-    metrics("Training", (round) => round.metrics),
+    metrics("Evaluation", (round) => round.evaluation),
+    metrics("Training", (round) => round),
     draw("Privacy spent (ε)", (round) => round.epsilon_spent),
     draw("ε for each record, as the sites claim", (round) => round.record_epsilon_claimed),
     draw("Updates", (round) => round.client_count),

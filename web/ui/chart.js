@@ -113,7 +113,13 @@ export function barChart({ title, summary, series, write, slots, from, intervalM
   });
 }
 
-/** @typedef {{round: number, value: number}} Point */
+/**
+ * @typedef {object} Point
+ * @property {number} round
+ * @property {number} value
+ * @property {string} [covers] What the value covers, such as "3 sites".
+ * @property {boolean} [isMarked] Whether it cannot be compared with the other points.
+ */
 
 /** @param {number} value */
 export const significant = (value) =>
@@ -128,7 +134,8 @@ export function curve(title, points) {
   /** @param {Point} point */
   const x = ({ round }) => (100 * (round - first.round)) / (last.round - first.round || 1);
   /** @param {Point} point */
-  const tell = ({ round, value }) => `${significant(value)} in round ${round}`;
+  const tell = ({ round, value, covers }) =>
+    `${significant(value)} in round ${round}${covers ? ` (${covers})` : ""}`;
   return figure({
     title,
     summary: tell(last),
@@ -136,10 +143,15 @@ export function curve(title, points) {
     write: significant,
     ends: [...new Set([first, last])].map(({ round }) => `round ${round}`),
     draw(y) {
-      const places = points.map((point) => `${x(point)} ${y(point.value)}`);
+      /** @param {Point} point */
+      const place = (point) => `${x(point)} ${y(point.value)}`;
+      /** @param {Point[]} some */
+      const dots = (some) => some.map((point) => `M${place(point)}h0`).join("");
+      const marked = points.filter((point) => point.isMarked);
       return [
-        shape("path", { d: `M${places.join("L")}`, class: "curve" }),
-        shape("path", { d: places.map((place) => `M${place}h0`).join(""), class: "curve dots" }),
+        shape("path", { d: `M${points.map(place).join("L")}`, class: "curve" }),
+        shape("path", { d: dots(points), class: "curve dots" }),
+        shape("path", { d: dots(marked), class: "curve dots marked" }),
       ];
     },
     describe: (at) =>

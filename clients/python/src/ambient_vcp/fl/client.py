@@ -72,6 +72,8 @@ class Client:
             )
         if self._learner.evaluate and self._terms.get("privacy"):
             warn("a private job records no evaluations; evaluate job.model() yourself")
+        for warning in self._terms.get("warnings", []):
+            logger.warning("%s", warning)
         if "sampling" in self._terms:
             with presence.staying_announced(partial(self._announce, self._request_once)):
                 self._follow(partial(self._announce, self._request, presence.VALID_SECONDS))
@@ -90,7 +92,7 @@ class Client:
                 self._evaluate(told.evaluate)
             if told.state == "completed":
                 progress.waiting(told.state, told.round)
-                self._checker.closed(told.round - 1)
+                self._checker.finished(told.round - 1)
                 return
             if told.train and self._take_part(told.round):
                 pause = QUICK

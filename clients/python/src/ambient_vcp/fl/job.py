@@ -115,12 +115,19 @@ class Job:
         answer = self._mesh.request("GET", f"{self._path}/model", params=query)
         return read_weights(answer.content, int(answer.headers["X-FL-Round"]), terms)
 
+    def best_model(self) -> Weights:
+        """Returns the model that the job's `keep_best` has chosen; see `info()["best"]`. Clients
+        get it once the job has completed."""
+        answer = self._mesh.request("GET", f"{self._path}/model", params={"best": True})
+        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), self.info())
+
     def info(self) -> dict[str, Any]:
         """Returns the job's current state in the API's format."""
         return self._get("")
 
     def round_info(self, round: int) -> dict[str, Any]:
-        """Returns a round in the API's format, with its `clients`, `metrics` and `evaluation`."""
+        """Returns a round in the API's format, with its `clients`, `metrics` and `evaluation`.
+        `metric_clients` and `clipped` say what the figures cover."""
         return self._get(f"/rounds/{round}")
 
     def clients(self) -> list[dict[str, Any]]:
@@ -133,7 +140,8 @@ class Job:
         return clients
 
     def metrics_csv(self, *, clients: bool = False) -> str:
-        """Returns the mean metrics of all rounds as CSV, and with `clients` each client's too."""
+        """Returns the mean metrics of all rounds as CSV, and with `clients` each client's too.
+        Rows of the phase `coverage` say how many clients a mean covers, and what was clipped."""
         return self._mesh.request("GET", f"{self._path}/metrics", params={"clients": clients}).text
 
     def pause(self) -> None:

@@ -24,6 +24,12 @@ from .site import Journal, Site
 WriteUpload = Callable[[Masks], bytes]
 
 
+def position_in(journal: Journal) -> tuple[int, int, str]:
+    """Returns the round, the number and the model of the last attempt that the site has begun."""
+    round, attempt, model = json.loads(journal.entries.get("position", b'[0, 0, ""]'))
+    return round, attempt, model
+
+
 class Attempt:
     """One attempt at a round, which begins or continues with `prompt`."""
 
@@ -33,7 +39,10 @@ class Attempt:
         self._journal = journal
         self._prompt = prompt
         self._name = charter.name_of(site.public_key)
-        parts = PROTOCOL, charter.fingerprint, prompt.round, prompt.attempt, prompt.model
+        parts = [PROTOCOL, charter.fingerprint, prompt.round, prompt.attempt, prompt.model]
+        if prompt.evaluation_only:
+            # Otherwise the others' totals, which are partly known, could unmask one site's values.
+            parts.append("evaluation")
         self._context = sha256("".join(f"{part}\n" for part in parts).encode())
         if journal.entries.get("context") != self._context:
             self._begin()
@@ -58,7 +67,7 @@ class Attempt:
     def _begin(self) -> None:
         prompt, entries = self._prompt, self._journal.entries
         self._charter.admit(prompt.round, prompt.model)
-        round, attempt, model = json.loads(entries.get("position", b'[0, 0, ""]'))
+        round, attempt, model = position_in(self._journal)
         if prompt.round == round:
             require(prompt.model == model, f"the model of round {round} has changed")
             require(

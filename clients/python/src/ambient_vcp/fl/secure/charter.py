@@ -22,7 +22,7 @@ from .primitives import digest_text, sha256
 MEMBERS = {
     "": """protocol job_id first_model name rounds strategy min_clients target_clients
         max_samples_per_client max_update_bytes privacy sampling tensors config config_schedule
-        secure keep_updates record_privacy""",
+        secure keep_updates keep_best record_privacy""",
     "secure.": "clients threshold colluding range metrics grace_sec bits",
     "privacy.": "mechanism clip noise_multiplier epsilon delta",
     "record_privacy.": "epsilon delta clip sampling_rate steps batch_size",

@@ -18,7 +18,7 @@ from ..client import QUICK, UPLOAD_TIMEOUT_SECONDS
 from ..learner import Evaluation, Learner, declaration_for
 from ..presence import Request
 from ..progress import Progress
-from .attempt import Attempt
+from .attempt import Attempt, position_in
 from .charter import Charter
 from .encoding import Encoder
 from .messages import Message, Prompt, require
@@ -66,10 +66,11 @@ class Client:
         pause, logged = QUICK, None
         progress = Progress(lambda: self._request("GET", self._path).json())
         with closing(Journal(self._upload.with_suffix(".db"))) as journal:
+            self._recall_upload(journal)
             while True:
                 told = self._get("secure/prompt", client_id=self._name).json()
                 prompt = Prompt.read(told)
-                if told["finished"]:
+                if told["finished"] and not prompt.evaluation_only:
                     break
                 if (status := (told["state"], prompt.round, prompt.step)) != logged:
                     logger.info("the job is %s, in round %d at the step %r", *status)
@@ -79,8 +80,21 @@ class Client:
                     time.sleep(pause)
                     pause = min(pause * 1.3, longest_pause)
             self._upload.unlink(missing_ok=True)
-        self._checker.closed(prompt.round - 1)
+        self._checker.finished(prompt.round - 1)
         progress.waiting(told["state"], prompt.round)
+
+    def _recall_upload(self, journal: Journal) -> None:
+        """Lets a site that has restarted check the round for which it has already trained."""
+        if "upload" not in journal.entries:
+            return
+        round, attempt, model = position_in(journal)
+        self._checker.received(round, model)
+        if "confirm" in journal.entries:  # Only then is the upload known to have been accepted.
+            file = digest_text(journal.entries["upload"][:KEY_BYTES])
+            self._checker.uploaded(attempt, SentUpdate(self._name, round, model, file, 1, "delta"))
+
+    def _trains(self, prompt: Prompt) -> bool:
+        return prompt.round <= self._charter.rounds and not prompt.evaluation_only
 
     def _take_step(self, journal: Journal, prompt: Prompt) -> bool:
         """Returns whether the coordinator has accepted this site's message."""
@@ -88,7 +102,7 @@ class Client:
         message = attempt.answer(lambda masks: self._write_upload(prompt, masks))
         path = f"{self._path}/secure/attempts/{prompt.attempt}"
         try:
-            if prompt.step == "upload" and prompt.round <= self._charter.rounds:
+            if prompt.step == "upload" and self._trains(prompt):
                 return self._send_upload(f"{path}/update", prompt, message)
             self._request("PUT", f"{path}/message", json=message.json())
         except ApiError as refused:
@@ -101,15 +115,15 @@ class Client:
         return True
 
     def _write_upload(self, prompt: Prompt, masks: Masks) -> bytes:
-        """Returns the hash of the masked update, or after the last round the masked evaluation."""
+        """Returns the hash of the masked update, or at the job's end the masked evaluation."""
+        if not self._trains(prompt):
+            return b"".join(self._train(prompt).masked(masks, prompt.counts_clients))
         if self._trained is None or self._trained.round != prompt.round:
             self._trained = None  # Training needs the memory.
             self._trained = self._train(prompt)
-        if prompt.round > self._charter.rounds:
-            return b"".join(self._trained.masked(masks))
         hashed = hashlib.sha256()
         with self._upload.open("wb") as file:
-            for part in self._trained.masked(masks):
+            for part in self._trained.masked(masks, prompt.counts_clients):
                 hashed.update(part)
                 file.write(part)
             file.flush()
@@ -128,7 +142,7 @@ class Client:
         if self._learner.evaluate and self._charter.metrics:
             result = self._learner.make_evaluation(model, round - 1, terms) if round > 1 else None
             evaluation = result or Evaluation(0, {})
-        if round > self._charter.rounds:
+        if not self._trains(prompt):
             return Encoder(self._charter, round, {}, None, evaluation)
         update = self._learner.make_update(model, round, terms)
         return Encoder(self._charter, round, tensors.load(model)[0], update, evaluation)

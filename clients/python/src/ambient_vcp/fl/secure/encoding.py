@@ -21,6 +21,7 @@ LEAST_SIGMA = 16  # From here on, a sum of discrete Gaussians is as private as a
 LARGEST_ROUNDING = 0.1  # the share of a tensor's update that rounding may change without a warning
 FLOAT_ERROR = 2.0**-23  # Smaller relative changes are the rounding errors of training itself.
 METRIC_SCALE = 2.0**56
+ONE_CLIENT = 2**64  # is added to a number of samples, so that its upper half counts the sites
 LARGEST_METRIC = 2.0**64  # of a value times its samples, so that 100 of them fit in 128 bits
 
 
@@ -75,12 +76,13 @@ class Encoder:
         )
         self._check_tensors()
 
-    def masked(self, masks: Masks) -> Iterator[bytes]:
-        """Yields the parts of the upload."""
+    def masked(self, masks: Masks, counts_clients: bool = False) -> Iterator[bytes]:
+        """Yields the parts of the upload. With `counts_clients`, the sum also tells how many sites
+        each metric covers."""
         privacy = self._charter.privacy
         for words in self._noisy_words(privacy) if privacy else self._weighted_words():
             yield masks.hide_words(words)
-        for number in self._totals():
+        for number in self._totals(ONE_CLIENT if counts_clients else 0):
             yield masks.hide_number(number)
 
     def _check_tensors(self) -> None:
@@ -176,18 +178,20 @@ class Encoder:
             steps = (change * factor).astype(numpy.int64)
             yield (steps + discrete_gaussian(sigma, steps.size)).astype("<i4")
 
-    def _totals(self) -> list[int]:
+    def _totals(self, one: int) -> list[int]:
         """Returns the numbers after the parameters. The first shows whether the masks cancel."""
         if self._charter.privacy:
             return [0] * 4
         samples = self._update.samples
         return [
-            *(0, samples, sum(self._clipped.values()), int(self._evaluation is not None)),
-            *self._weighted_metrics(samples, self._update.metrics),
-            *self._weighted_metrics(*(self._evaluation or Evaluation(0, {}))),
+            *(0, one + samples, sum(self._clipped.values()), int(self._evaluation is not None)),
+            *self._weighted_metrics(one, samples, self._update.metrics),
+            *self._weighted_metrics(one, *(self._evaluation or Evaluation(0, {}))),
         ]
 
-    def _weighted_metrics(self, samples: int, metrics: Mapping[str, float]) -> Iterator[int]:
+    def _weighted_metrics(
+        self, one: int, samples: int, metrics: Mapping[str, float]
+    ) -> Iterator[int]:
         for name in sorted(metrics.keys() - self._charter.metrics):
             warn(f"the metric {name!r} is left out, because the job's secure.metrics lacks it")
         for name in self._charter.metrics:
@@ -195,4 +199,4 @@ class Encoder:
             fits = abs(weighted) < LARGEST_METRIC
             if name in metrics and not fits:
                 warn(f"round {self.round}: the metric {name!r} is left out: {metrics[name]}")
-            yield from (samples, round(weighted * METRIC_SCALE)) if fits else (0, 0)
+            yield from (one + samples, round(weighted * METRIC_SCALE)) if fits else (0, 0)

@@ -66,6 +66,8 @@ class Prompt:
     model: str  # the hash of the model that the round trains from
     step: str
     messages: tuple[Message, ...]
+    evaluation_only: bool = False  # whether the job has ended before its last round
+    counts_clients: bool = False  # whether the coordinator understands totals that count clients
 
     @staticmethod
     def read(data: dict[str, Any]) -> Prompt:
@@ -79,6 +81,7 @@ class Prompt:
                 "the coordinator's request is malformed",
             )
             messages = tuple(Message.read(each) for each in data["messages"])
-            return Prompt(*numbers, data["model"], data["step"], messages)
+            flags = (data.get(name) is True for name in ("evaluation_only", "counts_clients"))
+            return Prompt(*numbers, data["model"], data["step"], messages, *flags)
         except (KeyError, TypeError, ValueError) as error:
             raise ProtocolError(f"the coordinator's request is malformed: {error!r}") from error

@@ -75,6 +75,20 @@ class RoundChecker:
             self._check(self._next, self._fetch(self._next))
             self._next += 1
 
+    def finished(self, last: int) -> None:
+        """Does the same at the job's end. A client that has come too late to follow any round, as
+        after a restart, still checks the last receipt, so that it has one to compare."""
+        self.closed(last)
+        if self.receipt_id is not None or last < max(self._first_round, 1):
+            return
+        evidence, seen = self._fetch(last), self._model if self._next == last + 1 else None
+        with step("model"):
+            receipt = evidence["receipt"]
+            is_same = seen in (None, receipt["after"]["model"])
+            require(is_same, f"the model of round {last + 1} is not the one in the log")
+            self._model = receipt["before"]["model"]
+        self._check(last, evidence)
+
     def _check(self, round: int, evidence: Json) -> None:
         with step("round"):
             receipt = evidence["receipt"]
