@@ -266,8 +266,10 @@ void FlJobEditor::finish_round(const FlAggregation& aggregation,
   if (is_stopped && !job_.is_collecting()) return;
   if (!aggregated && aggregated.error().code == Code::unavailable) {
     entry_.retry_at = transaction_.now + kRetryAfter;
+  } else if (is_stopped && aggregated) {
+    finish_evaluating(aggregated->totals);
   } else if (is_stopped) {
-    finish_evaluating(aggregated.transform([](const FlAggregated& sums) { return sums.totals; }));
+    finish_evaluating(std::unexpected(aggregated.error()));
   } else if (aggregated) {
     publish(aggregation, *aggregated);
   } else {

@@ -131,6 +131,19 @@ def test_evaluations_and_clients_are_shown(vcp, server):
     job.train(1, a=model(w=[1.0]))
     job.evaluate(1, "a", 5, {"auc": 0.75})
     assert b"evaluation of round 1: 1 clients  auc 0.75" in vcp("fl", "watch", job.id)
-    assert vcp("fl", "metrics", job.id).splitlines()[1:] == [b"1,evaluation,,auc,0.75"]
+    assert vcp("fl", "metrics", job.id).splitlines()[1:] == [
+        b"1,evaluation,,auc,0.75", b"1,coverage,,evaluation.auc.clients,1"]
     assert b"1,evaluation,a,auc,0.75" in vcp("fl", "metrics", job.id, "--clients")
     assert vcp("fl", "clients", job.id).split()[-3:] == [b"0", b"1", b"1"]
+
+
+def test_watch_says_what_a_figure_covers_and_a_plateau_is_a_success(vcp, server):
+    job = Job(server.admin, model(w=[0.0]), keep_best={"metric": "auc", "goal": "max",
+                                                       "patience": 1})
+    for number in (1, 2):
+        job.train(number, a=model({"loss": "1"}, w=[float(number)]), b=model(w=[float(number)]))
+        job.evaluate(number, "a", 5, {"auc": 1 / number})
+    shown = vcp("fl", "watch", job.id)
+    assert b"round 1: 2 clients  loss 1 (1 clients)" in shown
+    assert b"best model: round 1: 1 clients  auc 1" in shown
+    assert vcp("fl", "model", job.id, "--best") == job.get(2).body

@@ -83,7 +83,8 @@ def test_evaluation_is_weighted_by_test_samples_and_includes_the_last_model(crea
 
     for client in [background(take_part, "a", 10, 1), background(take_part, "b", 90, 0)]:
         client.result(SECONDS)
-    rows = csv.DictReader(job.metrics_csv().splitlines())
+    rows = [row for row in csv.DictReader(job.metrics_csv().splitlines())
+            if row["phase"] == "evaluation"]
     assert {(row["round"], row["metric"]): float(row["value"]) for row in rows} == pytest.approx(
         {("1", "auc"): 0.1, ("1", "w"): 1, ("2", "auc"): 0.1, ("2", "w"): 2})
 

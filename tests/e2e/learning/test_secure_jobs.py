@@ -63,6 +63,7 @@ def test_only_means_of_metrics_are_shown_up_to_the_last_model(create, server):
         assert shown["secure"] == {"num_samples": 100, "clipped_values": 0}
         assert shown["metrics"] == {"loss": -30}
         assert shown["evaluation"] == {"client_count": 4, "clients": [],
+                                       "metric_clients": {"auc": 4},
                                        "metrics": {"auc": pytest.approx(25 + 3 * number)}}
     assert sites.job.metrics_csv(clients=True) == sites.job.metrics_csv()
     assert "2,evaluation,,auc," in sites.job.metrics_csv()
@@ -85,6 +86,8 @@ def test_clipped_values_are_reported_and_do_not_wrap(create):
         model = sites.run(train=lambda name, weights: ({"w": [1e30, -3, 2]}, 40))
     assert model["w"] == pytest.approx([2, -2, 2])
     assert sites.job.round_info(1)["secure"]["clipped_values"] == 8
+    assert sites.job.round_info(1)["clipped"]
+    assert "1,coverage,,clipped_values,8" in sites.job.metrics_csv()
 
 
 @pytest.mark.parametrize("step", STEPS[1:])

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Stopping a job early and giving it more rounds."""
+"""Stopping a job early, giving it more rounds, and waiting for its end."""
+
+import threading
+import time
 
 from harness.expect import invalid, ok, problem
 from harness.models import Job, model
@@ -61,3 +64,17 @@ def test_a_job_that_spent_its_budget_stays_completed(client):
     job = Job(client, FIRST, privacy={**LAPLACE, "noise_multiplier": 0.5})
     assert job.train(1, a=UPDATE, b=UPDATE)["state"] == "completed"
     problem(extend(job, 3), 409)
+
+
+def test_a_request_waits_until_the_job_is_at_rest(server, client):
+    job = Job(client, FIRST)
+    begun = time.monotonic()
+    assert ok(client.get(f"{job.path}?wait=0.2"))["state"] == "running"
+    assert time.monotonic() - begun >= 0.19
+    stopper = threading.Timer(0.2, job.seen_by(server.client(server.admin_token)).post, ["stop"])
+    stopper.start()
+    for _ in range(2):
+        assert ok(client.get(f"{job.path}?wait=3600"))["state"] == "completed"
+    stopper.join()
+    invalid(client.get(f"{job.path}?wait=long"), "?wait")
+    ok(client.get(f"{job.path}?unknown=1"))

@@ -68,6 +68,8 @@ def test_metrics_are_exported_as_csv(client):
         ["1", "training", "b", "loss", "2"],
         ["1", "evaluation", "", '\'=f("é",1)', "-0.5"],
         ["1", "evaluation", "a", '\'=f("é",1)', "-0.5"],
+        ["1", "coverage", "", 'evaluation.=f("é",1).clients', "1"],
+        ["1", "coverage", "", "training.loss.clients", "2"],
     ]
 
 
@@ -93,6 +95,8 @@ def test_a_client_sees_nothing_of_any_single_other_client(server, client):
 
     seen = own.round(1)
     assert seen["metrics"] == {"loss": 3, "dice": 1}
+    assert seen["metric_clients"] == {"loss": 3, "dice": 1}
+    assert job.round(1)["metric_clients"] == {"loss": 3, "auc": 2, "dice": 1}
     assert seen["evaluation"]["metrics"] == {"loss": 5}
     clients = own.client.items(f"{job.path}/clients")
     assert [each["rounds_counted"] for each in clients] == [1]

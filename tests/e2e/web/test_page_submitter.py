@@ -235,7 +235,7 @@ def test_a_stalled_job_names_the_missing_site_and_goes_on_to_its_model(page, cli
     status(client.put(f"{job.path}/rounds/1/evaluation?client_id=north", json=evaluation), 204)
     ok(job.update(2, "north", model(w=[3.0])), 202)
     page.open(f"learning/{job.id}")
-    page.sees("Evaluation: auc\n0.75 in round 1")
+    page.sees("Evaluation: auc\n0.75 in round 1 (1 site)")
     page.click("Pause")
     page.sees("Round 2 has no update from south.", ".warning")
     page.click("Resume")

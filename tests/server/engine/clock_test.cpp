@@ -59,7 +59,7 @@ TEST_P(ClockIsSet, ARoundKeepsItsDuration) {
   const StoredFile model{.digest = sha256("model"), .size = 5};
   const Time closes_at =
       await(parts_->coordinator.send(SetFlModel{id, model})).value().job->closes_at;
-  pass(kOneDay);
+  pass(Duration(1'000));
   set_clock(Duration(20));  // the normal gap between two readings
   EXPECT_EQ(parts_->services.views.fl_jobs.find(id)->job->closes_at, closes_at);
   set_clock(GetParam());

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "training/commands.hpp"
 
+#include <set>
+
 #include "server/fixture.hpp"
 #include "training/editor.hpp"
 
 namespace vcp::server {
 namespace {
 
-constexpr Duration kRoundTimeout{60'000};
+constexpr Duration kRoundTimeout{200};
 
 /// A running job that wants two updates per round and needs one. Its files do not exist, so a round
 /// that closes fails to aggregate.
@@ -27,11 +29,12 @@ class FlCommands : public CoordinatorTest {
     return await(parts_->coordinator.send(AcceptFlUpdate{id_, update}));
   }
 
-  /// Restarts after the round's deadline, with a command queue that is always full.
+  /// Restarts with a command queue that is always full, and lets the round's deadline pass.
   void time_out_with_full_queue() {
-    clock_.pass(kRoundTimeout);
     options_.max_queued_commands = 0;
     open();
+    settle();
+    clock_.pass(kRoundTimeout);
   }
 
   [[nodiscard]] const FlJobs& jobs() const { return parts_->services.views.fl_jobs; }
@@ -50,6 +53,28 @@ TEST_F(FlCommands, AnAggregationIsRecordedEvenIfTheQueueIsFull) {
   time_out_with_full_queue();
   run_until([this] { return job().state == FlState::paused; });
   EXPECT_TRUE(job().reason.starts_with("round 1 could not be closed"));
+}
+
+TEST_F(FlCommands, RestartsDoNotPutOffTheDeadlineOfALongRound) {
+  constexpr Duration kTimeout{600'000};
+  constexpr Duration kOutage{5'000'000};
+  const FlTerms terms{.strategy = {.name = "fedavg"}, .round_timeout_ms = kTimeout.count()};
+  id_ = await(parts_->coordinator.send(CreateFlJob{"ann", terms})).value().job->id;
+  ASSERT_TRUE(await(parts_->coordinator.send(SetFlModel{id_, {sha256("model"), 5}})).has_value());
+  const Time closes_at = job().closes_at;
+  std::set<std::uint64_t> commits;
+  for (int second = 0; second < 310; ++second) {
+    pass(Duration(1'000));
+    pass(Duration(0));
+    commits.insert(jobs().find(id_)->commit);
+  }
+  EXPECT_LE(commits.size(), 6U);
+  ASSERT_TRUE(await(parts_->coordinator.durable_now()).has_value());
+  clock_.pass(kOutage);
+  open();
+  settle();
+  EXPECT_GE(job().closes_at, closes_at + kOutage);
+  EXPECT_LE(job().closes_at, closes_at + kOutage + kTimeout / 10);
 }
 
 TEST_F(FlCommands, AClientCanRepeatItsUpdateButNotChangeIt) {

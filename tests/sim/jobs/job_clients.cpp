@@ -52,6 +52,9 @@ server::FlTerms make_terms(Random& random) {
     strategy.parameters["buffer_size"] = static_cast<double>(terms.target_clients);
   }
   terms.strategy = fl::validate_strategy(std::move(strategy), terms.min_clients).value();
+  if (random.below(2) == 0) {
+    terms.keep_best = server::FlKeepBest{.metric = "loss", .goal = server::FlGoal::min};
+  }
   return terms;
 }
 
@@ -128,6 +131,7 @@ void JobClients::set_model(const FlJobId& id) {
 void JobClients::train(const FlJob& job) {
   for (const char* client : kJobClients) {
     if (!calm_ && job.round > 1 && stage_.chance(0.1)) send_update(job.id, job.round - 1, client);
+    if (!calm_ && job.terms.keep_best && job.round > 1) evaluate(job, client);
     const bool is_repeat = sent_.contains({job.id, job.round, client});
     if (calm_ ? is_repeat : !stage_.chance(is_repeat ? 0.15 : diligence_)) continue;
     stage_.schedule.after(
@@ -159,6 +163,17 @@ void JobClients::send_update(const FlJobId& id, std::uint64_t round, const std::
                stage_.promises.reach(Path::update_refused);
              }
            }});
+}
+
+/// Evaluates any closed round, so that reports are late, repeated and out of order.
+void JobClients::evaluate(const FlJob& job, const std::string& client) {
+  const std::uint64_t round = 1 + stage_.random.below(job.rounds_done());
+  const Digest data = sha256(job.id.to_string() + std::to_string(round) + client);
+  const server::PutFlEvaluation command{
+      .id = job.id,
+      .round = round,
+      .evaluation = {.client = client, .metrics = {{"loss", static_cast<double>(data.bytes[2])}}}};
+  call<void>({.operation = sending(command)});
 }
 
 void JobClients::erase(const FlJobId& id) {

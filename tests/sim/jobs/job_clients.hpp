@@ -30,6 +30,7 @@ class JobClients {
   void set_model(const FlJobId& id);
   void train(const server::FlJob& job);
   void send_update(const FlJobId& id, std::uint64_t round, const std::string& client);
+  void evaluate(const server::FlJob& job, const std::string& client);
   void erase(const FlJobId& id);
 
   template <class Operation>

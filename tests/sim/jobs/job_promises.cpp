@@ -26,6 +26,11 @@ constexpr Duration kDeadlineSlack{1'000};
 
 constexpr Duration kAggregationRetry{1'000};
 
+/// The server looks at running jobs every second, so a longer silence is a pause of its process.
+/// It need not notice a short one.
+constexpr Duration kShortestPause{1'500};
+constexpr Duration kNoticedPause{3'000};
+
 /// Longer than any pause of a server, and than the queue of its pools.
 constexpr Duration kLongestStall{30'000};
 
@@ -106,9 +111,25 @@ void JobPromises::store_job(const FlJob& job, const Durable& durable) {
                     "a job did not complete with its last round");
   for (const server::FlModel& model : job.models) files_.insert(model.file.digest);
   if (job.optimizer) files_.insert(job.optimizer->digest);
+  if (job.choice) check_choice(ledger, job, durable);
   count_transition(ledger.job, job);
   ledger.versions.emplace(job.state, job.round, job.updated_at);
   ledger.job = job;
+}
+
+/// The best model is that of its round, and no retained one is wider, or comparable and better.
+void JobPromises::check_choice(const Ledger& ledger, const FlJob& job, const Durable& durable) {
+  const server::FlModel& best = job.choice->model;
+  promises_.require(
+      std::abs(read_weight(best.file, durable) - ledger.models.at(best.round - 1)) < 1e-9,
+      "the best model is not that of its round");
+  for (const server::FlModel& model : job.models) {
+    const bool is_better = model.score.coverage == best.score.coverage &&
+                           model.score.value() < best.score.value() - 1e-9;
+    promises_.require(!is_better && model.score.clients <= best.score.clients,
+                      "a job has not chosen its best model");
+  }
+  if (job.model(best.round) == nullptr) promises_.reach(Path::best_model_outlasted);
 }
 
 void JobPromises::count_transition(const FlJob& before, const FlJob& job) {
@@ -199,6 +220,7 @@ std::vector<StoredFile> JobPromises::files_in_use() const {
     if (ledger.is_deleted) continue;
     for (const server::FlModel& model : ledger.job.models) files.push_back(model.file);
     if (ledger.job.optimizer) files.push_back(*ledger.job.optimizer);
+    if (ledger.job.choice) files.push_back(ledger.job.choice->model.file);
     for (const auto& [key, update] : ledger.updates) {
       if (!update.is_counted) files.push_back(update.record.file);
     }
@@ -250,9 +272,8 @@ bool JobPromises::is_stored(const std::vector<FlJobView>& views) const {
   const auto matches = [this](const FlJobView& view) {
     const auto found = ledgers_.find(view.job->id);
     if (found == ledgers_.end() || found->second.is_deleted) return false;
-    FlJob job = *view.job;
-    job.closes_at = found->second.job.closes_at;  // Loading may bring the deadline forward.
-    return encode(job) == encode(found->second.job) && view.accepted == found->second.pending();
+    return encode(*view.job) == encode(found->second.job) &&
+           view.accepted == found->second.pending();
   };
   const auto live =
       std::ranges::count_if(ledgers_, [](const auto& entry) { return !entry.second.is_deleted; });
@@ -269,9 +290,13 @@ void JobPromises::check_views(const server::Assembly& parts, std::string_view wh
 void JobPromises::started(server::Assembly& parts) {
   check_views(parts, "after a restart");
   waits_.clear();
-  is_first_look_ = true;
+  looked_at_ = schedule_.steady();
   for (const FlJobView& view : seen_) {
-    if (view.job->state != FlState::running || view.accepted == 0) continue;
+    if (view.job->state != FlState::running) continue;
+    // These timeouts are so short that an outage gives a round the whole of its timeout again.
+    const Wait wait = follow(view, parts.services.contents.files());
+    waits_.emplace(view.job->id, wait);
+    if (view.accepted == 0) continue;
     promises_.reach(view.accepted < view.job->terms.target() ? Path::round_recovered
                                                              : Path::aggregation_recovered);
   }
@@ -287,6 +312,13 @@ void JobPromises::look(server::Assembly& parts, bool disk_failed) {
       promises_.reach(Path::job_deleted_while_aggregating);
     }
   }
+  const Duration silence = schedule_.steady() - std::exchange(looked_at_, schedule_.steady());
+  if (silence > kShortestPause) {
+    for (auto& [id, wait] : waits_) {
+      wait.since = looked_at_;
+      wait.is_whole = silence > kNoticedPause;
+    }
+  }
   std::map<FlJobId, Wait> waits;
   for (const FlJobView& view : seen_) {
     if (view.job->state != FlState::running) continue;
@@ -294,7 +326,6 @@ void JobPromises::look(server::Assembly& parts, bool disk_failed) {
     check_progress(*view.job, wait, parts.wakes_at());
   }
   waits_ = std::move(waits);
-  is_first_look_ = false;
 }
 
 /// Returns what a running job waits for, and since when.
@@ -306,7 +337,7 @@ JobPromises::Wait JobPromises::follow(const FlJobView& view, const store::Conten
                     .is_full = view.accepted >= job.terms.target()};
   const Time now = schedule_.steady();
   const auto found = waits_.find(job.id);
-  if (found == waits_.end()) return {.phase = phase, .since = now, .is_whole = !is_first_look_};
+  if (found == waits_.end()) return {.phase = phase, .since = now, .is_whole = true};
   const Wait& before = found->second;
   if (before.phase == phase) return before;
   if (before.phase.round != phase.round) return {.phase = phase, .since = now, .is_whole = true};
@@ -315,7 +346,8 @@ JobPromises::Wait JobPromises::follow(const FlJobView& view, const store::Conten
     promises_.require(std::filesystem::is_empty(files.directory() / "unfinished"),
                       "an aggregation that failed has left its files behind");
   }
-  if (before.is_whole && !before.phase.closing && !phase.is_full) {
+  const bool has_timed_out = !phase.is_full && (phase.closing || phase.extended);
+  if (before.is_whole && !before.phase.closing && has_timed_out) {
     promises_.require(now + kDeadlineSlack >= before.since + Duration(job.terms.round_timeout_ms),
                       "a round timed out early");
   }

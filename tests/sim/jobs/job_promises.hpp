@@ -84,6 +84,7 @@ class JobPromises final : public Watcher {
   };
 
   void store_job(const server::FlJob& job, const Durable& durable);
+  void check_choice(const Ledger& ledger, const server::FlJob& job, const Durable& durable);
   void count_transition(const server::FlJob& before, const server::FlJob& job);
   void store_update(Ledger& ledger, const server::FlUpdate& update, const Durable& durable);
   void store_round(Ledger& ledger, const server::FlRound& round);
@@ -105,7 +106,7 @@ class JobPromises final : public Watcher {
   std::set<Digest> files_;               ///< those with references, as last checked
   std::vector<server::FlJobView> seen_;  ///< by readers, at the last look
   std::map<FlJobId, Wait> waits_;
-  bool is_first_look_ = true;
+  Time looked_at_;  ///< on the steady clock
 };
 
 }  // namespace vcp::sim
