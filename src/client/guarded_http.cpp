@@ -41,6 +41,7 @@ Async<Result<Response>> GuardedHttp::send(std::string_view url, Request request,
   VCP_CO_TRY_ASSIGN(const Url to, options_.hosts.admit(url));
   Response head;
   request.head = &head;
+  request.is_foreign = true;
   request.timeout = options_.timeout;
   request.max_body_bytes = kMaxIgnoredBodyBytes;
   const auto transfer = std::make_shared<Transfer>(multi_, executor_, to, request, nullptr);
@@ -66,11 +67,6 @@ Async<Result<Response>> GuardedHttp::send(std::string_view url, Request request,
   if (std::chrono::steady_clock::now() >= deadline.expiry()) {
     co_return fail(Code::timed_out, to.origin() + " did not respond within " +
                                         std::to_string(options_.timeout.count()) + " ms");
-  }
-  // The advice that follows a problem with a certificate is meant for clients of a coordinator.
-  Error& error = response.error();
-  if (to.tls && error.code == Code::invalid) {
-    error.message = error.message.substr(0, error.message.find(';'));
   }
   co_return response;
 }

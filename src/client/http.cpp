@@ -56,6 +56,20 @@ struct Servers {
 
 }  // namespace
 
+const char* to_string(Verb verb) {
+  switch (verb) {
+    case Verb::get:
+      return "GET";
+    case Verb::put:
+      return "PUT";
+    case Verb::post:
+      return "POST";
+    case Verb::del:
+      return "DELETE";
+  }
+  return "GET";
+}
+
 bool is_idempotent(const Request& request) {
   return request.verb == Verb::get || request.verb == Verb::put || !request.idempotency_key.empty();
 }
@@ -135,7 +149,7 @@ class Http::Impl {
     for (int redirects = 0;; ++redirects) {
       std::string next;
       auto response = co_await send_to(to, request, sink, probe, next);
-      if (!response || next.empty()) co_return response;
+      if (!response || next.empty() || request.is_foreign) co_return response;
       VCP_CO_TRY_ASSIGN(auto followed, follow(server, next, request.verb, response->status));
       if (redirects == kMaxRedirects) {
         co_return fail(Code::invalid, server.origin() + " redirects too many times");

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "vcp/base/async.hpp"
@@ -20,6 +21,12 @@
 namespace vcp::client {
 
 enum class Verb : std::uint8_t { get, put, post, del };
+
+/// Returns the name of the method, such as "GET".
+[[nodiscard]] const char* to_string(Verb verb);
+
+/// A broken download from a bucket counts as progress only if it brought this much.
+inline constexpr std::uint64_t kUsefulBytes = 64 << 10;
 
 struct Response;
 
@@ -37,6 +44,12 @@ struct Request {
   std::chrono::milliseconds timeout{30'000};
   std::uint64_t max_body_bytes = std::uint64_t{128} << 20;
   Response* head = nullptr;  ///< if not null, receives the response head when the body starts
+  std::vector<std::pair<std::string, std::string>> headers = {};  ///< in addition to those above
+  /// The first byte that the sink should get, whether or not the server supports ranges.
+  std::uint64_t offset = 0;
+  /// Whether the server is not a coordinator. Then every 2xx is a success, redirects are returned
+  /// as responses, and a transfer that only trickles times out.
+  bool is_foreign = false;
 };
 
 /// Returns whether the request is safe to send twice: a GET, a PUT, or any request with an
@@ -49,6 +62,8 @@ struct Response {
   std::string body = {};
   std::optional<std::chrono::seconds> retry_after = {};
   std::string_view proxy = {};  ///< name of the variable that configured the proxy, if any
+  std::string etag = {};
+  std::string content_encoding = {};
 };
 
 /// Receives the next part of a body. An error aborts the transfer and is returned by send().

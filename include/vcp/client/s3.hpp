@@ -30,14 +30,14 @@ struct Location {
 [[nodiscard]] Result<Location> parse_location(std::string_view url);
 
 struct Options {
-  int attempts = 3;  ///< for each request; a download that makes progress starts counting anew
+  int attempts = 3;  ///< for each request, unless AWS_MAX_ATTEMPTS says otherwise
   std::chrono::milliseconds timeout{10'000};  ///< the longest silence during an attempt
   std::uint64_t part_bytes = 64 << 20;        ///< larger objects are uploaded in parts
 };
 
 /// Opens a bucket with the endpoint, region and keys that the `AWS_*` variables and AWS's two files
 /// give. Does not connect yet. Fails with `invalid` if there are no keys, or if a setting asks for
-/// something that this client does not do. Keys from a file are read again when the file changes.
+/// something that this client does not do. Keys from a file may be renewed there at any time.
 /// `clock` must outlive the bucket.
 [[nodiscard]] Result<std::unique_ptr<Bucket>> open(const Location& location,
                                                    const Environment& environment,

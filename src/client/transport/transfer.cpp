@@ -28,18 +28,16 @@ constexpr std::chrono::seconds kProbeInterval{3};
 
 constexpr auto kToTuple = asio::as_tuple(use_async);
 
-const char* to_string(Verb verb) {
-  switch (verb) {
-    case Verb::get:
-      return "GET";
-    case Verb::put:
-      return "PUT";
-    case Verb::post:
-      return "POST";
-    case Verb::del:
-      return "DELETE";
-  }
-  return "GET";
+/// A foreign server that sends less than this, for twice the request's timeout, has stalled.
+constexpr long kLeastBytesPerSecond = 1'024;
+
+/// The limit for a body that is not a success, which is kept in memory.
+constexpr std::size_t kMaxErrorBytes = 16 << 20;
+
+std::string response_header(CURL* easy, const char* name) {
+  curl_header* header = nullptr;
+  const bool found = curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
+  return found ? header->value : "";
 }
 
 CURLcode apply_authorities(CURL* /*easy*/, void* context, void* authorities) {
@@ -99,6 +97,13 @@ void Transfer::set_request(const Request& request) {
     add_header("Authorization", "Bearer " + std::string(request.bearer));
   }
   if (!request.idempotency_key.empty()) add_header("Idempotency-Key", request.idempotency_key);
+  for (const auto& [name, value] : request.headers) add_header(name, value);
+  if (request.offset > 0) add_header("Range", "bytes=" + std::to_string(request.offset) + "-");
+  if (request.is_foreign) {
+    const auto window = std::chrono::ceil<std::chrono::seconds>(2 * request.timeout);
+    curl_easy_setopt(easy_, CURLOPT_LOW_SPEED_LIMIT, kLeastBytesPerSecond);
+    curl_easy_setopt(easy_, CURLOPT_LOW_SPEED_TIME, static_cast<long>(window.count()));
+  }
 }
 
 void Transfer::set_body(const Request& request) {
@@ -239,6 +244,8 @@ void Transfer::read_head() {
   response_.status = static_cast<unsigned>(status);
   response_.content_type = content_type != nullptr ? content_type : "";
   if (retry_after > 0) response_.retry_after = std::chrono::seconds(retry_after);
+  response_.etag = response_header(easy_, "ETag");
+  response_.content_encoding = response_header(easy_, "Content-Encoding");
 }
 
 /// Hands our connected socket to libcurl, if we have one. Otherwise records the address and fails,
@@ -315,9 +322,26 @@ Result<> Transfer::take(std::string_view part) {
     return fail(code, "the response from " + to_.origin() + " has more than " +
                           std::to_string(request_.max_body_bytes) + " bytes");
   }
-  if (sink_ != nullptr && is_success(response_)) return (*sink_)(part);
+  const bool succeeded = request_.is_foreign ? response_.status / 100 == 2 : is_success(response_);
+  if (sink_ != nullptr && succeeded) return pass_on(part);
+  if (!succeeded && response_.body.size() > kMaxErrorBytes) {
+    return fail(Code::unavailable, to_.origin() + " sends an endless error page");
+  }
   response_.body.append(part);
   return {};
+}
+
+/// Gives the sink those of the latest bytes that lie at or after the requested offset.
+Result<> Transfer::pass_on(std::string_view part) {
+  const std::uint64_t before = body_bytes_ - part.size();
+  if (response_.status != 206) {
+    if (body_bytes_ <= request_.offset) return {};
+    if (before < request_.offset) part.remove_prefix(request_.offset - before);
+  } else if (before == 0 && !response_header(easy_, "Content-Range")
+                                 .starts_with("bytes " + std::to_string(request_.offset) + "-")) {
+    return fail(Code::unavailable, to_.origin() + " sends another range than the requested one");
+  }
+  return (*sink_)(part);
 }
 
 int Transfer::on_progress(void* self, curl_off_t /*expected*/, curl_off_t received,
@@ -344,10 +368,12 @@ Error Transfer::error_of(CURLcode code) const {
     case CURLE_PEER_FAILED_VERIFICATION: {
       long verdict = X509_V_OK;
       curl_easy_getinfo(easy_, CURLINFO_SSL_VERIFYRESULT, &verdict);
-      return {.code = Code::invalid,
-              .message = has_fingerprint
-                             ? authority_problem(to_, verdict, *authorities_->fingerprint)
-                             : certificate_problem(to_, verdict)};
+      std::string problem = has_fingerprint
+                                ? authority_problem(to_, verdict, *authorities_->fingerprint)
+                                : certificate_problem(to_, verdict);
+      // The advice that follows the problem is meant for clients of a coordinator.
+      if (request_.is_foreign) problem.resize(std::min(problem.find(';'), problem.size()));
+      return {.code = Code::invalid, .message = std::move(problem)};
     }
     case CURLE_OPERATION_TIMEDOUT:
       return {.code = Code::timed_out, .message = to_.origin() + ": timed out"};

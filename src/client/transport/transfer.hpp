@@ -71,6 +71,7 @@ class Transfer {
   void end(CURLcode code);
   void read_head();
   Result<> take(std::string_view part);
+  Result<> pass_on(std::string_view part);
   [[nodiscard]] Error error_of(CURLcode code) const;
 
   // Called by libcurl.

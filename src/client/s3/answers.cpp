@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "answers.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include "vcp/base/text/ascii.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::client::s3 {
+
+namespace {
+
+std::unexpected<Error> not_s3(std::string_view missing) {
+  return fail(Code::unavailable, "the response has no valid " + std::string(missing) +
+                                     ", so it is cut off or not from an S3 server");
+}
+
+/// Returns what is inside the next element of this name, and advances `xml` past it. Searching is
+/// enough, because S3 escapes every "<" in text, and nests no element in one of the same name.
+std::optional<std::string_view> next_element(std::string_view& xml, std::string_view name) {
+  const std::string start = std::string("<").append(name);
+  const std::string end = std::string("</").append(name).append(">");
+  for (std::size_t at = 0; (at = xml.find(start)) != std::string_view::npos;) {
+    xml.remove_prefix(at + start.size());
+    if (xml.empty() || (xml.front() != '>' && !is_white_space(xml.front()))) continue;
+    const std::size_t open = xml.find('>');
+    const std::size_t close = xml.find(end, open);
+    if (close == std::string_view::npos) break;
+    const std::string_view inside = xml.substr(open + 1, close - open - 1);
+    xml.remove_prefix(close + end.size());
+    return inside;
+  }
+  return std::nullopt;
+}
+
+Result<std::string_view> element(std::string_view xml, std::string_view name) {
+  if (const auto inside = next_element(xml, name)) return *inside;
+  return not_s3(name);
+}
+
+std::optional<std::uint64_t> number_in(std::string_view text, int base = 10) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
+/// Returns the character that `&entity;` stands for. Servers escape only ASCII.
+std::optional<char> character_of(std::string_view entity) {
+  constexpr std::array<std::pair<std::string_view, char>, 5> kNamed{
+      {{"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}}};
+  for (const auto& [name, character] : kNamed) {
+    if (entity == name) return character;
+  }
+  if (!entity.starts_with('#')) return std::nullopt;
+  const auto code =
+      entity.starts_with("#x") ? number_in(entity.substr(2), 16) : number_in(entity.substr(1));
+  if (!code || *code > 0x7f) return std::nullopt;
+  return static_cast<char>(*code);
+}
+
+/// Returns the text of an element, which must not be empty.
+Result<std::string> text_of(std::string_view xml, std::string_view name) {
+  VCP_TRY_ASSIGN(std::string_view rest, element(xml, name));
+  if (rest.empty() || rest.contains('<')) return not_s3(name);
+  std::string text;
+  for (std::size_t at = 0; (at = rest.find('&')) != std::string_view::npos;) {
+    const std::size_t end = rest.find(';', at);
+    if (end == std::string_view::npos) return not_s3(name);
+    const auto character = character_of(rest.substr(at + 1, end - at - 1));
+    if (!character) return not_s3(name);
+    text.append(rest.substr(0, at)).push_back(*character);
+    rest.remove_prefix(end + 1);
+  }
+  text.append(rest);
+  return text;
+}
+
+bool is_truncated(std::string_view list) { return element(list, "IsTruncated") == "true"; }
+
+struct KnownError {
+  std::string_view name;
+  Code code;
+  std::string_view meaning;
+};
+
+constexpr std::string_view kWrongRegion = "the bucket is in another region; check AWS_REGION";
+constexpr std::string_view kDamaged = "the upload was damaged on its way";
+
+constexpr auto kKnownErrors = std::to_array<KnownError>({
+    {"NoSuchKey", Code::not_found, "there is no such object"},
+    {"NoSuchBucket", Code::forbidden, "the bucket does not exist"},
+    {"AccessDenied", Code::forbidden, "access is denied; check the keys and their rights"},
+    {"InvalidAccessKeyId", Code::forbidden, "the access key is unknown; check AWS_ACCESS_KEY_ID"},
+    {"SignatureDoesNotMatch", Code::forbidden,
+     "the signature is refused; check AWS_SECRET_ACCESS_KEY, and that no proxy changes Host"},
+    {"ExpiredToken", Code::forbidden, "the temporary keys have expired"},
+    {"InvalidToken", Code::forbidden, "the session token is refused; check AWS_SESSION_TOKEN"},
+    {"RequestTimeTooSkewed", Code::forbidden, "this machine's clock differs from the server's"},
+    {"AuthorizationHeaderMalformed", Code::forbidden, kWrongRegion},
+    {"PermanentRedirect", Code::forbidden, kWrongRegion},
+    {"TemporaryRedirect", Code::forbidden, kWrongRegion},
+    {"RequestTimeout", Code::unavailable, "the server gave up waiting for the upload"},
+    {"IncompleteBody", Code::unavailable, kDamaged},
+    {"XAmzContentSHA256Mismatch", Code::unavailable, kDamaged},
+    {"NoSuchUpload", Code::unavailable, "the server has discarded the upload"},
+    {"PreconditionFailed", Code::unavailable, "the object changed while it was being read"},
+});
+
+KnownError classify(unsigned status, std::string_view name, std::string_view message) {
+  // Garage reports a quota as AccessDenied, and other servers under names of their own.
+  if (status == 507 || name.contains("Quota") || name.contains("StorageFull") ||
+      (status == 403 && message.contains(" quota "))) {
+    return {name, Code::no_space, "the bucket is full"};
+  }
+  const auto known = std::ranges::find(kKnownErrors, name, &KnownError::name);
+  if (known != kKnownErrors.end()) return *known;
+  if (status == 200 || status == 408 || status == 429 || (status >= 500 && status != 501)) {
+    return {name, Code::unavailable, "the server is failing or overloaded"};
+  }
+  if (name.empty()) return {name, Code::forbidden, "the response is not S3's; check the endpoint"};
+  return {name, Code::forbidden, "the server refuses"};
+}
+
+}  // namespace
+
+Result<Page<Bucket::Object>> parse_objects(std::string_view xml) {
+  VCP_TRY_ASSIGN(std::string_view list, element(xml, "ListBucketResult"));
+  Page<Bucket::Object> page;
+  if (is_truncated(list)) {
+    VCP_TRY_ASSIGN(page.next["continuation-token"], text_of(list, "NextContinuationToken"));
+  }
+  while (const auto entry = next_element(list, "Contents")) {
+    VCP_TRY_ASSIGN(std::string key, text_of(*entry, "Key"));
+    const auto size = number_in(element(*entry, "Size").value_or(""));
+    const auto modified = parse_rfc3339(element(*entry, "LastModified").value_or(""));
+    if (!size || !modified) return not_s3(size ? "LastModified" : "Size");
+    page.items.push_back({.key = std::move(key), .size = *size, .modified = *modified});
+  }
+  return page;
+}
+
+Result<Page<Unfinished>> parse_unfinished(std::string_view xml) {
+  VCP_TRY_ASSIGN(std::string_view list, element(xml, "ListMultipartUploadsResult"));
+  Page<Unfinished> page;
+  if (is_truncated(list)) {
+    VCP_TRY_ASSIGN(page.next["key-marker"], text_of(list, "NextKeyMarker"));
+    if (const auto id = text_of(list, "NextUploadIdMarker")) page.next["upload-id-marker"] = *id;
+  }
+  while (const auto entry = next_element(list, "Upload")) {
+    Unfinished& upload = page.items.emplace_back();
+    VCP_TRY_ASSIGN(upload.key, text_of(*entry, "Key"));
+    VCP_TRY_ASSIGN(upload.upload_id, text_of(*entry, "UploadId"));
+    upload.begun = parse_rfc3339(element(*entry, "Initiated").value_or(""));
+  }
+  return page;
+}
+
+Result<std::string> parse_upload_id(std::string_view xml) { return text_of(xml, "UploadId"); }
+
+Result<> parse_completion(std::string_view xml) {
+  if (element(xml, "Error")) return std::unexpected(refusal_of(200, xml));
+  VCP_TRY(element(xml, "CompleteMultipartUploadResult"));
+  return {};
+}
+
+std::string completion_body(const std::vector<std::string>& etags) {
+  std::string xml = R"(<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">)";
+  for (std::size_t i = 0; i < etags.size(); ++i) {
+    xml += "<Part><PartNumber>" + std::to_string(i + 1) + "</PartNumber><ETag>";
+    for (const char c : etags[i]) {
+      xml += c == '&' ? "&amp;" : c == '<' ? "&lt;" : std::string(1, c);
+    }
+    xml += "</ETag></Part>";
+  }
+  return xml + "</CompleteMultipartUpload>";
+}
+
+Error refusal_of(unsigned status, std::string_view xml) {
+  std::string_view name = element(xml, "Code").value_or("");
+  const auto is_plain = [](char c) { return is_alpha(c) || is_digit(c); };
+  if (name.size() > 64 || !std::ranges::all_of(name, is_plain)) name = {};
+  const KnownError error = classify(status, name, element(xml, "Message").value_or(""));
+  std::string message = std::string(error.meaning) + " (" + std::to_string(status);
+  if (!name.empty()) message.append(" ").append(name);
+  return {.code = error.code, .message = message + ")"};
+}
+
+}  // namespace vcp::client::s3
