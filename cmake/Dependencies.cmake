@@ -19,6 +19,7 @@ find_package(prometheus-cpp REQUIRED CONFIG)
 pkg_check_modules(TOMLPLUSPLUS REQUIRED IMPORTED_TARGET tomlplusplus)
 pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
 pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
+pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 message(STATUS "Using Boost ${Boost_VERSION} from ${Boost_DIR}")
 message(STATUS "Using RocksDB ${ROCKSDB_VERSION} from ${ROCKSDB_LIBDIR}")
 

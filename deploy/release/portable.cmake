@@ -42,6 +42,7 @@ function(_vcp_link_portably)
   _vcp_replace(PkgConfig::TCMALLOC tcmalloc_minimal)
   _vcp_replace(PkgConfig::TOMLPLUSPLUS tomlplusplus)
   _vcp_replace(PkgConfig::UTF8PROC utf8proc)
+  _vcp_replace(PkgConfig::ZLIB z)
   _vcp_replace(prometheus-cpp::core prometheus-cpp-core)
   _vcp_replace(spdlog::spdlog spdlog)
 

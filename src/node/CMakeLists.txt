@@ -3,7 +3,7 @@ vcp_module(
   node
   EXCLUDES "/(main\\.cpp|join/.*|program/.*)$"
   LINKS base model zk wasm circom client
-  PRIVATE spdlog::spdlog)
+  PRIVATE PkgConfig::ZLIB spdlog::spdlog)
 
 vcp_embed(embedded_units HEADER_IN join NAMESPACE vcp::node TYPE EmbeddedUnit
           FILES "${PROJECT_SOURCE_DIR}/deploy/systemd/vcp-node.service")

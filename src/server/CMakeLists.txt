@@ -36,7 +36,7 @@ vcp_module(
   LINKS server wasm circom http client
   PUBLIC nlohmann_json::nlohmann_json
   PRIVATE vcp_embedded_scripts vcp_tab_files vcp_web_files fmt::fmt PkgConfig::UTF8PROC prometheus-cpp::core
-          PkgConfig::SODIUM spdlog::spdlog)
+          PkgConfig::SODIUM PkgConfig::ZLIB spdlog::spdlog)
 
 vcp_program(vcpd FOLDERS daemon LINKS vcp::rest vcp::node vcp::client vcp::config vcp::service CLI11::CLI11
                                       OpenSSL::Crypto)

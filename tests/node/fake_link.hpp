@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "vcp/base/try.hpp"
 #include "vcp/node/link.hpp"
 
 namespace vcp::testing {
@@ -104,11 +105,14 @@ class FakeLink final : public node::Link {
     co_return followed;
   }
 
-  Async<Result<>> download(const Digest& id, const node::ByteSink& sink) override {
+  Async<Result<std::uint64_t>> download(node::WantedContent wanted,
+                                        const node::ByteSink& sink) override {
     ++downloads;
-    auto content = contents.find(id);
+    auto content = contents.find(wanted.id);
     if (content == contents.end()) co_return fail(Code::not_found, "no such content");
-    co_return sink(content->second);
+    const std::string_view rest = std::string_view(content->second).substr(wanted.offset);
+    VCP_CO_TRY(sink(rest));
+    co_return rest.size();
   }
 
  private:

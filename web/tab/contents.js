@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Provides modules and inputs by their hash: from memory, the cache or the coordinator. Whatever
+// Provides modules and inputs by their hash: from memory, the cache or a download. Whatever
 // comes from the last two is used only if it has that hash.
 import { hex, sha256 } from "../hashes.js";
 import { addToCache, findCached } from "./cache.js";
+import { Download } from "./download.js";
 import { Problem, retry } from "./requests.js";
 
 /** The tasks of a set share most of their files, which need not be hashed for each one. */
 const REMEMBERED_BYTES = 64 << 20;
 
-/** With the pauses of `retry`, these take about a minute. */
+/** With the pauses of `retry`, these take about a minute. Progress starts the count again. */
 const DOWNLOAD_ATTEMPTS = 20;
 
 export class Contents {
@@ -51,19 +52,16 @@ export class Contents {
   async #load(id) {
     const cached = await findCached(id);
     if (cached && (await hasHash(cached, id))) return cached;
+    const download = new Download(this.#coordinator, id, this.#mostBytes, this.#signal);
     let attempts = 0;
+    let furthest = 0;
     const giveUpInTime = (/** @type {Problem} */ problem) => {
+      if (download.size > furthest) attempts = 0;
+      furthest = Math.max(furthest, download.size);
       if (++attempts === DOWNLOAD_ATTEMPTS) throw problem;
     };
-    const bytes = await retry(() => this.#download(id), this.#signal, giveUpInTime);
+    const bytes = await retry(() => checked(download, id), this.#signal, giveUpInTime);
     await addToCache(id, bytes);
-    return bytes;
-  }
-
-  /** @param {string} id */
-  async #download(id) {
-    const bytes = await this.#coordinator.download(id, this.#mostBytes, this.#signal);
-    if (!(await hasHash(bytes, id))) throw new Problem(0, "the download has the wrong hash");
     return bytes;
   }
 
@@ -81,6 +79,17 @@ export class Contents {
       this.#rememberedBytes -= length;
     }
   }
+}
+
+/**
+ * @param {Download} download
+ * @param {string} id
+ */
+async function checked(download, id) {
+  const bytes = await download.attempt();
+  if (await hasHash(bytes, id)) return bytes;
+  download.restart();
+  throw new Problem(0, "the download has the wrong hash");
 }
 
 /**

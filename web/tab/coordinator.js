@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of the node protocol, with a node's token. Each makes one attempt.
 import { parseLeases } from "./lease.js";
-import { readJson, request } from "./requests.js";
+import { readJson, request, stream } from "./requests.js";
 
 const POLL_SEC = 25;
 const HEARTBEAT_SILENCE_MS = 10_000;
@@ -87,11 +87,11 @@ export class Coordinator {
 
   /**
    * @param {string} id
-   * @param {number} mostBytes
-   * @param {AbortSignal} signal
+   * @param {StreamOptions} options
    */
-  download(id, mostBytes, signal) {
-    return this.#transfer("GET", `blobs/${id}/content`, { mostBytes, signal });
+  download(id, options) {
+    const path = `blobs/${id}/content`;
+    return this.#transfer(() => stream("GET", path, { ...options, token: this.#token }));
   }
 
   /**
@@ -105,7 +105,7 @@ export class Coordinator {
     const body = new Blob([line, ...fileParts], { type });
     const path = `tasks/${task_id}/result${report.files ? "/files" : ""}`;
     const silenceMs = UPLOAD_SILENCE_MS + body.size / UPLOAD_BYTES_PER_MS;
-    readJson(await this.#transfer("POST", path, { body, silenceMs, signal }));
+    readJson(await this.#transfer(() => this.#send("POST", path, { body, silenceMs, signal })));
   }
 
   /** @type {typeof request} */
@@ -113,11 +113,14 @@ export class Coordinator {
     return request(method, path, { ...options, token: this.#token });
   }
 
-  /** @type {typeof request} */
-  async #transfer(method, path, options) {
+  /**
+   * @template T
+   * @param {() => Promise<T>} send
+   */
+  async #transfer(send) {
     if (this.#freeTransfers-- <= 0) await new Promise((go) => this.#waitingTransfers.push(go));
     try {
-      return await this.#send(method, path, options);
+      return await send();
     } finally {
       this.#freeTransfers++;
       this.#waitingTransfers.shift()?.();

@@ -62,10 +62,21 @@ export const outageText = (problem) =>
  * @param {string} method
  * @param {string} path
  * @param {RequestOptions} options
- * @returns {Promise<Bytes>}
  */
 export async function request(method, path, options) {
-  const { signal, keepalive, silenceMs = SILENCE_MS, mostBytes = RESPONSE_BYTES } = options;
+  const body = new Body(RESPONSE_BYTES);
+  await stream(method, path, { ...options, bodyFor: () => body });
+  return body.take();
+}
+
+/**
+ * Sends a request as above, or to a whole URL, and adds the response to a Body of the caller.
+ * @param {string} method
+ * @param {string} path
+ * @param {StreamOptions} options
+ */
+export async function stream(method, path, options) {
+  const { signal, keepalive, silenceMs = SILENCE_MS } = options;
   signal?.throwIfAborted();
   const ending = new AbortController();
   const end = () => ending.abort();
@@ -85,7 +96,7 @@ export async function request(method, path, options) {
       keepalive,
     });
     if (!response.ok) throw await problemOf(response);
-    return await readBody(response, mostBytes, onProgress);
+    await options.bodyFor(response).read(response, onProgress);
   } catch (error) {
     end();
     signal?.throwIfAborted();
@@ -130,8 +141,8 @@ export async function retry(attempt, signal, onFailure) {
 }
 
 /** @param {RequestOptions} options */
-function headersOf({ token, json, idempotencyKey }) {
-  const headers = new Headers();
+function headersOf({ token, json, idempotencyKey, headers: others }) {
+  const headers = new Headers(others);
   if (token) headers.set("Authorization", `Bearer ${token}`);
   if (json) headers.set("Content-Type", "application/json");
   if (idempotencyKey) headers.set("Idempotency-Key", idempotencyKey);
@@ -148,29 +159,51 @@ async function problemOf(response) {
   return new Problem(status === 413 ? status : 0, `a proxy has answered ${status}`, pauseMs);
 }
 
-/**
- * @param {Response} response
- * @param {number} mostBytes
- * @param {() => void} onProgress
- */
-async function readBody(response, mostBytes, onProgress) {
-  const tooLarge = () => new Problem(413, "it is larger than this tab has room for");
-  if (Number(response.headers.get("Content-Length")) > mostBytes) throw tooLarge();
-  const reader = response.body?.getReader();
-  const parts = [];
-  let size = 0;
-  while (reader) {
-    onProgress();
-    const { value } = await reader.read();
-    if (!value) break;
-    size += value.length;
-    if (size > mostBytes) throw tooLarge();
-    parts.push(value);
+export const tooLarge = () => new Problem(413, "it is larger than this tab has room for");
+
+/** Collects a body from one response, or from several of which each continues the last. */
+export class Body {
+  size = 0;
+  #mostBytes;
+  /** @type {Uint8Array[]} */
+  #parts = [];
+
+  /** @param {number} mostBytes */
+  constructor(mostBytes) {
+    this.#mostBytes = mostBytes;
   }
-  const body = new Uint8Array(size);
-  for (const part of parts.reverse()) {
-    size -= part.length;
-    body.set(part, size);
+
+  /**
+   * @param {Response} response
+   * @param {() => void} onProgress
+   */
+  async read(response, onProgress) {
+    // A server that ignores the range starts again.
+    let position = response.status === 206 ? this.size : 0;
+    if (position + Number(response.headers.get("Content-Length")) > this.#mostBytes) {
+      throw tooLarge();
+    }
+    const reader = response.body?.getReader();
+    while (reader) {
+      onProgress();
+      const { value } = await reader.read();
+      if (!value) break;
+      const known = this.size - position;
+      position += value.length;
+      if (position > this.#mostBytes) throw tooLarge();
+      if (position <= this.size) continue;
+      this.#parts.push(value.subarray(known));
+      this.size = position;
+    }
   }
-  return body;
+
+  /** Returns all bytes, and lets go of their parts. */
+  take() {
+    const bytes = new Uint8Array(this.size);
+    for (const part of this.#parts.splice(0).reverse()) {
+      this.size -= part.length;
+      bytes.set(part, this.size);
+    }
+    return bytes;
+  }
 }

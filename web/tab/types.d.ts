@@ -234,7 +234,16 @@ interface RequestOptions {
   keepalive?: boolean;
   /** How long to wait for the response to begin. */
   silenceMs?: number;
-  mostBytes?: number;
+  headers?: Record<string, string>;
+}
+
+interface StreamOptions extends RequestOptions {
+  bodyFor: (response: Response) => import("./requests.js").Body;
+}
+
+interface ContentLocation {
+  url: string;
+  size: number;
 }
 
 /** What all jobs of a node share. */

@@ -48,7 +48,7 @@ class HttpLink final : public Link {
   Async<Result<std::vector<Settlement>>> report(std::span<const Report> reports) override;
   Async<Result<std::vector<FollowedLog>>> share_logs(std::vector<LogPart> parts,
                                                      std::chrono::seconds wait) override;
-  Async<Result<>> download(const Digest& id, const ByteSink& sink) override;
+  Async<Result<std::uint64_t>> download(WantedContent wanted, const ByteSink& sink) override;
   [[nodiscard]] std::chrono::milliseconds retry_after() const override;
   void interrupt() override;
   void cancel_file_uploads() override;

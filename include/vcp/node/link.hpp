@@ -18,6 +18,13 @@ namespace vcp::node {
 /// Receives the next chunk of a download. Returning an error aborts the download.
 using ByteSink = std::function<Result<>(std::string_view)>;
 
+/// Content that a lease refers to, or the rest of it.
+struct WantedContent {
+  Digest id;
+  std::uint64_t offset = 0;
+  bool may_use_bucket = true;
+};
+
 /// A node's connection to its coordinator: over HTTP (HttpLink), or in-process inside vcpd.
 ///
 /// A link does not retry; the agent does. `unauthenticated` or `not_found` from heartbeat(),
@@ -49,9 +56,10 @@ class Link {
   [[nodiscard]] virtual Async<Result<std::vector<FollowedLog>>> share_logs(
       std::vector<LogPart> parts, std::chrono::seconds wait) = 0;
 
-  /// Streams content that a lease refers to into `sink`. The caller must verify that it hashes to
-  /// `id`.
-  [[nodiscard]] virtual Async<Result<>> download(const Digest& id, const ByteSink& sink) = 0;
+  /// Streams content into `sink`, and returns how many bytes travelled, which is fewer if they were
+  /// compressed. The caller must verify the hash. After an error it may ask for the rest.
+  [[nodiscard]] virtual Async<Result<std::uint64_t>> download(WantedContent wanted,
+                                                              const ByteSink& sink) = 0;
 
   /// Returns the retry delay that the coordinator requested when it last could not serve a call.
   /// The delay is advisory: heartbeats may ignore it, because they keep leases alive.

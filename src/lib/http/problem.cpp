@@ -26,6 +26,7 @@ constexpr std::array kStatuses = {
     Status{200, "OK", ""},
     Status{201, "Created", ""},
     Status{202, "Accepted", ""},
+    Status{203, "Non-Authoritative Information", ""},
     Status{204, "No Content", ""},
     Status{206, "Partial Content", ""},
     Status{301, "Moved Permanently", ""},

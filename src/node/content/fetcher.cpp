@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::size_t kMaxDownloads = 4;
 
-/// The maximum attempts after corrupt downloads, and how long transient failures are retried.
+/// The maximum attempts after corrupt downloads, and how long transient failures are retried
+/// without progress.
 constexpr int kAttempts = 4;
 constexpr std::chrono::minutes kRetryPeriod{1};
 
@@ -115,19 +116,39 @@ Async<Result<>> Fetcher::obtain(Digest content) {
   co_return co_await download(none);
 }
 
+/// A download, and what its attempts have brought so far.
+struct Fetcher::Partial {
+  WantedContent rest;
+  std::optional<DiskCache::Incoming> file = {};  ///< empty if the next attempt must start again
+};
+
 Async<Result<>> Fetcher::fetch(Digest content, Claim& claim) {
   client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
+  Partial partial{.rest = {.id = content}};
+  std::uint64_t furthest = 0;
+  int corrupt = 0;
   // Set at the first failure, because a download may run for longer than the retry period.
   std::optional<std::chrono::steady_clock::time_point> until;
-  for (int attempt = 1;; ++attempt) {
-    auto result = co_await try_fetch(content, claim);
+  while (true) {
+    auto result = co_await try_fetch(partial, claim);
     if (result) co_return result;
-    if (!until) until = std::chrono::steady_clock::now() + kRetryPeriod;
+    if (!until || partial.rest.offset > furthest) {
+      furthest = partial.rest.offset;
+      until = std::chrono::steady_clock::now() + kRetryPeriod;
+      backoff.reset();
+    }
     const Code code = result.error().code;
-    const bool again = code == Code::corrupt ? attempt < kAttempts
+    const bool again = code == Code::corrupt ? ++corrupt < kAttempts
                                              : client::is_transient(code) &&
                                                    std::chrono::steady_clock::now() < *until;
     if (!again) co_return result;
+    if (code == Code::corrupt) {
+      spdlog::warn("downloading {} again, from the coordinator: {}", content.to_string(),
+                   result.error().message);
+      partial.file.reset();
+      partial.rest.may_use_bucket = false;
+      furthest = 0;
+    }
     std::function<bool()> stopped = [this] {
       const std::scoped_lock lock(mutex_);
       return stopped_;
@@ -138,18 +159,27 @@ Async<Result<>> Fetcher::fetch(Digest content, Claim& claim) {
   }
 }
 
-Async<Result<>> Fetcher::try_fetch(Digest content, Claim& claim) {
-  VCP_CO_TRY_ASSIGN(auto incoming, cache_.begin());
-  std::uint64_t bytes = 0;
-  const ByteSink sink = [&incoming, &bytes, &claim](std::string_view part) {
+Async<Result<>> Fetcher::try_fetch(Partial& partial, Claim& claim) {
+  if (!partial.file) {
+    VCP_CO_TRY_ASSIGN(auto incoming, cache_.begin());
+    partial.file.emplace(std::move(incoming));
+    partial.rest.offset = 0;
+  }
+  // The wait for the first byte is the server's, which may be compressing or fetching the content.
+  std::optional<std::chrono::steady_clock::time_point> begin;
+  const ByteSink sink = [&partial, &begin, &claim](std::string_view part) {
     claim.renew();
-    bytes += part.size();
-    return incoming.append(part);
+    if (!begin) begin = std::chrono::steady_clock::now();
+    partial.rest.offset += part.size();
+    Result<> written = partial.file->append(part);
+    if (!written) partial.file.reset();  // The file may no longer match its running hash.
+    return written;
   };
-  auto begin = std::chrono::steady_clock::now();
-  VCP_CO_TRY(co_await link_.download(content, sink));
-  measured(bytes, std::chrono::steady_clock::now() - begin);
-  co_return cache_.admit(content, incoming);
+  VCP_CO_TRY_ASSIGN(const std::uint64_t travelled, co_await link_.download(partial.rest, sink));
+  if (begin) measured(travelled, std::chrono::steady_clock::now() - *begin);
+  Result<> admitted = cache_.admit(partial.rest.id, *partial.file);
+  partial.file.reset();
+  co_return admitted;
 }
 
 void Fetcher::done(const Digest& content, const Result<>& result) {

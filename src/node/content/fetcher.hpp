@@ -41,11 +41,13 @@ class Fetcher {
   [[nodiscard]] std::optional<double> bandwidth_mbps() const;
 
  private:
+  struct Partial;
+
   [[nodiscard]] std::optional<Digest> attach_cached_content(LeaseEntry& held);
   [[nodiscard]] Async<void> process_queue();
   [[nodiscard]] Async<Result<>> obtain(Digest content);
   [[nodiscard]] Async<Result<>> fetch(Digest content, Claim& claim);
-  [[nodiscard]] Async<Result<>> try_fetch(Digest content, Claim& claim);
+  [[nodiscard]] Async<Result<>> try_fetch(Partial& partial, Claim& claim);
   [[nodiscard]] std::optional<Digest> next();
   void done(const Digest& content, const Result<>& result);
   [[nodiscard]] std::optional<std::string> too_large_reason(const Digest& content) const;

@@ -10,6 +10,7 @@
 #include <future>
 #include <utility>
 
+#include "downloader.hpp"
 #include "identity.hpp"
 #include "leases/report_log.hpp"
 #include "vcp/base/logging.hpp"
@@ -52,7 +53,6 @@ constexpr std::chrono::milliseconds kLongestUpdateWait{5'000};
 constexpr std::chrono::minutes kMaxRetryAfter{1};
 
 constexpr std::uint64_t kMaxLeasesBytes = std::uint64_t{256} << 20;
-constexpr std::uint64_t kMaxContentBytes = std::uint64_t{16} << 30;
 
 /// The agent retries every failed call anyway, so any call may fail over to the next coordinator.
 constexpr client::Retries kOneAttempt{.attempts = 1, .all_repeatable = true};
@@ -101,6 +101,7 @@ class HttpLink::Impl {
         calls_(io, *http_, identity_.token(), random, kOneAttempt),
         waiting_calls_(io, *waiting_http_, identity_.token(), random, kOneAttempt),
         files_calls_(io, *files_http_, identity_.token(), random, kOneAttempt),
+        downloader_(io, waiting_calls_, options_.ca_file, random),
         node_id_(std::move(node_id)),
         cancel_timer_(executor_) {}
 
@@ -222,12 +223,7 @@ class HttpLink::Impl {
     co_return read(response, wire::parse_followed_logs);
   }
 
-  Async<Result<>> download(const Digest& id, const ByteSink& sink) {
-    Request request{.target = "/blobs/" + id.to_string() + "/content",
-                    .max_body_bytes = kMaxContentBytes};
-    VCP_CO_TRY(co_await waiting_calls_.call(std::move(request), sink));
-    co_return Result<>();
-  }
+  [[nodiscard]] Downloader& downloader() { return downloader_; }
 
   Result<> send_update(const TrainingOrder& round, std::string_view update,
                        const std::stop_token& stop) {
@@ -244,7 +240,10 @@ class HttpLink::Impl {
   }
 
   void interrupt() {
-    asio::post(executor_, [http = waiting_http_.get()] { http->close(); });
+    asio::post(executor_, [this] {
+      waiting_http_->close();
+      downloader_.close();
+    });
   }
 
   void cancel_file_uploads() {
@@ -430,6 +429,7 @@ class HttpLink::Impl {
   Api calls_;
   Api waiting_calls_;
   Api files_calls_;
+  Downloader downloader_;
   std::string node_id_;  // may be empty until the coordinator has returned it
   Timer cancel_timer_;
   std::atomic<std::uint64_t> cancel_generation_ = 0;
@@ -470,8 +470,8 @@ Async<Result<std::vector<FollowedLog>>> HttpLink::share_logs(std::vector<LogPart
                                                              std::chrono::seconds wait) {
   return impl_->share_logs(std::move(parts), wait);
 }
-Async<Result<>> HttpLink::download(const Digest& id, const ByteSink& sink) {
-  return impl_->download(id, sink);
+Async<Result<std::uint64_t>> HttpLink::download(WantedContent wanted, const ByteSink& sink) {
+  return impl_->downloader().download(wanted, sink);
 }
 Result<> HttpLink::send_update(const TrainingOrder& round, std::string_view update,
                                const std::stop_token& stop) {

@@ -116,6 +116,10 @@ Result<std::vector<FollowedLog>> parse_followed_logs(std::string_view body) {
   return std::move(message.followed);
 }
 
+Result<protocol::ContentLocation> parse_location(std::string_view body) {
+  return read<protocol::ContentLocation>(body);
+}
+
 Result<std::vector<Lease>> parse_leases(std::string_view body) {
   VCP_TRY_ASSIGN(auto message, read<protocol::Leases>(body));
   return std::move(message.leases);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "vcp/base/result.hpp"
+#include "vcp/model/protocol/content.hpp"
 #include "vcp/model/protocol/invitation.hpp"
 #include "vcp/node/lease.hpp"
 
@@ -36,6 +37,7 @@ struct Registered {
 [[nodiscard]] Result<HeartbeatReply> parse_heartbeat_reply(std::string_view body);
 
 [[nodiscard]] Result<std::vector<Lease>> parse_leases(std::string_view body);
+[[nodiscard]] Result<protocol::ContentLocation> parse_location(std::string_view body);
 
 /// These two encode the request and parse the response of POST /nodes/{id}/logs.
 [[nodiscard]] std::string logs_body(std::vector<LogPart> parts);

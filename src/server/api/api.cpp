@@ -11,7 +11,7 @@ namespace vcp::rest {
 Api::Api(server::Assembly& parts, const Options& options)
     : node_programs_(options.node_programs),
       states_(make_states(parts, options)),
-      routes_(page_routes()) {
+      routes_(page_routes(parts.services.contents.bucket_origin())) {
   const Endpoints endpoints = all_endpoints(options.process.limits);
   for (const Endpoint& endpoint : endpoints.all()) routes_.push_back(endpoint.route(states_));
   const Result<client::Url> url = client::parse_url(options.process.url());
@@ -31,6 +31,7 @@ States Api::make_states(server::Assembly& parts, const Options& options) {
           ReceiptState{common, services.receipts, options.witnessing},
           WebhookState{common, consumers.webhooks.outbox()},
           BackupState{common, options.backups},
+          ContentState{common, compressed_},
           InstallerState{common, node_programs_, downloads_},
           SystemState{common, consumers.statistics, options.witnessing, options.metrics}};
 }

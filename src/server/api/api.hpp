@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "assembly/assembly.hpp"
+#include "content/routes/compressed_modules.hpp"
 #include "invitations/routes/download_slots.hpp"
 #include "invitations/routes/node_programs.hpp"
 #include "rest/state.hpp"
@@ -37,6 +38,7 @@ class Api {
 
   ModuleInfoCache modules_;
   InFlightKeys keys_;
+  CompressedModules compressed_;
   NodePrograms node_programs_;
   DownloadSlots downloads_;
   States states_;

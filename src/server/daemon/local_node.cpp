@@ -104,13 +104,15 @@ Async<Result<server::ReportResult>> LocalLink::prepare(const node::Report& repor
   co_return co_await server::prepare_report(core_, node_, report, std::move(received));
 }
 
-Async<Result<>> LocalLink::download(const Digest& id, const node::ByteSink& sink) {
-  std::uint64_t offset = 0;
+Async<Result<std::uint64_t>> LocalLink::download(node::WantedContent wanted,
+                                                 const node::ByteSink& sink) {
+  const Digest& id = wanted.id;
+  std::uint64_t offset = wanted.offset;
   while (true) {
     VCP_CO_TRY_ASSIGN(const auto part, co_await core_.pools.quick.run([&] {
       return core_.contents.files().read(id, offset, kPart);
     }));
-    if (part.empty()) co_return Result<>{};
+    if (part.empty()) co_return offset - wanted.offset;
     VCP_CO_TRY(sink(part));
     offset += part.size();
   }

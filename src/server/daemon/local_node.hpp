@@ -37,7 +37,8 @@ class LocalLink final : public node::Link {
       std::span<const node::Report> reports) override;
   Async<Result<std::vector<node::FollowedLog>>> share_logs(std::vector<node::LogPart> parts,
                                                            std::chrono::seconds wait) override;
-  Async<Result<>> download(const Digest& id, const node::ByteSink& sink) override;
+  Async<Result<std::uint64_t>> download(node::WantedContent wanted,
+                                        const node::ByteSink& sink) override;
   void interrupt() override;
 
  private:

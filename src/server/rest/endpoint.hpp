@@ -96,6 +96,7 @@ struct Success {
   bool paged = false;        ///< a page of a list, with a Link header
   bool etag = false;         ///< the server derives an ETag from the body and honours If-None-Match
   bool ranges = false;       ///< stored content, which has its own ETag and is served in ranges
+  bool direct = false;       ///< `Prefer: direct` may bring a node a ContentLocation instead
 };
 
 /// The function that serves an endpoint. Its arguments are one of the States, the request, and the

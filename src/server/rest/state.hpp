@@ -94,6 +94,11 @@ struct BackupState : State {
   server::Backups& backups;
 };
 
+class CompressedModules;
+struct ContentState : State {
+  CompressedModules& compressed;
+};
+
 class DownloadSlots;
 class NodePrograms;
 struct InstallerState : State {
@@ -111,6 +116,6 @@ struct SystemState : State {
 };
 
 using States = std::tuple<State, WatchState, PollState, ProofState, ReceiptState, WebhookState,
-                          BackupState, InstallerState, SystemState>;
+                          BackupState, ContentState, InstallerState, SystemState>;
 
 }  // namespace vcp::rest

@@ -13,13 +13,16 @@ import pytest
 
 from harness import modules, tasks
 from harness.authority import with_auto_tls
+from harness.downloads import SIGNED, compressible_module, response, run_with_input
 from harness.events import Stream
 from harness.expect import ok, problem
+from harness.fakes.meter import Meter
 from harness.programs import LEASE_TTL, Daemon
 from harness.tools.interpreters import python_interpreter
 from harness.tools.join_page import PATIENCE_SEC, JoinPage
 from harness.tools.packages import succeed
 from harness.tools.pair import file
+from harness.tools.s3 import Bucket
 from harness.tools.webdriver import OTHER_MACHINE, Driver, open_driver
 from harness.wait import eventually
 
@@ -327,6 +330,43 @@ def test_modules_are_kept_across_visits_and_checked(mesh: Mesh, tab: JoinPage) -
     assert [downloads_in_next_visit(), downloads_in_next_visit()] == [1, 0]
     tab.run(DAMAGE_THE_CACHE.replace("ID)", json.dumps(tasks.upload(mesh.admin, source)) + ")"))
     assert downloads_in_next_visit() == 1
+
+
+def start_behind(line: Meter, mesh: Mesh, visit: Visit) -> None:
+    visit(f"{line.url}/join#{mesh.link().partition('#')[2]}").start("tab")
+
+
+def test_downloads_are_compressed_and_resume(mesh: Mesh, visit: Visit) -> None:
+    with Meter(mesh.daemon.port) as line:
+        start_behind(line, mesh, visit)
+        mesh.output(modules.echo())
+        before = line.response_bytes
+        mesh.output(compressible_module(1_000_000))
+        assert line.response_bytes - before < 700_000
+        line.cut_after = 1_000_000
+        run_with_input(mesh.daemon, 3_000_000)
+        assert line.asked(b"Range: bytes=")
+
+
+def test_large_content_comes_from_the_bucket_if_it_can(
+    start_daemon: Any, bucket: Bucket, visit: Visit
+) -> None:
+    with Meter(bucket.server.port) as store:
+        mesh = Mesh(start_daemon(args=["--content", bucket.url()], env=bucket.env(store.url)))
+        with Meter(mesh.daemon.port) as line:
+            start_behind(line, mesh, visit)
+            mesh.output(modules.echo())
+            before = line.response_bytes
+            run_with_input(mesh.daemon, 2_000_000)
+            assert line.response_bytes - before < 100_000
+
+            wrong = response("200 OK", bytes(2_000_000), "Access-Control-Allow-Origin: *")
+            answers = [b"", wrong]
+            store.answer = lambda head: answers.pop() if SIGNED in head else None
+            for _ in range(3):  # After the silence, the bucket is left alone.
+                run_with_input(mesh.daemon, 2_000_000)
+        assert len(store.asked(SIGNED)) == 3
+        assert not store.asked(b"Bearer")
 
 
 # --- Stopping, hiding and vanishing

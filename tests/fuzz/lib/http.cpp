@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "parse/request_parser.hpp"
+#include "vcp/http/conditions.hpp"
 
 namespace {
 
@@ -64,6 +65,10 @@ class Feed {
 };
 
 void check_request(const RequestParser& parser, const Request& request) {
+  for (const auto& [name, value] : request.headers) {
+    if (vcp::http::accepts_gzip(value)) require(value.size() >= 4);
+    if (vcp::http::prefers(value, "direct")) require(value.size() >= 6);
+  }
   require(parser.head_size() <= kMaxHeaderBytes);
   require(request.path.size() + request.query.size() <= kMaxTargetBytes);
   require(request.path.starts_with('/') || request.path == "*");

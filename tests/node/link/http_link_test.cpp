@@ -352,7 +352,7 @@ TEST_F(HttpLinkTest, DownloadsContentByItsHash) {
     return Result<>();
   };
   Digest id = sha256("x");
-  ASSERT_TRUE(client::wait_for(io_, link_->download(id, sink)));
+  ASSERT_TRUE(client::wait_for(io_, link_->download({.id = id}, sink)));
   EXPECT_EQ(got, "content");
   EXPECT_THAT(request(0), HasSubstr("/api/v1/blobs/" + id.to_string() + "/content"));
 }

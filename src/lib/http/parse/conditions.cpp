@@ -169,6 +169,26 @@ bool etag_matches(std::string_view if_none_match, std::string_view etag) {
   return matches;
 }
 
+bool accepts_gzip(std::string_view accept_encoding) {
+  bool accepts = false;
+  for_each_in_list(accept_encoding, [&](std::string_view coding) {
+    const std::size_t end = std::min(coding.find(';'), coding.size());
+    if (!iequals(trim(coding.substr(0, end)), "gzip")) return true;
+    accepts = end == coding.size() || coding.find_first_of("123456789", end) != coding.npos;
+    return false;
+  });
+  return accepts;
+}
+
+bool prefers(std::string_view prefer, std::string_view preference) {
+  bool found = false;
+  for_each_in_list(prefer, [&](std::string_view given) {
+    found = iequals(given, preference);
+    return !found;
+  });
+  return found;
+}
+
 std::optional<Response> check_preconditions(const Request& request, const Response& response) {
   switch (evaluate(request, state_of(response))) {
     case Outcome::proceed:

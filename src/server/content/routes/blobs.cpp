@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
 
+#include "compressed_modules.hpp"
 #include "content.hpp"
 #include "content/commands.hpp"
 #include "rest/authorization.hpp"
@@ -13,6 +14,8 @@
 #include "rest/responses.hpp"
 #include "retention/deletion.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/http/conditions.hpp"
+#include "vcp/model/protocol/content.hpp"
 
 namespace vcp::rest {
 
@@ -26,6 +29,12 @@ constexpr Parameter kRenewBlob{
     "renew", param::Flag{},
     "Whether to look up only the caller's own blob and refresh its upload time, so that it is kept "
     "for an upcoming submission. Not allowed for readers."};
+
+/// Smaller content is not worth a second request, to the bucket.
+constexpr std::uint64_t kLeastDirectBytes = 1 << 20;
+
+/// A URL outlives the lease that it was given for. It only has to last until a download begins.
+constexpr std::chrono::minutes kSignedUrlLifetime{2};
 
 std::string render(const Blob& blob) { return protocol::to_json(blob, Empty::written); }
 
@@ -78,7 +87,7 @@ Async<Result<Readable>> find_readable_blob(State& api, const http::Request& requ
   VCP_CO_TRY_ASSIGN(const auto held,
                     co_await holds_lease_for(api, request.principal.subject, *digest));
   if (!held) co_return not_found("blob");
-  const auto size = api.contents.files().size(*digest);
+  const auto size = api.contents.size(*digest);
   if (!size) co_return std::unexpected(unreadable(size.error()));
   co_return Readable{.digest = *digest, .size = *size};
 }
@@ -144,9 +153,33 @@ Async<Handled> get_blob(State& api, http::Request& request, Query query) {
   co_return response;
 }
 
-Async<Result<>> get_blob_content(State& api, http::Exchange& exchange) {
-  VCP_CO_TRY_ASSIGN(const auto content, co_await find_readable_blob(api, exchange.request()));
+/// Tells a node where to download the content. Returns false if it is not in a bucket now.
+Async<bool> send_location(State& api, http::Exchange& exchange, const Readable& content) {
+  const auto url = co_await api.pools.quick.run(
+      [&] { return api.contents.signed_url(content.digest, kSignedUrlLifetime); });
+  if (!url || !*url) co_return false;
+  const protocol::ContentLocation location{.url = **url, .size = content.size};
+  http::Response response = secret_response(protocol::to_json(location, Empty::written));
+  response.status = 203;
+  response.headers.emplace_back("Preference-Applied", "direct");
+  co_await send_response(exchange, std::move(response));
+  co_return true;
+}
+
+Async<Result<>> get_blob_content(ContentState& api, http::Exchange& exchange) {
+  const http::Request& request = exchange.request();
+  VCP_CO_TRY_ASSIGN(const auto content, co_await find_readable_blob(api, request));
+  const bool is_node = request.principal.role == Role::node;
+  if (is_node && content.size >= kLeastDirectBytes &&
+      http::prefers(request.header("Prefer"), "direct")) {
+    const bool is_sent = co_await send_location(api, exchange, content);
+    if (is_sent) co_return Result<>();
+  }
   ContentHead head{.media_type = kBytes, .headers = content.headers};
+  // Nodes get their modules here too.
+  if (is_node && api.views.modules.find(content.digest)) {
+    co_return co_await send_module(api, exchange, content.digest, content.size, std::move(head));
+  }
   co_return co_await send_content(api, exchange, content.digest, content.size, std::move(head));
 }
 
@@ -244,7 +277,7 @@ void add_blob_endpoints(Endpoints& endpoints) {
                  .roles = kReadersAndNodes,
                  .summary = "A blob's content",
                  .parameters = {kBlobId},
-                 .success = {.media_type = kBytes, .ranges = true},
+                 .success = {.media_type = kBytes, .ranges = true, .direct = true},
                  .handler = get_blob_content});
   endpoints.add(
       {.method = Method::del,
@@ -259,6 +292,7 @@ void add_blob_endpoints(Endpoints& endpoints) {
        .handler = delete_blob});
 
   endpoints.define("Blob", response_schema("", Blob{}));
+  endpoints.define("ContentLocation", response_schema("", protocol::ContentLocation{}));
   endpoints.define("ListedBlob", response_schema("", ListedBlob{}));
   endpoints.define("BlobList", list_schema("ListedBlob", "By owner and hash."));
   endpoints.define("DeletedBlobs", response_schema("", BlobsOutcome{}));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "content/routes/compressed_modules.hpp"
 #include "content/routes/content.hpp"
 #include "modules/commands.hpp"
 #include "rest/authorization.hpp"
@@ -246,10 +247,10 @@ Async<Handled> get_module(State& api, http::Request& request, Query query) {
   co_return response;
 }
 
-Async<Result<>> get_module_content(State& api, http::Exchange& exchange) {
+Async<Result<>> get_module_content(ContentState& api, http::Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto module, co_await find_readable_module(api, exchange.request()));
   ContentHead head{.media_type = kWasm, .headers = {last_modified(module->created_at)}};
-  co_return co_await send_content(api, exchange, module->digest, module->size, std::move(head));
+  co_return co_await send_module(api, exchange, module->digest, module->size, std::move(head));
 }
 
 Async<Handled> delete_module(State& api, http::Request& request, Query query) {
@@ -369,6 +370,8 @@ void add_module_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/modules/{id}/content",
                  .roles = kReadersAndNodes,
                  .summary = "A module's binary",
+                 .detail = "With `Accept-Encoding: gzip`, it may come compressed, unless the "
+                           "request has a range or a condition.",
                  .parameters = {kModuleId},
                  .success = {.media_type = kWasm, .ranges = true},
                  .handler = get_module_content});

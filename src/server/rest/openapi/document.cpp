@@ -127,6 +127,10 @@ Json parameters_of(const Endpoint& endpoint) {
     header("Range", Schema::string().example(R"("bytes=0-1023")"),
            "A single range of bytes (RFC 9110, section 14).");
   }
+  if (endpoint.success.direct) {
+    header("Prefer", Schema::string().example(R"("direct")"),
+           "With `direct`, a node may get the location of large content in the mesh's bucket.");
+  }
   if (endpoint.success.media_type == kEventStream) {
     header("Last-Event-ID", Schema::string().pattern("^[0-9]+$"),
            "Continue after the event with this id.");
@@ -234,6 +238,10 @@ Json responses_of(const Endpoint& endpoint) {
   Json responses;
   if (success.or_existing) responses["200"] = success_object(endpoint, 200);
   responses[std::to_string(success.status)] = success_object(endpoint, success.status);
+  if (success.direct) {
+    responses["203"] = {{"description", "Where to download the content, as the node prefers."},
+                        {"content", content_object(kJson, "ContentLocation")}};
+  }
   if (success.ranges) {
     Json& partial = responses["206"];
     partial["description"] = "The requested range.";

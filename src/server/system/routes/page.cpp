@@ -30,12 +30,13 @@ constexpr std::string_view kFrontPagePolicy =
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'";
 
-/// The page at /join also starts workers and passes compiled modules between them.
+/// The page at /join also starts workers and passes compiled modules between them. The bucket's
+/// origin is appended to the last directive.
 constexpr std::string_view kJoinPagePolicy =
     "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; "
-    "style-src 'self'; img-src 'self'; connect-src 'self'; "
+    "style-src 'self'; img-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-    "require-trusted-types-for 'script'; trusted-types default";
+    "require-trusted-types-for 'script'; trusted-types default; connect-src 'self'";
 
 /// A worker has the policy of its script, and this one lets it fetch and load nothing.
 constexpr std::string_view kWorkerPolicy = "default-src 'none'; script-src 'wasm-unsafe-eval'";
@@ -65,8 +66,8 @@ http::Route file_route(std::string_view pattern, const WebFile& file,
           .pattern = pattern,
           .roles = kPublic,
           .etag = true,
-          .handler = http::Reply([&file, policy](Request&) {
-            return file_response(media_type_of(file.path), std::string(file.content), policy);
+          .handler = http::Reply([&file, kept = std::string(policy)](Request&) {
+            return file_response(media_type_of(file.path), std::string(file.content), kept);
           })};
 }
 
@@ -86,19 +87,21 @@ const WebFile& find_file(std::span<const WebFile> files, std::string_view path) 
   return *std::ranges::find(files, path, &WebFile::path);
 }
 
-void add_tab_routes(std::vector<http::Route>& routes) {
+void add_tab_routes(std::vector<http::Route>& routes, std::string_view bucket_origin) {
   for (const WebFile& file : tab_files()) {
     if (file.path.ends_with(".html")) continue;  // Its links are relative to /join.
     // Browsers ignore the policy of a file unless it is a worker's script.
     routes.push_back(file_route(file.path, file, kWorkerPolicy));
   }
   const std::string_view page = accepts_tabs() ? "/web/tab/join.html" : "/web/tab/no_core.html";
-  routes.push_back(file_route(kJoinPagePath, find_file(tab_files(), page), kJoinPagePolicy));
+  std::string policy(kJoinPagePolicy);
+  if (!bucket_origin.empty()) policy.append(" ").append(bucket_origin);
+  routes.push_back(file_route(kJoinPagePath, find_file(tab_files(), page), policy));
 }
 
 }  // namespace
 
-std::vector<http::Route> page_routes() {
+std::vector<http::Route> page_routes(std::string_view bucket_origin) {
   std::vector<http::Route> routes;
   for (const WebFile& file : web_files()) {
     if (!file.path.ends_with(".html")) routes.push_back(file_route(file.path, file));
@@ -108,7 +111,7 @@ std::vector<http::Route> page_routes() {
   http::Route& front = routes.emplace_back(
       file_route("/", find_file(web_files(), "/web/index.html"), kFrontPagePolicy));
   front.for_browsers = true;
-  add_tab_routes(routes);
+  add_tab_routes(routes, bucket_origin);
   return routes;
 }
 

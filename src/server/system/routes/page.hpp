@@ -9,8 +9,9 @@
 
 namespace vcp::rest {
 
-/// Returns the routes of the web pages and their files, which are not part of the API.
-[[nodiscard]] std::vector<http::Route> page_routes();
+/// Returns the routes of the web pages and their files, which are not part of the API. Tabs may
+/// download from `bucket_origin`, unless it is empty.
+[[nodiscard]] std::vector<http::Route> page_routes(std::string_view bucket_origin);
 
 /// The path of the page that makes a browser tab a node. An invitation's secret is its fragment.
 inline constexpr std::string_view kJoinPagePath = "/join";
