@@ -8,6 +8,7 @@ set(slow client_failover clients cmake compiled_circuits database_faults docs_ex
          page_history page_operator page_submitter page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover
+         direct s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover webhooks)
 # These kill processes or fill disks, which takes too long with sanitizers.
