@@ -94,12 +94,18 @@ class FlJobEditor {
   void start_receipts();
   void restart_timeout();
   void advance_round();
-  void draw_cohort();
   void time_out();
   void start_closing();
   void publish(const FlAggregation& aggregation, const FlAggregated& aggregated);
   void spend_updates(const FlAggregation& aggregation);
   void drop_old_models();
+
+  // These are in sites.cpp.
+  void draw_cohort();
+  void save_sites();
+  void erase_sites();
+
+  // This is in outages.cpp.
   void doubt_budget();
 
   // These are in choice.cpp.
@@ -126,8 +132,6 @@ class FlJobEditor {
   void save();
   void write_record();  ///< like `save`, but leaves `updated_at` alone
   void save(FlUpdate update);
-  void save_sites();
-  void erase_sites();
   void announce(std::uint64_t round, std::string_view state, std::string metrics = {});
 
   Transaction& transaction_;
