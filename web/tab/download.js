@@ -100,8 +100,10 @@ export class Download {
     if (size > this.#mostBytes) throw tooLarge();
     const before = this.size;
     const begun = performance.now();
+    let hasEnded = false;
     try {
       await stream("GET", url, { ...this.#options(), silenceMs: BUCKET_SILENCE_MS });
+      hasEnded = true;
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
     }
@@ -109,7 +111,7 @@ export class Download {
       avoidanceMs = FIRST_AVOIDANCE_MS;
       return true;
     }
-    if (this.size > size) {
+    if (hasEnded || this.size > size) {
       this.restart();
       return false;
     }

@@ -129,7 +129,9 @@ Async<Result<bool>> Downloader::try_bucket(const Location& location, Progress& p
     avoidance_.reset();
     co_return true;
   }
-  if (progress.sink_refused) co_return std::unexpected(std::move(fetched.error()));
+  if (progress.sink_refused || fetched.error().code == Code::corrupt) {
+    co_return std::unexpected(std::move(fetched.error()));
+  }
   // The caller's next attempt resumes with a new URL, provided that the lease still holds.
   if (closed != times_closed_ || progress.wanted.offset - start >= client::kUsefulBytes) {
     co_return fail(Code::unavailable, std::move(fetched.error().message));
@@ -155,12 +157,19 @@ Async<Result<>> Downloader::ask_bucket(const Location& location, Progress& progr
     progress.travelled += part.size();
     return progress.pass_on(part);
   };
-  VCP_CO_TRY_ASSIGN(const auto response, co_await http->send(request, sink));
-  if (response.status / 100 == 2 && progress.wanted.offset >= location.size) co_return Result<>();
-  const bool is_busy = response.status == 429 || response.status == 500 || response.status == 503;
-  std::string why = http->url().origin() + " responded with " + std::to_string(response.status);
-  if (response.status / 100 == 2) why += ", but with too few bytes";
-  co_return fail(is_busy ? Code::rate_limited : Code::unavailable, std::move(why));
+  const Result<client::Response> response = co_await http->send(request, sink);
+  const bool succeeded = response && response->status / 100 == 2;
+  const bool is_long = !response && response.error().code == Code::too_large;
+  if ((is_long && !progress.sink_refused) ||
+      (succeeded && progress.wanted.offset != location.size)) {
+    co_return fail(Code::corrupt, http->url().origin() + " has sent content of another size");
+  }
+  VCP_CO_TRY(response);
+  if (succeeded) co_return Result<>();
+  const unsigned status = response->status;
+  const bool is_busy = status == 429 || status == 500 || status == 503;
+  co_return fail(is_busy ? Code::rate_limited : Code::unavailable,
+                 http->url().origin() + " responded with " + std::to_string(status));
 }
 
 Result<std::shared_ptr<client::Http>> Downloader::client_for(const std::string& origin) {
