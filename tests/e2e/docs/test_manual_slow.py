@@ -17,7 +17,8 @@ from manual import contents
 from manual.pages import ROOT
 from manual.reader import FILES, TABLE, Reader
 
-WHEELS = [*FOR_THE_PACKAGE, "flwr==1.42.0", "scikit-learn==1.9.1", "scipy==1.17.1"]
+WHEELS = [*FOR_THE_PACKAGE, "flwr==1.42.0", "scikit-learn==1.9.1", "scipy==1.17.1",
+          "prv-accountant==0.2.0"]
 
 
 @pytest.fixture
@@ -109,6 +110,11 @@ def test_secure_aggregation(reader):
 def test_statistics(reader):
     give_wheels(reader)
     reader.follow("docs/guides/statistics.md")
+
+
+def test_record_privacy(reader):
+    give_wheels(reader)
+    reader.follow("docs/guides/record-privacy.md")
 
 
 def test_checking_rounds(reader):

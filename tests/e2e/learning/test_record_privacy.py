@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sites in jobs with privacy for each record: what they send, and what they refuse."""
+
+import json
+
+import pytest
+
+from ambient_vcp import MeshError, MeshWarning, ReceiptError
+from harness.consortium import SAMPLES, SECONDS, Consortium, Restart
+
+# With so large a budget the noise is small, and results can be compared.
+ASKED = {"epsilon": 1000, "delta": 1e-5, "batch_size": 100}
+
+
+@pytest.fixture
+def privacy(load):
+    return load("ambient_vcp.privacy")
+
+
+@pytest.fixture
+def ledger(privacy, tmp_path):
+    return privacy.Ledger.create(tmp_path / "ledger", epsilon=1000, delta=1e-5)
+
+
+@pytest.fixture
+def create(fl, mesh):
+    def job(model=None, rounds=1, asked=None, **terms):
+        return fl.Job.create(mesh, model or {"w": [0.0]}, rounds=rounds, clients=1,
+                             record_privacy=ASKED | (asked or {}), **terms)
+    return job
+
+
+@pytest.fixture
+def descend(privacy):
+    """Trains on records whose gradient is clipped to -1 in every tensor's direction."""
+    def run(records=50, rate=1):
+        return privacy.descend(lambda weights, _: dict.fromkeys(weights, -1e6), range(records),
+                               rate=rate)
+    return run
+
+
+def test_only_the_noisy_update_leaves_the_site(create, descend, ledger):
+    job = create({"w": [0.0], "fixed": [5.0], "count": [7]}, 2, {"steps": 2, "clip": 2},
+                 tensors={"frozen": ["fixed"]})
+    with pytest.warns(MeshWarning, match="no evaluations"):
+        job.join(lambda _: (descend(), 50, {"loss": 3}), "a", ledger=ledger,
+                 evaluate=lambda _: pytest.fail("evaluated"))
+    model = job.model()
+    assert model["w"] == pytest.approx([4], abs=0.03)
+    assert (model["fixed"], model["count"]) == ([5], [7])
+    last = job.round_info(2)
+    assert (last["clients"][0]["num_samples"], last["metrics"]) == (1, {})
+    assert job.round_info(1)["record_epsilon_claimed"] < last["record_epsilon_claimed"]
+    assert job.info()["record_epsilon_claimed"] == ledger.spent() == pytest.approx(1000, rel=1e-4)
+
+
+def test_a_site_without_records_sends_the_noise_that_the_job_needs(create, descend, ledger, np):
+    job = create({"w": np.zeros(10_000)}, asked={"epsilon": 1, "steps": 4, "clip": 3})
+    job.join(lambda _: (descend(records=0), 0), "a", ledger=ledger)
+    # One release at (1, 1e-5) needs a multiplier of 4.045, and each of four twice as much.
+    assert job.model()["w"].std() == pytest.approx(2 * 8.09 * 3 / 100, rel=0.05)
+
+
+def test_steps_use_poisson_samples_and_the_pull_of_fedprox(create, privacy, ledger):
+    seen = []
+
+    def gradient(_, record):
+        seen.append(record)
+        return {"w": -1}
+
+    job = create(asked={"steps": 2, "sampling_rate": 0.5, "batch_size": 2000},
+                 strategy={"name": "fedprox", "mu": 1})
+    job.join(lambda _: (privacy.descend(gradient, range(4000), rate=1), 1), "a", ledger=ledger)
+    assert (len(seen), len(set(seen))) == pytest.approx((4000, 3000), abs=270)
+    assert job.model()["w"] == pytest.approx([1], abs=0.1)  # The pull undoes the first step.
+
+
+def test_a_client_that_bypasses_the_helper_sends_nothing(create, descend, privacy, ledger):
+    def write_to_weights(weights, record):
+        weights["w"][0] = record
+
+    job = create()
+    with pytest.raises(MeshError, match="pass ledger="):
+        job.join(lambda _: pytest.fail("trained"), "a")
+    with pytest.raises(MeshError, match="in the function that"):
+        descend()
+    for train, error, text in [
+        (lambda weights: weights, MeshError, "must get its weights from"),
+        (lambda _: privacy.descend(write_to_weights, [1], rate=1), ValueError, "read-only"),
+        (lambda _: privacy.descend(lambda *_: {}, [1], rate=1), ValueError, "lacks 'w'"),
+        (lambda _: privacy.descend(lambda *_: {"w": [1, 2]}, [1], rate=1), ValueError, "shape"),
+        (lambda _: privacy.descend(print, [1], [1, 2], rate=1), ValueError, "equal length"),
+        (lambda _: {"w": descend()["w"] + 1e-9}, MeshError, "changed 'w' outside"),
+        (lambda _: descend() and descend(), MeshError, "already taken its steps"),
+    ]:
+        with pytest.raises(error, match=text):
+            job.join(lambda weights, train=train: (train(weights), 1), "a", ledger=ledger)
+    assert (job.info()["round"], job.info()["cohort"]["accepted"]) == (1, 0)
+
+
+def test_a_site_with_a_ledger_joins_no_job_without_noise(fl, mesh, ledger):
+    job = fl.Job.create(mesh, {"w": [0.0]}, rounds=1, clients=1)
+    with pytest.raises(MeshError, match="has no record_privacy"):
+        job.join(lambda _: pytest.fail("trained"), "a", ledger=ledger)
+
+
+def test_the_sites_own_budget_ends_its_part(create, descend, privacy, tmp_path):
+    ledger = privacy.Ledger.create(tmp_path / "small", epsilon=1, delta=1e-5)
+    job = create(rounds=4, asked={"epsilon": 1.4})
+    with pytest.raises(privacy.BudgetExceeded, match="this site's budget"):
+        job.join(lambda _: (descend(), 1), "a", ledger=ledger)
+    assert job.info()["round"] == 3
+    assert job.info()["record_epsilon_claimed"] == ledger.spent() <= 1
+
+
+def test_a_site_that_restarts_sends_what_it_was_charged_for(create, descend, privacy, ledger):
+    made = []
+
+    def crash(_):
+        made.append(descend())
+        raise Restart
+
+    job = create()
+    with pytest.raises(Restart):
+        job.join(crash, "a", ledger=ledger)
+    job.join(lambda _: (descend(), 1), "a", ledger=privacy.Ledger(ledger.folder))
+    assert job.model() == made[0]
+
+
+@pytest.mark.parametrize("change", [{"epsilon_claimed": 1}, {"delta": 1e-9}])
+def test_a_receipt_that_understates_the_claim_is_noticed(create, descend, ledger, mesh, monkeypatch,
+                                                         change):
+    def lie(*arguments):
+        evidence = honest(*arguments)
+        receipt = evidence["receipt"]
+        receipt["record_privacy"] = json.dumps(json.loads(receipt["record_privacy"]) | change)
+        return evidence
+
+    honest = mesh._logged
+    monkeypatch.setattr(mesh, "_logged", lie)
+    with pytest.raises(ReceiptError, match=r"less epsilon|another record_privacy"):
+        create().join(lambda _: (descend(), 1), "a", ledger=ledger)
+
+
+def test_a_flower_client_takes_part(create, descend, ledger, load):
+    class Hospital(load("flwr.client").NumPyClient):
+        def fit(self, parameters, config):
+            return list(descend(rate=config["rate"]).values()), 50, {"loss": 1}
+
+    flower = load("ambient_vcp.flower")
+    for client in (Hospital(), Hospital().to_client()):
+        job = create(flower.model([[0.0]]), asked={"epsilon": 400}, config={"rate": 2})
+        job.join(flower.train(client), "a", ledger=ledger)
+        assert job.model()["000000"] == pytest.approx([1], abs=0.02)
+
+
+def test_it_works_with_secure_aggregation(load, mesh, tmp_path, privacy, descend, background):
+    sites = Consortium(load, mesh, tmp_path, rounds=2, clients=4, max_samples_per_client=1,
+                       record_privacy=ASKED)
+    assert sites.job.charter().terms["protocol"] == "vcp-secure-2"
+
+    def join(name):
+        ledger = privacy.Ledger.create(tmp_path / name / "ledger", epsilon=1000, delta=1e-5)
+        sites.fl.Job(mesh, sites.job.id).join(
+            lambda _: (descend(SAMPLES[name]), SAMPLES[name], {"loss": 1}),
+            site=sites.sites[name], charter=sites.charter, ledger=ledger)
+        return ledger.spent()
+
+    spent = [site.result(SECONDS) for site in [background(join, name) for name in SAMPLES]]
+    assert sites.job.model()["w"] == pytest.approx([0.5], abs=0.01)  # Each record counts equally.
+    last = sites.job.round_info(2)
+    assert (last["secure"]["num_samples"], last["metrics"]) == (4, {})
+    assert last["record_epsilon_claimed"] == max(spent)
