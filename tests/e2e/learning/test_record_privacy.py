@@ -2,6 +2,7 @@
 """Sites in jobs with privacy for each record: what they send, and what they refuse."""
 
 import json
+import math
 
 import pytest
 
@@ -73,6 +74,16 @@ def test_steps_use_poisson_samples_and_the_pull_of_fedprox(create, privacy, ledg
     job.join(lambda _: (privacy.descend(gradient, range(4000), rate=1), 1), "a", ledger=ledger)
     assert (len(seen), len(set(seen))) == pytest.approx((4000, 3000), abs=270)
     assert job.model()["w"] == pytest.approx([1], abs=0.1)  # The pull undoes the first step.
+
+
+def test_a_record_that_overflows_does_not_stop_the_site(create, privacy, ledger):
+    def train(_):
+        return privacy.descend(lambda _, x: {"w": -math.exp(x)}, [0] * 50 + [1e9], rate=1), 1
+
+    job = create()
+    with pytest.warns(MeshWarning, match="left out of a step.*OverflowError"):
+        job.join(train, "a", ledger=ledger)
+    assert job.model()["w"] == pytest.approx([0.5], abs=0.005)
 
 
 def test_a_client_that_bypasses_the_helper_sends_nothing(create, descend, privacy, ledger):

@@ -9,6 +9,7 @@ from typing import Any
 
 import numpy
 
+from ...base.errors import warn
 from ..tensors import Array
 from .learner import Arrays, current_round
 
@@ -35,8 +36,13 @@ def descend(
 
     def gradients(weights: Arrays, sample: list[int]) -> Iterator[Array]:
         for position in sample:
-            parts = gradient(weights, *(column[position] for column in rows))
-            yield numpy.concatenate([_part(parts, name, weights) for name in names])
+            try:
+                parts = gradient(weights, *(column[position] for column in rows))
+            except ArithmeticError as error:
+                # A model can be built to overflow on one record, which a crash would then reveal.
+                warn(f"a record is left out of a step, because its gradient failed: {error!r}")
+            else:
+                yield numpy.concatenate([_part(parts, name, weights) for name in names])
 
     def step(weights: Arrays, noisy: Arrays) -> Arrays:
         return {name: weights[name] - rate * noisy[name] for name in names}

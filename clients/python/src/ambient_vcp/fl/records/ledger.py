@@ -10,7 +10,7 @@ from contextlib import closing, contextmanager
 from dataclasses import astuple, dataclass, replace
 from pathlib import Path
 
-from ...base.errors import MeshError
+from ...base.errors import MeshError, logger
 from ..secure.primitives import sha256
 from ..secure.site import Journal
 from .accounting import Budget, Cost, epsilon_of
@@ -63,8 +63,7 @@ class Ledger:
 
     def __init__(self, folder: str | os.PathLike[str]) -> None:
         self.folder = Path(folder).expanduser().resolve()
-        with self._open() as (_, account):
-            self.epsilon, self.delta = account.budget.epsilon, account.budget.delta
+        self.epsilon, self.delta = astuple(self._read().budget)
 
     @classmethod
     def create(cls, folder: str | os.PathLike[str], *, epsilon: float, delta: float) -> Ledger:
@@ -84,9 +83,7 @@ class Ledger:
 
     def spent(self, job: str | None = None, delta: float | None = None) -> float:
         """Returns the ε of all releases so far, or of one job's, by default at the ledger's δ."""
-        with self._open() as (_, account):
-            costs = account.costs(job)
-        return epsilon_of(costs, delta or self.delta)
+        return epsilon_of(self._read().costs(job), delta or self.delta)
 
     def release(
         self,
@@ -102,12 +99,11 @@ class Ledger:
         A job that repeats its last `question` gets the same answer for free, also after a restart.
         The question must not depend on the records.
         """
-        asked = sha256(question)
-        with self._open() as (_, account):  # The folder may have gone since the last release.
-            pass
+        asked, account = sha256(question), self._read()
         with closing(Journal(self.folder / f"{sha256(job.encode()).hex()}.db")) as last:
             answer = last.entries.get("answer", b"")
             if last.entries.get("checksum") == sha256(asked + answer):
+                logger.info("job %s gets the answer that it was already charged for", job)
                 return answer
             account.charge(job, cost, limit)  # This is not saved, and only spares vain work.
             answer = compute()
@@ -116,6 +112,10 @@ class Ledger:
                 account.save(journal)
             last.replace(answer=answer, checksum=sha256(asked + answer))
         return answer
+
+    def _read(self) -> _Account:
+        with self._open() as (_, account):
+            return account
 
     @contextmanager
     def _open(self) -> Iterator[tuple[Journal, _Account]]:
