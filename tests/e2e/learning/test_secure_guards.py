@@ -65,6 +65,21 @@ def test_different_models_are_noticed_before_any_share_is_sent(mock, model, refu
     refuses("model of round 2 has changed", mock, "a", "shares")
 
 
+def test_a_site_that_trains_is_not_summed_with_sites_that_only_evaluate(mock, refuses):
+    mock.ask("a", "keys")
+    mock.evaluation_only = True
+    mock.run("keys", names="bcdefghij")
+    mock.evaluation_only = False
+    refuses("signature of 'b'", mock, "a", "shares")
+
+
+def test_an_opened_round_is_not_summed_again_for_an_evaluation(mock, refuses):
+    mock.run("keys", "shares", "upload", "confirm")
+    mock.ask("a", "reveal")
+    mock.attempt, mock.evaluation_only = 2, True
+    refuses("will not repeat it", mock, "a", "keys")
+
+
 def test_a_model_must_have_the_hash_that_was_signed(mock, model, refuses):
     mock.run("keys", "shares")
     mock.model = model(1)

@@ -31,6 +31,7 @@ class MockCoordinator:
         self.sites = {name: secure.Site(Path(folder, name)) for name in "abcdefghij"}
         self.train = train
         self.round = self.attempt = 1
+        self.evaluation_only = False
         self.use_model(model)
         keys = {name: site.public_key for name, site in self.sites.items()}
         settings = {"clients": keys, "threshold": 7, "colluding": 3, "range": 64, "grace_sec": 1,
@@ -66,6 +67,7 @@ class MockCoordinator:
         prompts = [{
             "state": "running", "finished": False, "awaited": True, "round": self.round,
             "attempt": self.attempt, "model": self.model_digest, "step": step,
+            "evaluation_only": self.evaluation_only,
             "messages": [each.json() for each in messages if not only or each.client in only]}]
 
         def request(method, path, **options):
