@@ -10,12 +10,13 @@
 
 #include "daemon/authority/authority_file.hpp"
 #include "daemon/authority/auto_tls.hpp"
+#include "daemon/content/move_content.hpp"
 #include "daemon/identity/mesh_guard.hpp"
 #include "daemon/lifecycle.hpp"
 #include "daemon/local_node.hpp"
 #include "daemon/migrate.hpp"
 #include "daemon/new_log.hpp"
-#include "daemon/settings.hpp"
+#include "daemon/settings/options.hpp"
 #include "daemon/standby.hpp"
 #include "daemon/supervisor.hpp"
 #include "daemon/term.hpp"
@@ -95,17 +96,34 @@ Result<> share(Configuration configuration, daemon_::MeshGuard& guard) {
 Result<> run(const Configuration& configuration) {
   const daemon_::Settings& settings = configuration.settings;
   VCP_TRY(daemon_::make_data_dir(settings.data_dir));
-  VCP_TRY_ASSIGN(const auto guard,
-                 daemon_::MeshGuard::create(guard_options(settings, configuration.auto_tls)));
+  daemon_::MeshGuard::Options options = guard_options(settings, configuration.auto_tls);
+  options.content = settings.content;
+  VCP_TRY_ASSIGN(const auto guard, daemon_::MeshGuard::create(std::move(options)));
   if (daemon_::is_shared(settings)) return share(configuration, *guard);
   VCP_TRY_ASSIGN(auto store, guard->open_local());
   VCP_TRY(daemon_::serve_term(configuration, *guard, *store, nullptr, nullptr));
   return {};
 }
 
-/// Moves the mesh between the data directory and the database.
+/// Moves the content between the store and the bucket, or the mesh between the data directory and
+/// the database. A mesh in the data directory can move into both at once.
 Result<> move(const daemon_::Settings& settings) {
   VCP_TRY_ASSIGN(const auto guard, daemon_::MeshGuard::create(guard_options(settings)));
+  const daemon_::DataDirectory& directory = guard->directory();
+  const bool is_resumed = directory.is_moving_in();
+  const bool moves_both = settings.move_in && daemon_::is_shared(settings) &&
+                          (is_resumed || (directory.has_store && !directory.uses_database()));
+  if (!settings.content.empty() && !(moves_both && is_resumed)) {
+    const bool is_in_database = daemon_::is_shared(settings) && !moves_both;
+    VCP_TRY(daemon_::move_content(*guard, {.bucket = settings.content,
+                                           .database = is_in_database ? settings.store : "",
+                                           .is_inward = settings.move_in,
+                                           .cache_bytes = settings.content_cache_mb << 20}));
+    std::cout << (settings.move_in ? "moved; the content is in "
+                                   : "moved; this mesh no longer uses ")
+              << settings.content << '\n';
+    if (!moves_both) return vcp::finish_output(std::cout);
+  }
   VCP_TRY_ASSIGN(const vcp::Digest moved, settings.move_in
                                               ? daemon_::move_in(*guard, settings.store)
                                               : daemon_::move_out(*guard, settings.store));

@@ -4,7 +4,7 @@
 #   python3 -m pytest tests/e2e --bin-dir build/release/bin [-k NAME] [-x]
 
 # These download packages, compile other programs, drive a browser or wait for long timers.
-set(slow client_failover clients cmake compiled_circuits database_faults docs_examples functions
+set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
          page_history page_operator page_submitter page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover
@@ -13,7 +13,8 @@ set(slow client_failover clients cmake compiled_circuits database_faults docs_ex
          webhook_delivery webhook_guard webhook_takeover webhooks)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
-set(needs_postgresql authority_shared client_failover database_faults database_settings lost_commits
+set(needs_postgresql authority_shared bucket_content
+                     client_failover database_faults database_settings lost_commits
                      outages ownership secure_takeover service startup_matrix stopping takeover
                      webhook_takeover witnesses_takeover)
 # These also run with AddressSanitizer and ThreadSanitizer.

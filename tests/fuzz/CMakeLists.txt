@@ -3,6 +3,7 @@
 vcp_fuzz(json lib/json.cpp LINKS vcp::base)
 vcp_fuzz(http lib/http.cpp LINKS vcp::http)
 vcp_fuzz(records records.cpp LINKS vcp::server)
+vcp_fuzz(bucket_keys bucket_keys.cpp LINKS vcp::server)
 vcp_fuzz(ndjson ndjson.cpp LINKS vcp::rest)
 vcp_fuzz(round_receipt round_receipt.cpp LINKS vcp::rounds)
 vcp_fuzz(log_note lib/log_note.cpp LINKS vcp::log)

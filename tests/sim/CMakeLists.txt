@@ -2,6 +2,7 @@
 # A seed that fails is printed; `sim --seed N` is that run again.
 add_executable(
   sim
+  bucket/object_store.cpp
   site/database.cpp
   site/disk.cpp
   jobs/job_clients.cpp

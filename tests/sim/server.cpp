@@ -14,7 +14,17 @@ Server::Server(Schedule& schedule, Random& random, store::ContentStore& files,
       committed_(std::move(committed)) {}
 
 Result<> Server::boot(store::Backend& store) {
-  auto opened = server::Assembly::open(store, files_, schedule_, random_, options_);
+  server::Options options = options_;
+  if (bucket_ != nullptr) {
+    bucket_contents_.emplace(*bucket_, store, std::string(ObjectStore::kMesh), random_);
+    // The cache keeps nothing, so that nearly every read depends on the bucket.
+    cache_ = store::ContentStore::open(files_.directory(), random_, &*bucket_contents_, 0).value();
+    options.bucket = {.contents = &*bucket_contents_,
+                      .delete_after = ObjectStore::kDeleteAfter,
+                      .look_every = Duration(2'000)};
+  }
+  auto opened =
+      server::Assembly::open(store, cache_ ? *cache_ : files_, schedule_, random_, options);
   if (!opened) return std::unexpected(opened.error());
   parts_ = std::move(*opened);
   commit_planned_ = work_planned_ = false;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "assembly/assembly.hpp"
+#include "bucket/object_store.hpp"
 #include "schedule.hpp"
 
 namespace vcp::sim {
@@ -34,6 +35,9 @@ class Server {
       std::function<void(std::function<void()> commit, std::function<void()> done)> run) {
     run_commit_ = std::move(run);
   }
+
+  /// Makes the directory of the files a cache of `bucket` from the next boot on, unless it is null.
+  void keep_content_in(ObjectStore* bucket) { bucket_ = bucket; }
 
   /// Starts it from what is stored; the error if it will not.
   [[nodiscard]] Result<> boot(store::Backend& store);
@@ -84,6 +88,9 @@ class Server {
         done();
       };
 
+  ObjectStore* bucket_ = nullptr;
+  std::optional<server::BucketContents> bucket_contents_;
+  std::optional<store::ContentStore> cache_;
   std::unique_ptr<server::Assembly> parts_;
   std::uint64_t life_ = 0;
   Time stopped_until_;

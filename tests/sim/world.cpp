@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "world.hpp"
 
+#include "bucket/object_store.hpp"
 #include "jobs/job_clients.hpp"
 #include "jobs/model.hpp"
 #include "nodes/commands.hpp"
@@ -26,6 +27,7 @@ struct Scenario {
   Tastes tastes;
   bool jobs = false;
   bool webhooks = false;
+  bool bucket = false;
   bool ephemeral = false;  ///< most machines are batch jobs, on a few hosts
 };
 
@@ -40,6 +42,7 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   // Only some runs have these, so that they add little to the time that all runs take.
   made.jobs = seed % 7 < 2;
   made.webhooks = seed % 7 == 1;
+  made.bucket = made.jobs && seed % 2 == 0;  // Only jobs have content.
   if (made.fair) {
     made.tastes.pause = Duration(200);
     return made;
@@ -106,12 +109,15 @@ class World {
         scenario_(make_scenario(random_, seed)),
         settings_(make_settings(scenario_.fair)),
         promises_(schedule_, settings_),
+        bucket_(scenario_.bucket ? std::make_unique<ObjectStore>(schedule_, random_, promises_)
+                                 : nullptr),
         site_((shared ? make_shared_site
                       : make_single_site)({.schedule = schedule_,
                                            .random = random_,
                                            .server_random = server_chance_,
                                            .promises = promises_,
                                            .directory = directory,
+                                           .bucket = bucket_.get(),
                                            .options = make_options(settings_, server_chance_),
                                            .booted =
                                                [this](Server& server) {
@@ -123,6 +129,7 @@ class World {
   }
 
   Verdict run() {
+    if (bucket_) promises_.add(*bucket_);  // first, because the others read content from it
     if (scenario_.jobs) add_jobs();
     if (scenario_.webhooks) add_webhooks();
     site_->start();
@@ -280,6 +287,7 @@ class World {
   void calm_down() {
     calm_ = true;
     site_->calm_down();
+    if (bucket_) bucket_->calm_down();
     network_.set({});
     for (const auto& submitter : submitters_) submitter->stop();
     if (job_clients_) job_clients_->calm_down();
@@ -294,14 +302,21 @@ class World {
       promises_.require_all_ended();
       promises_.require(job_promises_.unfinished() == 0, "a job never completes");
       promises_.require(webhook_promises_.unfinished() == 0, "an ending is never delivered");
+      promises_.require(orphans() == 0, "an unused object is never deleted");
     });
+  }
+
+  /// Returns the objects that the last leader has yet to find. It searches when its term begins.
+  [[nodiscard]] std::size_t orphans() const {
+    return bucket_ && looked_twice_ ? bucket_->orphans() : 0;
   }
 
   void look_for_end() {
     Server* const server = site_->serving();
     const bool idle = server != nullptr && server->parts().coordinator.queued_commits() == 0;
-    if (!idle ||
-        promises_.unfinished() + job_promises_.unfinished() + webhook_promises_.unfinished() > 0) {
+    if (!idle || promises_.unfinished() + job_promises_.unfinished() +
+                         webhook_promises_.unfinished() + orphans() >
+                     0) {
       return schedule_.after(Duration(1'000), [this] { look_for_end(); });
     }
     promises_.check_records();
@@ -324,6 +339,7 @@ class World {
   Promises promises_;
   JobPromises job_promises_{schedule_, promises_};
   WebhookPromises webhook_promises_{promises_};
+  const std::unique_ptr<ObjectStore> bucket_;
   std::unique_ptr<Site> site_;
   Network network_;
   const Stage stage_{schedule_, random_, network_, promises_};

@@ -18,18 +18,24 @@
 
 namespace vcp::store {
 
+class LocalCopies;
+
 /// Remote storage for content, such as a database or an object store. It keeps new content durably
 /// and supplies content that is missing from the local disk. Thread-safe.
 class ContentOrigin {
  public:
+  using Sink = std::function<Result<>(std::string_view part)>;
+
   virtual ~ContentOrigin() = default;
 
-  /// Stores the whole file durably. Skips the upload if the content already exists.
+  /// Returns a name for messages.
+  [[nodiscard]] virtual std::string name() const = 0;
+
+  /// Stores the whole file durably. May skip the upload if the content already exists.
   [[nodiscard]] virtual Result<> put(const Digest& digest, const File& file) = 0;
 
-  /// Returns piece `number` of the content, counting from 0, or nullopt past the last piece.
-  [[nodiscard]] virtual Result<std::optional<std::string>> piece(const Digest& digest,
-                                                                 std::uint64_t number) = 0;
+  /// Passes the content to `sink`, part by part. Fails with `not_found` if there is none.
+  [[nodiscard]] virtual Result<> get(const Digest& digest, const Sink& sink) = 0;
 
   /// Removes the content. Does nothing if it does not exist.
   [[nodiscard]] virtual Result<> remove(const Digest& digest) = 0;
@@ -50,9 +56,14 @@ class ContentStore {
  public:
   /// Creates the directory if necessary and removes the leftovers of unfinished writes. If `origin`
   /// is given, new content is stored there before it is published locally, and missing content is
-  /// fetched from there when it is read. `origin` must outlive the store.
+  /// fetched from there when it is read. `origin` must outlive the store. If it has all
+  /// the content, `cache_bytes` may limit the local files, apart from those in use.
   [[nodiscard]] static Result<ContentStore> open(const std::filesystem::path& directory,
-                                                 Random& random, ContentOrigin* origin = nullptr);
+                                                 Random& random, ContentOrigin* origin = nullptr,
+                                                 std::optional<std::uint64_t> cache_bytes = {});
+
+  /// Keeps a local file in the cache while it exists. May outlive the store.
+  using Kept = std::shared_ptr<const void>;
 
   /// Writes new content to a temporary file, hashing it along the way. The file is deleted unless
   /// `finish` is called. Not thread-safe. Fails with `no_space` if the disk is full.
@@ -61,17 +72,20 @@ class ContentStore {
     [[nodiscard]] Result<> append(std::string_view bytes);
     [[nodiscard]] std::uint64_t size() const;
 
+    /// Returns the digest of the content. Nothing may be appended afterwards.
+    [[nodiscard]] Digest digest();
+
     /// Syncs the file and renames it to its digest. The writer cannot be used afterwards. An
     /// existing file with the same digest is replaced, which also repairs it if it was damaged.
     [[nodiscard]] Result<Digest> finish();
 
    private:
     friend class ContentStore;
-    Writer(DigestDirectory files, ContentOrigin* origin, TemporaryFile file);
+    Writer(const ContentStore& store, TemporaryFile file);
 
-    DigestDirectory files_;
-    ContentOrigin* origin_;
-    std::unique_ptr<TemporaryFile> file_;  // null after `finish`
+    std::shared_ptr<const ContentStore> store_;  // a copy, since the original may be moved
+    std::unique_ptr<TemporaryFile> file_;        // null after `finish`
+    std::optional<Digest> digest_;
   };
 
   [[nodiscard]] Result<Writer> create();
@@ -87,8 +101,15 @@ class ContentStore {
 
   /// Moves a complete, synced file from a `new_path` into the store, and returns its digest.
   [[nodiscard]] Result<Digest> adopt(const std::filesystem::path& file);
+  [[nodiscard]] Result<Digest> adopt(const std::filesystem::path& file, const Digest& digest) const;
 
-  /// Returns the local path for `digest`. Does not fetch the content; call `size` first to do that.
+  /// Fetches the content if it is not on the local disk, and keeps it there.
+  [[nodiscard]] Result<Kept> keep(const Digest& digest) const;
+
+  /// Like `keep`, but never blocks. Returns nothing if there is a cache and it lacks the content.
+  [[nodiscard]] std::optional<Kept> keep_if_at_hand(const Digest& digest) const;
+
+  /// Returns the local path for `digest`. Does not fetch the content; call `keep` first to do that.
   [[nodiscard]] std::filesystem::path path(const Digest& digest) const {
     return files_.path(digest);
   }
@@ -108,15 +129,25 @@ class ContentStore {
   /// Removes the content. Does nothing if it does not exist.
   [[nodiscard]] Result<> remove(const Digest& digest);
 
+  /// Removes a damaged file from the cache, so that the next read fetches it again. Returns false
+  /// if there is no cache.
+  bool discard_copy(const Digest& digest) const;
+
+  /// Brings the cache within its limit, which files in use may have exceeded.
+  void trim_cache() const;
+
  private:
   ContentStore(std::filesystem::path directory, Random& random, ContentOrigin* origin);
 
+  [[nodiscard]] Kept keep_in_cache(const Digest& digest) const;
+  [[nodiscard]] Result<> publish(const std::filesystem::path& file, const Digest& digest) const;
   [[nodiscard]] Result<File> open_file(const Digest& digest) const;
   [[nodiscard]] Result<> fetch(const Digest& digest) const;
 
   DigestDirectory files_;
   Random* random_;
   ContentOrigin* origin_;
+  std::shared_ptr<LocalCopies> cache_;  // null without a limit
 };
 
 }  // namespace vcp::store

@@ -5,7 +5,9 @@
 
 #include <utility>
 
+#include "local_copies.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/system/file_hash.hpp"
 #include "vcp/base/try.hpp"
@@ -18,17 +20,6 @@ namespace fs = std::filesystem;
 constexpr DigestDirectory::Layout kContentLayout{
     .is_sharded = true, .is_durable = true, .temporary_prefix = "unfinished/"};
 
-/// Uploads a synced file to `origin`, if there is one, and then renames it to its digest.
-Result<Digest> publish_content(const DigestDirectory& files, ContentOrigin* origin,
-                               const fs::path& path, const Digest& digest) {
-  if (origin != nullptr) {
-    VCP_TRY_ASSIGN(const File file, File::open(path, O_RDONLY));
-    VCP_TRY(origin->put(digest, file));
-  }
-  VCP_TRY(files.publish(path, digest));
-  return digest;
-}
-
 }  // namespace
 
 Result<> for_each_content_file(const fs::path& directory,
@@ -36,13 +27,12 @@ Result<> for_each_content_file(const fs::path& directory,
   return DigestDirectory(directory, kContentLayout).for_each(visit);
 }
 
-ContentStore::Writer::Writer(DigestDirectory files, ContentOrigin* origin, TemporaryFile file)
-    : files_(std::move(files)),
-      origin_(origin),
+ContentStore::Writer::Writer(const ContentStore& store, TemporaryFile file)
+    : store_(std::make_shared<const ContentStore>(store)),
       file_(std::make_unique<TemporaryFile>(std::move(file))) {}
 
 Result<> ContentStore::Writer::append(std::string_view bytes) {
-  VCP_CHECK(file_);
+  VCP_CHECK(file_ && !digest_);
   return file_->append(bytes);
 }
 
@@ -51,19 +41,32 @@ std::uint64_t ContentStore::Writer::size() const {
   return file_->size();
 }
 
-Result<Digest> ContentStore::Writer::finish() {
+Digest ContentStore::Writer::digest() {
   VCP_CHECK(file_);
+  if (!digest_) digest_ = file_->finish();
+  return *digest_;
+}
+
+Result<Digest> ContentStore::Writer::finish() {
+  const Digest whole = digest();
   const std::unique_ptr<TemporaryFile> file = std::move(file_);
   VCP_TRY(file->sync());
-  return publish_content(files_, origin_, file->path(), file->finish());
+  return store_->adopt(file->path(), whole);
 }
 
 Result<ContentStore> ContentStore::open(const fs::path& directory, Random& random,
-                                        ContentOrigin* origin) {
+                                        ContentOrigin* origin,
+                                        std::optional<std::uint64_t> cache_bytes) {
+  VCP_CHECK(origin != nullptr || !cache_bytes);
   const fs::path unfinished = (directory / kContentLayout.temporary_prefix).parent_path();
   VCP_TRY(remove_path(unfinished));
   VCP_TRY(make_directory(unfinished));
-  return ContentStore(directory, random, origin);
+  ContentStore store(directory, random, origin);
+  if (cache_bytes) {
+    store.cache_ = std::make_shared<LocalCopies>(store.files_, *cache_bytes);
+    store.cache_->load();
+  }
+  return store;
 }
 
 ContentStore::ContentStore(fs::path directory, Random& random, ContentOrigin* origin)
@@ -71,7 +74,7 @@ ContentStore::ContentStore(fs::path directory, Random& random, ContentOrigin* or
 
 Result<ContentStore::Writer> ContentStore::create() {
   VCP_TRY_ASSIGN(TemporaryFile file, TemporaryFile::create(new_path()));
-  return Writer(files_, origin_, std::move(file));
+  return Writer(*this, std::move(file));
 }
 
 Result<Digest> ContentStore::put(std::string_view bytes) {
@@ -82,13 +85,62 @@ Result<Digest> ContentStore::put(std::string_view bytes) {
 
 Result<Digest> ContentStore::adopt(const fs::path& file) {
   VCP_TRY_ASSIGN(const Digest digest, hash_file(file));
-  return publish_content(files_, origin_, file, digest);
+  return adopt(file, digest);
+}
+
+Result<Digest> ContentStore::adopt(const fs::path& file, const Digest& digest) const {
+  if (origin_ != nullptr) {
+    VCP_TRY_ASSIGN(const File source, File::open(file, O_RDONLY));
+    VCP_TRY(origin_->put(digest, source));
+  }
+  VCP_TRY(publish(file, digest));
+  return digest;
+}
+
+Result<> ContentStore::publish(const fs::path& file, const Digest& digest) const {
+  if (!cache_) return files_.publish(file, digest);
+  const Kept kept = cache_->keep(digest);
+  VCP_TRY_ASSIGN(const File source, File::open(file, O_RDONLY));
+  VCP_TRY_ASSIGN(const std::uint64_t bytes, source.size());
+  VCP_TRY(files_.publish(file, digest));
+  cache_->add(digest, bytes);
+  return {};
+}
+
+ContentStore::Kept ContentStore::keep_in_cache(const Digest& digest) const {
+  return cache_ ? cache_->keep(digest) : nullptr;
+}
+
+Result<ContentStore::Kept> ContentStore::keep(const Digest& digest) const {
+  Kept kept = keep_in_cache(digest);
+  VCP_TRY(open_file(digest));
+  return kept;
+}
+
+std::optional<ContentStore::Kept> ContentStore::keep_if_at_hand(const Digest& digest) const {
+  Kept kept = keep_in_cache(digest);
+  if (cache_ && !cache_->has(digest)) return std::nullopt;
+  return kept;
+}
+
+bool ContentStore::discard_copy(const Digest& digest) const {
+  if (!cache_) return false;
+  spdlog::warn("the cached copy of content {} is damaged, and is discarded", digest.to_string());
+  return cache_->remove(digest).has_value();
+}
+
+void ContentStore::trim_cache() const {
+  if (cache_) cache_->trim();
 }
 
 Result<std::string> ContentStore::read(const Digest& digest) const {
-  VCP_TRY_ASSIGN(const std::uint64_t length, size(digest));
-  Result<std::string> bytes = read(digest, 0, length);
+  VCP_TRY_ASSIGN(const File file, open_file(digest));
+  VCP_TRY_ASSIGN(const std::uint64_t length, file.size());
+  Result<std::string> bytes = file.read_at(0, length);
   if (bytes && sha256(*bytes) != digest) {
+    if (discard_copy(digest)) {
+      return fail(Code::unavailable, "content " + digest.to_string() + " must be fetched again");
+    }
     return fail(Code::corrupt, "content " + digest.to_string() + " is damaged on disk");
   }
   return bytes;
@@ -119,14 +171,16 @@ Result<> ContentStore::remove(const Digest& digest) {
   if (origin_ != nullptr) {
     VCP_TRY(origin_->remove(digest));
   }
-  return files_.remove(digest);
+  return cache_ ? cache_->remove(digest) : files_.remove(digest);
 }
 
 Result<File> ContentStore::open_file(const Digest& digest) const {
+  const Kept kept = keep_in_cache(digest);
   const fs::path path = files_.path(digest);
   Result<File> file = File::open(path, O_RDONLY);
   if (!file && file.error().code == Code::not_found && origin_ != nullptr) {
-    VCP_TRY(fetch(digest));
+    const auto fetch_once = [&] { return File::open(path, O_RDONLY) ? Result<>() : fetch(digest); };
+    VCP_TRY(cache_ ? cache_->fetch_alone(digest, fetch_once) : fetch(digest));
     file = File::open(path, O_RDONLY);
   }
   if (!file && file.error().code == Code::not_found) {
@@ -135,20 +189,19 @@ Result<File> ContentStore::open_file(const Digest& digest) const {
   return file;
 }
 
-/// Downloads content from the origin piece by piece. Does nothing if the origin does not have it.
+/// Downloads content from the origin. Does nothing if the origin does not have it.
 Result<> ContentStore::fetch(const Digest& digest) const {
   VCP_TRY_ASSIGN(TemporaryFile copy, TemporaryFile::create(new_path()));
-  for (std::uint64_t number = 0;; ++number) {
-    VCP_TRY_ASSIGN(const auto piece, origin_->piece(digest, number));
-    if (!piece && number == 0) return {};
-    if (!piece) break;
-    VCP_TRY(copy.append(*piece));
-  }
+  const Result<> got =
+      origin_->get(digest, [&copy](std::string_view part) { return copy.append(part); });
+  if (!got && got.error().code == Code::not_found) return {};
+  VCP_TRY(got);
   if (copy.finish() != digest) {
-    return fail(Code::corrupt, "content " + digest.to_string() + " is damaged in the database");
+    return fail(Code::corrupt,
+                "content " + digest.to_string() + " is damaged in " + origin_->name());
   }
   VCP_TRY(copy.sync());
-  return files_.publish(copy.path(), digest);
+  return publish(copy.path(), digest);
 }
 
 }  // namespace vcp::store

@@ -10,6 +10,9 @@ namespace vcp::server {
 
 namespace {
 
+/// These threads mostly wait for the network.
+constexpr std::size_t kBucketThreads = 16;
+
 Pool make_pool(asio::io_context& io, const Options& options, std::size_t threads) {
   return {io, options.stepped ? 0 : threads, options.max_pool_queue};
 }
@@ -24,7 +27,10 @@ Assembly::Assembly(store::Backend& backend, store::ContentStore& files, const Cl
                .pools = {.quick = make_pool(io, options, options.pool_threads),
                          .slow = make_pool(io, options, 1),
                          .reruns = make_pool(io, options, options.pool_threads),
-                         .backup = make_pool(io, options, 1)},
+                         .backup = make_pool(io, options, 1),
+                         .bucket =
+                             make_pool(io, options, options.bucket.contents ? kBucketThreads : 0),
+                         .has_bucket = options.bucket.contents != nullptr},
                .views = {.store = backend,
                          .settings = options.mesh,
                          .nodes = NodeRegistry(observer.copied_out),
@@ -34,7 +40,7 @@ Assembly::Assembly(store::Backend& backend, store::ContentStore& files, const Cl
                          .history = History(clock.now())},
                .contents = Contents(
                    files, backend, [this](const Digest& digest) { services.remove_later(digest); },
-                   options.disk_reserve_bytes),
+                   options.disk_reserve_bytes, options.bucket.contents),
                .live_logs = LiveLogs(clock),
                .receipts = ReceiptLog(backend, random, options.receipts),
                .proofs = ProofVerifier(files, options.receipt_verifiers, random,

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 
+#include "content/bucket/keeper.hpp"
 #include "retention/retention.hpp"
 #include "state/copy_out.hpp"
 #include "state/proof_verifier.hpp"
@@ -25,6 +26,7 @@ struct Options {
   scheduler::Settings mesh;
   std::size_t max_queued_commands = 100'000;
   std::uint64_t disk_reserve_bytes = 0;
+  BucketOptions bucket = {};
   std::size_t keep_ended_in_memory = 10'000;
   RetentionOptions keep = {};
   std::size_t keep_events = 100'000;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "records/bucket.hpp"
 #include "restored.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/tar.hpp"
@@ -98,7 +99,7 @@ Result<> Backup::begin(std::string& part) {
   Result<File> file = File::open(next.path, O_RDONLY);
   if (!file && next.content) {
     // Only the content store can distinguish a lost file from a temporarily unavailable one.
-    const Result<std::uint64_t> found = files_.size(*next.content);
+    const Result<store::ContentStore::Kept> found = files_.keep(*next.content);
     if (!found && found.error().code != Code::not_found && found.error().code != Code::corrupt) {
       return std::unexpected(found.error());
     }
@@ -132,6 +133,10 @@ Result<> Backup::append_data(std::string& part) {
   if (from.offset < from.size) return {};
   part.append(tar::padding(from.size), '\0');
   if (from.entry.content && from.hash.finish() != *from.entry.content) {
+    // The bucket has a good copy, so another attempt can do better than a damaged backup.
+    if (files_.discard_copy(*from.entry.content)) {
+      return fail(Code::unavailable, "a cached file was damaged; make the backup again");
+    }
     note_damage(*from.entry.content);
   }
   source_.reset();
@@ -189,6 +194,9 @@ Result<> Backups::finish(Backup& backup) {
   store::Batch batch;
   log.end(batch);
   mark_as_copy(batch, backup.now_);
+  // The archive has all content, and a server that is restored from it has no right to the bucket.
+  VCP_TRY(forget_bucket(batch, *copy));
+  VCP_TRY(forget_claims(batch, *copy));
   return copy->commit(batch);
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "engine/local_content.hpp"
 #include "nodes/node_protocol.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
@@ -108,6 +109,7 @@ Async<Result<std::uint64_t>> LocalLink::download(node::WantedContent wanted,
                                                  const node::ByteSink& sink) {
   const Digest& id = wanted.id;
   std::uint64_t offset = wanted.offset;
+  VCP_CO_TRY_ASSIGN(const auto kept, co_await server::keep_local(core_, id));
   while (true) {
     VCP_CO_TRY_ASSIGN(const auto part, co_await core_.pools.quick.run([&] {
       return core_.contents.files().read(id, offset, kPart);

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -48,19 +47,10 @@ Result<OpenDatabase> open_database(const fs::path& data_dir, const std::string& 
   return OpenDatabase{.shared = std::move(shared), .lead = std::move(lead)};
 }
 
-/// Returns the digests of all content that the records refer to.
-Result<std::vector<Digest>> contents_of(const store::Backend& records) {
-  std::vector<Digest> all;
-  const Result<> listed = records.scan(store::Table::content, "", "", store::Order::ascending,
-                                       [&all](std::string_view key, std::string_view) {
-                                         Digest digest;
-                                         if (key.size() != digest.bytes.size()) return true;
-                                         std::ranges::copy(key, digest.bytes.begin());
-                                         all.push_back(digest);
-                                         return true;
-                                       });
-  VCP_TRY(listed);
-  return all;
+/// Returns the content that moves with the records. Content in a bucket stays there.
+Result<std::vector<Digest>> contents_to_move(const store::Backend& records) {
+  VCP_TRY_ASSIGN(const auto bucket, server::BucketRecord::read(records));
+  return bucket.has_all_content() ? std::vector<Digest>() : contents_of(records);
 }
 
 /// Logs and skips content that is already missing. Moving without it loses nothing more.
@@ -73,7 +63,7 @@ bool skip_if_lost(const Digest& digest, const Error& error) {
 
 Result<> send_contents(const store::Backend& records, const store::ContentStore& files,
                        store::ContentOrigin& to) {
-  VCP_TRY_ASSIGN(const auto contents, contents_of(records));
+  VCP_TRY_ASSIGN(const auto contents, contents_to_move(records));
   for (const Digest& digest : contents) {
     const Result<File> file = File::open(files.path(digest), O_RDONLY);
     if (!file && skip_if_lost(digest, file.error())) continue;
@@ -185,7 +175,7 @@ Result<Digest> copy_out(DataDirectory& directory, const std::string& database) {
   const store::Backend& original = from.lead->records();
   VCP_TRY_ASSIGN(const auto files,
                  store::ContentStore::open(directory.content(), random, &from.lead->contents()));
-  VCP_TRY_ASSIGN(const auto contents, contents_of(original));
+  VCP_TRY_ASSIGN(const auto contents, contents_to_move(original));
   for (const Digest& digest : contents) {
     const Result<std::uint64_t> fetched = files.size(digest);
     if (!fetched && !skip_if_lost(digest, fetched.error())) return std::unexpected(fetched.error());

@@ -26,7 +26,7 @@ Code code_of(const node::Report& ran) {
 }
 
 Result<MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
-  VCP_TRY(files.size(digest));
+  VCP_TRY_ASSIGN(const auto kept, files.keep(digest));
   return MappedFile::open(files.path(digest));
 }
 

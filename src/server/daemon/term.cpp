@@ -6,6 +6,7 @@
 #include "api/api.hpp"
 #include "api/metrics.hpp"
 #include "backup/backup.hpp"
+#include "daemon/content/mesh_bucket.hpp"
 #include "local_node.hpp"
 #include "recheck.hpp"
 #include "rest/authorization.hpp"
@@ -19,6 +20,15 @@ namespace vcp::daemon {
 
 namespace {
 
+/// Lowers the cache's limit if its disk is too small for it.
+std::uint64_t fit_cache(std::uint64_t bytes, const std::filesystem::path& directory) {
+  std::error_code unknown;
+  const std::uint64_t half = std::filesystem::space(directory, unknown).capacity / 2;
+  if (unknown || half == 0 || bytes <= half) return bytes;
+  spdlog::info("content_cache_mb: using {} MB, which is half of the disk", half >> 20);
+  return half;
+}
+
 /// Owns everything that lives for as long as this process serves the mesh. Each member may refer to
 /// those above it, and a coroutine or a pool job may refer to any of them.
 class Term {
@@ -31,7 +41,12 @@ class Term {
   /// Ends every thread, and then destroys every coroutine, while the parts that they use are whole.
   ~Term() {
     if (!parts_) return;
+    const bool may_claim = bucket_ && bucket_->contents().works() &&
+                           !parts_->coordinator.failure() && (!lead_ || lead_->holds());
+    parts_->services.pools.stopping.request_stop();
+    if (bucket_) bucket_->close();
     parts_->join();
+    if (may_claim) bucket_->leave();
     publisher_ = {};
     witnesses_.reset();
     webhook_sender_.reset();
@@ -45,6 +60,8 @@ class Term {
   [[nodiscard]] Result<StopReason> serve();
 
  private:
+  [[nodiscard]] Result<store::ContentStore> open_files(store::Backend& backend, const MeshId& mesh);
+
   const Configuration& configuration_;
   store::SharedStore::Leadership* const lead_;
   const Settings& settings_ = configuration_.settings;
@@ -57,6 +74,7 @@ class Term {
   rest::Metrics metrics_{kVersion};
   const wasm::Compiler compiler_{configuration_.compiler_program,
                                  {.cpu = std::chrono::seconds(settings_.max_compile_sec)}};
+  std::unique_ptr<MeshBucket> bucket_;
   std::optional<store::ContentStore> files_;
   std::unique_ptr<Recheck> recheck_;
   std::unique_ptr<server::Assembly> parts_;
@@ -72,12 +90,22 @@ class Term {
   std::unique_ptr<http::Server> server_;
 };
 
+Result<store::ContentStore> Term::open_files(store::Backend& backend, const MeshId& mesh) {
+  const std::filesystem::path directory = data_dir_ / "content";
+  if (settings_.content.empty()) {
+    return store::ContentStore::open(directory, random_, lead_ ? &lead_->contents() : nullptr);
+  }
+  VCP_TRY_ASSIGN(bucket_, MeshBucket::begin_term(settings_.content, backend, mesh));
+  return store::ContentStore::open(directory, random_, &bucket_->contents(),
+                                   fit_cache(settings_.content_cache_mb << 20, directory));
+}
+
 Result<> Term::load(MeshGuard& guard, store::Backend& backend) {
   server::Options options = configuration_.coordinator;
   // This must happen before anything that could remove content or sign a checkpoint.
   VCP_TRY_ASSIGN(options.receipts.keys, guard.claim(backend, lead_));
-  VCP_TRY_ASSIGN(auto files, store::ContentStore::open(data_dir_ / "content", random_,
-                                                       lead_ ? &lead_->contents() : nullptr));
+  VCP_TRY_ASSIGN(auto files, open_files(backend, guard.directory().mesh()));
+  if (bucket_) options.bucket.contents = &bucket_->contents();
   files_.emplace(std::move(files));
   VCP_TRY_ASSIGN(
       recheck_, Recheck::create(compiler_, data_dir_ / "rechecked", limits_.module_bytes, *files_));
@@ -117,6 +145,7 @@ Result<> Term::listen(const store::SharedStore* shared) {
   const auto render_metrics = [this, shared] {
     std::string text = metrics_.render(*parts_, server_->connections(), witnesses_->status());
     if (shared) text += lead_metrics(true, shared->position());
+    if (bucket_) text += bucket_->metrics();
     return text;
   };
   api_.emplace(*parts_, rest::Api::Options{process, *backups_, witnesses_->services(),

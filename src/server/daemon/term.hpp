@@ -5,8 +5,8 @@
 
 #include "daemon/authority/auto_tls.hpp"
 #include "daemon/identity/mesh_guard.hpp"
+#include "daemon/settings/options.hpp"
 #include "lifecycle.hpp"
-#include "settings.hpp"
 #include "vcp/store/shared.hpp"
 
 namespace vcp::daemon {

@@ -82,7 +82,7 @@ Async<std::string> read_progress(const Core& core, const model::TaskFiles& state
   const model::Payload& content = state.contents[file->content];
   std::string text;
   if (content.content) {
-    const auto bytes = co_await core.pools.quick.run(
+    const auto bytes = co_await core.pools.for_content().run(
         [&] { return core.contents.files().read(*content.content, file->offset, size); });
     text = bytes.value_or("");
   } else {
@@ -107,7 +107,8 @@ Result<std::string> canonical(std::string_view json, std::string_view pointer, s
 
 /// Moves a payload's bytes from memory to the content store.
 Async<Result<Contents::Pin>> store(const Core& core, model::Payload& payload) {
-  auto pin = co_await core.pools.quick.run([&] { return core.contents.put(payload.bytes); });
+  auto pin =
+      co_await core.pools.for_content().run([&] { return core.contents.put(payload.bytes); });
   if (pin) {
     payload.content = pin->digest();
     payload.bytes.clear();
@@ -121,10 +122,15 @@ Async<std::vector<LeasedInput>> read_inputs(const Core& core,
                                             const std::vector<scheduler::Offer>& offers) {
   std::vector<LeasedInput> inputs;
   std::vector<std::size_t> to_read;
+  const store::ContentStore& files = core.contents.files();
+  std::vector<store::ContentStore::Kept> kept;
   std::uint64_t left = kMaxInlineInputs;
   for (const scheduler::Offer& offer : offers) {
     const model::TaskSpec& spec = *offer.task->spec;
-    if (is_inlined(spec, left)) {
+    // An input that is only in the bucket is left to the node, so that no lease waits for it.
+    auto local = is_inlined(spec, left) ? files.keep_if_at_hand(*spec.input.content) : std::nullopt;
+    if (local) {
+      kept.push_back(std::move(*local));
       left -= spec.input.size;
       to_read.push_back(inputs.size());
     }
@@ -134,7 +140,6 @@ Async<std::vector<LeasedInput>> read_inputs(const Core& core,
   if (to_read.empty()) co_return inputs;
 
   const auto read = [&] {
-    const store::ContentStore& files = core.contents.files();
     for (const std::size_t i : to_read) read_from_disk(files, offers[i], inputs[i]);
     return Result<bool>(true);
   };

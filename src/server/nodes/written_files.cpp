@@ -185,8 +185,8 @@ Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
   if (!hasher.done()) co_return fail_field("/files", "have more bytes than were sent");
 
   ReceivedFiles received;
-  VCP_CO_TRY_ASSIGN(auto content,
-                    co_await core.pools.quick.run([&] { return kept->finish(received.pin); }));
+  Pool& pool = size > kMaxRecordBytes ? core.pools.for_content() : core.pools.quick;
+  VCP_CO_TRY_ASSIGN(auto content, co_await pool.run([&] { return kept->finish(received.pin); }));
   if (content.content) {
     const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});
     if (!fits) is_excused = co_await fits_if_refuted(core, spec.owner, node, size);

@@ -112,9 +112,14 @@ struct Pools {
   Pool slow;    ///< for jobs that take seconds, so that short jobs do not wait behind them
   Pool reruns;  ///< for reruns, which may take as long as the task's time limit
   Pool backup;  ///< one thread, which lowers its priority
+  Pool bucket;  ///< for jobs that wait for a bucket; has no threads without one
+  bool has_bucket = false;
   std::stop_source stopping = {};  ///< asks long jobs to end early
 
-  [[nodiscard]] std::array<Pool*, 4> all() { return {&quick, &slow, &reruns, &backup}; }
+  /// Returns the pool for short jobs that store content, or read content that may not be at hand.
+  [[nodiscard]] Pool& for_content() { return has_bucket ? bucket : quick; }
+
+  [[nodiscard]] std::array<Pool*, 5> all() { return {&quick, &slow, &reruns, &backup, &bucket}; }
 };
 
 }  // namespace vcp::server

@@ -249,6 +249,7 @@ class FileCollector {
   /// Extracts `file` from `content` and stores it as separate content.
   Result<Contents::Pin> extract(const TaskFile& file, const Digest& content) {
     if (auto known = contents_.pin(file.sha256)) return known;  // already stored separately
+    VCP_TRY_ASSIGN(const auto kept, contents_.files().keep(content));
     VCP_TRY_ASSIGN(auto writer, contents_.create());
     for (std::uint64_t done = 0; done < file.size;) {
       const auto length =
@@ -320,7 +321,7 @@ void DependentTasks::on_commit(scheduler::Changes& changes, CommitCycle& cycle) 
 }
 
 void DependentTasks::collect_files(TaskPtr task, unsigned failures) {
-  services_.pools.quick.post([this, task = std::move(task), failures] {
+  services_.pools.for_content().post([this, task = std::move(task), failures] {
     auto collector = std::make_unique<FileCollector>(services_.views.tasks, services_.contents);
     const Result<> done = collector->add_borrowed(*task->spec, services_.views.sets);
     if (done) return queue_.send(BeginTask{task->id, std::move(collector)});

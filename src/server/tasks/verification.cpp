@@ -169,7 +169,7 @@ void TaskVerifier::post_all(const scheduler::Changes& changes) {
 
 void TaskVerifier::post(Attempt attempt) {
   Pools& pools = services_.pools;
-  Pool& pool = scheduler::ranks_to_run(*attempt.task).empty() ? pools.quick : pools.reruns;
+  Pool& pool = scheduler::ranks_to_run(*attempt.task).empty() ? pools.for_content() : pools.reruns;
   pool.post([this, attempt = std::move(attempt)]() mutable { verify(std::move(attempt)); });
 }
 
@@ -195,8 +195,9 @@ void TaskVerifier::verify(Attempt attempt) {
 /// Schedules another attempt after a failure. Returns false if it is time to give up instead.
 bool TaskVerifier::retry(Attempt attempt, const Error& failure) {
   const bool is_first = attempt.failures == 0;
-  // An outage of the database says nothing about the task, so it uses up no attempts.
-  const bool is_outage = failure.code == Code::unavailable && services_.views.store.outage();
+  // An outage of the database or the bucket says nothing about the task, so it uses up no attempts.
+  const bool is_outage = failure.code == Code::unavailable &&
+                         (services_.views.store.outage() || services_.contents.is_bucket_away());
   if (is_first || !is_outage) ++attempt.failures;
   if (!is_outage && should_give_up(*attempt.task, failure, attempt.failures)) return false;
   if (is_first) {

@@ -64,8 +64,11 @@ FlAggregation plan_aggregation(const FlJobEntry& entry, Contents& contents) {
 
 Result<FlAggregated> aggregate(const FlAggregation& aggregation, Contents& contents, Random& random,
                                std::size_t threads) {
-  // Fetch the files. If the database cannot deliver one now, closing is retried later.
-  for (const Digest& file : aggregation.files) VCP_TRY(contents.files().size(file));
+  // Fetch the files. If one cannot be delivered now, closing is retried later.
+  std::vector<store::ContentStore::Kept> kept;
+  for (const Digest& file : aggregation.files) {
+    VCP_TRY_ASSIGN(kept.emplace_back(), contents.files().keep(file));
+  }
   const fl::Round& round = aggregation.round;
   const RemoveOnExit unused_model{round.next_model};
   const RemoveOnExit unused_state{round.next_state};

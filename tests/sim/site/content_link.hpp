@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -27,6 +26,8 @@ class ContentLink final : public store::ContentOrigin {
         weather_(weather),
         works_(std::move(works)) {}
 
+  [[nodiscard]] std::string name() const override { return "the database"; }
+
   [[nodiscard]] Result<> put(const Digest& digest, const File& file) override {
     VCP_TRY(connect());
     if (random_.uniform() < kUploadRisk * weather_.lost) return store::standby_did_not_confirm();
@@ -35,11 +36,10 @@ class ContentLink final : public store::ContentOrigin {
     return {};
   }
 
-  [[nodiscard]] Result<std::optional<std::string>> piece(const Digest& digest,
-                                                         std::uint64_t number) override {
+  [[nodiscard]] Result<> get(const Digest& digest, const Sink& sink) override {
     VCP_TRY(connect());
-    if (number > 0 || !content_.contains(digest)) return std::nullopt;
-    return content_.at(digest);
+    if (!content_.contains(digest)) return fail(Code::not_found, "no such content");
+    return sink(content_.at(digest));
   }
 
   [[nodiscard]] Result<> remove(const Digest& digest) override {

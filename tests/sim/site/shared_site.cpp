@@ -84,6 +84,7 @@ class SharedSite final : public Site {
  private:
   void stored(const store::Batch& batch) {
     const auto read = [this](const Digest& digest) -> Result<std::string> {
+      if (ground_.bucket) return ground_.bucket->read(digest);
       if (!database_.content().contains(digest)) return server::not_found("content");
       return database_.content().at(digest);
     };

@@ -40,6 +40,7 @@ Sharer::Sharer(const Ground& ground, std::string name, Database& database,
             if (!server_.parts().coordinator.failure()) ground_.promises.look(server_.parts());
           },
           [] {}) {
+  server_.keep_content_in(ground.bucket);
   server_.commit_by([this](std::function<void()> commit, std::function<void()> done) {
     committing_.start(std::move(commit), std::move(done));
   });

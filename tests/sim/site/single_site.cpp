@@ -12,7 +12,9 @@ class SingleSite final : public Site {
         files_(store::ContentStore::open(ground.directory, ground.server_random).value()),
         disk_(ground.random,
               [this](const store::Batch& batch) {
-                const auto read = [this](const Digest& digest) { return files_.read(digest); };
+                const auto read = [this](const Digest& digest) {
+                  return ground_.bucket ? ground_.bucket->read(digest) : files_.read(digest);
+                };
                 ground_.promises.became_durable(batch, {.records = disk_, .read_content = read});
               }),
         server_(
@@ -21,6 +23,7 @@ class SingleSite final : public Site {
             [this] {
               if (disk_.failed()) disk_failed();
             }) {
+    server_.keep_content_in(ground.bucket);
     ground_.promises.allow_commits(Server::kSlowestCommit);
   }
 

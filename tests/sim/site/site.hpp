@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 
+#include "sim/bucket/object_store.hpp"
 #include "sim/promises.hpp"
 #include "sim/schedule.hpp"
 #include "sim/server.hpp"
@@ -45,6 +46,7 @@ struct Ground {
   Random& server_random;  ///< for the server's random choices
   Promises& promises;
   std::filesystem::path directory;  ///< for content files
+  ObjectStore* bucket;              ///< null unless the content is in a bucket
   server::Options options;
   std::function<void(Server&)> booted;  ///< called before a server runs its first command
 

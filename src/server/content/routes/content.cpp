@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "engine/local_content.hpp"
 #include "nodes/commands.hpp"
 #include "rest/authorization.hpp"
 #include "rest/responses.hpp"
@@ -23,7 +24,10 @@ constexpr std::size_t kPart = 256 * 1024;
 /// Content up to this size is read and verified in full before any of it is sent.
 constexpr std::uint64_t kCheckedBytes = 4 << 20;
 
-std::unexpected<Error> damaged(const Digest& digest) {
+std::unexpected<Error> damaged(const store::ContentStore& files, const Digest& digest) {
+  if (files.discard_copy(digest)) {
+    return fail(Code::unavailable, "the content " + digest.to_string() + " must be fetched again");
+  }
   return fail(Code::corrupt, "the content " + digest.to_string() + " is damaged on disk");
 }
 
@@ -32,11 +36,11 @@ std::unexpected<Error> damaged(const Digest& digest) {
 Result<std::string> open_content(const store::ContentStore& files, const StoredBytes& wanted) {
   if (wanted.size <= kCheckedBytes) {
     auto bytes = files.read(wanted.content, wanted.offset, wanted.size);
-    if (bytes && sha256(*bytes) != wanted.sha256) return damaged(wanted.content);
+    if (bytes && sha256(*bytes) != wanted.sha256) return damaged(files, wanted.content);
     return bytes;
   }
   VCP_TRY_ASSIGN(const auto present, files.size(wanted.content));
-  if (present < wanted.offset + wanted.size) return damaged(wanted.content);
+  if (present < wanted.offset + wanted.size) return damaged(files, wanted.content);
   return std::string();
 }
 
@@ -116,7 +120,8 @@ Async<void> stream_range(State& api, Exchange& exchange, StoredBytes wanted,
     left -= part->size();
     if (whole) sent_so_far.update(*part);
     if (whole && left == 0 && sent_so_far.finish() != wanted.sha256) {
-      spdlog::error("{}: withholding its last part", damaged(wanted.content).error().message);
+      const Error damage = damaged(api.contents.files(), wanted.content).error();
+      spdlog::error("{}: withholding its last part", damage.message);
       co_return;
     }
     const Result<> written = co_await exchange.write(*part);
@@ -147,6 +152,8 @@ Async<Result<>> send_content(State& api, Exchange& exchange, Digest digest, std:
 
 Async<Result<>> send_content(State& api, Exchange& exchange, StoredBytes wanted,
                              ContentHead content) {
+  const auto kept = co_await server::keep_local(api, wanted.content);
+  if (!kept) co_return std::unexpected(deleted_or_unreadable(api, wanted.content, kept.error()));
   auto bytes =
       co_await api.pools.quick.run([&] { return open_content(api.contents.files(), wanted); });
   if (!bytes) co_return std::unexpected(deleted_or_unreadable(api, wanted.content, bytes.error()));
@@ -184,8 +191,7 @@ Result<> check_storage(State& api, const std::string& owner, std::string_view by
 
 Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, std::string owner,
                                                CheckPart check) {
-  server::Pool& pool = api.pools.quick;
-  auto writer = co_await pool.run([&] { return api.contents.create(); });
+  auto writer = co_await api.pools.quick.run([&] { return api.contents.create(); });
   VCP_CO_TRY(writer);
   while (true) {
     VCP_CO_TRY_ASSIGN(const auto part, co_await exchange.read());
@@ -199,6 +205,7 @@ Async<Result<ReceivedContent>> receive_content(State& api, Exchange& exchange, s
     VCP_CO_TRY(writer->append(part));
   }
   const std::uint64_t size = writer->size();
+  server::Pool& pool = api.pools.for_content();
   VCP_CO_TRY_ASSIGN(auto pin,
                     co_await pool.run([&] { return api.contents.finish(std::move(*writer)); }));
   VCP_CO_TRY(api.views.may_store(owner, server::StoredFile{pin.digest(), size}));
@@ -211,6 +218,8 @@ Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest)
 
 Async<Result<std::string>> read_payload(State& api, const model::Payload& payload) {
   if (!payload.content) co_return payload.bytes;
+  const auto kept = co_await server::keep_local(api, *payload.content);
+  if (!kept) co_return std::unexpected(deleted_or_unreadable(api, *payload.content, kept.error()));
   auto bytes =
       co_await api.pools.quick.run([&] { return api.contents.files().read(*payload.content); });
   if (!bytes)

@@ -36,6 +36,11 @@ Result<> end_log(store::Batch& batch, const store::Backend& records, const Store
   server::StoredLog::put_ended(batch, stored.ended_logs.size(),
                                {.keys = verifier_lines(verifiers_of(keys)),
                                 .checkpoint = log::sign_note(log::to_text(last), keys)});
+  // The claims of the lost commits must not keep the mesh from its bucket. They only stop
+  // deletions.
+  VCP_TRY_ASSIGN(server::BucketRecord bucket, server::BucketRecord::read(records));
+  bucket.has_rivals = true;
+  if (!bucket.url.empty()) bucket.put(batch);
   return server::mark_as_rewound(batch, records, SystemClock().now());
 }
 
@@ -117,7 +122,7 @@ Result<std::unique_ptr<store::SharedStore>> MeshGuard::open_shared(const std::st
       {.database = url,
        .directory = directory_.replica(),
        .check_note = [this](std::string_view text) { return wait_if_failed(read_note(text)); },
-       .caught_up = [this] { return wait_if_failed(follow()); },
+       .caught_up = [this] { return check_and_follow(); },
        .set_aside = [this] { return set_replica_aside(); }},
       random_, stop);
   VCP_TRY(shared);
@@ -226,6 +231,13 @@ Result<std::filesystem::path> MeshGuard::set_replica_aside() {
   return place;
 }
 
+/// Fails for good if the setting `content` is wrong, since waiting cannot change a setting.
+Result<> MeshGuard::check_and_follow() {
+  Result<> fits = check_content_setting(shared_->copy());
+  if (!fits && fits.error().code == Code::conflict) return fits;
+  return wait_if_failed(follow());
+}
+
 /// Records the newest state, or asks the leader to end the log if that state contradicts the
 /// previous one.
 Result<> MeshGuard::follow() {
@@ -262,6 +274,7 @@ Result<std::vector<log::SignerKey>> MeshGuard::claim(store::Backend& records,
   followed_.reset();
   VCP_TRY_ASSIGN(const StoredMesh stored, StoredMesh::read(records));
   Result<> done = check_records(directory_, stored, progress_.seen());
+  if (done) done = check_content_setting(records);
   if (done) done = check_content(records, place);
   VCP_TRY(done);
   VCP_TRY_ASSIGN(const std::string old_name, name_log(stored));
@@ -355,9 +368,19 @@ Result<std::optional<Loss>> MeshGuard::compare(const store::Backend& records,
   return loss;
 }
 
+Result<> MeshGuard::check_content_setting(const store::Backend& records) const {
+  if (!options_.content) return {};
+  VCP_TRY_ASSIGN(const auto bucket, server::BucketRecord::read(records));
+  const bool is_first_use = bucket.url.empty() && !options_.content->empty();
+  VCP_TRY_ASSIGN(const bool must_move, is_first_use ? refers_to_content(records) : false);
+  return check_bucket(directory_, bucket, *options_.content, must_move);
+}
+
 /// Content without a label belongs to the records if they refer to any of it.
 Result<> MeshGuard::check_content(const store::Backend& records, StoreLocation place) {
   if (!directory_.content_mesh.empty()) return {};
+  VCP_TRY_ASSIGN(const auto bucket, server::BucketRecord::read(records));
+  if (bucket.has_all_content()) return {};  // The directory is only a cache.
   VCP_TRY_ASSIGN(const ContentMatch match, match_content(directory_, records));
   if (place == StoreLocation::directory && match.has_references && !match.has_common) {
     const std::unexpected<Error> wrong = wrong_content(directory_);

@@ -33,6 +33,8 @@ class MeshGuard {
     bool accept_data_loss = false;
     bool is_new_log_wanted = false;  ///< see begin_new_log
     AutoTls* auto_tls = nullptr;  ///< if set, it is opened for the mesh, and must outlive the guard
+    /// The setting `content` of a coordinator. Commands that need no content leave it unset.
+    std::optional<std::string> content = {};
   };
 
   /// Reads the data directory, and fails if its parts belong to different meshes.
@@ -65,6 +67,7 @@ class MeshGuard {
   [[nodiscard]] Result<> check_note_keys() const;
   [[nodiscard]] Result<> check_note_authority() const;
   [[nodiscard]] Result<> read_note(std::string_view text);
+  [[nodiscard]] Result<> check_and_follow();
   [[nodiscard]] Result<> follow();
   void warn_of_other_keys();
   [[nodiscard]] Result<> ask_to_end(const std::string& log_name);
@@ -73,6 +76,7 @@ class MeshGuard {
   [[nodiscard]] Result<std::filesystem::path> set_replica_aside();
   [[nodiscard]] Result<std::filesystem::path> set_aside();
 
+  [[nodiscard]] Result<> check_content_setting(const store::Backend& records) const;
   [[nodiscard]] Result<> check_content(const store::Backend& records, StoreLocation place);
   [[nodiscard]] Result<std::string> name_log(const StoredMesh& stored);
   [[nodiscard]] Result<std::optional<Loss>> compare(const store::Backend& records,

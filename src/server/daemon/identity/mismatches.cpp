@@ -31,6 +31,12 @@ std::string command_for(const DataDirectory& directory, std::string_view options
   return fmt::format("`vcpd --data-dir {} {}`", directory.path.string(), options);
 }
 
+std::string content_command(const DataDirectory& directory, const std::string& bucket,
+                            std::string_view flag) {
+  const std::string_view store = directory.uses_database() ? "--store URL " : "";
+  return command_for(directory, fmt::format("{}--content {} {}", store, bucket, flag));
+}
+
 bool has_a_key_of(const SharedNote& note, const DataDirectory& directory) {
   return missing_keys(note.keys, directory.key_file).size() < note.keys.size();
 }
@@ -207,6 +213,31 @@ Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
         directory.path.string(), seen->checkpoint.origin);
   }
   return check_log_name(directory, stored);
+}
+
+Result<> check_bucket_url(const DataDirectory& directory, const server::BucketRecord& bucket,
+                          const std::string& setting) {
+  if (bucket.url.empty() || bucket.url == setting) return {};
+  return mismatch(
+      "the content of this mesh is in {}, but the setting `content` {}. Set it to that URL. To "
+      "take the content out of that bucket, run {}",
+      bucket.url, setting.empty() ? "is missing" : "names " + setting,
+      content_command(directory, bucket.url, "--move-out"));
+}
+
+Result<> check_bucket(const DataDirectory& directory, const server::BucketRecord& bucket,
+                      const std::string& setting, bool must_move) {
+  if (bucket.is_moving) {
+    return mismatch(
+        "a move of the content into a bucket is not finished. To finish it, run {}. To undo it, "
+        "use --move-out instead",
+        content_command(directory, bucket.url, "--move-in"));
+  }
+  if (!must_move) return check_bucket_url(directory, bucket, setting);
+  return mismatch(
+      "this mesh has content that is not in {}. To move it there, run {}. To leave it where it is, "
+      "remove the setting `content`",
+      setting, content_command(directory, setting, "--move-in"));
 }
 
 std::unexpected<Error> incomplete_mesh(const DataDirectory& directory) {

@@ -5,6 +5,7 @@
 
 #include "data_directory.hpp"
 #include "formats.hpp"
+#include "records/bucket.hpp"
 #include "stored_mesh.hpp"
 #include "vcp/base/result.hpp"
 
@@ -28,6 +29,17 @@ namespace vcp::daemon {
 /// Checks the directory, which last saw the mesh at `seen`, against the records themselves.
 [[nodiscard]] Result<> check_records(const DataDirectory& directory, const StoredMesh& stored,
                                      const std::optional<Progress>& seen);
+
+/// Checks that the setting `content` names the bucket of the records, if they have one.
+[[nodiscard]] Result<> check_bucket_url(const DataDirectory& directory,
+                                        const server::BucketRecord& bucket,
+                                        const std::string& setting);
+
+/// Also checks that all content is where the setting says. `must_move` is true if it names a bucket
+/// for the first time, and the records refer to content.
+[[nodiscard]] Result<> check_bucket(const DataDirectory& directory,
+                                    const server::BucketRecord& bucket, const std::string& setting,
+                                    bool must_move);
 
 /// Returns the error for a database whose mesh was moved out, or only partly moved in.
 [[nodiscard]] std::unexpected<Error> incomplete_mesh(const DataDirectory& directory);

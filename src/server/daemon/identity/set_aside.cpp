@@ -5,6 +5,7 @@
 #include <string>
 #include <system_error>
 
+#include "stored_mesh.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/time.hpp"
@@ -78,15 +79,8 @@ Result<ContentMatch> match_content(const DataDirectory& directory, const store::
     const auto references = records.get(store::Table::content, digest.view());
     match.has_common = references && references->has_value();
   };
-  Result<> done = store::for_each_content_file(directory.content(), look_up);
-  if (done) {
-    done = records.scan(store::Table::content, "", "", store::Order::ascending,
-                        [&match](std::string_view key, std::string_view) {
-                          match.has_references = key.size() == sizeof(Digest::bytes);
-                          return !match.has_references;
-                        });
-  }
-  VCP_TRY(done);
+  VCP_TRY(store::for_each_content_file(directory.content(), look_up));
+  VCP_TRY_ASSIGN(match.has_references, refers_to_content(records));
   return match;
 }
 

@@ -82,6 +82,30 @@ Result<MeshId> make_mesh_id(const store::Backend& records, const StoredMesh& sto
   return mesh_id_from(first.front());
 }
 
+Result<bool> refers_to_content(const store::Backend& records) {
+  bool is_found = false;
+  VCP_TRY(records.scan(store::Table::content, "", "", store::Order::ascending,
+                       [&is_found](std::string_view key, std::string_view) {
+                         is_found = key.size() == sizeof(Digest::bytes);
+                         return !is_found;
+                       }));
+  return is_found;
+}
+
+Result<std::vector<Digest>> contents_of(const store::Backend& records) {
+  std::vector<Digest> all;
+  const Result<> listed = records.scan(store::Table::content, "", "", store::Order::ascending,
+                                       [&all](std::string_view key, std::string_view) {
+                                         Digest digest;
+                                         if (key.size() != digest.bytes.size()) return true;
+                                         std::ranges::copy(key, digest.bytes.begin());
+                                         all.push_back(digest);
+                                         return true;
+                                       });
+  VCP_TRY(listed);
+  return all;
+}
+
 Result<std::optional<Loss>> find_loss(const store::Backend& records, const StoredMesh& stored,
                                       const std::string& log_name, const Progress& seen) {
   const log::Checkpoint& checkpoint = seen.checkpoint;

@@ -43,6 +43,11 @@ struct StoredMesh {
 [[nodiscard]] Result<MeshId> make_mesh_id(const store::Backend& records, const StoredMesh& stored,
                                           Random& random);
 
+[[nodiscard]] Result<bool> refers_to_content(const store::Backend& records);
+
+/// Returns the digests of all content that the records refer to.
+[[nodiscard]] Result<std::vector<Digest>> contents_of(const store::Backend& records);
+
 /// A discrepancy between the records and the state that a coordinator saw earlier.
 struct Loss {
   std::string description;

@@ -6,6 +6,7 @@
 
 #include "content/routes/compressed_modules.hpp"
 #include "content/routes/content.hpp"
+#include "engine/local_content.hpp"
 #include "modules/commands.hpp"
 #include "rest/authorization.hpp"
 #include "rest/catalogs.hpp"
@@ -297,6 +298,8 @@ std::string describe(const wasm::ModuleInfo& info) {
 
 Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module) {
   if (auto known = api.modules.find(module)) co_return known;
+  const auto kept = co_await server::keep_local(api, module);
+  if (!kept) co_return std::unexpected(unreadable(kept.error()));
   const auto inspect = [&]() -> Result<wasm::ModuleInfo> {
     const auto binary = api.contents.files().read(module);
     if (!binary) return std::unexpected(unreadable(binary.error()));
@@ -312,27 +315,23 @@ std::vector<std::string> features_for(const wasm::ModuleInfo& info) {
 }
 
 Async<Result<StoredModule>> store_module(State& api, std::string owner, std::string binary) {
-  struct Checked {
-    wasm::ModuleInfo info;
-    Contents::Pin pin;
-  };
-  const auto check = [&]() -> Result<Checked> {
+  const auto check = [&]() -> Result<wasm::ModuleInfo> {
     VCP_TRY_ASSIGN(auto info, wasm::inspect(binary, {.module_bytes = api.limits.module_bytes}));
     VCP_TRY(api.compiler.validate(binary));
     VCP_TRY(check_storage(api, owner, binary));
-    VCP_TRY_ASSIGN(auto pin, api.contents.put(binary));
-    return Checked{std::move(info), std::move(pin)};
+    return info;
   };
   VCP_CO_TRY_ASSIGN(auto checked, co_await api.pools.quick.run(check));
+  VCP_CO_TRY_ASSIGN(auto pin,
+                    co_await api.pools.for_content().run([&] { return api.contents.put(binary); }));
 
-  Module record{.digest = checked.pin.digest(),
+  Module record{.digest = pin.digest(),
                 .owner = std::move(owner),
                 .size = binary.size(),
-                .description = describe(checked.info),
+                .description = describe(checked),
                 .created_at = api.now()};
-  ModuleInfoCache::Ptr info = api.modules.put(record.digest, std::move(checked.info));
-  StoredModule stored{
-      .record = std::move(record), .pin = std::move(checked.pin), .info = std::move(info)};
+  ModuleInfoCache::Ptr info = api.modules.put(record.digest, std::move(checked));
+  StoredModule stored{.record = std::move(record), .pin = std::move(pin), .info = std::move(info)};
   co_return stored;
 }
 

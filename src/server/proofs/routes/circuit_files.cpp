@@ -36,7 +36,7 @@ struct FileKind {
 
 Result<zk::Prover> open_prover(ProofState& api, const Digest& proving_key) {
   const store::ContentStore& files = api.contents.files();
-  VCP_TRY(files.size(proving_key));
+  VCP_TRY_ASSIGN(const auto kept, files.keep(proving_key));
   return zk::Prover::open(files.path(proving_key), api.spool_directory / "checked-zkeys", 1,
                           api.random);
 }

@@ -70,7 +70,7 @@ Result<PutCircuit> store_circuit(ProofState& api, const http::Request& request) 
 
 Async<Handled> post_circuit(ProofState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  auto command = co_await api.pools.quick.run([&] { return store_circuit(api, request); });
+  auto command = co_await api.pools.for_content().run([&] { return store_circuit(api, request); });
   VCP_CO_TRY_ASSIGN(const auto created,
                     co_await api.coordinator.create(command, render_stored_circuit,
                                                     token_of(request.principal), idempotency_key));

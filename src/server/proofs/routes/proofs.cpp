@@ -179,17 +179,16 @@ std::string render(const Batch& batch) {
 
 Async<Handled> post_proof(ProofState& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(auto response,
-                    co_await api.pools.quick.run([&] { return verify_one(api, request); }));
+                    co_await api.pools.for_content().run([&] { return verify_one(api, request); }));
   co_return json_response(std::move(response));
 }
 
 Async<Handled> post_proofs(ProofState& api, http::Request& request) {
-  server::Pool& pool = api.pools.quick;
   Batch batch;
-  auto done = co_await pool.run([&] { return open_batch(api, request, batch); });
+  auto done = co_await api.pools.for_content().run([&] { return open_batch(api, request, batch); });
   if (done) {
     const std::size_t parts = (batch.proofs.size() + kProofsPerJob - 1) / kProofsPerJob;
-    done = co_await verify_rest(api, batch, std::min(parts, pool.threads()));
+    done = co_await verify_rest(api, batch, std::min(parts, api.pools.quick.threads()));
   }
   VCP_CO_TRY(done);
   co_return json_response(render(batch));

@@ -6,6 +6,7 @@
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/system/file_hash.hpp"
 #include "vcp/base/system/mutex.hpp"
 #include "vcp/base/try.hpp"
 
@@ -56,9 +57,10 @@ Contents::Hold::~Hold() {
 }
 
 Contents::Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned,
-                   std::uint64_t reserve_bytes)
+                   std::uint64_t reserve_bytes, BucketContents* bucket)
     : files_(files),
       backend_(backend),
+      bucket_(bucket),
       reserve_bytes_(reserve_bytes),
       pins_(std::make_shared<Pins>()) {
   pins_->unpinned = std::move(unpinned);
@@ -71,10 +73,22 @@ Contents::~Contents() {
 
 // --- Files
 
+Result<Contents::Pin> Contents::add(const Digest& digest,
+                                    const std::function<Result<Digest>()>& publish) {
+  SharedLock no_removal(removal_);
+  if (bucket_ == nullptr) {
+    VCP_TRY(publish());
+    return Pin(pins_, digest);
+  }
+  // The pin takes the place of the lock, so that a slow bucket holds up no removal.
+  Pin pinned(pins_, digest);
+  no_removal.unlock();
+  VCP_TRY(publish());
+  return pinned;
+}
+
 Result<Contents::Pin> Contents::finish(store::ContentStore::Writer writer) {
-  const SharedLock no_removal(removal_);
-  VCP_TRY_ASSIGN(const auto digest, writer.finish());
-  return Pin(pins_, digest);
+  return add(writer.digest(), [&writer] { return writer.finish(); });
 }
 
 Result<Contents::Pin> Contents::put(std::string_view bytes) {
@@ -85,14 +99,36 @@ Result<Contents::Pin> Contents::put(std::string_view bytes) {
 
 Result<Contents::Pin> Contents::pin(const Digest& digest) {
   const SharedLock no_removal(removal_);
-  VCP_TRY(files_.size(digest));
+  if (bucket_ == nullptr) {
+    VCP_TRY(files_.size(digest));
+  } else {
+    VCP_TRY_ASSIGN(const auto object, bucket_->find(digest));
+    if (!object) return fail(Code::not_found, "there is no content " + digest.to_string());
+  }
   return Pin(pins_, digest);
 }
 
 Result<Contents::Pin> Contents::adopt(const std::filesystem::path& file) {
-  const SharedLock no_removal(removal_);
-  VCP_TRY_ASSIGN(const auto digest, files_.adopt(file));
-  return Pin(pins_, digest);
+  VCP_TRY_ASSIGN(const Digest digest, hash_file(file));
+  return add(digest, [&] { return files_.adopt(file, digest); });
+}
+
+Result<std::uint64_t> Contents::size(const Digest& digest) const {
+  const MutexLock lock(mutex_);
+  VCP_TRY_ASSIGN(const ContentRecord counted, record(digest));
+  if (counted.references == 0)
+    return fail(Code::not_found, "there is no content " + digest.to_string());
+  return counted.size;
+}
+
+Result<std::optional<std::string>> Contents::signed_url(const Digest& digest,
+                                                        std::chrono::seconds lifetime) const {
+  if (bucket_ == nullptr) return std::nullopt;
+  return bucket_->signed_url(digest, lifetime);
+}
+
+std::string Contents::bucket_origin() const {
+  return bucket_ != nullptr ? bucket_->bucket().origin() : "";
 }
 
 Result<Contents::Hold> Contents::hold() {
@@ -226,8 +262,10 @@ void Contents::write(store::Batch& batch, std::uint64_t commit, const Digest& di
   fresh_.insert_or_assign(digest, Fresh{counted, commit});
   if (counted.references > 0) {
     batch.put(Table::content, std::string(digest.view()), encode(counted));
+    if (bucket_ != nullptr) bucket_->record(batch, commit, digest);
   } else {
     batch.erase(Table::content, std::string(digest.view()));
+    if (bucket_ != nullptr) bucket_->erase_record(batch, digest);
   }
 }
 

@@ -11,6 +11,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "bucket_contents.hpp"
 #include "records/records.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
@@ -30,8 +31,9 @@ class Contents {
   using Unpinned = std::function<void(const Digest&)>;
 
   /// `reserve_bytes` of the disk, but at most 5%, are kept for results and for freeing space.
+  /// `bucket`, if given, must be the origin of `files`.
   Contents(store::ContentStore& files, const store::Backend& backend, Unpinned unpinned = {},
-           std::uint64_t reserve_bytes = 0);
+           std::uint64_t reserve_bytes = 0, BucketContents* bucket = nullptr);
   ~Contents();
 
   /// Prevents one content file from being removed while the pin exists. May outlive the Contents.
@@ -66,7 +68,8 @@ class Contents {
     std::shared_ptr<Pins> pins_;
   };
 
-  // These methods are thread-safe, but may block on disk I/O.
+  // These methods are thread-safe, but may block on disk I/O. Those that store content wait for
+  // the bucket, if there is one, and belong on `Pools::for_content`.
 
   /// Takes a hold on all content. Fails with `conflict` while another hold exists.
   [[nodiscard]] Result<Hold> hold();
@@ -83,6 +86,21 @@ class Contents {
   [[nodiscard]] Result<Pin> adopt(const std::filesystem::path& file);
 
   [[nodiscard]] const store::ContentStore& files() const { return files_; }
+
+  /// Returns the size that the records give, without fetching the content. Fails with `not_found`
+  /// if nothing refers to it.
+  [[nodiscard]] Result<std::uint64_t> size(const Digest& digest) const;
+
+  /// Returns a URL from which anyone can download the content, without using the network. Returns
+  /// nothing unless the content is in a bucket that currently works.
+  [[nodiscard]] Result<std::optional<std::string>> signed_url(const Digest& digest,
+                                                              std::chrono::seconds lifetime) const;
+
+  /// Returns the scheme, host and port of those URLs, or "" without a bucket.
+  [[nodiscard]] std::string bucket_origin() const;
+
+  /// Returns whether there is a bucket that currently cannot be used.
+  [[nodiscard]] bool is_bucket_away() const { return bucket_ != nullptr && !bucket_->works(); }
 
   /// The disk counts as full if it has less free space than this in addition to its reserve.
   static constexpr std::uint64_t kMinFreeBytes = 2 << 20;
@@ -121,6 +139,8 @@ class Contents {
 
   /// Returns the disk's size and free space, if the system reports them.
   [[nodiscard]] std::optional<std::filesystem::space_info> disk() const;
+  [[nodiscard]] Result<Pin> add(const Digest& digest,
+                                const std::function<Result<Digest>()>& publish);
   [[nodiscard]] bool in_use(const Digest& digest) const;
   [[nodiscard]] bool is_held(const Digest& digest);
   [[nodiscard]] Result<ContentRecord> record(const Digest& digest) const VCP_REQUIRES(mutex_);
@@ -130,6 +150,7 @@ class Contents {
 
   store::ContentStore& files_;
   const store::Backend& backend_;
+  BucketContents* const bucket_;
   const std::uint64_t reserve_bytes_;
   mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
 

@@ -179,8 +179,10 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
   VCP_CO_TRY(check_scratch(api, info.get(), spec));
   if (spec.files) {
     model::TaskFiles files = *spec.files;
-    VCP_CO_TRY_ASSIGN(
-        auto pins, co_await api.pools.quick.run([&] { return store_files(api.contents, files); }));
+    server::Pool& pool =
+        std::ranges::any_of(files.contents, is_large) ? api.pools.for_content() : api.pools.quick;
+    VCP_CO_TRY_ASSIGN(auto pins,
+                      co_await pool.run([&] { return store_files(api.contents, files); }));
     std::ranges::move(pins, std::back_inserter(prepared.pins));
     spec.files = std::move(files);
   }
@@ -189,11 +191,11 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
       const Result<> tied = tie_to_call(api, who.owner, submission);
       return tied ? Result<bool>(true) : std::unexpected(tied.error());
     };
-    VCP_CO_TRY(co_await api.pools.quick.run(tie));
+    VCP_CO_TRY(co_await api.pools.for_content().run(tie));
   }
   if (is_large(spec.input)) {
-    VCP_CO_TRY_ASSIGN(
-        auto pin, co_await api.pools.quick.run([&] { return api.contents.put(spec.input.bytes); }));
+    VCP_CO_TRY_ASSIGN(auto pin, co_await api.pools.for_content().run(
+                                    [&] { return api.contents.put(spec.input.bytes); }));
     spec.input.content = pin.digest();
     spec.input.bytes.clear();
     prepared.pins.push_back(std::move(pin));

@@ -4,6 +4,7 @@
 
 #include "content/routes/content.hpp"
 #include "download.hpp"
+#include "engine/local_content.hpp"
 #include "records/payload.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
@@ -159,6 +160,13 @@ Async<Result<>> get_file(State& api, http::Exchange& exchange, Query query) {
 Async<Result<>> get_files_archive(State& api, http::Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task_with_files(api, exchange.request()));
   VCP_CO_TRY(co_await api.coordinator.durable(task->commit));
+  std::vector<store::ContentStore::Kept> kept;
+  for (const model::Payload& content : files_of(*task).contents) {
+    if (!content.content) continue;
+    auto local = co_await server::keep_local(api, *content.content);
+    if (!local) co_return std::unexpected(unreadable(local.error()));
+    kept.push_back(std::move(*local));
+  }
   http::Response head{.status = 200, .content_type = kTar, .body = {}};
   mark_as_attachment(head, "files.tar");
   Archive archive(api.contents.files(), task);

@@ -4,6 +4,7 @@
 
 #include "access.hpp"
 #include "declaration.hpp"
+#include "engine/local_content.hpp"
 #include "models.hpp"
 #include "render.hpp"
 #include "rest/authorization.hpp"
@@ -115,6 +116,7 @@ Async<Result<ReceivedUpdate>> receive_update(State& api, Exchange& exchange, con
                                              const FlJob& job, FlUpdate& update) {
   const FlModel* const model = job.model(update.round);
   if (model == nullptr) co_return fail(Code::conflict, "the model of this round is not stored");
+  VCP_CO_TRY_ASSIGN(const auto kept_model, co_await server::keep_local(api, model->file.digest));
   server::Pool& pool = api.pools.quick;
   VCP_CO_TRY_ASSIGN(auto expected, co_await pool.run([&] {
     return read_layout(api.contents.files(), model->file, job.terms.tensors);
@@ -130,6 +132,7 @@ Async<Result<ReceivedUpdate>> receive_update(State& api, Exchange& exchange, con
   }
   server::ReportedMetrics metrics = server::read_metrics(received.layout.metadata);
   if (job.terms.takes_metrics()) update.metrics = std::move(metrics.kept);
+  VCP_CO_TRY_ASSIGN(const auto kept_update, co_await server::keep_local(api, update.file.digest));
   VCP_CO_TRY_ASSIGN(const auto norm, co_await pool.run([&] {
     return measure_norm(api, update, model->file, job.terms);
   }));

@@ -38,6 +38,11 @@ class Relay:
         """Responds with `data` to requests whose target contains `part`. None turns this off."""
         self._part = (part, data) if part else None
 
+    def lead_to(self, port):
+        """Forwards to another loopback port from now on, and ends the open connections."""
+        self._to = ("127.0.0.1", port)
+        self.answer(None)
+
     def close(self):
         self.answer(b"")
         _shut_down(self._server)

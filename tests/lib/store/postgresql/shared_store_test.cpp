@@ -206,7 +206,10 @@ TEST_F(SharedStoreTest, WhoeverIsDeposedRemovesNoContent) {
   first.resign();
   sql("update vcp_mesh set leader = ''");
   first.lead();
-  EXPECT_EQ(first.leads().contents().piece(digest, 0).value(), "needed");
+  const TemporaryDirectory empty;
+  EXPECT_EQ(
+      ContentStore::open(empty.path(), random, &first.leads().contents())->read(digest).value(),
+      "needed");
 }
 
 TEST_F(SharedStoreTest, NoContentIsRemovedAfterACommitWithAnUnknownOutcome) {
@@ -219,7 +222,10 @@ TEST_F(SharedStoreTest, NoContentIsRemovedAfterACommitWithAnUnknownOutcome) {
   refuse("insert on vcp_log", "disk_full");
   ASSERT_FALSE(first.put("a", "1"));
   EXPECT_FALSE(contents->remove(digest));
-  EXPECT_EQ(first.leads().contents().piece(digest, 0).value(), "needed");
+  const TemporaryDirectory empty;
+  EXPECT_EQ(
+      ContentStore::open(empty.path(), random, &first.leads().contents())->read(digest).value(),
+      "needed");
 }
 
 TEST_F(SharedStoreTest, ARemovalThatKeepsFailingDoesNotHoldUpOthers) {

@@ -56,6 +56,15 @@ Result<> DatabaseContents::put(const Digest& digest, const File& file) {
   });
 }
 
+Result<> DatabaseContents::get(const Digest& digest, const Sink& sink) {
+  for (std::uint64_t number = 0;; ++number) {
+    VCP_TRY_ASSIGN(const auto bytes, piece(digest, number));
+    if (!bytes && number == 0) return fail(Code::not_found, "the database has no such content");
+    if (!bytes) return {};
+    VCP_TRY(sink(*bytes));
+  }
+}
+
 Result<std::optional<std::string>> DatabaseContents::piece(const Digest& digest,
                                                            std::uint64_t number) {
   std::optional<std::string> bytes;

@@ -27,9 +27,9 @@ class DatabaseContents final : public ContentOrigin {
                    Health& health, const SharedLog& log)
       : pool_(pool), pacer_(pacer), lease_(lease), retrier_(retrier), health_(health), log_(log) {}
 
+  [[nodiscard]] std::string name() const override { return "the database"; }
   [[nodiscard]] Result<> put(const Digest& digest, const File& file) override;
-  [[nodiscard]] Result<std::optional<std::string>> piece(const Digest& digest,
-                                                         std::uint64_t number) override;
+  [[nodiscard]] Result<> get(const Digest& digest, const Sink& sink) override;
 
   /// Removes content. On a database error, it is treated as removed and left to `remove_leftovers`.
   /// Fails after a failed commit, because that commit may be in the log and refer to the content.
@@ -43,6 +43,9 @@ class DatabaseContents final : public ContentOrigin {
  private:
   class Claim;
 
+  /// Returns piece `number` of the content, counting from 0, or nullopt past the last piece.
+  [[nodiscard]] Result<std::optional<std::string>> piece(const Digest& digest,
+                                                         std::uint64_t number);
   [[nodiscard]] WaitPolicy wait_policy() const;
   [[nodiscard]] Result<> run(Work work, const std::function<Result<>(Connection&)>& attempt);
   [[nodiscard]] Result<> insert(Connection& connection, const Digest& digest, const File& file);

@@ -3,15 +3,10 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "assembly/options.hpp"
-#include "daemon/authority/auto_tls.hpp"
-#include "daemon/witnesses/witnesses.hpp"
-#include "rest/state.hpp"
 #include "vcp/base/result.hpp"
-#include "vcp/client/guarded_http.hpp"
-#include "vcp/http/server.hpp"
 
 namespace CLI {
 class App;
@@ -27,6 +22,9 @@ struct Settings {
   std::string data_dir = "vcp-data";
   bool accept_data_loss = false;
   std::string store = "rocksdb";
+  std::string content;
+  std::uint64_t content_cache_mb = 10'240;
+  std::uint32_t content_delete_after_sec = 7 * 24 * 60 * 60;
   std::string url;
   bool move_in = false;
   bool move_out = false;
@@ -116,16 +114,7 @@ void declare(CLI::App& app, Settings& settings);
   return settings.store != "rocksdb";
 }
 
-/// These convert the settings to each component's options. Errors name the invalid setting.
-[[nodiscard]] Result<http::ServerOptions> server_options(const Settings& settings);
-[[nodiscard]] Result<server::Options> coordinator_options(const Settings& settings);
-[[nodiscard]] Result<WitnessOptions> witness_options(const Settings& settings);
-[[nodiscard]] Result<client::GuardedHttp::Options> webhook_options(const Settings& settings);
-[[nodiscard]] AutoTlsOptions auto_tls_options(const Settings& settings);
-[[nodiscard]] rest::Limits api_limits(const Settings& settings);
-[[nodiscard]] std::uint32_t io_threads(const Settings& settings);
-
-/// Sets up logging to standard error, with the configured format and level.
-void set_up_log(const Settings& settings);
+/// Parses HOST:PORT, where HOST is localhost or an IP address, which may be in brackets.
+[[nodiscard]] Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& listen);
 
 }  // namespace vcp::daemon
