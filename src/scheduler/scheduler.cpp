@@ -5,6 +5,7 @@
 
 #include "vcp/base/try.hpp"
 #include "workflows/copies.hpp"
+#include "workflows/demand.hpp"
 #include "workflows/lifecycle.hpp"
 #include "workflows/placement.hpp"
 #include "workflows/results.hpp"
@@ -430,6 +431,10 @@ Counts Scheduler::counts() const {
   counts.trust.redraws = parts_->draws.all_redraws();
   parts_->audits.add_counts(counts.trust);
   return counts;
+}
+
+Demand Scheduler::demand(const NodePool& pool) const {
+  return measure_demand(pool, parts_->queues, parts_->tasks, parts_->nodes, parts_->dependencies);
 }
 
 std::uint64_t Scheduler::nodes_joined_with(const TokenId& token) const {

@@ -13,6 +13,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/scheduler/changes.hpp"
 #include "vcp/scheduler/constraints.hpp"
+#include "vcp/scheduler/demand.hpp"
 #include "vcp/scheduler/model.hpp"
 #include "vcp/scheduler/reports.hpp"
 #include "vcp/scheduler/settings.hpp"
@@ -171,6 +172,10 @@ class Scheduler {
   /// Returns whether `place` still has to cancel the tasks of a set or the successors of a failure.
   [[nodiscard]] bool is_cancelling() const;
   [[nodiscard]] Counts counts() const;
+
+  /// Returns the threads that runnable and running tasks could use, and which of them fit the pool.
+  /// This looks at every queue, but not at every task.
+  [[nodiscard]] Demand demand(const NodePool& pool) const;
 
   /// Returns how many of the current nodes registered with the join token.
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;

@@ -62,6 +62,8 @@ class Dependencies {
   /// Adds the task's predecessors that have not ended to `status`. Returns whether there are any.
   [[nodiscard]] bool list_open(const Task& task, WaitStatus& status) const;
 
+  [[nodiscard]] const Borrowers& borrowers() const { return borrowers_; }
+
   void publish(Changes& changes);
 
  private:

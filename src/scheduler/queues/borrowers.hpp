@@ -31,6 +31,11 @@ class Borrowers {
   /// Removes a task that has started or ended. Does nothing if the task is unknown.
   void remove(const TaskId& task);
 
+  /// Calls `visit(key, tasks)` with the tasks of each queue that have not been admitted yet.
+  void for_each_window(auto visit) const {
+    for (const auto& [key, window] : windows_) visit(key, window.waiting);
+  }
+
  private:
   static constexpr std::uint64_t kMaxBytesPerQueue = 64 << 20;
   /// Assumes the longest paths, and applies until the first list of a queue has been built.

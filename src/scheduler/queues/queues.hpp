@@ -71,6 +71,7 @@ struct TaskClass {
   bool indexed = false;        ///< `ready` is maintained, or will be from the next placement.
   std::uint64_t tasks = 0;     ///< The number of active tasks.
   std::uint64_t pending = 0;   ///< The number of tasks that are queued or await a drawn node.
+  std::uint64_t leases = 0;    ///< The number of live leases. Set by Leases.
   std::set<QueueOrder> heads;  ///< The queues that are eligible for placement.
   std::unique_ptr<Quorums> quorums;
 };
@@ -170,6 +171,9 @@ class Queues {
 
   /// Adds the next unindexed class with pending tasks to `indexed` and returns it, or returns null.
   [[nodiscard]] TaskClass* take_unindexed();
+
+  [[nodiscard]] const auto& classes() const { return classes_; }
+  [[nodiscard]] const std::map<QueueKey, Queue>& all() const { return queues_; }
 
   /// Returns the number of tasks ahead of `task`, by priority and submission order.
   [[nodiscard]] std::uint64_t position(const Task& task) const;

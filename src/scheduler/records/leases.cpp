@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "counter.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/model/history.hpp"
 #include "vcp/scheduler/constraints.hpp"
@@ -83,6 +84,7 @@ const LiveLease& Leases::hold(TaskEntry& entry, const Lease& lease, Handle node)
   VCP_CHECK(is_new_epoch);
   nodes_.add_lease(node, live.memory_mb);
   by_node_[node].insert(lease.epoch);
+  ++entry.ticket.task_class.leases;
   ends_.set(live.deadline, lease.epoch);
   return held->second;
 }
@@ -116,6 +118,7 @@ void Leases::end(Epoch epoch) {
   nodes_.remove_lease(lease.node, epoch, lease.memory_mb);
   polls_.withdraw(lease.node, epoch);
   by_node_[lease.node].erase(epoch);
+  adjust(lease.task.ticket.task_class.leases, -1);
   ends_.drop(lease.deadline, epoch);
   live_.erase(found);
 }

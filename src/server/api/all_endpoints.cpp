@@ -7,6 +7,7 @@ namespace vcp::rest {
 
 // Each of these is defined in a file of its feature's routes/ folder, next to its handlers.
 void add_system_endpoints(Endpoints& endpoints);
+void add_demand_endpoints(Endpoints& endpoints);
 void add_usage_endpoints(Endpoints& endpoints);
 void add_event_endpoints(Endpoints& endpoints);
 void add_backup_endpoints(Endpoints& endpoints);
@@ -54,6 +55,7 @@ Endpoints all_endpoints(const Limits& limits) {
   Endpoints endpoints(limits);
   // The API reference lists the endpoints in this order.
   add_system_endpoints(endpoints);
+  add_demand_endpoints(endpoints);
   add_usage_endpoints(endpoints);
   add_event_endpoints(endpoints);
   add_backup_endpoints(endpoints);

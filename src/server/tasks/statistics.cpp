@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "statistics.hpp"
 
+#include <boost/asio/post.hpp>
+
 #include "state/recovery.hpp"
 #include "vcp/base/check.hpp"
 
@@ -11,6 +13,15 @@ using model::TaskStatus;
 Statistics TaskStatistics::read() const {
   const MutexLock lock(mutex_);
   return published_;
+}
+
+Async<Result<scheduler::Demand>> TaskStatistics::demand(const scheduler::NodePool& pool) const {
+  return queue_.wait_for<scheduler::Demand>([this, pool](CommitCycle&, auto resume) {
+    // Resuming here would make the writer wait for the response to be rendered.
+    asio::post(io_, [resume = std::move(resume), measured = scheduler_.demand(pool)]() mutable {
+      resume(std::move(measured));
+    });
+  });
 }
 
 Result<> TaskStatistics::load(RecoveredState& stored) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 #include "vcp/base/system/mutex.hpp"
+#include "vcp/scheduler/demand.hpp"
 
 namespace vcp::server {
 
@@ -14,11 +16,16 @@ struct Statistics {
 /// Counts the ended tasks, and publishes those counts together with the scheduler's.
 class TaskStatistics final : public Consumer {
  public:
-  TaskStatistics(const Views& views, const scheduler::Scheduler& scheduler)
-      : views_(views), scheduler_(scheduler) {}
+  TaskStatistics(const Views& views, const scheduler::Scheduler& scheduler, CommandQueue& queue,
+                 asio::io_context& io)
+      : views_(views), scheduler_(scheduler), queue_(queue), io_(io) {}
 
   /// Returns the statistics as of the last cycle. Thread-safe.
   [[nodiscard]] Statistics read() const;
+
+  /// Has the writer measure the demand. Unlike a command, this does not wait for the disk, so that
+  /// metrics are served while it stalls. Thread-safe.
+  [[nodiscard]] Async<Result<scheduler::Demand>> demand(const scheduler::NodePool& pool) const;
 
   /// Returns the current counts of ended tasks. Only for the writer.
   [[nodiscard]] const EndedCounts& ended() const { return ended_; }
@@ -33,6 +40,8 @@ class TaskStatistics final : public Consumer {
 
   const Views& views_;
   const scheduler::Scheduler& scheduler_;
+  CommandQueue& queue_;
+  asio::io_context& io_;
   EndedCounts ended_;
 
   mutable Mutex mutex_;

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "content/routes/usage.hpp"
+#include "demand.hpp"
 #include "page.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
@@ -155,12 +156,14 @@ Handled get_authority(State& api, Request&) {
                   .body = std::move(authority->certificate)};
 }
 
-Handled get_metrics(SystemState& api, Request& request) {
+Async<Handled> get_metrics(SystemState& api, Request& request) {
   std::string text = api.metrics();
   append_usage_metrics(api, request.principal, text);
-  return Response{.status = 200,
-                  .content_type = "text/plain; version=0.0.4; charset=utf-8",
-                  .body = std::move(text)};
+  const std::string demand = co_await demand_metrics(api);
+  text += demand;
+  co_return Response{.status = 200,
+                     .content_type = "text/plain; version=0.0.4; charset=utf-8",
+                     .body = std::move(text)};
 }
 
 Handled get_openapi(SystemState& api, Request&) { return json_response(api.openapi); }

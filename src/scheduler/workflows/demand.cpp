@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "demand.hpp"
+
+#include <algorithm>
+#include <unordered_map>
+#include <utility>
+
+#include "replication/quorum.hpp"
+#include "vcp/scheduler/constraints.hpp"
+
+namespace vcp::scheduler {
+namespace {
+
+/// The tasks of one queue can need different numbers of replicas. This many stand for the rest.
+constexpr std::uint64_t kDemandSamples = 32;
+
+/// Tasks that wait in one place, and the part of the demand that they make.
+struct WaitingTasks {
+  const QueueKey& key;
+  const IdSequence<TaskId>& tasks;
+  DemandPart part;
+};
+
+/// Returns a node of the pool as it would be just after joining.
+Node newcomer_of(const NodePool& pool) {
+  Node node;
+  node.registration = pool.node;
+  node.time_left = pool.time_limit;
+  node.telemetry = Telemetry{.avg_latency_ms = 0.0};
+  return node;
+}
+
+DemandPart demand_of_class(const TaskClass& task_class, const Node& newcomer) {
+  Constraints wanted = *task_class.ready.constraints();
+  wanted.features.clear();
+  DemandPart part{.memory_mb = task_class.memory_mb};
+  part.constraints = std::move(wanted);
+  part.fits_pool = has_memory(newcomer, part.memory_mb) && meets(newcomer, part.constraints);
+  return part;
+}
+
+/// Narrows the part of a class down to the tasks with this key.
+DemandPart demand_of_key(DemandPart part, const QueueKey& key, const NodePool& pool,
+                         const Node& newcomer) {
+  part.min_time_sec = key.time_need.seconds;
+  part.excludes_owners = !key.excluded_owners.empty();
+  part.fits_pool = part.fits_pool && key.width <= pool.max_nodes &&
+                   key.time_need.is_met_by(newcomer) &&
+                   !std::ranges::binary_search(key.excluded_owners, pool.node.owner);
+  return part;
+}
+
+/// Returns how many of the nodes that the key excludes belong to the pool, to judge by labels.
+std::uint64_t excluded_from_pool(const QueueKey& key, const NodePool& pool, const Nodes& nodes) {
+  return static_cast<std::uint64_t>(std::ranges::count_if(key.excluded, [&](const NodeId& id) {
+    const Node* const node = nodes.find_record(id);
+    return node != nullptr && !node->offline &&
+           std::ranges::includes(node->registration.labels, pool.node.labels);
+  }));
+}
+
+/// Sets the runs that `count` of the tasks could start, and the most that one of them could.
+void count_waiting_runs(WaitingTasks& waiting, std::uint64_t count, Tasks& tasks) {
+  std::uint64_t samples = 0;
+  std::uint64_t runs = 0;
+  waiting.tasks.descend(nullptr, [&](const TaskId& id) {
+    const Task& task = *tasks.at(id).record;
+    const std::uint64_t wanted =
+        std::max(waiting.key.width, tally(task, next_rank_to_run(task).value_or(0)).wanted);
+    runs += wanted;
+    waiting.part.min_nodes = std::max(waiting.part.min_nodes, wanted);
+    return ++samples < kDemandSamples;
+  });
+  waiting.part.waiting = runs * count / std::max<std::uint64_t>(samples, 1);
+}
+
+}  // namespace
+
+Demand measure_demand(const NodePool& pool, const Queues& queues, Tasks& tasks, const Nodes& nodes,
+                      const Dependencies& dependencies) {
+  const Node newcomer = newcomer_of(pool);
+  std::unordered_map<const TaskClass*, DemandPart> by_class;
+  for (const auto& [key, task_class] : queues.classes()) {
+    by_class.emplace(task_class.get(), demand_of_class(*task_class, newcomer));
+  }
+  std::vector<WaitingTasks> all_waiting;
+  const auto add = [&](const QueueKey& key, const IdSequence<TaskId>& ids) {
+    all_waiting.push_back(
+        {key, ids, demand_of_key(by_class.at(key.task_class), key, pool, newcomer)});
+  };
+  for (const auto& [key, queue] : queues.all()) add(key, queue.tasks);
+  dependencies.borrowers().for_each_window(add);
+
+  // An owner's quota goes first to the tasks that the pool can run.
+  Demand demand;
+  std::unordered_map<const Owner*, std::uint64_t> starting;
+  for (const bool fits_pool : {true, false}) {
+    for (WaitingTasks& waiting : all_waiting) {
+      if (waiting.part.fits_pool != fits_pool) continue;
+      std::uint64_t count = waiting.tasks.size();
+      if (!waiting.key.continuing) {
+        const Owner& owner = *waiting.key.owner;
+        const std::uint64_t most = owner.policy.max_running;
+        count = std::min(count, most - std::min(most, owner.running + starting[&owner]));
+        starting[&owner] += count;
+      }
+      if (count == 0) continue;
+      count_waiting_runs(waiting, count, tasks);
+      waiting.part.min_nodes += excluded_from_pool(waiting.key, pool, nodes);
+      demand.push_back(waiting.part);
+    }
+  }
+
+  // The pending tasks of a class that are in no queue wait in the line of a drawn node.
+  for (auto& [task_class, part] : by_class) part.waiting = task_class->pending;
+  for (const auto& [key, queue] : queues.all()) {
+    by_class.at(key.task_class).waiting -= queue.tasks.size();
+  }
+  for (auto& [task_class, part] : by_class) {
+    part.running = task_class->leases;
+    if (part.waiting + part.running > 0) demand.push_back(std::move(part));
+  }
+  return demand;
+}
+
+}  // namespace vcp::scheduler
