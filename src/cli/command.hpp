@@ -42,7 +42,7 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
 void add_sets(CLI::App& app, Commands& commands);
 void add_models(CLI::App& app, Commands& commands);
 void add_tasks(CLI::App& app, Commands& commands);
-void add_nodes(CLI::App& app, Commands& commands);
+void add_nodes(CLI::App& app, Commands& commands, const ConnectionSettings& settings);
 void add_modules(CLI::App& app, Commands& commands);
 void add_blobs(CLI::App& app, Commands& commands);
 void add_circuits(CLI::App& app, Commands& commands);
@@ -64,6 +64,7 @@ void add_tasks_link(CLI::App& tasks, Commands& commands);
 void add_sets_rm(CLI::App& sets, Commands& commands);
 void add_tasks_rm(CLI::App& tasks, Commands& commands);
 void add_blobs_rm(CLI::App& blobs, Commands& commands);
+void add_launch(CLI::App& nodes, Commands& commands, const ConnectionSettings& settings);
 void add_compile(CLI::App& circuits, Commands& commands);
 void add_setup(CLI::App& circuits, Commands& commands);
 

@@ -140,7 +140,7 @@ int main(int argc, char** argv) {
   vcp::cli::add_sets(app, commands);
   vcp::cli::add_models(app, commands);
   vcp::cli::add_tasks(app, commands);
-  vcp::cli::add_nodes(app, commands);
+  vcp::cli::add_nodes(app, commands, settings);
   vcp::cli::add_modules(app, commands);
   vcp::cli::add_blobs(app, commands);
   vcp::cli::add_circuits(app, commands);

@@ -206,14 +206,26 @@ void declare_invite(CLI::App& verb, InvitationArguments& arguments) {
                   "with commas (default: that of --server or, if that is "
                   "loopback, the coordinator's address on its network)")
       ->type_name("URL")
-      ->check([](const std::string& text) {
-        const auto urls = client::parse_urls(text);
-        return urls ? std::string() : urls.error().message;
-      });
+      ->check(urls_problem);
   verb.add_flag("--json", arguments.json, "print JSON, with the members command and link");
 }
 
 }  // namespace
+
+std::string address_for_nodes(Session& session, const std::string& servers) {
+  if (!names_this_machine(session.url())) return servers;
+  const Result<JoinTarget> target = find_join_target(session, "");
+  if (target && !names_this_machine(target->coordinators.front())) {
+    return whole_url(target->coordinators.front());
+  }
+  print_warning("no other machine can reach " + servers + "; give the nodes' address with --url");
+  return servers;
+}
+
+std::string urls_problem(const std::string& text) {
+  const auto urls = client::parse_urls(text);
+  return urls ? std::string() : urls.error().message;
+}
 
 void add_invitations(CLI::App& nodes, Commands& commands) {
   auto arguments = std::make_shared<InvitationArguments>();

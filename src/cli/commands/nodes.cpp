@@ -41,8 +41,8 @@ Result<Exit> list(Session& session, const NodeArguments& arguments) {
 
 }  // namespace
 
-void add_nodes(CLI::App& app, Commands& commands) {
-  CLI::App* nodes = app.add_subcommand("nodes", "Invite, list, drain and remove nodes");
+void add_nodes(CLI::App& app, Commands& commands, const ConnectionSettings& settings) {
+  CLI::App* nodes = app.add_subcommand("nodes", "Invite, launch, list, drain and remove nodes");
   auto arguments = std::make_shared<NodeArguments>();
   auto add_verb = [nodes, arguments](const char* name, const char* help) {
     CLI::App* verb = nodes->add_subcommand(name, help);
@@ -56,6 +56,7 @@ void add_nodes(CLI::App& app, Commands& commands) {
   };
 
   add_invitations(*nodes, commands);
+  add_launch(*nodes, commands, settings);
   commands.push_back({add_json_verb("show", "Show a node"), [arguments](Session& s) {
                         return print_object(s.get(path_of(*arguments)), arguments->json);
                       }});

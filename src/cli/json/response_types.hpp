@@ -267,4 +267,34 @@ struct DeletionCounts {
     in_sets, "needed", needed, "bytes", bytes); }
 };
 
+struct NodeCapabilities {
+  double memory_gb = 0;
+  void describe(auto visit) { visit("memory_gb", memory_gb); }
+};
+
+struct NodeSummary {
+  NodeCapabilities capabilities;
+  std::uint64_t threads = 0;
+  Members<std::string> labels;
+  void describe(auto visit) { visit("capabilities", capabilities, "threads", threads, "labels",
+    labels); }
+};
+
+struct DemandGroup {
+  std::uint64_t memory_mb = 0;
+  bool fits_pool = false;
+  std::uint64_t threads = 0;
+  void describe(auto visit) { visit("memory_mb", memory_mb, "fits_pool", fits_pool, "threads",
+    threads); }
+};
+
+struct DemandInfo {
+  std::uint64_t threads = 0;
+  std::uint64_t waiting_threads = 0;
+  std::uint64_t min_nodes = 0;
+  std::vector<DemandGroup> groups;
+  void describe(auto visit) { visit("threads", threads, "waiting_threads", waiting_threads,
+    "min_nodes", min_nodes, "groups", groups); }
+};
+
 }  // namespace vcp::cli

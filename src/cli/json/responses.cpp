@@ -86,6 +86,8 @@ template Result<CircuitInfo> parse_response(std::string_view);
 template Result<JobInfo> parse_response(std::string_view);
 template Result<RoundInfo> parse_response(std::string_view);
 template Result<DeletionCounts> parse_response(std::string_view);
+template Result<NodeSummary> parse_response(std::string_view);
+template Result<DemandInfo> parse_response(std::string_view);
 
 Result<std::string> string_member(const Result<std::string>& response, std::string_view name) {
   VCP_TRY(response);
