@@ -8,7 +8,7 @@ plain_steps=(build quick)
 # The sanitizers come early, so that a slow machine reaches them within the time limit.
 all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package)
 long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
-  science buckets release asan-api tsan-api pgo)
+  science buckets clusters release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -35,6 +35,7 @@ declare -A titles=(
   [models]='Real models compared with onnxruntime and PyTorch'
   [learning]="Federated learning with PyTorch and Flower's quickstarts"
   [wheels]='Python packages from PyPI in the sandbox'
+  [clusters]='Slurm, and the Helm chart on a Kubernetes API server'
   [release]='The files of a release, on other systems'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
   [tsan-api]='Black-box tests with ThreadSanitizer'
@@ -284,6 +285,16 @@ step_wheels() {
   build release
   "$python" -B -m pytest -q "$root"/tests/e2e/python/test_{real_packages,function_data}.py \
     --bin-dir "$root/build/release/bin"
+}
+
+step_clusters() {
+  "$root/scripts/install-dependencies" --clusters
+  build release vcpd vcp vcp-node
+  local suite
+  # Each suite moves its process into a network of its own, from which it could download nothing.
+  for suite in "$root"/tests/e2e/clusters/{helm,slurm}_suite.py; do
+    "$python" -B -m pytest -q "$suite" --bin-dir "$root/build/release/bin"
+  done
 }
 
 step_asan-api() {

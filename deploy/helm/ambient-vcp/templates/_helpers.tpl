@@ -1,0 +1,72 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+
+{{/* A pod's name must fit into a label together with the hash of its revision. */}}
+{{- define "vcp.name" -}}
+{{- if gt (len .Release.Name) 38 }}{{ fail "the release's name may have at most 38 characters" }}{{ end }}
+{{- .Release.Name }}
+{{- end }}
+
+{{- define "vcp.scheme" }}{{ ternary "https" "http" .Values.coordinator.autoTls }}{{ end }}
+
+{{/* Takes the root and a component. */}}
+{{- define "vcp.labels" -}}
+app.kubernetes.io/name: ambient-vcp
+app.kubernetes.io/instance: {{ (index . 0).Release.Name | quote }}
+app.kubernetes.io/component: {{ index . 1 }}
+{{- end }}
+
+{{/* Lists the DNS names of the coordinators' pods, separated by spaces. */}}
+{{- define "vcp.podHosts" -}}
+{{- $name := include "vcp.name" . }}
+{{- range until (int (max 1 .Values.coordinator.replicas)) }}
+{{- if . }} {{ end }}{{ $name }}-coordinator-{{ . }}.{{ $name }}-pods.{{ $.Release.Namespace }}.svc
+{{- end }}
+{{- end }}
+
+{{/* Turns the user's settings and the chart's own into variables. */}}
+{{- define "vcp.settings" -}}
+{{- range $key, $value := .given }}
+{{- if or (hasKey $.own $key) (has $key $.reserved) }}
+{{- fail (printf "the setting %s is made by the chart; see values.yaml" $key) }}
+{{- end }}
+{{- end }}
+{{- range $key, $value := merge (dict) .own .given }}
+{{- if kindIs "slice" $value }}{{ $value = join "," $value }}{{ end }}
+{{- if not (kindIs "string" $value) }}{{ $value = toJson $value }}{{ end }}
+{{- if $value }}
+- {name: VCP_{{ upper $key }}, value: {{ quote $value }}}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Takes the root and the values of a component. */}}
+{{- define "vcp.pod" -}}
+automountServiceAccountToken: false
+# The variables of a Service called vcp-SOMETHING could be taken for settings.
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  # The images name their user, but Kubernetes can check only a number.
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch # Otherwise, each start opens the keys to the group.
+  seccompProfile: {type: RuntimeDefault}
+{{- with (index . 0).Values.imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- with (index . 1).scheduling }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* Takes the values of a component. */}}
+{{- define "vcp.container" -}}
+image: {{ quote .image }}
+resources: {{ toJson .resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}
