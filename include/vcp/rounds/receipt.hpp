@@ -55,7 +55,7 @@ void describe(Visitor& visit, Is<PrivacySpent> auto& r) {
   visit(r.delta, {.name = "delta"});
 }
 
-/// What a job asks for each record, and the most that a client says it has spent so far.
+/// The privacy that a job asks for each record, and the most that a client says it has spent.
 struct RecordPrivacyClaim {
   fl::RecordPrivacy asked = {};
   double epsilon_claimed = 0;

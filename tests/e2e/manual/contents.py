@@ -18,7 +18,7 @@ QUICK = ["README.md", "SECURITY.md", "examples/README.md",
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
         *_in("docs/guides", """checking-rounds circuits federated-learning flower programs proving
-                               python secure-aggregation statistics webhooks""")]
+                               python record-privacy secure-aggregation statistics webhooks""")]
 
 # test_real_models.py and test_real_packages.py: these need the inference program and the models, or
 # packages from PyPI.

@@ -23,6 +23,7 @@ def send(job, number, client, claim, samples=1):
     ({"client": {"module_id": "sha256:" + "0" * 64}}, "/record_privacy"),
     ({"privacy": {"mechanism": "laplace", "clip": 1, "epsilon": 3}}, "/record_privacy"),
     ({"max_samples_per_client": 100}, "/max_samples_per_client"),
+    ({"keep_best": {"metric": "loss", "goal": "min"}}, "/keep_best"),
     ({"record_privacy": ASKED | {"sampling_rate": 0}}, "/record_privacy/sampling_rate"),
     ({"record_privacy": ASKED | {"noise_multiplier": 1}}, "/record_privacy/noise_multiplier"),
     ({"record_privacy": {"epsilon": 1, "delta": 1e-5}}, "/record_privacy/batch_size"),

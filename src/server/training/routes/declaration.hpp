@@ -7,7 +7,7 @@
 #include "records/training/records.hpp"
 #include "rest/endpoint.hpp"
 
-/// What clients must declare in a job with privacy for each record. Clients that do not know the
+/// The declarations that a job with privacy for each record needs. Clients that do not know the
 /// option ignore it in the job, so they are turned away before they can train without noise.
 namespace vcp::rest {
 
