@@ -4,6 +4,7 @@
 #include <array>
 
 #include "attempts/on_commit.hpp"
+#include "content/bucket/keeper.hpp"
 #include "content/on_commit.hpp"
 #include "engine/idempotency_store.hpp"
 #include "engine/single_writer.hpp"
@@ -49,6 +50,7 @@ struct Consumers {
         verifier(services, writer.queue(), {io, writer.gate(), options.retry_delay}, options.rerun),
         dependents(services, writer.queue(), {io, writer.gate(), options.retry_delay}),
         retention(services, writer.queue(), writer.gate(), statistics.ended(), options.keep),
+        bucket(services, writer.queue(), writer.gate(), options.bucket),
         content(services, backend, writer.gate()) {}
 
   IdempotencyStore responses;
@@ -69,10 +71,11 @@ struct Consumers {
   TaskVerifier verifier;
   DependentTasks dependents;
   Retention retention;
+  BucketKeeper bucket;
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 19> in_order = {
+  const std::array<Consumer*, 20> in_order = {
       &responses,
       &silent_nodes,
       &rounds,
@@ -103,6 +106,7 @@ struct Consumers {
       &verifier,
       &dependents,
       &retention,
+      &bucket,
       // Last, because it adds the owners' usage to the batch only if the batch is not empty.
       &content,
   };

@@ -170,7 +170,8 @@ def test_a_damaged_copy_is_fetched_again_and_a_damaged_object_is_uploaded_again(
     [key] = keys_of(bucket, blob)
     bucket.put(key, bytes(len(blob)))
     mesh.cached()[0].unlink()
-    assert "damaged in s3://" in problem(daemon.admin.get(f"{path_of(blob)}/content"), 500)["detail"]
+    refused = problem(daemon.admin.get(f"{path_of(blob)}/content"), 500)
+    assert "damaged in s3://" in refused["detail"]
     ok(send(daemon, blob), 200)
     assert bucket.get(key) == blob
 
