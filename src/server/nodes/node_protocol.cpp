@@ -105,6 +105,13 @@ Result<std::string> canonical(std::string_view json, std::string_view pointer, s
                     "must not contain numbers other than integers below 2^53");
 }
 
+/// Returns whether a node gave up a download because the bucket is away, which must count against
+/// neither the task nor the node. Nodes of all releases word that failure alike.
+bool is_fault_of_bucket(const Contents& contents, const protocol::Report& sent) {
+  return sent.status == RunStatus::node_error && sent.detail.starts_with("cannot fetch ") &&
+         contents.is_bucket_away();
+}
+
 /// Moves a payload's bytes from memory to the content store.
 Async<Result<Contents::Pin>> store(const Core& core, model::Payload& payload) {
   auto pin =
@@ -236,6 +243,7 @@ Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protoc
   if (sent.unfit && sent.status != RunStatus::handed_back) {
     co_return fail_field("/unfit", "is only allowed with the status handed_back");
   }
+  if (is_fault_of_bucket(core.contents, sent)) sent.status = RunStatus::handed_back;
   VCP_CO_TRY_ASSIGN(const auto proof, canonical(sent.proof, "/proof", kMaxProof));
   VCP_CO_TRY_ASSIGN(const auto signals,
                     canonical(sent.public_signals, "/public_signals", kMaxSignals));

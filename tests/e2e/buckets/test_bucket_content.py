@@ -281,12 +281,16 @@ def test_a_bucket_that_is_away_or_full_refuses_only_what_needs_it(mesh, relay):
     lost = upload(daemon)
     mesh.cached()[0].unlink()
     cached = upload(daemon)
+    node = FakeNode(daemon, "node")
+    lease = node.leased(daemon.admin, max_retries=0)
     relay.answer(s3_error(503, "SlowDown"))
     daemon.crash()
     assert "bucket" in problem(send(daemon, b"new"), 503)["detail"]
     problem(daemon.admin.get(f"{path_of(lost)}/content"), 503)
     assert serves_blob(daemon, cached)
     assert metric(daemon, "vcp_bucket_up") == 0
+    ok(node.result(lease, status="node_error", detail="cannot fetch sha256:0: unavailable"))
+    assert ok(daemon.admin.get(f"tasks/{lease['task_id']}"))["status"] == "pending"
     relay.answer(None)
     eventually(lambda: serves_blob(daemon, lost), "the bucket is used again")
 
