@@ -433,7 +433,7 @@ Counts Scheduler::counts() const {
   return counts;
 }
 
-Demand Scheduler::demand(const NodePool& pool) const {
+Demand Scheduler::demand(const PoolOffer& pool) const {
   return measure_demand(pool, parts_->queues, parts_->tasks, parts_->nodes, parts_->dependencies);
 }
 

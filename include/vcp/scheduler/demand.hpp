@@ -10,7 +10,7 @@
 namespace vcp::scheduler {
 
 /// Describes the nodes that something could start. None of them has to exist yet.
-struct NodePool {
+struct PoolOffer {
   Registration node = {};  ///< Its features are ignored, because new nodes have all of them.
   std::optional<Duration> time_limit = {};
   std::uint64_t max_nodes = UINT64_MAX;

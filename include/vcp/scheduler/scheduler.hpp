@@ -175,7 +175,7 @@ class Scheduler {
 
   /// Returns the threads that runnable and running tasks could use, and which of them fit the pool.
   /// This looks at every queue, but not at every task.
-  [[nodiscard]] Demand demand(const NodePool& pool) const;
+  [[nodiscard]] Demand demand(const PoolOffer& pool) const;
 
   /// Returns how many of the current nodes registered with the join token.
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;

@@ -22,7 +22,7 @@ struct WaitingTasks {
 };
 
 /// Returns a node of the pool as it would be just after joining.
-Node newcomer_of(const NodePool& pool) {
+Node newcomer_of(const PoolOffer& pool) {
   Node node;
   node.registration = pool.node;
   node.time_left = pool.time_limit;
@@ -40,7 +40,7 @@ DemandPart demand_of_class(const TaskClass& task_class, const Node& newcomer) {
 }
 
 /// Narrows the part of a class down to the tasks with this key.
-DemandPart demand_of_key(DemandPart part, const QueueKey& key, const NodePool& pool,
+DemandPart demand_of_key(DemandPart part, const QueueKey& key, const PoolOffer& pool,
                          const Node& newcomer) {
   part.min_time_sec = key.time_need.seconds;
   part.excludes_owners = !key.excluded_owners.empty();
@@ -51,7 +51,7 @@ DemandPart demand_of_key(DemandPart part, const QueueKey& key, const NodePool& p
 }
 
 /// Returns how many of the nodes that the key excludes belong to the pool, to judge by labels.
-std::uint64_t excluded_from_pool(const QueueKey& key, const NodePool& pool, const Nodes& nodes) {
+std::uint64_t excluded_from_pool(const QueueKey& key, const PoolOffer& pool, const Nodes& nodes) {
   return static_cast<std::uint64_t>(std::ranges::count_if(key.excluded, [&](const NodeId& id) {
     const Node* const node = nodes.find_record(id);
     return node != nullptr && !node->offline &&
@@ -76,7 +76,7 @@ void count_waiting_runs(WaitingTasks& waiting, std::uint64_t count, Tasks& tasks
 
 }  // namespace
 
-Demand measure_demand(const NodePool& pool, const Queues& queues, Tasks& tasks, const Nodes& nodes,
+Demand measure_demand(const PoolOffer& pool, const Queues& queues, Tasks& tasks, const Nodes& nodes,
                       const Dependencies& dependencies) {
   const Node newcomer = newcomer_of(pool);
   std::unordered_map<const TaskClass*, DemandPart> by_class;

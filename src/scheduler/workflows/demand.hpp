@@ -11,7 +11,7 @@ namespace vcp::scheduler {
 
 /// See Scheduler::demand. It reads the queues themselves, so a task that waits for a predecessor or
 /// a back-off is left out, and a submission has nothing to count.
-[[nodiscard]] Demand measure_demand(const NodePool& pool, const Queues& queues, Tasks& tasks,
+[[nodiscard]] Demand measure_demand(const PoolOffer& pool, const Queues& queues, Tasks& tasks,
                                     const Nodes& nodes, const Dependencies& dependencies);
 
 }  // namespace vcp::scheduler

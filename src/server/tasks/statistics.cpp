@@ -15,7 +15,7 @@ Statistics TaskStatistics::read() const {
   return published_;
 }
 
-Async<Result<scheduler::Demand>> TaskStatistics::demand(const scheduler::NodePool& pool) const {
+Async<Result<scheduler::Demand>> TaskStatistics::demand(const scheduler::PoolOffer& pool) const {
   return queue_.wait_for<scheduler::Demand>([this, pool](CommitCycle&, auto resume) {
     // Resuming here would make the writer wait for the response to be rendered.
     asio::post(io_, [resume = std::move(resume), measured = scheduler_.demand(pool)]() mutable {

@@ -25,7 +25,7 @@ class TaskStatistics final : public Consumer {
 
   /// Has the writer measure the demand. Unlike a command, this does not wait for the disk, so that
   /// metrics are served while it stalls. Thread-safe.
-  [[nodiscard]] Async<Result<scheduler::Demand>> demand(const scheduler::NodePool& pool) const;
+  [[nodiscard]] Async<Result<scheduler::Demand>> demand(const scheduler::PoolOffer& pool) const;
 
   /// Returns the current counts of ended tasks. Only for the writer.
   [[nodiscard]] const EndedCounts& ended() const { return ended_; }

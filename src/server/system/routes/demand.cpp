@@ -134,7 +134,7 @@ DemandResponse summarize_demand(const scheduler::Demand& demand) {
   return response;
 }
 
-Result<scheduler::NodePool> node_pool_of(const Query& query) {
+Result<scheduler::PoolOffer> node_pool_of(const Query& query) {
   const auto or_unlimited = [](std::uint64_t given) { return given > 0 ? given : UINT64_MAX; };
   VCP_TRY_ASSIGN(const auto labels, query.all(kPoolLabels));
   VCP_TRY_ASSIGN(const auto region, query.get(kPoolRegion));
@@ -145,7 +145,7 @@ Result<scheduler::NodePool> node_pool_of(const Query& query) {
   VCP_TRY_ASSIGN(const auto memory_mb, query.get(kPoolMemory));
   VCP_TRY_ASSIGN(const auto seconds, query.get(kPoolTime));
   VCP_TRY_ASSIGN(const auto size, query.get(kPoolSize));
-  scheduler::NodePool pool{.max_nodes = or_unlimited(size)};
+  scheduler::PoolOffer pool{.max_nodes = or_unlimited(size)};
   if (seconds > 0) pool.time_limit = std::chrono::seconds(static_cast<std::int64_t>(seconds));
   pool.node.labels.insert(labels.begin(), labels.end());
   pool.node.region = region.value_or("default");
@@ -195,7 +195,7 @@ std::string render_demand_metrics(const scheduler::Demand& demand) {
 }  // namespace
 
 Async<std::string> demand_metrics(SystemState& api) {
-  const scheduler::NodePool any_pool;
+  const scheduler::PoolOffer any_pool;
   const auto demand = co_await api.statistics.demand(any_pool);
   if (!demand) co_return std::string();
   co_return render_demand_metrics(*demand);
