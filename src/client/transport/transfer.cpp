@@ -334,11 +334,12 @@ Result<> Transfer::take(std::string_view part) {
 /// Gives the sink those of the latest bytes that lie at or after the requested offset.
 Result<> Transfer::pass_on(std::string_view part) {
   const std::uint64_t before = body_bytes_ - part.size();
-  if (response_.status != 206) {
+  if (response_.status == 200) {  // The server has ignored the range, if there was one.
     if (body_bytes_ <= request_.offset) return {};
     if (before < request_.offset) part.remove_prefix(request_.offset - before);
-  } else if (before == 0 && !response_header(easy_, "Content-Range")
-                                 .starts_with("bytes " + std::to_string(request_.offset) + "-")) {
+  } else if (response_.status == 206 && before == 0 &&
+             !response_header(easy_, "Content-Range")
+                  .starts_with("bytes " + std::to_string(request_.offset) + "-")) {
     return fail(Code::unavailable, to_.origin() + " sends another range than the requested one");
   }
   return (*sink_)(part);

@@ -357,16 +357,19 @@ def test_large_content_comes_from_the_bucket_if_it_can(
             start_behind(line, mesh, visit)
             mesh.output(modules.echo())
             before = line.response_bytes
+            store.cut_after = 1_500_000
             run_with_input(mesh.daemon, 2_000_000)
             assert line.response_bytes - before < 100_000
+            assert store.asked(SIGNED, b"Range: bytes=")
+            assert not store.asked(b"Bearer")
+            store.cut_after, store.heads = None, []
 
             wrong = response("200 OK", bytes(2_000_000), "Access-Control-Allow-Origin: *")
             answers = [b"", wrong]
             store.answer = lambda head: answers.pop() if SIGNED in head else None
             for _ in range(3):  # After the silence, the bucket is left alone.
                 run_with_input(mesh.daemon, 2_000_000)
-        assert len(store.asked(SIGNED)) == 3
-        assert not store.asked(b"Bearer")
+        assert len(store.asked(SIGNED)) == 2
 
 
 # --- Stopping, hiding and vanishing

@@ -34,8 +34,8 @@ class Meter:
         self._server.close()
 
     def asked(self, *parts: bytes) -> list[bytes]:
-        """Returns the heads that have all of the parts."""
-        return [head for head in self.heads if all(part in head for part in parts)]
+        """Returns the heads that have all of the parts, in any case."""
+        return [head for head in self.heads if all(part.lower() in head.lower() for part in parts)]
 
     def _accept(self) -> None:
         with contextlib.suppress(OSError):
