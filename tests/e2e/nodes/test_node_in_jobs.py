@@ -156,7 +156,7 @@ def test_a_warning_and_the_sigterm_after_it_leave_time_to_hand_back(
 
 @pytest.mark.clock
 def test_a_node_exits_only_when_it_is_idle(client: Client, job: Job) -> None:
-    node = job("--idle-exit", 1)
+    node = job("--idle-exit", 1, "--heartbeat-sec", 1)
     task = run_endlessly(client)
     time.sleep(1.5)
     assert "--idle-exit" not in node.log()
