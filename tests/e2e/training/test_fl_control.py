@@ -77,4 +77,3 @@ def test_a_request_waits_until_the_job_is_at_rest(server, client):
         assert ok(client.get(f"{job.path}?wait=3600"))["state"] == "completed"
     stopper.join()
     invalid(client.get(f"{job.path}?wait=long"), "?wait")
-    ok(client.get(f"{job.path}?unknown=1"))

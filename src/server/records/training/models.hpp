@@ -76,7 +76,8 @@ void describe(Visitor& visit, Is<FlKeepBest> auto& r) {
                      .help = "The job completes once this many rounds after the best were compared "
                              "with it and were no better. By default, it runs all its rounds.",
                      .least = 1,
-                     .greatest = 100'000});
+                     .greatest = 100'000,
+                     .empty = Empty::left_out});
   visit(r.min_improvement, {.name = "min_improvement",
                             .help = "A round is better only by more than this.",
                             .greatest = 1e300});
