@@ -31,7 +31,7 @@ MIB = 1 << 20
 SAMPLES = 10
 HEARTBEATS = 3  # in each life
 VANISH_EVERY = 10
-ALLOWED_GROWTH = 1.25  # from the middle of the run to its end
+ALLOWED_GROWTH = 1.25  # of the peak in the second half of the run, over that in the first
 
 
 class Connection:
@@ -108,8 +108,10 @@ class Churn:
         await asyncio.gather(*(self.fill_place(place) for place in range(self.at_once)))
 
     def is_flat(self) -> bool:
-        middle, last = self.samples[SAMPLES // 2 - 1], self.samples[-1]
-        return all(end <= ALLOWED_GROWTH * half for half, end in zip(middle, last, strict=True))
+        return all(
+            max(sizes[SAMPLES // 2 :]) <= ALLOWED_GROWTH * max(sizes[: SAMPLES // 2])
+            for sizes in zip(*self.samples, strict=True)
+        )
 
 
 def main() -> int:

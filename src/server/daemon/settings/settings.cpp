@@ -211,7 +211,7 @@ void declare(CLI::App& app, Settings& s) {
          "time after which a lease expires unless a heartbeat renews it", Range(1'000, 3'600'000));
   option("--heartbeat-interval-ms", s.heartbeat_interval_ms,
          "expected time between heartbeats; a node is marked offline after three intervals without "
-         "one, so keep the nodes' heartbeat_sec within it",
+         "one. Nodes of releases up to 0.3.0 need a heartbeat_sec within it",
          Range(100, 3'600'000));
   option("--strategy", s.strategy, "placement strategy for tasks that do not specify one")
       ->check(
