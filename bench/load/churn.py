@@ -62,6 +62,7 @@ class Churn:
         self.at_once: int = arguments.at_once
         self.life: float = arguments.life
         self.started = 0
+        self.sampling = asyncio.Lock()  # The server makes one backup at a time.
         self.samples: list[tuple[int, int]] = []
         terms = {"role": "join", "ephemeral": True, "max_nodes": 2 * self.at_once}
         self.token: str = ok(daemon.admin.post("tokens", json=terms), 201)["token"]
@@ -85,7 +86,8 @@ class Churn:
             self.started += 1
             number = self.started
             if number % (self.nodes // SAMPLES) == 0:
-                await asyncio.to_thread(self.sample, number)
+                async with self.sampling:
+                    await asyncio.to_thread(self.sample, number)
             await self.live(number)
 
     def sample(self, number: int) -> None:
