@@ -166,7 +166,8 @@ class HttpLink::Impl {
   /// response is lost, the retry finds the name taken and becomes another node.
   Async<Result<std::string>> join_as_ephemeral(const Registration& registration) {
     const bool was_forgotten = !identity_.token().empty();
-    if (was_forgotten || node_id_.empty()) node_id_ = invent_name();
+    // The bare name of the host belongs to its lasting node, and would be shared by all its jobs.
+    if (was_forgotten || options_.node_id.empty()) node_id_ = invent_name();
     const std::string body = body_with_name(registration);
     const std::string no_key;
     auto response = co_await post_registration(body, options_.join_token, no_key);

@@ -62,6 +62,9 @@ def test_ephemeral_nodes_share_a_host_and_leave_nothing(
 ) -> None:
     killed, other = job(), job()
     assert name_of(killed) != name_of(other)
+    for node in (killed, other):
+        shown = ok(server.admin.get(f"nodes/{name_of(node)}"))
+        assert shown["node_id"] != shown["host"]
     killed.kill()
     assert server.admin.delete(f"nodes/{name_of(killed)}").status == 204
     successor = job()
