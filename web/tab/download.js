@@ -14,6 +14,13 @@ const TOLERABLE_WASTE_MS = 500;
 const FIRST_AVOIDANCE_MS = 60_000;
 const LONGEST_AVOIDANCE_MS = 30 * 60_000;
 
+/**
+ * Browsers discard what a page has not read yet when a connection breaks, which can be everything.
+ * The tab then asks for ranges that are short enough to arrive whole.
+ */
+const FIRST_RANGE_BYTES = 1 << 20;
+const LEAST_RANGE_BYTES = 64 << 10;
+
 const LOCATION_BYTES = 64 << 10;
 
 let avoidanceMs = FIRST_AVOIDANCE_MS;
@@ -26,6 +33,10 @@ export class Download {
   #signal;
   #body;
   #mayUseBucket = true;
+  #rangeBytes = Infinity;
+  #hasBegun = false;
+  /** The size of the content, or 0 if the latest response has all that is missing. */
+  #total = 0;
 
   /**
    * @param {import("./coordinator.js").Coordinator} coordinator
@@ -56,20 +67,26 @@ export class Download {
   async attempt() {
     for (;;) {
       const before = this.size;
+      this.#hasBegun = false;
       try {
-        await this.#fetchRest();
-        return this.#body.take();
+        await this.#fetchMore();
+        if (this.size >= this.#total) return this.#body.take();
+        if (this.size === before) throw new Problem(0, "the download makes no progress");
+        this.#rangeBytes = Math.ceil(1.25 * this.#rangeBytes);
       } catch (error) {
         if (error instanceof Problem && error.status === 416) {
           this.restart();
           throw new Problem(0, "more bytes have arrived than the content has");
         }
-        if (!(error instanceof Problem && error.isTransient && this.size > before)) throw error;
+        if (!(error instanceof Problem && error.isTransient)) throw error;
+        if (this.size > before) continue;
+        if (!this.#hasBegun || this.#rangeBytes <= LEAST_RANGE_BYTES) throw error;
+        this.#rangeBytes = Math.min(Math.ceil(this.#rangeBytes / 2), FIRST_RANGE_BYTES);
       }
     }
   }
 
-  async #fetchRest() {
+  async #fetchMore() {
     const location = await this.#askCoordinator(
       this.#mayUseBucket && performance.now() >= avoidedUntil,
     );
@@ -83,17 +100,21 @@ export class Download {
    */
   async #askCoordinator(prefersBucket) {
     const answer = new Body(LOCATION_BYTES);
-    const options = this.#options();
-    if (prefersBucket) options.headers.Prefer = "direct";
     await this.#coordinator.download(this.#id, {
-      ...options,
-      bodyFor: ({ status }) => (prefersBucket && status === 203 ? answer : this.#body),
+      headers: { ...this.#range(), ...(prefersBucket && { Prefer: "direct" }) },
+      signal: this.#signal,
+      bodyFor: ({ status, headers }) => {
+        if (prefersBucket && status === 203) return answer;
+        this.#hasBegun = true;
+        this.#total = Number(headers.get("Content-Range")?.split("/")[1]) || 0;
+        return this.#body;
+      },
     });
     return answer.size > 0 ? readJson(answer.take()) : undefined;
   }
 
   /**
-   * Returns whether the download is complete. If not, the coordinator must send the rest.
+   * Returns whether the requested bytes have arrived. If not, the coordinator must send them.
    * @param {ContentLocation} location
    */
   async #tryBucket({ url, size }) {
@@ -101,13 +122,19 @@ export class Download {
     const before = this.size;
     const begun = performance.now();
     let hasEnded = false;
+    this.#total = size;
     try {
-      await stream("GET", url, { ...this.#options(), silenceMs: BUCKET_SILENCE_MS });
+      await stream("GET", url, {
+        headers: this.#range(),
+        signal: this.#signal,
+        silenceMs: BUCKET_SILENCE_MS,
+        bodyFor: () => this.#body,
+      });
       hasEnded = true;
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
     }
-    if (this.size === size) {
+    if (this.size === size || (this.size < size && this.size === before + this.#rangeBytes)) {
       avoidanceMs = FIRST_AVOIDANCE_MS;
       return true;
     }
@@ -125,9 +152,9 @@ export class Download {
     return false;
   }
 
-  #options() {
-    /** @type {Record<string, string>} */
-    const headers = this.size > 0 ? { Range: `bytes=${this.size}-` } : {};
-    return { headers, signal: this.#signal, bodyFor: () => this.#body };
+  /** @returns {Record<string, string>} */
+  #range() {
+    const last = this.#rangeBytes < Infinity ? this.size + this.#rangeBytes - 1 : "";
+    return this.size > 0 || last ? { Range: `bytes=${this.size}-${last}` } : {};
   }
 }
