@@ -246,3 +246,16 @@ def test_no_view_reads_more_than_a_page_of_a_large_mesh(driver, start_daemon):
         requests, size, rows = cost_of(page, view)
         print(f"#/{view}: {requests} requests, {size} bytes, {rows} rows")
         assert 0 < requests <= 8 and size < 160 << 10 and rows <= 50, view
+
+
+def test_privacy_for_each_record_is_shown_as_the_sites_claim(driver, start_daemon):
+    daemon = start_daemon()
+    job = Job(daemon.admin, model(w=[0.0]), min_clients=1,
+              record_privacy={"epsilon": 1, "delta": 1e-5, "batch_size": 50})
+    ok(job.send(1, "client_id=a&num_samples=1&record_epsilon=0.25", model(w=[1.0])), 202)
+    job.reach(2)
+    page = enter(driver, daemon)
+    page.open(f"learning/{job.id}")
+    page.sees("0.25 of 1.00 (claimed)")
+    page.sees("ε for each record, as the sites claim")
+    assert "Save the metrics" not in page.text()
