@@ -28,7 +28,7 @@ constexpr Duration kAggregationRetry{1'000};
 
 /// The server looks at running jobs every second, so a longer silence is a pause of its process.
 /// It need not notice a short one.
-constexpr Duration kShortestPause{1'500};
+constexpr Duration kShortestPause{1'000};
 constexpr Duration kNoticedPause{3'000};
 
 /// Longer than any pause of a server, and than the queue of its pools.
