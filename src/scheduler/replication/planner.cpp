@@ -95,7 +95,10 @@ bool Planner::needs_coordinator_run(const Task& task) {
 bool Planner::has_suspect_node(const Task& task) const {
   return std::ranges::any_of(task.node_results, [this](const NodeResult& node_result) {
     const NodePtr node = nodes_.holder_of(node_result.lease);
-    return node != nullptr && node->contradicted() > 0 && node->valid_in_a_row == 0;
+    if (node == nullptr) return false;
+    // A stand-in has no record of its own, and leaving must not clear a node that was caught.
+    const bool has_left = node.get() != nodes_.find_record(node->id());
+    return (has_left ? node->offences() : node->contradicted()) > 0 && node->valid_in_a_row == 0;
   });
 }
 
