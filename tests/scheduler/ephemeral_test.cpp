@@ -120,6 +120,16 @@ TEST_F(EphemeralNodes, AskNoMoreTimeOfOthersWhenPreemptedEarly) {
   EXPECT_EQ(mesh_.lease(start({.minutes = 1})).size(), 1U);
 }
 
+TEST_F(EphemeralNodes, CountOnlyTheTimeThatATaskHadWhenPreemptedNearTheirEnd) {
+  const std::string node = start({.minutes = 30});
+  mesh_.pass(minutes(27));
+  ASSERT_TRUE(mesh_.beat(node).has_value());
+  submit();
+  ASSERT_TRUE(mesh_.report(mesh_.lease(node).at(0), RunStatus::handed_back).has_value());
+  EXPECT_TRUE(mesh_.lease(start({.minutes = 2})).empty());
+  EXPECT_EQ(mesh_.lease(start({.minutes = 4})).size(), 1U);
+}
+
 TEST_F(EphemeralNodes, KeepNoOtherOwnerFromAQuorumByTheirEnd) {
   submit_quorum();
   work_to_the_end(start({.minutes = 1, .owner = "cheat"}));

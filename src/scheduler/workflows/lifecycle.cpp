@@ -150,7 +150,7 @@ void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& re
 bool Lifecycle::note_if_cut_short(TaskEntry& entry, const Lease& lease) {
   const Node& node = *nodes_.find_record(lease.node);
   if (lease.copy || !has_reached_its_end(node, settings_.heartbeat_interval)) return false;
-  insist_on_more_time(tasks_.edit(entry), lease, node);
+  insist_on_more_time(tasks_.edit(entry), lease, node, clock_.wall_clock());
   return true;
 }
 

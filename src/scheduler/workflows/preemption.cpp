@@ -28,9 +28,9 @@ Duration margin_of(const Node& node) {
 
 /// A time limit may be far above what the task takes, so asking for all of it at once would strand
 /// a short task that merely began too late.
-Duration time_to_ask_for(const Lease& lease, const Node& node) {
-  const Duration had =
-      std::clamp(node.ends_at.value_or(Time()) - lease.granted_at, Duration::zero(), life_of(node));
+Duration time_to_ask_for(const Lease& lease, const Node& node, Time now) {
+  const Time end = std::min(node.ends_at.value_or(now), now);  // Pre-emption may come first.
+  const Duration had = std::clamp(end - lease.granted_at, Duration::zero(), life_of(node));
   const Duration of_new_node = life_of(node) - margin_of(node);
   if (had >= of_new_node) return std::max(kTimeGrowth * had, kLeastAfterWholeLife);
   return std::min(std::max(kTimeGrowth * had, margin_of(node)), of_new_node);
@@ -42,8 +42,8 @@ bool has_reached_its_end(const Node& node, Duration heartbeat_interval) {
   return node.time_left && *node.time_left <= margin_of(node) + heartbeat_interval;
 }
 
-void insist_on_more_time(Task& task, const Lease& lease, const Node& node) {
-  const Duration asked = std::min(time_to_ask_for(lease, node), time_limit(*task.spec));
+void insist_on_more_time(Task& task, const Lease& lease, const Node& node, Time now) {
+  const Duration asked = std::min(time_to_ask_for(lease, node, now), time_limit(*task.spec));
   const auto whole_seconds = std::chrono::ceil<std::chrono::seconds>(asked).count();
   TimeNeed need = *task.time_need;
   need.seconds = std::max(need.seconds, static_cast<std::uint32_t>(whole_seconds));

@@ -10,7 +10,7 @@ namespace vcp::scheduler {
 [[nodiscard]] bool has_reached_its_end(const Node& node, Duration heartbeat_interval);
 
 /// Makes the task insist on a node with more time than the lease had. The lease's node must have
-/// reached its end.
-void insist_on_more_time(Task& task, const Lease& lease, const Node& node);
+/// reached its end. `now` is the time of the wall clock.
+void insist_on_more_time(Task& task, const Lease& lease, const Node& node, Time now);
 
 }  // namespace vcp::scheduler
