@@ -2,6 +2,8 @@
 #include "vcp/client/token.hpp"
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
@@ -30,6 +32,16 @@ std::string_view next_word(std::string_view& text) {
 std::unexpected<Error> bad_token(std::string_view what) {
   return fail(Code::invalid, "the token is " + std::string(what) +
                                  "; copy it again, all of it and without line breaks");
+}
+
+/// Looks only at the last part of the path, since a setting may have been made absolute.
+bool is_token_instead_of_file(const std::filesystem::path& path) {
+  constexpr std::size_t kShortestToken = 36;
+  const std::string word = find_token(path.filename().native());
+  std::error_code ignored;
+  return (word.starts_with("vcp_") || word.starts_with(kTokenPrefix)) &&
+         word.size() >= kShortestToken && !word.contains('.') &&
+         !std::filesystem::exists(path, ignored);
 }
 
 }  // namespace
@@ -62,6 +74,10 @@ std::string find_token(std::string_view text) {
 }
 
 Result<std::string> read_token_file(const std::string& path) {
+  if (is_token_instead_of_file(path)) {
+    return fail(Code::invalid,
+                "this is a token and not a file: save it in a file, and give that file's name");
+  }
   VCP_TRY_ASSIGN(const std::string text, read_text_file(path, kMaxFileBytes));
   std::string token = find_token(text);
   if (token.empty()) return fail(Code::invalid, path + ": contains no token");

@@ -232,6 +232,8 @@ int main(int argc, char** argv) {
       "leave", "undo join: leave the mesh, and remove the service, the program and its data");
   leave->fallthrough()->add_flag(
       "--force", force, "go on if the coordinator cannot be reached, or the disk is a clone");
+  app.add_subcommand("check", "check the names and values of the settings, and start nothing")
+      ->fallthrough();
   app.require_subcommand(0, 1);
   auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (outcome == vcp::Outcome::exit) return 0;

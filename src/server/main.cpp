@@ -43,7 +43,7 @@ daemon_::MeshGuard::Options guard_options(const daemon_::Settings& settings,
                                           daemon_::AutoTls* auto_tls = nullptr) {
   return {.data_dir = settings.data_dir,
           .log_name = settings.log_name,
-          .accept_data_loss = settings.accept_data_loss,
+          .accept_data_loss = settings.accept_data_loss && !daemon_::is_shared(settings),
           .auto_tls = auto_tls};
 }
 
@@ -118,7 +118,8 @@ Result<> move(const daemon_::Settings& settings) {
     VCP_TRY(daemon_::move_content(*guard, {.bucket = settings.content,
                                            .database = is_in_database ? settings.store : "",
                                            .is_inward = settings.move_in,
-                                           .cache_bytes = settings.content_cache_mb << 20}));
+                                           .cache_bytes = settings.content_cache_mb << 20,
+                                           .accept_data_loss = settings.accept_data_loss}));
     std::cout << (settings.move_in ? "moved; the content is in "
                                    : "moved; this mesh no longer uses ")
               << settings.content << '\n';

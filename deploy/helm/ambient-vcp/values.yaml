@@ -44,7 +44,7 @@ nodes:
 
   threads: 2
   memoryMb: 2048 # for tasks; leave room in the limit below for compiling
-  labels: {}
+  labels: {} # the values are strings, such as {cuda: "12.0"}
   region: default
   settings: {} # any other settings of vcp-node, such as {disk_mb: 20000}
   resources:

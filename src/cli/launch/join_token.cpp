@@ -23,6 +23,13 @@ Result<JoinToken> read_join_token(client::SessionOptions connection,
     return fail(Code::invalid, "jobs get only a join token, but the one in " + file.string() +
                                    " has the role " + role);
   }
+  VCP_TRY_ASSIGN(const Json members, parse_json(*who));
+  if (!members.contains("ephemeral")) {
+    return fail(
+        Code::invalid,
+        "the token in " + file.string() +
+            " admits no ephemeral nodes; use one from vcp tokens create --role join --ephemeral");
+  }
   VCP_TRY_ASSIGN(std::string owner, string_member(who, "owner"));
   token.authority = session->authority();
   return JoinToken{.text = client::to_text(token), .owner = std::move(owner)};

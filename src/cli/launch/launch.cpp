@@ -15,7 +15,9 @@
 #include "join_token.hpp"
 #include "launcher.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/system/child_process.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/shell_word.hpp"
@@ -149,8 +151,29 @@ Launcher::Settings launcher_settings(const LaunchArguments& arguments, const std
           .interval = launch_seconds(arguments.interval)};
 }
 
+/// Finds the commonest reasons for which every node would refuse to start.
+Result<> check_files_of_nodes(const LaunchArguments& arguments, const fs::path& shared_dir) {
+  struct stat status{};
+  if (::stat(shared_dir.c_str(), &status) == 0 && (status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+    return fail(Code::forbidden, "--shared-dir: " + shared_dir.string() +
+                                     " can be written by other users (chmod go-w prevents that)");
+  }
+  if (arguments.node_program.contains('/') && ::access(arguments.node_program.c_str(), X_OK) != 0) {
+    print_warning("--node-program: " + arguments.node_program +
+                  " is no program on this machine; the compute nodes must have it");
+  }
+  if (arguments.node_config.empty() || !arguments.dry_run) return {};
+  const Result<std::string> checked = output_of_program(
+      {node_program_for_jobs(""), "--config", path_for_jobs(arguments.node_config), "check"});
+  if (checked) return {};
+  if (checked.error().code != Code::not_found) {
+    return fail(Code::invalid, "--node-config: vcp-node refuses " + arguments.node_config);
+  }
+  print_warning("--node-config is not checked, since this machine has no vcp-node");
+  return {};
+}
+
 Result<Exit> show_launch(Session& session, const Slurm& slurm, Launcher::Settings settings) {
-  keep_only_job_environment();
   VCP_TRY(print(as_shell_line(slurm.submission()) + "\n"));
   VCP_TRY(slurm.try_submission());
   VCP_TRY_ASSIGN(const std::string forecast,
@@ -184,6 +207,8 @@ Result<Exit> launch_on_slurm(Session& session, const ConnectionSettings& given,
   if (!arguments.join_token_file.empty()) {
     VCP_TRY_ASSIGN(token, read_join_token(connection, arguments.join_token_file));
   }
+  if (arguments.dry_run) keep_only_job_environment();
+  VCP_TRY(check_files_of_nodes(arguments, shared_dir));
   if (arguments.dry_run) {
     return show_launch(session, slurm, launcher_settings(arguments, token.owner));
   }
@@ -245,10 +270,17 @@ void declare_launched_jobs(CLI::App& verb, LaunchArguments& arguments) {
       ->type_name("DIR");
   verb.add_flag("--dry-run", arguments.dry_run,
                 "print the sbatch command and have Slurm check it, but submit nothing");
+  // sbatch has none of the launcher's flags, and a --dry-run that went there would have no effect.
+  const auto misplaced = [&verb](const std::string& word) -> std::string {
+    const std::string name = word.substr(0, word.find('='));
+    const bool is_own = name.starts_with("--") && verb.get_option_no_throw(name) != nullptr;
+    return is_own ? name + " is a flag of the launcher, so it must come before --" : "";
+  };
   verb.add_option("--sbatch,OPTIONS", arguments.sbatch_options,
                   "options for sbatch, after --, such as --partition=short --cpus-per-task=8")
       ->allow_extra_args(false)
-      ->check(sbatch_option_problem);
+      ->check(sbatch_option_problem)
+      ->check(misplaced);
 }
 
 void declare_launched_nodes(CLI::App& verb, LaunchArguments& arguments) {

@@ -21,6 +21,7 @@ namespace {
 constexpr Duration kLongestLaunchPause = std::chrono::minutes(15);
 constexpr std::chrono::days kJobLogLifetime{7};
 constexpr std::size_t kMaxListedNodes = 100'000;
+constexpr std::uint64_t kMostJobsInVain = 3;
 
 void print_launch_event(std::string_view text) {
   std::cerr << to_rfc3339(SystemClock().now()) << ' ' << plain_text(text) << '\n';
@@ -65,6 +66,16 @@ std::string_view label_of_node(const NodeSummary& node, std::string_view name) {
   return {};
 }
 
+/// Describes the tasks that the pool cannot run, or returns "" if there are none.
+std::string describe_unfit_tasks(const DemandInfo& demand) {
+  std::uint64_t threads = 0;
+  for (const DemandGroup& group : demand.groups) threads += group.fits_pool ? 0 : group.threads;
+  if (threads == 0) return {};
+  return "tasks for " + std::to_string(threads) +
+         " threads do not fit these jobs, and start none: compare their needs with --label, "
+         "--region, --gpu, the memory, --time-limit and --max-jobs";
+}
+
 }  // namespace
 
 Result<> Launcher::run() {
@@ -88,6 +99,7 @@ Result<std::string> Launcher::forecast() {
   VCP_TRY(follow_jobs());
   VCP_TRY(follow_nodes());
   VCP_TRY_ASSIGN(const DemandInfo demand, ask_demand());
+  if (const std::string unfit = describe_unfit_tasks(demand); !unfit.empty()) print_warning(unfit);
   return "the demand is " + std::to_string(demand.threads) + " threads; " +
          std::to_string(jobs_.size()) + " jobs exist, and " +
          std::to_string(jobs_to_queue(demand)) + " would be queued now";
@@ -101,6 +113,7 @@ Result<> Launcher::step() {
     VCP_TRY_ASSIGN(const DemandInfo demand, ask_demand());
     // An idle launcher leaves Slurm alone, but must look before it submits.
     if (jobs_.empty() && demand.waiting_threads > 0) VCP_TRY(follow_jobs());
+    watch_progress(demand);
     const std::uint64_t wanted = jobs_to_queue(demand);
     VCP_TRY(withdraw_beyond(wanted));
     report(demand);
@@ -141,7 +154,10 @@ void Launcher::note_end(const Job& job, const SlurmJob* end) {
   const std::string text = "job " + std::to_string(job.listed.id) + " has ended" +
                            (end != nullptr ? " as " + end->state : "");
   if (stage == SlurmJob::Stage::over || (stage == SlurmJob::Stage::timed_out && job.has_joined)) {
-    if (end != nullptr && end->state == "COMPLETED") pause_ = {};
+    if (end != nullptr && end->state == "COMPLETED" && ended_in_vain_ < kMostJobsInVain)
+      pause_ = {};
+    ++ended_in_vain_;
+    has_new_end_ = true;
     return print_launch_event(text);
   }
   const std::filesystem::path log = slurm_.log_of(job.listed.id);
@@ -165,7 +181,7 @@ Result<> Launcher::follow_nodes() {
     const auto job = starting.find(label_of_node(node, kSlurmJobLabel));
     if (job == starting.end() || label_of_node(node, kLauncherLabel) != settings_.name) continue;
     job->second->has_joined = true;
-    pause_ = {};
+    if (ended_in_vain_ < kMostJobsInVain) pause_ = {};
     const double megabytes = std::clamp(node.capabilities.memory_gb * 1024, 1.0, 1e9);
     node_memory_mb_ = std::max(node_memory_mb_, static_cast<std::uint64_t>(megabytes));
     node_threads_ = std::max(node_threads_, node.threads);
@@ -254,8 +270,27 @@ void Launcher::back_off(const std::string& why) {
   print_launch_event(why + "; submitting nothing for " + std::to_string(left.count()) + " s");
 }
 
+/// Backs off if jobs keep ending without touching the waiting tasks, until the demand changes.
+void Launcher::watch_progress(const DemandInfo& demand) {
+  const std::pair now(demand.threads, demand.waiting_threads);
+  const bool has_new_end = std::exchange(has_new_end_, false);
+  if (std::exchange(last_demand_, now) != now || demand.waiting_threads == 0) {
+    if (std::exchange(ended_in_vain_, 0) >= kMostJobsInVain) {
+      pause_ = {};
+      resume_at_ = {};
+    }
+  } else if (has_new_end && ended_in_vain_ >= kMostJobsInVain) {
+    back_off(std::to_string(ended_in_vain_) +
+             " jobs have ended without changing the demand, see their logs and why the tasks wait");
+  }
+}
+
 /// Prints the state of the jobs when it changes. The demand alone changes too often for that.
 void Launcher::report(const DemandInfo& demand) {
+  const std::string unfit = describe_unfit_tasks(demand);
+  if (std::exchange(has_unfit_tasks_, !unfit.empty()) == unfit.empty()) {
+    print_launch_event(unfit.empty() ? "no task is left that does not fit these jobs" : unfit);
+  }
   const std::vector<std::uint64_t> ids = queued();
   std::string text = std::to_string(jobs_.size() - ids.size()) + " jobs running, " +
                      std::to_string(ids.size()) + " queued";

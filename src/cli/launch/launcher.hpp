@@ -58,6 +58,7 @@ class Launcher {
   void submit(std::uint64_t count);
   [[nodiscard]] Result<> withdraw_beyond(std::uint64_t kept);
   void back_off(const std::string& why);
+  void watch_progress(const DemandInfo& demand);
   void report(const DemandInfo& demand);
 
   [[nodiscard]] std::vector<std::uint64_t> queued() const;
@@ -76,6 +77,11 @@ class Launcher {
   Duration pause_{};  // The latest back-off, or 0 if a job has worked since.
   std::chrono::steady_clock::time_point resume_at_;
   std::string last_report_;
+  bool has_unfit_tasks_ = false;
+
+  std::pair<std::uint64_t, std::uint64_t> last_demand_;  // All threads, and the waiting ones.
+  std::uint64_t ended_in_vain_ = 0;  // The jobs that have ended well since the demand last changed.
+  bool has_new_end_ = false;
 };
 
 }  // namespace vcp::cli

@@ -69,7 +69,12 @@ Result<std::vector<SlurmJob>> parse_squeue(std::string_view text) {
 Result<std::uint64_t> parse_sbatch(std::string_view text) {
   text = trim<is_white_space>(text);
   std::string_view last_line = text.substr(text.rfind('\n') + 1);  // A site may print notices.
-  if (const auto id = slurm_number(take_slurm_field(last_line, ';'))) return *id;
+  // A site's wrapper may drop --parsable.
+  constexpr std::string_view kSentence = "Submitted batch job ";
+  const bool is_sentence = last_line.starts_with(kSentence);
+  if (is_sentence) last_line.remove_prefix(kSentence.size());
+  if (const auto id = slurm_number(take_slurm_field(last_line, is_sentence ? ' ' : ';')))
+    return *id;
   return unexpected_slurm_output("sbatch", text);
 }
 

@@ -5,6 +5,7 @@
 
 #include "engine/transaction.hpp"
 #include "tokens/commands.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/replication.hpp"
 
@@ -47,6 +48,17 @@ Result<> check_may_be_ephemeral(const Transaction& transaction, const model::Reg
   return fail(Code::forbidden,
               "an ephemeral node needs a token from `vcp tokens create --role join "
               "--ephemeral`");
+}
+
+void warn_if_meant_to_be_ephemeral(const Transaction& transaction,
+                                   const model::Registration& node) {
+  if (node.ephemeral || !node.joined_with) return;
+  const auto token = transaction.views.tokens.find(*node.joined_with);
+  if (!token || !token->ephemeral) return;
+  spdlog::warn(
+      "the node {} has a token for ephemeral nodes, but was started without --ephemeral, so it "
+      "stays listed when it ends",
+      node.id.value);
 }
 
 void revoke_node_token(Transaction& transaction, const NodeId& node) {
@@ -119,6 +131,7 @@ Result<NodePtr> RegisterNode::run(Transaction& transaction) {
   if (leaving) {
     VCP_TRY_ASSIGN(registered, scheduler.set_offline(transaction.now, registered->id()));
   }
+  if (!again) warn_if_meant_to_be_ephemeral(transaction, registered->registration);
   if (kind == Kind::joining) renew_node_token(transaction, *registered, secret);
   if (kind == Kind::local) revoke_node_token(transaction, registered->id());
   if (registered->is_lost()) VCP_TRY(RemoveNode{registered->id()}.run(transaction));

@@ -380,3 +380,34 @@ def test_records_move_between_stores_while_the_content_stays_in_the_bucket(mesh,
     mesh.store = "rocksdb"
     shutil.rmtree(mesh.data_dir / "content")
     assert serves_blob(mesh.start(), blob)
+
+
+@both_stores
+def test_moving_out_waits_for_missing_objects_unless_their_loss_is_accepted(mesh, bucket):
+    daemon = mesh.start()
+    returning, lost = upload(daemon), upload(daemon)
+    daemon.terminate()
+    shutil.rmtree(mesh.data_dir / "content")
+    [key] = keys_of(bucket, returning)
+    saved = bucket.get(key)
+    for missing in (key, *keys_of(bucket, lost)):
+        bucket.delete(missing)
+    assert "2 files are missing" in mesh.refusal("--move-out")
+    bucket.put(key, saved)
+    assert "--accept-data-loss" in mesh.refusal("--move-out")
+    mesh.command("--move-out", "--accept-data-loss")
+    assert serves_blob(mesh.start(content=""), returning)
+
+
+def test_moving_in_waits_for_a_damaged_file(mesh):
+    daemon = mesh.start(content="")
+    blob = upload(daemon)
+    daemon.terminate()
+    [file] = [file for file in mesh.cached() if file.read_bytes() == blob]
+    file.chmod(0o600)
+    file.write_bytes(bytes(len(blob)))
+    assert "--accept-data-loss" in mesh.refusal("--move-in")
+    file.write_bytes(blob)
+    mesh.command("--move-in")
+    shutil.rmtree(mesh.data_dir / "content")
+    assert serves_blob(mesh.start(), blob)

@@ -175,7 +175,15 @@ def test_keda_asks_for_the_demand_of_these_nodes(release):
 @pytest.mark.parametrize(("value", "complaint"), [
     ("coordinator.replicas=2", "postgresqlSecret"), ("coordinator.content=s3://a", "awsSecret"),
     ("nodes.thread=4", "thread"), ("nodes.settings.threads=4", "made by the chart"),
+    ("coordinator.postgresqlSecret=postgresql://u:pw@h/db", "postgresqlSecret"),
+    ("nodes.joinSecret=vcp_0123", "joinSecret"), ("nodes.labels.cuda=12", "cuda"),
     ("coordinator.settings.store=x", "made by the chart")])
 def test_values_that_cannot_work_are_refused(plane, value, complaint):
     rendered = plane.helm("template", "vcp", CHART, "--set", value)
     assert (rendered.returncode, complaint in rendered.stderr) == (1, True), rendered.stderr
+
+
+def test_a_misspelt_setting_is_named_by_the_program(plane, programs):
+    rendered = plane.helm("template", "vcp", CHART, "--set", "coordinator.settings.retain_endd=7")
+    ran = programs.run("vcpd", re.search(r'- vcpd\s+- "(.*)"', rendered.stdout)[1])
+    assert (ran.returncode, b"--retain-endd" in ran.stderr) == (2, True), ran.stderr

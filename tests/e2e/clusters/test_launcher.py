@@ -143,10 +143,39 @@ def test_a_dry_run_changes_nothing(mesh, slurm, launcher):
     assert not (slurm.jobs() or launcher.state.exists() or mesh.admin.items("tokens?role=join"))
 
 
+def test_a_dry_run_finds_what_would_stop_the_nodes(mesh, launcher, tmp_path):
+    (tmp_path / "node.toml").write_text("slotz = 1\n")
+    (tmp_path / "open").mkdir()
+    (tmp_path / "open").chmod(0o777)
+    for flag, value, status, complaint in [
+            ("--join-token-file", mesh.token_file(mesh.token("join")), 1, "--ephemeral"),
+            ("--join-token-file", mesh.admin_token, 1, "a token and not a file"),
+            ("--shared-dir", tmp_path / "open", 1, "chmod go-w"),
+            ("--node-config", tmp_path / "node.toml", 1, "slotz"),
+            ("--node-program", tmp_path / "absent", 0, "is no program on this machine")]:
+        assert launcher.start("--dry-run", flag, value).wait() == status
+        assert complaint in launcher.log()
+        assert mesh.admin_token not in launcher.log()
+
+
+def test_it_reports_tasks_that_do_not_fit_and_jobs_that_change_nothing(mesh, slurm, launcher):
+    sbatch = slurm.directory / "sbatch"
+    sbatch.write_text(sbatch.read_text().replace("$id;", "Submitted batch job $id on cluster "))
+    tasks.park(mesh.admin)
+    tasks.submit(mesh.admin)
+    launcher.start(max_jobs=1)
+    for job in (1, 2, 3):
+        launcher.says(f"submitted job {job}")
+        slurm.move(job, "COMPLETED")
+    launcher.says("3 jobs have ended without changing the demand")
+    assert launcher.log().count("do not fit these jobs") == 1
+
+
 @pytest.mark.parametrize(("flags", "complaint"), [
     (["--", "--export=ALL,A=b"], "--export cannot be given"),
     (["--", "--job=other"], "use --name"), (["--", "-t5"], "use --time-limit"),
     (["--idle-exit", "0s"], "at least 1s"), (["--label", "launcher=x"], "set by the launcher"),
+    (["--", "--dry-run"], "must come before --"),
     (["--name", "../x"], "letters, digits")])
 def test_what_would_defeat_the_launcher_is_refused(programs, flags, complaint):
     ran = programs.run("vcp", "nodes", "launch", "slurm", "--max-jobs", 1, "--time-limit", "1h",

@@ -23,14 +23,26 @@ app.kubernetes.io/component: {{ index . 1 }}
 {{- end }}
 {{- end }}
 
-{{/* Turns the user's settings and the chart's own into variables. */}}
+{{/* Turns the user's settings into flags, since the programs ignore unknown variables. */}}
+{{- define "vcp.flags" -}}
+{{- range $key, $given := . }}
+{{- range $value := ternary $given (list $given) (kindIs "slice" $given) }}
+{{- if not (kindIs "string" $value) }}{{ $value = toJson $value }}{{ end }}
+{{- if $value }}
+- {{ printf "--%s=%s" (replace "_" "-" $key) $value | quote }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Turns the chart's own settings into variables, and keeps the user's from replacing them. */}}
 {{- define "vcp.settings" -}}
 {{- range $key, $value := .given }}
 {{- if or (hasKey $.own $key) (has $key $.reserved) }}
 {{- fail (printf "the setting %s is made by the chart; see values.yaml" $key) }}
 {{- end }}
 {{- end }}
-{{- range $key, $value := merge (dict) .own .given }}
+{{- range $key, $value := .own }}
 {{- if kindIs "slice" $value }}{{ $value = join "," $value }}{{ end }}
 {{- if not (kindIs "string" $value) }}{{ $value = toJson $value }}{{ end }}
 {{- if $value }}

@@ -88,7 +88,9 @@ spec:
       containers:
         - name: vcpd
           {{- include "vcp.container" $values | nindent 10 }}
-          command: [vcpd]
+          command:
+            - vcpd
+            {{- include "vcp.flags" $values.settings | trim | nindent 12 }}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             {{- with $values.postgresqlSecret }}

@@ -7,7 +7,7 @@
 {{- $url := printf "%s://%s.%s.svc:8080/api/v1/cluster/demand" (include "vcp.scheme" .) $name .Release.Namespace }}
 {{- $url = printf "%s?max_nodes=%d&memory_mb=%d&region=%s&owner=%s" $url (int .Values.keda.maxReplicas) (int $nodes.memoryMb) (urlquery $nodes.region) (urlquery $nodes.owner) }}
 {{- range $key, $value := $nodes.labels }}
-{{- $label := printf "%s=%s" $key (ternary $value (toJson $value) (kindIs "string" $value)) }}
+{{- $label := printf "%s=%s" $key $value }}
 {{- $url = printf "%s&label=%s" $url (urlquery $label | replace "+" "%20") }}
 {{- end }}
 {{- range $key, $value := pick $nodes.settings "gpu" "node_type" "bandwidth_mbps" }}

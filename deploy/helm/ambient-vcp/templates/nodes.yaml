@@ -33,8 +33,9 @@ spec:
             - vcp-node
             - --ephemeral
             {{- range $key, $value := $values.labels }}
-            - {{ printf "--label=%s=%s" $key (ternary $value (toJson $value) (kindIs "string" $value)) | quote }}
+            - {{ printf "--label=%s=%s" $key $value | quote }}
             {{- end }}
+            {{- include "vcp.flags" $values.settings | trim | nindent 12 }}
           env:
             - {name: VCP_HOST, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             {{- include "vcp.settings" (dict "own" $own "given" $values.settings "reserved" (list "host" "label" "ephemeral")) | trim | nindent 12 }}

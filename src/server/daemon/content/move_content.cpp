@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 
+#include <atomic>
 #include <functional>
 #include <mutex>
 #include <vector>
@@ -44,8 +45,8 @@ Result<> move_each(const store::Backend& records,
   return outcome;
 }
 
-/// Opens a local file that has the right digest. Returns nothing if the content is already lost or
-/// damaged, since moving without it loses nothing more.
+/// Opens a local file that has the right digest. Returns nothing if the content is missing or
+/// damaged.
 Result<std::optional<File>> open_intact(const ContentStore& files, const Digest& digest) {
   ContentStore::Kept kept;
   const auto hash = [&]() -> Result<Digest> {
@@ -61,8 +62,7 @@ Result<std::optional<File>> open_intact(const ContentStore& files, const Digest&
   if (!found && found.error().code != Code::not_found && found.error().code != Code::corrupt) {
     return std::unexpected(found.error());
   }
-  spdlog::error("content {} is missing or damaged. Upload it again to repair this",
-                digest.to_string());
+  spdlog::error("content {} is missing or damaged", digest.to_string());
   return std::nullopt;
 }
 
@@ -83,12 +83,13 @@ class ContentMover {
  public:
   /// `database` is null if the records are in the data directory.
   ContentMover(const DataDirectory& directory, store::Backend& records,
-               store::ContentOrigin* database, MeshBucket& bucket, std::uint64_t cache_bytes)
+               store::ContentOrigin* database, MeshBucket& bucket, const ContentMove& move)
       : directory_(directory),
         records_(records),
         database_(database),
         bucket_(bucket),
-        cache_bytes_(database != nullptr ? cache_bytes : UINT64_MAX) {}
+        cache_bytes_(database != nullptr ? move.cache_bytes : UINT64_MAX),
+        accepts_loss_(move.accept_data_loss) {}
 
   [[nodiscard]] Result<> move_in() {
     VCP_TRY(bucket_.enter(true));
@@ -97,6 +98,7 @@ class ContentMover {
     if (record.is_moving) {
       VCP_TRY_ASSIGN(const ContentStore files, open_files(database_));
       VCP_TRY(move_each(records_, [&](const Digest& digest) { return send(files, digest); }));
+      VCP_TRY(check_losses("the move is not finished. Cancel it with --move-out, or restore them"));
       record.is_moving = false;
       store::Batch batch;
       record.put(batch);
@@ -116,6 +118,7 @@ class ContentMover {
       contents.note_check({});
       VCP_TRY_ASSIGN(const ContentStore files, open_files(&contents));
       VCP_TRY(move_each(records_, [&](const Digest& digest) { return fetch(files, digest); }));
+      VCP_TRY(check_losses("the mesh still uses the bucket. Restore their objects there"));
     }
     store::Batch batch;
     VCP_TRY(server::forget_bucket(batch, records_));
@@ -123,6 +126,14 @@ class ContentMover {
   }
 
  private:
+  /// Once a move is finished, nothing looks in the old place for content that turns up again.
+  [[nodiscard]] Result<> check_losses(const std::string& remedy) const {
+    if (lost_ == 0 || accepts_loss_) return {};
+    return fail(Code::corrupt,
+                std::to_string(lost_.load()) + " files are missing or damaged, so " + remedy +
+                    " and repeat this command. To move without them, add --accept-data-loss");
+  }
+
   [[nodiscard]] Result<ContentStore> open_files(store::ContentOrigin* origin) {
     const auto limit = origin != nullptr ? std::optional(cache_bytes_) : std::nullopt;
     return ContentStore::open(directory_.content(), random_, origin, limit);
@@ -138,6 +149,8 @@ class ContentMover {
       VCP_TRY(upload_and_compare(contents, digest, *file));
       contents.record(batch, 0, digest);
     } else {
+      ++lost_;
+      if (!accepts_loss_) return {};
       ContentObject{.digest = digest, .id = random_.next()}.put(batch);  // for a later repair
     }
     const std::lock_guard one_commit_at_a_time(mutex_);
@@ -147,6 +160,7 @@ class ContentMover {
 
   [[nodiscard]] Result<> fetch(const ContentStore& files, const Digest& digest) {
     VCP_TRY_ASSIGN(const auto file, open_intact(files, digest));
+    if (!file) ++lost_;
     return file && database_ != nullptr ? database_->put(digest, *file) : Result<>();
   }
 
@@ -162,6 +176,8 @@ class ContentMover {
   store::ContentOrigin* const database_;
   MeshBucket& bucket_;
   const std::uint64_t cache_bytes_;
+  const bool accepts_loss_;
+  std::atomic<std::size_t> lost_ = 0;
   SystemRandom random_;
   std::mutex mutex_;
 };
@@ -174,7 +190,7 @@ Result<> claim_and_move(MeshGuard& guard, const ContentMove& move, store::Backen
   VCP_TRY(check_bucket_url(directory, record, move.bucket));
   VCP_TRY_ASSIGN(const auto bucket, MeshBucket::open(move.bucket, records, directory.mesh()));
   ContentMover mover(directory, records, lead != nullptr ? &lead->contents() : nullptr, *bucket,
-                     move.cache_bytes);
+                     move);
   return move.is_inward ? mover.move_in() : mover.move_out();
 }
 

@@ -14,6 +14,7 @@ struct ContentMove {
   std::string database;  ///< empty if the records are in the data directory
   bool is_inward = true;
   std::uint64_t cache_bytes = 0;  ///< the limit on files that only pass through the data directory
+  bool accept_data_loss = false;  ///< whether to finish without missing or damaged content
 };
 
 /// Moves the content from the data directory or the database into the bucket, or back. Checks every

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "log_keys.hpp"
+#include "vcp/base/text/shell_word.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -28,13 +29,13 @@ bool differ(const MeshId& first, const MeshId& second) {
 
 /// Formats a command for the operator. The database URL is omitted, since it may hold a password.
 std::string command_for(const DataDirectory& directory, std::string_view options) {
-  return fmt::format("`vcpd --data-dir {} {}`", directory.path.string(), options);
+  return fmt::format("`vcpd --data-dir {} {}`", shell_word(directory.path.string()), options);
 }
 
 std::string content_command(const DataDirectory& directory, const std::string& bucket,
                             std::string_view flag) {
   const std::string_view store = directory.uses_database() ? "--store URL " : "";
-  return command_for(directory, fmt::format("{}--content {} {}", store, bucket, flag));
+  return command_for(directory, fmt::format("{}--content {} {}", store, shell_word(bucket), flag));
 }
 
 bool has_a_key_of(const SharedNote& note, const DataDirectory& directory) {

@@ -149,7 +149,8 @@ Result<> check_store_settings(const Settings& settings) {
   if (const Result<> built = store::SharedStore::check_built(); is_shared(settings) && !built) {
     return fail(Code::invalid, "store: " + built.error().message);
   }
-  if (settings.accept_data_loss && is_shared(settings)) {
+  const bool moves_content = (settings.move_in || settings.move_out) && !settings.content.empty();
+  if (settings.accept_data_loss && is_shared(settings) && !moves_content) {
     return fail(Code::invalid, "accept_data_loss: only works with the store rocksdb");
   }
   return check_content_settings(settings);

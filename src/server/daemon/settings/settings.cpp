@@ -94,7 +94,8 @@ void declare(CLI::App& app, Settings& s) {
 
   option("--data-dir", s.data_dir, "directory in which the coordinator keeps its data and keys");
   app.add_flag("--accept-data-loss", s.accept_data_loss,
-               "open a damaged store and discard the damaged parts; the log reports what was lost");
+               "open a damaged store and discard the damaged parts, or move content although some "
+               "is missing; the log reports what was lost");
 
   option("--store", s.store,
          "where to store records: rocksdb (in the data directory), or the URL of a database that "

@@ -77,6 +77,7 @@ void describe(Visitor& visit, const HealthResponse& r) {
 struct WhoAmIResponse {
   const http::Principal& who;
   std::optional<Time> expires_at = {};
+  bool ephemeral = false;
 };
 
 template <class Visitor>
@@ -85,6 +86,9 @@ void describe(Visitor& visit, const WhoAmIResponse& r) {
   visit(r.who.owner, {.name = "owner", .schema = "Owner"});
   visit(r.who.token_id, {.name = "token_id", .help = "null if the request needed no token."});
   visit(r.expires_at, {.name = "expires_at"});
+  visit(r.ephemeral, {.name = "ephemeral",
+                      .help = "Present only if the token admits ephemeral nodes.",
+                      .empty = Empty::left_out});
 }
 
 struct LeaderResponse {
@@ -173,7 +177,8 @@ Handled get_docs(SystemState& api, Request&) { return html_response(api.docs); }
 Handled get_whoami(State& api, Request& request) {
   const auto token = token_record(api, request.principal);
   return respond(WhoAmIResponse{.who = request.principal,
-                                .expires_at = token ? token->expires_at : std::nullopt});
+                                .expires_at = token ? token->expires_at : std::nullopt,
+                                .ephemeral = token && token->ephemeral});
 }
 
 Handled get_leader(SystemState& api, Request&) {
