@@ -105,11 +105,11 @@ Result<std::string> canonical(std::string_view json, std::string_view pointer, s
                     "must not contain numbers other than integers below 2^53");
 }
 
-/// Returns whether a node gave up a download because the bucket is away, which must count against
-/// neither the task nor the node. Nodes of all releases word that failure alike.
+/// Returns whether a node gave up a download because the bucket is away or slow, which must count
+/// against neither the task nor the node. Nodes of all releases word that failure alike.
 bool is_fault_of_bucket(const Contents& contents, const protocol::Report& sent) {
   return sent.status == RunStatus::node_error && sent.detail.starts_with("cannot fetch ") &&
-         contents.is_bucket_away();
+         (contents.is_bucket_away() || contents.is_awaiting_bucket());
 }
 
 /// Moves a payload's bytes from memory to the content store.

@@ -102,6 +102,11 @@ class Contents {
   /// Returns whether there is a bucket that currently cannot be used.
   [[nodiscard]] bool is_bucket_away() const { return bucket_ != nullptr && !bucket_->works(); }
 
+  /// Returns whether content is on its way from a bucket, so that its readers have to wait.
+  [[nodiscard]] bool is_awaiting_bucket() const {
+    return bucket_ != nullptr && bucket_->is_downloading();
+  }
+
   /// The disk counts as full if it has less free space than this in addition to its reserve.
   static constexpr std::uint64_t kMinFreeBytes = 2 << 20;
 
