@@ -318,6 +318,26 @@ def test_a_bucket_that_hangs_holds_up_neither_small_tasks_nor_a_stop(mesh, relay
             assert daemon.terminate(8) == 0
 
 
+def test_giving_up_on_a_slow_bucket_uses_no_retry(mesh, relay):
+    daemon = mesh.start("--drain-timeout-ms", "0")
+    cold = upload(daemon)
+    mesh.cached()[0].unlink()
+    node = FakeNode(daemon, "node")
+    lease = node.leased(daemon.admin, max_retries=0)
+    with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor(1) as pool:
+        relay.lead_to(silent.getsockname()[1])
+        pool.submit(daemon.admin.get, f"{path_of(cold)}/content")
+        silent.settimeout(15)
+        waiting = [silent.accept()[0]]
+        while b"/content/" not in waiting[-1].recv(4096):  # The others concern the claim.
+            waiting.append(silent.accept()[0])
+        ok(node.result(lease, status="node_error", detail="cannot fetch sha256:0: timed out"))
+        assert ok(daemon.admin.get(f"tasks/{lease['task_id']}"))["status"] == "pending"
+        daemon.terminate(8)
+        for connection in waiting:
+            connection.close()
+
+
 # --- backups and moves ----------------------------------------------------------------------------
 
 @both_stores
