@@ -15,7 +15,7 @@ class Meter:
     def __init__(self, port: int) -> None:
         self.heads: list[bytes] = []  # of all requests
         self.response_bytes = 0
-        self.cut_after: int | None = None  # bytes of responses on one connection
+        self.cut_after: int | None = None  # bytes of responses on one connection, once it is set
         self.drops_ranges = False
         # Returns what to respond in place of the server, which may be nothing, or else None.
         self.answer: Callable[[bytes], bytes | None] = lambda head: None
@@ -66,7 +66,7 @@ class Meter:
                 with self._lock:
                     self.response_bytes += len(data[:room])
                 client.sendall(data[:room])
-                sent += len(data)
+                sent = 0 if self.cut_after is None else sent + len(data)
                 if room < len(data):
                     break
         _shut_down(client)
