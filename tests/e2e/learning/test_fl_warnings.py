@@ -34,6 +34,13 @@ def test_the_owner_and_the_site_are_warned_of_an_integer_tensor(create, train):
         job.join(train, "a")
 
 
+def test_a_site_is_told_that_it_lacks_the_metric_of_keep_best(create, fl, server):
+    job = create({"w": 0.0}, keep_best={"metric": "error", "goal": "min"})
+    site = fl.Job(Mesh(server.url, token=job.token("a")), job.id)
+    with pytest.warns(MeshWarning, match=r"metric 'error', and evaluate returned \['err'\]"):
+        site.join(step, evaluate=lambda _: (1, {"err": 0.5}))
+
+
 def test_counters_masks_and_frozen_integers_are_silent(create):
     create({"w": 0.0, "bn.num_batches_tracked": 0, "ids": [1, 2], "mask": [True]},
            tensors={"frozen": ["ids"]}).join(

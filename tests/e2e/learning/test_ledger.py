@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from ambient_vcp import MeshError, MeshWarning
+from ambient_vcp import MeshError
 
 
 @pytest.fixture
@@ -134,16 +134,15 @@ def test_a_ledger_is_never_made_twice_or_without_a_budget(privacy, ledger, tmp_p
 def test_no_record_moves_a_sum_by_more_than_the_clip(mechanism, np, monkeypatch):
     monkeypatch.setattr(mechanism, "discrete_gaussian", lambda _, count: np.zeros(count, int))
     for vector, norm in [([3e30, 4e30], 2), ([0.3, 0.4], 0.5), ([0, 0], 0), ([1e-320, 0], 0)]:
-        assert norm - 1e-5 < np.linalg.norm(mechanism.noisy_sum([vector], 2, 2, 1)) <= norm
-    with pytest.warns(MeshWarning, match="not finite"):
-        hostile = [[math.nan, 1], [math.inf, 1], [1e200, 1e200]]
-        assert mechanism.noisy_sum(hostile, 2, 2, 1).tolist() == [0, 0]
+        assert norm - 1e-5 < np.linalg.norm(mechanism.noisy_sum([vector], 2, 2, 1)[0]) <= norm
+    total, used = mechanism.noisy_sum([[math.nan, 1], [math.inf, 1], [1e200, 1e200]], 2, 2, 1)
+    assert (total.tolist(), used) == ([0, 0], 0)
 
 
 def test_noise_and_samples_have_their_size_and_ignore_seeds(mechanism, np):
     def draw():
         np.random.seed(0)
-        return mechanism.noisy_sum([], 20_000, 0.5, 100), mechanism.poisson_sample(20_000, 0.1)
+        return mechanism.noisy_sum([], 20_000, 0.5, 100)[0], mechanism.poisson_sample(20_000, 0.1)
 
     (noise, sample), (other_noise, other_sample) = draw(), draw()
     assert (noise.mean(), noise.std()) == pytest.approx((0, 50), abs=2.2)

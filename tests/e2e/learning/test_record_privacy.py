@@ -86,6 +86,17 @@ def test_a_record_that_overflows_does_not_stop_the_site(create, privacy, ledger)
     assert job.model()["w"] == pytest.approx([0.5], abs=0.005)
 
 
+@pytest.mark.parametrize(("good", "told"),
+                         [(0, "50 of 50 .*noise alone"), (49, "1 of 50 .*finite$")])
+def test_the_site_learns_how_many_gradients_were_not_finite(create, privacy, ledger, good, told):
+    records = [-1] * good + [math.nan] * (50 - good)
+    job = create()
+    with pytest.warns(MeshWarning, match=told):
+        job.join(lambda _: (privacy.descend(lambda _, x: {"w": x}, records, rate=1), 1), "a",
+                 ledger=ledger)
+    assert job.model()["w"] == pytest.approx([good / 100], abs=0.005)
+
+
 def test_a_client_that_bypasses_the_helper_sends_nothing(create, descend, privacy, ledger):
     def write_to_weights(weights, record):
         weights["w"][0] = record

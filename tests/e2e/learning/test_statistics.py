@@ -40,7 +40,7 @@ def study(load, fl, mesh, background, tmp_path):
     return run
 
 
-@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+@pytest.mark.filterwarnings("error:(?!.*'sex' match none):ambient_vcp.MeshWarning")
 @pytest.mark.parametrize("is_secure", [False, True])
 def test_results_equal_those_of_pandas_at_any_scale(study, np, pd, is_secure):
     draw = np.random.default_rng(1)
@@ -80,12 +80,12 @@ def test_columns_that_differ_are_named_and_show_nothing(study, fl):
         job = study([table, other], columns, [fl.Policy(columns, 1), narrow], is_secure=True)
     with pytest.warns(MeshWarning) as told:
         assert {name: each.mean for name, each in job.result().items()} == {"same": 2}
-    reasons = {"absent": "lacks", "text": "not numbers", "secret": "not allow", "binned": "bins"}
+    reasons = {"absent": "lacks", "text": "has text", "secret": "not allow", "binned": "bins"}
     for warning, (name, reason) in zip(told, reasons.items(), strict=True):
         assert f"{name!r} is left out: at 1 of 2 sites" in str(warning.message)
         assert reason in str(warning.message)
     sums = job.model()[b"absent".hex() + ".sums"]
-    assert min(sums[5:8]) > 100, "the sum must not show the counts of the only site with the column"
+    assert min(sums[8:11]) > 100, "the sum must not show the counts of the one site with the column"
 
 
 @pytest.mark.filterwarnings("ignore::ambient_vcp.MeshWarning")
@@ -110,10 +110,60 @@ def test_no_question_shows_the_size_of_a_small_cell(study, fl, rare, common, own
         assert (count, missing, withheld) == (95, 0, 5)
 
 
-def test_a_table_that_is_too_small_shows_only_its_size(study, fl):
-    with pytest.warns(MeshWarning, match="'x' lack 3 records"):
-        found = study([{"x": [1, 2, 3]}], ["x"], fl.Policy(["x"])).result()["x"]
+@pytest.mark.parametrize("size", [1, 4])
+def test_a_table_that_is_too_small_hides_its_size(study, fl, size):
+    with pytest.warns(MeshWarning, match="'x' lack up to 5 records"):
+        found = study([{"x": range(size)}], ["x"], fl.Policy(["x"])).result()["x"]
     assert found.count == 0 and math.isnan(found.mean)
+
+
+@pytest.mark.parametrize("bins", [None, [0, 1e30]])
+@pytest.mark.parametrize("outliers", [[1000], [4e6] * 4, [1e3, 1e9]])
+@pytest.mark.parametrize("common", [[0, 1, 2] * 30, [each / 10 for each in range(11)]])
+def test_outliers_that_dominate_are_withheld(fl, common, outliers, bins):
+    def tally(min_cell):
+        return fl.Policy({"x": bins}, min_cell).tally({"x": common + outliers}, "x", bins, None)
+
+    assert tally(5).withheld == 5 and 0 < tally(5).squares <= 4 * len(common)
+    for off in (tally(0), tally(1)):
+        assert (off.withheld, off.total) == (0, pytest.approx(sum(common + outliers)))
+
+
+def test_a_heavy_tail_is_not_an_outlier(fl, np):
+    values = np.random.default_rng(3).lognormal(0, 1.5, 500)
+    tally = fl.Policy(["x"]).tally({"x": values}, "x", None, None)
+    assert (tally.withheld, tally.total) == (0, pytest.approx(values.sum()))
+
+
+def test_codes_match_their_categories_and_the_rest_is_named(study, np):
+    table = {"code": np.array([0, 1, 1, math.nan]), "flag": [False, True, True],
+             "truth": [False, True, 1], "sex": ["F", "female", "male"]}
+    columns = {"code": ["0", "1"], "flag": ["0", "1"], "truth": [False, True], "sex": ["F", "M"]}
+    with pytest.warns(MeshWarning, match="2 of this site's values of 'sex' match none"):
+        job = study([table], columns)
+    with pytest.warns(MeshWarning, match="2 values of 'sex' match none") as told:
+        found = job.result()
+    assert [each.histogram for each in found.values()] == [[1, 2]] * 3 + [[1, 0]]
+    assert (len(told), found["sex"].epsilon) == (1, None)
+
+
+def test_each_kind_of_bad_value_has_its_own_reason(fl, np, pd):
+    dates = np.array(["2020-01-01"], "datetime64[ns]")
+    for column, reason in [(np.array([1, math.inf]), "infinities"), ([1, "2"], "text"),
+                           (dates, "dates"), (pd.Series(dates), "dates"), (dates - dates, "dates"),
+                           ([1j], "not numbers")]:
+        assert reason in fl.Policy(["x"]).tally({"x": column}, "x", None, None).value
+
+
+def test_noise_neither_hides_unknown_categories_nor_invents_them(study, load, tmp_path):
+    ledger = load("ambient_vcp.fl.records.ledger").Ledger.create(
+        tmp_path / "ledger", epsilon=2, delta=1e-5)
+    table = {"known": ["F"] * 500, "other": ["female"] * 500}
+    with pytest.warns(MeshWarning, match="site's values of 'other'"):
+        job = study([table], {name: ["F"] for name in table}, ledgers=[ledger], epsilon=1)
+    with pytest.warns(MeshWarning, match="values of 'other' match none") as told:
+        found = job.result()["known"]
+    assert (len(told), found.epsilon, found.delta) == (1, 1, 1e-5)
 
 
 def test_noise_is_charged_to_the_ledger_and_a_ledger_demands_it(study, load, np, tmp_path):

@@ -108,8 +108,15 @@ class Learner:
         result = self.evaluate(weights)
         if not isinstance(result, Sequence) or len(result) != 2:
             raise TypeError("evaluate must return (samples, metrics)")
-        samples = _count(result[0])
-        return Evaluation(samples, _numbers(result[1])) if samples else None
+        if not (samples := _count(result[0])):
+            return None
+        metrics = _numbers(result[1])
+        if (rule := terms.get("keep_best")) and rule["metric"] not in metrics:
+            warn(
+                f"keep_best cannot use this site's evaluation: it needs the metric "
+                f"{rule['metric']!r}, and evaluate returned {sorted(metrics)}"
+            )
+        return Evaluation(samples, metrics)
 
 
 def declaration_for(terms: Terms) -> dict[str, bool]:

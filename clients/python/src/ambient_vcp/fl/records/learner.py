@@ -77,6 +77,7 @@ class Round:
         self.result: dict[str, Array] | None = None
         self._ledger = ledger
         self._terms = terms
+        self._sampled = self._used = 0  # These have no noise, so they serve only a local warning.
         self._question = json.dumps([round, sha256(model).hex(), repr(self.plan)]).encode()
 
     def can_train(self, name: str) -> bool:
@@ -95,12 +96,19 @@ class Round:
             weights: Arrays = _read_only(self.start)
             for _ in range(self.plan.cost.steps):
                 sample = poisson_sample(records, self.plan.cost.sampling_rate)
+                self._sampled += len(sample)
                 gradient = self._noisy_gradient(weights, names, gradients(weights, sample))
                 weights = _read_only({**weights, **step(weights, gradient)})
             return tensors.save(weights, self.start.types, tensors.describe_order(weights))
 
         job, plan = self._terms["job_id"], self.plan
         file = self._ledger.release(job, self._question, plan.cost, compute, plan.budget)
+        if self._used < self._sampled:
+            warn(
+                f"{self._sampled - self._used} of {self._sampled} sampled records are left out of "
+                "a round's steps, because their gradients failed or are not finite"
+                + ("" if self._used else "; the round spent its budget on noise alone")
+            )
         self.result = tensors.load(file)[0]
         return {name: array.copy() for name, array in self.result.items()}
 
@@ -108,7 +116,8 @@ class Round:
         self, weights: Arrays, names: Sequence[str], vectors: Iterable[Array]
     ) -> Arrays:
         plan, ends = self.plan, numpy.cumsum([weights[name].size for name in names])
-        total = noisy_sum(vectors, ends[-1], plan.clip, plan.cost.noise_multiplier)
+        total, used = noisy_sum(vectors, ends[-1], plan.clip, plan.cost.noise_multiplier)
+        self._used += used
         parts = numpy.split(total / plan.batch_size, ends[:-1])
         return {
             name: part.reshape(weights[name].shape)

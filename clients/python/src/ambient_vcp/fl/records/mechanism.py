@@ -13,7 +13,6 @@ from collections.abc import Iterable
 
 import numpy
 
-from ...base.errors import warn
 from ..secure.noise import discrete_gaussian
 from ..tensors import Array
 
@@ -41,18 +40,21 @@ def add_noise(integers: Array, sensitivity: float, noise_multiplier: float) -> A
     return noisy
 
 
-def noisy_sum(vectors: Iterable[Array], size: int, clip: float, noise_multiplier: float) -> Array:
-    """Clips one vector of `size` values for each record, and returns their sum with noise."""
+def noisy_sum(
+    vectors: Iterable[Array], size: int, clip: float, noise_multiplier: float
+) -> tuple[Array, int]:
+    """Clips one vector of `size` values for each record. Returns their sum with noise, and how many
+    were finite and so are in it. That number has no noise, and must not leave the site."""
     grid = min(FINEST_GRID, math.floor(LARGEST_SIGMA / noise_multiplier) - 1)
-    total = numpy.zeros(size, numpy.int64)
+    total, used = numpy.zeros(size, numpy.int64), 0
     for vector in vectors:
         values = numpy.asarray(vector, numpy.float64)
         with numpy.errstate(all="ignore"):
             norm = float(numpy.linalg.norm(values))
         if not math.isfinite(norm):
             # A NaN in the update, or an error, would show that this record exists.
-            warn("a record is left out of a step, because its gradient is not finite")
             continue
+        used += 1
         # The margin covers rounding in the norm. Truncation towards zero cannot raise the norm.
         total += (values * (grid * (1 - 2**-20) / max(norm, clip))).astype(numpy.int64)
-    return add_noise(total, grid, noise_multiplier) * (clip / grid)
+    return add_noise(total, grid, noise_multiplier) * (clip / grid), used

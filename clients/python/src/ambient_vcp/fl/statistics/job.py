@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 import json
+import math
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from ...base.errors import MeshError, warn
@@ -23,6 +25,7 @@ from .tally import (
     Columns,
     Obstacle,
     Tally,
+    are_categories,
     decode_obstacles,
     encode_obstacle,
     read_columns,
@@ -54,7 +57,7 @@ class Statistics(Job):
         **options: Any,
     ) -> Statistics:
         """Creates a job that asks `clients` sites about `columns`: a list of names, or a dict whose
-        values are the edges of a histogram, a list of categories or None.
+        values are the edges of a histogram (numbers), categories (strings or Booleans) or None.
 
         With `epsilon`, each site adds noise for that budget per record, and charges its ledger.
         `options` are the job's `name`, `secure`, `round_timeout_sec` and `keep_updates`.
@@ -120,13 +123,14 @@ class Statistics(Job):
 
     def result(self) -> dict[str, Summary]:
         """Waits for the sites, and returns each column's statistics. Warns of the columns that are
-        left out because some site could not answer. Raises MeshError if the job pauses or stops."""
+        left out because some site could not answer, of withheld records, and of values that match
+        no category. Raises MeshError if the job pauses or stops."""
         pause, progress = QUICK, Progress(self.info)
         while (job := self.info())["state"] == "running":
             progress.waiting(job["state"], job["round"])
             time.sleep(pause)
             pause = min(pause * 1.3, SLOW)
-        columns, _ = _read_question(job["config"])
+        columns, budget = _read_question(job["config"])
         if job["round"] < 2:
             raise MeshError(f"the job is {job['state']} without statistics: {job['reason']}")
         sites, means = self.round_info(1)["client_count"], self.model(2)
@@ -137,13 +141,30 @@ class Statistics(Job):
                 reasons = (f"at {n} of {sites} sites, {why.value}" for why, n in obstacles.items())
                 warn(f"the column {name!r} is left out: {'; '.join(reasons)}")
                 continue
-            summaries[name] = summary = Summary.of(Tally.decode(sums), bins, sites)
+            summary = Summary.of(Tally.decode(sums), bins, sites)
+            if budget:
+                summary = replace(summary, epsilon=budget["epsilon"], delta=budget["delta"])
+            summaries[name] = summary
             if summary.withheld:
                 warn(
-                    f"the statistics of {name!r} lack {summary.withheld} records, which sites "
-                    "withheld to hide small cells"
+                    f"the statistics of {name!r} lack up to {summary.withheld} records, which "
+                    "sites withheld to hide small cells or outliers"
+                )
+            if are_categories(bins) and summary.above > _noise_margin(budget, len(columns), sites):
+                warn(
+                    f"{summary.above} values of {name!r} match none of the categories {bins}, "
+                    "and are counted in `above`"
                 )
         return summaries
+
+
+def _noise_margin(budget: dict[str, float] | None, columns: int, sites: int) -> float:
+    """Returns a count that noise alone hardly ever gives an empty cell: five deviations."""
+    if budget is None:
+        return 0
+    from ..records.accounting import Budget
+
+    return 5 * Noise(Budget(**budget).noise_for(1, 1), columns).deviation * math.sqrt(sites)
 
 
 def _tensor(column: str) -> str:

@@ -4,13 +4,16 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
+from datetime import date, time, timedelta
 from decimal import Decimal
 from fractions import Fraction
-from numbers import Integral, Real
+from numbers import Real
 from typing import Any, NamedTuple
 
 import numpy
 
+from ...base.errors import warn
 from ..records.mechanism import add_noise
 from ..tensors import Array
 from .tally import (
@@ -28,6 +31,10 @@ Table = Any  # a pandas DataFrame, or a dict of columns by name
 
 # A count, a sum and a sum of squares give away how often each of this many values occurs.
 SOLVABLE_VALUES = 3
+# The variance gives away a value whose squared distance from the median is this many times that of
+# all closer values together. Statistical offices call such a test a dominance rule.
+DOMINANCE = 10
+DATES = (date, time, timedelta, numpy.datetime64, numpy.timedelta64)
 GRID = 2**12  # With noise, each record adds at most this to three integers for each column.
 
 
@@ -37,6 +44,11 @@ class Noise(NamedTuple):
     multiplier: float
     columns: int
 
+    @property
+    def deviation(self) -> float:
+        """The standard deviation of the noise in one count."""
+        return math.sqrt(3 * self.columns) * self.multiplier
+
     def add_to(self, integers: Array) -> Array:
         return add_noise(integers, GRID * math.sqrt(3 * self.columns), self.multiplier)
 
@@ -44,14 +56,18 @@ class Noise(NamedTuple):
 class Policy:
     """The columns that a site may be asked for, each with its bins, and its smallest cell.
 
-    `columns` is a list of names, or a dict whose values are the edges of bins, a list of categories
-    or None. A question may merge neighbouring bins. Records are withheld so that no count from 1 to
-    `min_cell` - 1 is shown or follows from the totals; with a `min_cell` of 1, none are.
+    `columns` is a list of names, or a dict whose values are the edges of bins (numbers),
+    categories (strings or Booleans) or None. A question may merge neighbouring bins.
+
+    `min_cell` records are withheld for each cell of 1 to `min_cell` - 1 records, and for outliers
+    that dominate the variance. That hides a small cell's size, but not that it exists: `withheld`
+    shows how many there are, the histogram may show which, and with a `min_cell` of 2 each holds
+    one record. Only noise hides whether a rare case exists. With 0 or 1, nothing is withheld.
     """
 
     def __init__(self, columns: Columns, min_cell: int = 5) -> None:
-        if not isinstance(min_cell, Integral) or min_cell < 1:
-            raise ValueError(f"min_cell must be a whole number from 1, not {min_cell!r}")
+        if not isinstance(min_cell, int | numpy.integer) or min_cell < 0:
+            raise ValueError(f"min_cell must be a whole number from 0, not {min_cell!r}")
         self.columns = read_columns(columns)
         self.min_cell = int(min_cell)
 
@@ -65,15 +81,24 @@ class Policy:
         if not _is_coarser(bins, own):
             return Obstacle.OTHER_BINS
         values = _read_values(name, table[name], own)
+        if own and are_categories(own) and (unknown := (values == len(own)).sum()):
+            warn(f"{unknown} of this site's values of {name!r} match none of the categories {own}")
+        obstacle = _obstacle_in(table[name], values)
         if noise is not None:
-            return Obstacle.UNBOUNDED if own is None else _noisy_tally(values, bins, own, noise)
-        if (numpy.abs(values) >= LARGEST_VALUE).any():
-            return Obstacle.NOT_NUMBERS
+            if own is None:
+                return Obstacle.UNBOUNDED
+            if obstacle:  # Refusing would reveal a single record, whatever the noise.
+                warn(f"values of the column {name!r} count as missing: {obstacle.value}")
+            return _noisy_tally(values, bins, own, noise)
+        if obstacle:
+            return obstacle
         # The question has no say in which records count, so a second one reveals nothing new.
         kept = _disclosed(numpy.sort(values), own, self.min_cell)
         present = kept[~numpy.isnan(kept)]
         cells = _histogram(present, bins).tolist()
-        return Tally(values.size - kept.size, kept.size - present.size, cells, *_moments(present))
+        # The size of a table below `min_cell` is a small cell too.
+        withheld = max(values.size - kept.size, self.min_cell) if kept.size < values.size else 0
+        return Tally(withheld, kept.size - present.size, cells, *_moments(present))
 
 
 def _is_coarser(asked: Bins, own: Bins) -> bool:
@@ -101,12 +126,43 @@ def _read_values(name: str, column: Any, bins: Bins) -> Array:
         except TypeError:  # pandas.NA is neither true nor false.
             return math.nan
         if places:
-            return places.get(str(item), len(places))
-        is_number = isinstance(item, Real | Decimal | numpy.bool_) and abs(item) < LARGEST_VALUE
-        return float(item) if is_number else math.inf
+            return next((places[each] for each in _spellings(item) if each in places), len(places))
+        return float(item) if _is_number(item) and abs(item) < LARGEST_VALUE else math.inf
 
-    items = column.tolist() if hasattr(column, "tolist") else column
-    return numpy.array([read(item) for item in items], numpy.float64)
+    return numpy.array([read(item) for item in _items(column)], numpy.float64)
+
+
+def _items(column: Any) -> list[Any]:
+    # numpy's tolist turns dates in nanoseconds into integers.
+    has_dates = isinstance(column, numpy.ndarray) and column.dtype.kind in "mM"
+    return list(column.tolist() if hasattr(column, "tolist") and not has_dates else column)
+
+
+def _is_number(item: Any) -> bool:
+    return isinstance(item, Real | Decimal | numpy.bool_) and not isinstance(item, DATES)
+
+
+def _spellings(item: Any) -> Iterator[str]:
+    """Yields the categories that a value matches. One missing value turns pandas' codes into
+    floats, so 1, 1.0 and True are the same. Text must match exactly."""
+    yield str(item)
+    if _is_number(item) and abs(item) < LARGEST_VALUE and item == (code := int(item)):
+        yield from (str(code), f"{code}.0")
+        if code in (0, 1):
+            yield str(bool(code))
+
+
+def _obstacle_in(column: Any, values: Array) -> Obstacle | None:
+    """Says what is wrong with the first value that cannot be summed."""
+    positions = numpy.flatnonzero(numpy.abs(values) >= LARGEST_VALUE)
+    if not positions.size:
+        return None
+    item = _items(column)[positions[0]]
+    if isinstance(item, str | bytes):
+        return Obstacle.TEXT
+    if isinstance(item, DATES):
+        return Obstacle.DATES
+    return Obstacle.TOO_LARGE if _is_number(item) else Obstacle.NOT_NUMBERS
 
 
 def _cells_of(values: Array, bins: Bins) -> Array:
@@ -134,6 +190,26 @@ def _moments(present: Array) -> tuple[Fraction, Fraction]:
 
 def _disclosed(values: Array, bins: Bins, least: int) -> Array:
     """Returns those of the sorted values from which all answers are computed."""
+    while True:  # Each pass withholds more. That can leave a new small cell, or a new outlier.
+        values = _without_small_cells(values, bins, least)
+        present = values[~numpy.isnan(values)]
+        if not present.size:
+            return values
+        squares = (present - present[present.size // 2]) ** 2
+        order = numpy.argsort(squares, kind="stable")
+        if not _is_dominated(squares[order], least):
+            return values
+        values = numpy.delete(values, order[-least:])
+
+
+def _is_dominated(squares: Array, least: int) -> bool:
+    """Says whether fewer than `least` of these rising squares dwarf the rest. Outliers are at most
+    a third of the values, since a few values often lie close to the median by chance."""
+    outliers = numpy.arange(squares.size - min(least - 1, squares.size // 3), squares.size)
+    return bool((squares[outliers] > DOMINANCE * squares.cumsum()[outliers - 1]).any())
+
+
+def _without_small_cells(values: Array, bins: Bins, least: int) -> Array:
     kept = _suppress(values, _cells_of(values, bins), least)
     counts = numpy.unique(kept[~numpy.isnan(kept)], return_counts=True)[1]
     if counts.size > SOLVABLE_VALUES and not counts.sum() - counts.max() < least <= counts.max():

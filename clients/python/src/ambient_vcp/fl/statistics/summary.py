@@ -16,6 +16,9 @@ class Summary:
     `count` is the number of values that are not `missing`. `variance` divides by `count` - 1, as
     in pandas. `histogram` has a count for each of the `bins`; `below` and `above` count the other
     values, and `above` also unknown categories. What cannot be computed is NaN.
+
+    A site that withholds anything reports at least its `min_cell`, even if it has fewer records.
+    `epsilon` and `delta` are the budget of the noise that each site added, or None without noise.
     """
 
     sites: int
@@ -28,6 +31,8 @@ class Summary:
     histogram: list[int]
     below: int
     above: int
+    epsilon: float | None = None
+    delta: float | None = None
 
     @staticmethod
     def of(tally: Tally, bins: Bins, sites: int) -> Summary:
@@ -35,7 +40,7 @@ class Summary:
         if count > 0 and not are_categories(bins):
             mean = float(tally.total / count)
             if count > 1:
-                variance = float(max(tally.squares - tally.total**2 / count, 0) / (count - 1))
+                variance = max(float((tally.squares - tally.total**2 / count) / (count - 1)), 0.0)
         # Noise can make counts negative.
         count, missing, *cells = (max(each, 0) for each in (count, tally.missing, *tally.cells))
         below, *histogram, above = cells if bins else (0, 0)

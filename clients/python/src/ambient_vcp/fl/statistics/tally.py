@@ -16,6 +16,8 @@ from fractions import Fraction
 from itertools import pairwise
 from typing import Any
 
+import numpy
+
 # The edges of a histogram, its categories, or None for no histogram.
 Bins = Sequence[float] | Sequence[str] | None
 Columns = Mapping[str, Bins] | Iterable[str]
@@ -34,7 +36,10 @@ class Obstacle(Enum):
     FORBIDDEN = "the policy does not allow it"
     ABSENT = "the table lacks it"
     OTHER_BINS = "the policy has other bins"
-    NOT_NUMBERS = "it has values that are not numbers below 1e38"
+    TOO_LARGE = "it has infinities or magnitudes from 1e38; replace them with NaN"
+    TEXT = "it has text; convert that to numbers, or give the column categories"
+    DATES = "it has dates or durations; convert them to numbers, such as days"
+    NOT_NUMBERS = "it has values that are not numbers"
     UNBOUNDED = "privacy for records needs bins in the policy, as bounds"
 
 
@@ -50,9 +55,10 @@ def read_columns(columns: Columns) -> dict[str, Bins]:
 
 def _read_bins(name: str, bins: Any) -> Bins:
     items = list(bins) if isinstance(bins, Iterable) and not isinstance(bins, str) else []
-    if items and all(isinstance(each, str) for each in items):
-        if len(set(items)) == len(items):
-            return [str(each) for each in items]
+    if items and all(isinstance(each, str | bool | numpy.bool_) for each in items):
+        categories = [str(each) for each in items]
+        if len(set(categories)) == len(categories):
+            return categories
     elif len(items) > 1 and all(hasattr(each, "__float__") for each in items):
         edges = [float(each) for each in items]
         if all(-LARGEST_VALUE < low < high < LARGEST_VALUE for low, high in pairwise(edges)):
