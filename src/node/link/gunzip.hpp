@@ -7,7 +7,7 @@
 
 #include "vcp/node/link.hpp"
 
-struct z_stream_s;
+struct z_stream_s;  // NOLINT(readability-identifier-naming): zlib names it.
 
 namespace vcp::node {
 
