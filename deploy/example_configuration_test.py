@@ -18,6 +18,9 @@ import help_text
 HERE = Path(__file__).resolve().parent
 SETTING = re.compile(r"^(# )?(?P<key>\w+) = (?P<value>.+)$", re.MULTILINE)
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("VCP_")}
+# Checking the example's bucket needs keys, but makes no request.
+ENVIRONMENT.update(AWS_ACCESS_KEY_ID="example", AWS_SECRET_ACCESS_KEY="example",
+                   AWS_ENDPOINT_URL="http://127.0.0.1:1")
 
 
 def run(*command):
