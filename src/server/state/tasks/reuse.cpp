@@ -107,8 +107,13 @@ Result<model::TaskPtr> task_at(const store::Backend& backend, const TaskStore& t
 
 /// Returns the node that produced a result, or null if it was removed, even if its id was reused.
 model::NodePtr author(const scheduler::Scheduler& scheduler, const model::NodeResult& node_result) {
-  model::NodePtr node = scheduler.find_node(node_result.lease.node);
-  return node && node->registered_at <= node_result.lease.granted_at ? node : nullptr;
+  const model::Lease& lease = node_result.lease;
+  model::NodePtr node = scheduler.find_node(lease.node);
+  if (!node) return nullptr;
+  // The holder is exact even if the clock has been set back.
+  const bool is_same = lease.holder ? node->registered_at == lease.holder->registered_at
+                                    : node->registered_at <= lease.granted_at;
+  return is_same ? node : nullptr;
 }
 
 /// Returns the constraints that the submitter stated, without those derived from the task.
