@@ -58,9 +58,13 @@ Broken check_quorum(const model::Task& task, const model::NodeResult& accepted) 
   const model::Verification& asked = task.verification();
   const Sides sides = sides_of(task, accepted);
   const bool enough = sides.for_it.size() - sides.on_probation >= asked.agree;
-  if (task.rechecked && !is_true(task, accepted)) return "a lie passed the referee";
-  if (asked.referee || task.rechecked) {
-    if (task.rechecked || (enough && sides.against.empty())) return std::nullopt;
+  // A gang can fail for one rank after the referee has decided another, and is then not
+  // `rechecked`.
+  const bool is_refereed = task.rechecked || (task.status != model::TaskStatus::completed &&
+                                              task.coordinator_run(accepted.lease.rank) != nullptr);
+  if (is_refereed && !is_true(task, accepted)) return "a lie passed the referee";
+  if (asked.referee || is_refereed) {
+    if (is_refereed || (enough && sides.against.empty())) return std::nullopt;
     return "a result was accepted without the referee, though not all replicas gave it";
   }
   const bool trusted = asked.adaptive && accepted.lease.trusted && sides.against.empty() &&

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "records/bucket.hpp"
+#include "records/records.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::sim {
@@ -123,6 +124,8 @@ void ObjectStore::stored(const store::Batch& batch, const Durable& durable) {
   batch.for_each([&](const store::Batch::Write& write) {
     Digest digest;
     if (write.table != store::Table::content || write.key.size() != digest.bytes.size()) return;
+    // The submitters' modules are only records, of size 0, and are never uploaded.
+    if (!write.erase && server::decode_content(write.value).value().size == 0) return;
     std::ranges::copy(write.key, digest.bytes.begin());
     const std::optional<ContentObject> object =
         ContentObject::read(durable.records, digest).value();
@@ -141,8 +144,13 @@ void ObjectStore::stored(const store::Batch& batch, const Durable& durable) {
 }
 
 Result<std::string> ObjectStore::read(const Digest& digest) const {
-  const auto key = recorded_.find(digest);
-  const auto found = key == recorded_.end() ? objects_.end() : objects_.find(key->second);
+  const auto recorded = recorded_.find(digest);
+  const auto holds_it = [&](const auto& entry) {
+    if (recorded != recorded_.end()) return entry.first == recorded->second;
+    // One batch may both name content and release it. Its tombstone must come later.
+    return !buried_.contains(entry.first) && entry.first.contains(digest.hex());
+  };
+  const auto found = std::ranges::find_if(objects_, holds_it);
   if (found == objects_.end()) return fail(Code::not_found, "no such content");
   return found->second;
 }

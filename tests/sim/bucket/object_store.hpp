@@ -24,7 +24,7 @@ class ObjectStore final : public Bucket, public Watcher {
 
   void calm_down() { is_calm_ = true; }
 
-  /// Returns the content that the durable records name.
+  /// Returns content that the durable records name, or have released and not yet buried.
   [[nodiscard]] Result<std::string> read(const Digest& digest) const;
 
   /// Returns the number of objects that have neither a record nor a tombstone.

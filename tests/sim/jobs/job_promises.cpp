@@ -144,7 +144,10 @@ void JobPromises::count_transition(const FlJob& before, const FlJob& job) {
                       "a job timed out with enough updates");
     promises_.reach(Path::job_paused_at_deadline);
   } else if (job.state == FlState::paused) {
-    promises_.require(job.reason == "paused on request", "a job was paused: ", job.reason);
+    // A full bucket needs an operator, as a full disk does. One that is away must pause nothing.
+    promises_.require(
+        job.reason == "paused on request" || job.reason.ends_with("the bucket is full"),
+        "a job was paused: ", job.reason);
     promises_.reach(Path::job_paused);
   }
 }
