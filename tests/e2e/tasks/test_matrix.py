@@ -218,6 +218,8 @@ def test_who_waits_is_not_answered_once_its_token_is_revoked(server, guarded):
             of = ok(ann.post("sets", json={"tasks": 1}), 201)["set_id"]
             task = tasks.park(ann, module, set_id=of)["task_id"]
             awaited = of if each.collection == "sets" else task
+            if each.collection == "fl/jobs":
+                awaited = Job(ann, model(w=[1.0])).id
             waiting = Waiting(each.call, client, awaited, "?wait=30")
         else:
             waiting = Waiting(client.post, "tasks?wait=30", json=tasks.parked(module))
@@ -226,6 +228,8 @@ def test_who_waits_is_not_answered_once_its_token_is_revoked(server, guarded):
         status(server.admin.delete(f"tokens/{token_id}"), 204)
         for task in ann.items("tasks?status=pending"):
             status(ann.post(f"tasks/{task['task_id']}/cancel"), 200)
+        for running in ann.items("fl/jobs?state=running"):
+            status(ann.post(f"fl/jobs/{running['job_id']}/pause"), 200)
         problem(waiting.end(), 401)
 
 
