@@ -103,7 +103,9 @@ def test_what_was_spent_is_spent_after_a_crash(start_daemon):
     job = Job(daemon.admin, FIRST, privacy={**GAUSSIAN, "noise_multiplier": 1})
     before = train(job, 1)
     daemon.crash()
-    assert job.seen_by(daemon.admin).status() == before
+    after = job.seen_by(daemon.admin).status()
+    assert after.pop("closes_at") >= before.pop("closes_at")  # The outage does not count.
+    assert after == before
 
 
 # --- asynchronous -------------------------------------------------------------------------------
