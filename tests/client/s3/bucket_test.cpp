@@ -9,7 +9,7 @@
 #include <optional>
 #include <thread>
 
-#include "../scripted_server.hpp"
+#include "client/scripted_server.hpp"
 #include "s3/answers.hpp"
 #include "s3/settings.hpp"
 #include "vcp/client/s3.hpp"
