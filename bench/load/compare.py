@@ -110,11 +110,11 @@ class Bench:
                                   "--connections", connections, timeout=None)[0]["rate"]
 
     @contextlib.contextmanager
-    def vcpd(self, *args, env=None):
+    def vcpd(self, *args):
         """A coordinator with one I/O thread and nothing in it."""
         work_dir = pathlib.Path(tempfile.mkdtemp(prefix="vcp-compare-",
                                                  dir=self.options.directory))
-        daemon = Daemon(self.programs, work_dir / "vcpd", env=env,
+        daemon = Daemon(self.programs, work_dir / "vcpd",
                         args=["--io-threads", "1", "--log-level", "warn", *args])
         try:
             yield daemon.start()

@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares vcpd on RocksDB, on PostgreSQL, and on PostgreSQL with a synchronous standby.
 
-With --bucket, it compares vcpd with and without its content in a bucket of MinIO instead.
-
     bench/load/stores.py                           # everything; takes a few minutes
     bench/load/stores.py submit64 batch --rounds 3
 
@@ -13,37 +11,29 @@ The databases run on the same disk, and each measurement begins with an empty on
 import argparse
 import contextlib
 import statistics
-import tempfile
 from collections.abc import Iterator
-from pathlib import Path
 
 import compare  # also makes the test harness importable
 from harness.postgresql.shared import Database, Replicated, ready
 from harness.programs import Daemon
-from harness.tools.s3 import MinIO
 
 SUBJECTS = ("submit1", "submit64", "batch", "e2e1", "latency")
 
 
 class Bench(compare.Bench):
-    """The benchmark of compare.py, with vcpd optionally running on a database or a bucket."""
+    """The benchmark of compare.py, with vcpd optionally running on a database."""
 
-    database: Database | Replicated | MinIO | None = None
+    database: Database | Replicated | None = None
 
     @contextlib.contextmanager
-    def vcpd(self, *arguments: str, env: dict[str, str] | None = None) -> Iterator[Daemon]:
+    def vcpd(self, *arguments: str) -> Iterator[Daemon]:
         if self.database is None:
-            with super().vcpd(*arguments, env=env) as daemon:
-                yield daemon
-            return
-        if isinstance(self.database, MinIO):
-            bucket = self.database.new_bucket()
-            with super().vcpd("--content", bucket.url(), *arguments, env=bucket.env()) as daemon:
+            with super().vcpd(*arguments) as daemon:
                 yield daemon
             return
         self.database.query("drop schema public cascade")
         self.database.query("create schema public")
-        with super().vcpd("--store", self.database.url, *arguments, env=env) as daemon:
+        with super().vcpd("--store", self.database.url, *arguments) as daemon:
             yield ready(daemon)
 
 
@@ -55,18 +45,12 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3, help="of each measurement of a rate")
     parser.add_argument("--directory", help="where data directories are made, on a real disk")
-    parser.add_argument("--bucket", action="store_true")
     options = parser.parse_args()
     with contextlib.ExitStack() as running:
-        databases: dict[str, Database | Replicated | MinIO | None] = {"RocksDB": None}
-        if options.bucket:
-            folder = running.enter_context(tempfile.TemporaryDirectory(dir=options.directory))
-            databases["with a bucket"] = server = MinIO(Path(folder)).start()
-            running.callback(server.stop)
-        else:
-            for name, make in (("PostgreSQL", Database), ("with a standby", Replicated)):
-                databases[name] = database = make()
-                running.callback(database.end)
+        databases: dict[str, Database | Replicated | None] = {"RocksDB": None}
+        for name, make in (("PostgreSQL", Database), ("with a standby", Replicated)):
+            databases[name] = database = make()
+            running.callback(database.end)
         # The constructor is inherited from compare.py, which has no types.
         bench = Bench(options, None, options.bin_dir)  # type: ignore[no-untyped-call]
         for subject in options.subject:
