@@ -39,8 +39,8 @@ std::string s3_page(const std::string& key, const std::string& rest) {
 
 class S3Test : public ::testing::Test {
  protected:
-  S3Test() { std::filesystem::create_directories(home_ / ".aws"); }
-  ~S3Test() override { std::filesystem::remove_all(home_); }
+  void SetUp() override { std::filesystem::create_directories(home_ / ".aws"); }
+  void TearDown() override { std::filesystem::remove_all(home_); }
 
   void write(const std::string& name, const std::string& text) {
     std::ofstream(home_ / ".aws" / name) << text;
