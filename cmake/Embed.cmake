@@ -6,7 +6,8 @@
 # Files must be text, unless their names end in .wasm.
 set(text "// Made by cmake/Embed.cmake.\n#include \"${NAME}.hpp\"\n\n")
 string(APPEND text "#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n\nnamespace ${NAMESPACE} {\n\n")
-string(APPEND text "std::span<const ${TYPE}> ${NAME}() {\n  using std::string_view_literals::operator\"\"sv;\n  static constexpr ${TYPE} kFiles[] = {\n")
+string(APPEND text "std::span<const ${TYPE}> ${NAME}() {\n  using std::string_view_literals::operator\"\"sv;\n")
+string(APPEND text "  static constexpr ${TYPE} kFiles[] = {\n")
 foreach(file IN LISTS FILES)
   if(BASE)
     cmake_path(RELATIVE_PATH file BASE_DIRECTORY "${BASE}" OUTPUT_VARIABLE name)
