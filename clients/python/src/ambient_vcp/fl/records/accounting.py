@@ -66,7 +66,7 @@ class Budget:
         return _divergence(costs, order) <= _allowance(self, order)
 
     def noise_for(self, sampling_rate: float, steps: int) -> float:
-        """Returns the least noise multiplier with which the budget covers so many steps."""
+        """Returns the smallest noise multiplier that keeps `steps` steps within the budget."""
         low, high = LEAST_NOISE, MOST_NOISE
         if not self.covers([Cost(high, sampling_rate, steps)]):
             raise ValueError(f"no noise fits {steps} steps into an epsilon of {self.epsilon:g}")

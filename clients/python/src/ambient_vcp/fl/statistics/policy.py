@@ -39,7 +39,7 @@ GRID = 2**12  # With noise, each record adds at most this to three integers for 
 
 
 class Noise(NamedTuple):
-    """Makes a whole answer about so many columns one Gaussian release."""
+    """Treats the answer for all columns as a single Gaussian release."""
 
     multiplier: float
     columns: int
