@@ -10,14 +10,18 @@ add_executable(
   link.cpp
   machine.cpp
   program.cpp
-  promises.cpp
+  promises/answers.cpp
+  promises/promises.cpp
+  promises/records.cpp
+  promises/steps.cpp
+  promises/trust.cpp
+  promises/waiting.cpp
   server.cpp
   site/shared_site.cpp
   site/sharer.cpp
   sim.cpp
   site/single_site.cpp
   submitter.cpp
-  trust_promises.cpp
   webhooks/receivers.cpp
   webhooks/webhook_promises.cpp
   world.cpp)

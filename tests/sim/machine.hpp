@@ -6,7 +6,7 @@
 
 #include "network.hpp"
 #include "program.hpp"
-#include "promises.hpp"
+#include "sim/promises/promises.hpp"
 
 namespace vcp::sim {
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "sim/promises.hpp"
+#include "sim/promises/promises.hpp"
 #include "sim/schedule.hpp"
 #include "sim/watcher.hpp"
 #include "vcp/base/bucket.hpp"

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <vector>
 
-#include "sim/promises.hpp"
+#include "sim/promises/promises.hpp"
 
 namespace vcp::sim {
 

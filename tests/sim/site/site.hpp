@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "sim/bucket/object_store.hpp"
-#include "sim/promises.hpp"
+#include "sim/promises/promises.hpp"
 #include "sim/schedule.hpp"
 #include "sim/server.hpp"
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "sim/promises.hpp"
+#include "sim/promises/promises.hpp"
 #include "webhooks/sender.hpp"
 
 namespace vcp::sim {

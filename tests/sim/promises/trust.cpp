@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "trust_promises.hpp"
+#include "trust.hpp"
 
 #include <algorithm>
 #include <vector>
 
-#include "program.hpp"
+#include "sim/program.hpp"
 
 namespace vcp::sim {
 namespace {

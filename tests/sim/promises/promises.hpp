@@ -13,11 +13,11 @@
 
 #include "assembly/assembly.hpp"
 #include "engine/transaction.hpp"
-#include "paths.hpp"
-#include "schedule.hpp"
+#include "sim/paths.hpp"
+#include "sim/schedule.hpp"
+#include "sim/watcher.hpp"
 #include "vcp/log/merkle.hpp"
 #include "vcp/store/backend.hpp"
-#include "watcher.hpp"
 
 namespace vcp::sim {
 

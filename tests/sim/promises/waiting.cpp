@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// Checks that no task waits beside a node that could run it, and that owners get their shares.
+#include <algorithm>
+
+#include "promises.hpp"
+#include "task_facts.hpp"
+
+namespace vcp::sim {
+
+using model::Node;
+using model::NodeResult;
+using model::Task;
+using model::TaskStatus;
+using model::VerificationMode;
+
+namespace {
+
+/// A task may wait beside a node that could run it until an answer in vain to that node, which
+/// nobody sees before it is committed, is seen: for so long after the commit.
+constexpr Duration kMayWait{100};
+
+/// And so long while gangs keep nodes for themselves, or a quorum waits for the drawn nodes.
+constexpr Duration kMayWaitForGangs{180'000};
+
+/// A quorum waits for a drawn node only in a mesh with more nodes than this.
+constexpr std::size_t kSmallMesh = 4;
+
+bool may_be_drawn(const Task& task, std::size_t nodes) {
+  const VerificationMode mode = task.spec->verification.mode;
+  return nodes > kSmallMesh &&
+         (mode == VerificationMode::quorum || mode == VerificationMode::automatic);
+}
+
+}  // namespace
+
+bool Promises::could_run(const Task& task, const NodeId& id) const {
+  const auto found = now_.nodes.find(id);
+  if (found == now_.nodes.end()) return false;
+  const Node& node = *found->second;
+  if (!scheduler::accepts_work(node) || !scheduler::has_room(node, *task.spec) ||
+      !scheduler::meets(node, task.spec->requirements.constraints))
+    return false;
+  if (!task.time_need->is_met_by(node)) return false;
+  const bool compared = task.verification().mode == VerificationMode::quorum;
+  // It may be the same machine as a node that has answered.
+  if (compared && node.registration.ephemeral && !task.node_results.empty()) return false;
+  for (const NodeResult& node_result : task.node_results) {
+    if (node_result.lease.node != id) continue;
+    if (compared || !node_result.is_viable()) return false;
+  }
+  const bool failed_it =
+      std::ranges::find(task.failures, id, &model::Attempt::node) != task.failures.end();
+  const bool verified = task.spec->verification.mode != VerificationMode::none;
+  const auto drop = std::ranges::find(*task.drops, id, &model::Drop::node);
+  if (drop != task.drops->end() && drop->count >= 3) return false;
+  const bool may_have_quorum = compared && task.node_results.size() >= task.verification().agree;
+  if (may_have_quorum && (node.is_on_probation() || failed_it || drop != task.drops->end())) {
+    return false;  // It is not asked to confirm the quorum.
+  }
+  if (failed_it && verified && task.failures.size() > task.spec->max_retries) return false;
+  if (schedule_.now() > task.not_before + settings_.prefer_other_node) return true;
+  return task.handed_back_by != id && !failed_it;
+}
+
+/// Whether the clock may have been set since the task's time was told.
+bool Promises::told_by_another_clock(const Task& task) const {
+  const Duration longest = settings_.max_retry_backoff + settings_.prefer_other_node;
+  return schedule_.since_clock_was_set() < longest || task.updated_at > schedule_.now() ||
+         task.not_before - schedule_.now() > longest;
+}
+
+/// Whether it does, or may.
+bool Promises::backs_off(const Task& task) const {
+  return told_by_another_clock(task) || task.not_before > schedule_.now();
+}
+
+bool Promises::waits_for_others(const Task& task) const {
+  return std::ranges::any_of(task.spec->after->work, [this](const model::WorkId& id) {
+    const model::SetPtr set = parts_->services.views.sets.find({id.bytes});
+    return set ? !set->has_ended() : now_.tasks.contains({id.bytes});
+  });
+}
+
+bool Promises::waits_needlessly(const Task& task) const {
+  if (waits_for_others(task)) return false;
+  if (task.status != TaskStatus::pending || backs_off(task)) return false;
+  const std::string& owner = task.spec->owner;
+  // A task that awaits its drawn node keeps its place in the quota.
+  const auto places_kept = std::ranges::count_if(now_.tasks, [&](const auto& entry) {
+    const Task& other = *entry.second;
+    return other.spec->owner == owner && other.status == TaskStatus::pending && other.started > 0 &&
+           other.id != task.id && may_be_drawn(other, now_.nodes.size());
+  });
+  if (running_.at(owner) + static_cast<std::uint64_t>(places_kept) >=
+      settings_.owners.at(owner).max_running) {
+    return false;
+  }
+  const auto ready = std::ranges::count_if(
+      asking_, [&](const auto& entry) { return entry.second > 0 && could_run(task, entry.first); });
+  const model::Verification& asked = task.verification();
+  const std::uint32_t replicas =
+      is_gang(task) && asked.mode == VerificationMode::quorum ? asked.agree : 1;
+  return ready >= static_cast<std::ptrdiff_t>(task.spec->requirements.min_nodes) * replicas;
+}
+
+void Promises::check_waiting() {
+  const std::optional<Time> wakes_at = parts_->wakes_at();
+  for (const auto& [id, task] : now_.tasks) {
+    const bool waits = task->status == TaskStatus::pending && !told_by_another_clock(*task) &&
+                       task->not_before > schedule_.now();
+    if (!waits || !task->node_results.empty()) continue;  // another answer ends a back-off
+    const Time due = schedule_.steady() + (task->not_before - schedule_.now());
+    require(wakes_at && *wakes_at <= due, "nothing wakes the writer for ", *task);
+  }
+  bool gangs_wait = false;
+  for (const auto& [id, task] : now_.tasks) {
+    gangs_wait |= is_gang(*task) && task->status == TaskStatus::pending;
+  }
+  std::map<TaskId, Time> still;
+  for (const auto& [id, task] : now_.tasks) {
+    if (!waits_needlessly(*task)) continue;
+    const auto since = waits_since_.find(id);
+    const Time from = since == waits_since_.end() ? schedule_.steady() : since->second;
+    still.emplace(id, from);
+    const bool is_drawn = may_be_drawn(*task, now_.nodes.size());
+    require(schedule_.steady() - from <=
+                (gangs_wait || is_drawn ? kMayWaitForGangs : slowest_commit_ + kMayWait),
+            *task, " waits beside nodes that are free for it");
+  }
+  waits_since_ = std::move(still);
+}
+
+/// Between owners who always have something pending that any node could run, what each was given
+/// over its weight differs by no more than one task of each.
+void Promises::check_shares() {
+  std::set<std::string> pending;
+  for (const auto& [id, task] : now_.tasks) {
+    const auto old = before_.tasks.find(id);
+    if (old == before_.tasks.end() || old->second->status != TaskStatus::pending) continue;
+    if (task->status == TaskStatus::pending && task->failures.empty() && task->started == 0) {
+      pending.insert(task->spec->owner);
+    }
+  }
+  const bool all = pending.size() == settings_.owners.size();
+  if (!all) {
+    comparing_ = comparing_ && shares_.empty();  // not yet, or not any more until a restart
+    return;
+  }
+  if (!comparing_) return;
+  for (const auto& [owner, policy] : settings_.owners) shares_.try_emplace(owner, 0);
+  for (const auto& [id, task] : now_.tasks) {
+    const auto old = before_.tasks.find(id);
+    const std::uint32_t started = old == before_.tasks.end() ? 0 : old->second->started;
+    const std::string& owner = task->spec->owner;
+    shares_[owner] += (task->started - started) / settings_.owners.at(owner).weight;
+  }
+  for (const auto& [a, share] : shares_) {
+    for (const auto& [b, other] : shares_) {
+      const double bound = 1 / settings_.owners.at(a).weight + 1 / settings_.owners.at(b).weight;
+      require(share - other <= bound + 1e-9, a, " is given more than its share beside ", b);
+    }
+  }
+}
+
+}  // namespace vcp::sim
