@@ -27,6 +27,7 @@ enum class RunStatus : std::uint8_t {
   no_agreement,   ///< Too few of the allowed replicas agreed on a result.
   refuted,        ///< The coordinator reran the task and got a different result.
   proof_invalid,  ///< The proof is invalid, or proves a different statement.
+  paused,         ///< A stretch ended at a checkpoint, from which the program can continue.
 };
 
 [[nodiscard]] std::span<const std::string_view> names_of(RunStatus);

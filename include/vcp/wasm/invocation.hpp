@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "vcp/base/run_status.hpp"
+#include "vcp/wasm/checkpoints.hpp"
 #include "vcp/wasm/files.hpp"
 
 namespace vcp::wasm {
@@ -53,7 +54,8 @@ struct Invocation {
   std::stop_token stop = {};  ///< cancels the call within about a tenth of a second
   /// Optional callback that receives the log as it is written, up to half of `log_bytes`.
   std::function<void(std::string_view)> on_log = {};
-  bool dev_null = false;  ///< for commands: whether /dev/null exists
+  bool dev_null = false;                ///< for commands: whether /dev/null exists
+  std::optional<Stretch> stretch = {};  ///< for commands: run with checkpoints
 };
 
 struct Outcome {
@@ -70,6 +72,10 @@ struct Outcome {
   std::uint64_t gas_used = 0;  ///< never more than the limit
   std::uint64_t clock_ns = 0;  ///< final value of the program's clock
   std::chrono::microseconds execution_time{0};
+  std::vector<Checkpoint> checkpoints;  ///< those that this call has passed, in order
+  /// Set if the status is `paused`: the state file of the last checkpoint. Thread-safe. The state
+  /// stays on disk as long as a copy of the source exists.
+  std::optional<ByteSource> state;
 };
 
 }  // namespace vcp::wasm

@@ -8,7 +8,7 @@
 namespace vcp {
 namespace {
 
-constexpr std::array<std::string_view, 16> kRunStatusNames{"ok",
+constexpr std::array<std::string_view, 17> kRunStatusNames{"ok",
                                                            "exit_code",
                                                            "trap",
                                                            "stack_overflow",
@@ -23,7 +23,8 @@ constexpr std::array<std::string_view, 16> kRunStatusNames{"ok",
                                                            "cancelled",
                                                            "no_agreement",
                                                            "refuted",
-                                                           "proof_invalid"};
+                                                           "proof_invalid",
+                                                           "paused"};
 
 }  // namespace
 
@@ -48,6 +49,7 @@ bool is_deterministic(RunStatus outcome) {
     case RunStatus::output_too_large:
     case RunStatus::module_invalid:
     case RunStatus::cancelled:
+    case RunStatus::paused:
       return true;
     case RunStatus::timeout:
     case RunStatus::node_error:

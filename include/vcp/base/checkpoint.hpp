@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+
+#include "vcp/base/hash.hpp"
+
+namespace vcp {
+
+/// Names the state of a program at one point of its run. It is unrelated to log::Checkpoint, which
+/// is a signed head of the transparency log.
+struct Checkpoint {
+  std::uint64_t gas = 0;  ///< the gas used since the program began
+  Digest hash = {};       ///< the SHA-256 of the state's index, not of its whole file
+
+  friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
+};
+
+}  // namespace vcp
