@@ -91,6 +91,37 @@ void describe(Visitor& visit, Is<LeasedContent> auto& r) {
         {.name = "bytes", .help = "The content, if there is no `blob_id`.", .text = Text::base64});
 }
 
+/// The state from which a stretch continues.
+struct LeasedState {
+  std::uint64_t gas = 0;
+  Digest hash = {};     ///< The hash of the state, as in its checkpoint.
+  Digest blob_id = {};  ///< The SHA-256 of the state's file.
+  std::uint64_t size = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<LeasedState> auto& r) {
+  visit(r.gas, {.name = "gas", .required = true});
+  visit(r.hash, {.name = "hash", .help = "The hash that the state must have.", .required = true});
+  visit(r.blob_id, {.name = "blob_id", .help = "The state's file.", .required = true});
+  visit(r.size, {.name = "size", .help = "The size of that file.", .required = true});
+}
+
+/// The part of a task with checkpoints that one lease runs. The lease's time limit is for this
+/// part, whereas its other limits are for the whole task.
+struct StretchOrder {
+  std::uint64_t until_gas = 0;
+  std::optional<LeasedState> from = {};  ///< If unset, the program starts.
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<StretchOrder> auto& r) {
+  visit(r.until_gas, {.name = "until_gas",
+                      .help = "Pause at the first checkpoint whose gas count reaches this.",
+                      .required = true});
+  visit(r.from, {.name = "from", .help = "The state to continue from. Absent at the start."});
+}
+
 /// A task, or one rank of it, that is assigned to a node until the deadline. It holds the
 /// parameters of the run, and either its content or the ids under which to download that.
 struct Lease : model::RunParameters {
@@ -109,6 +140,7 @@ struct Lease : model::RunParameters {
   std::string owner = {};  ///< The task's owner. Coordinators of release 0.1.0 omit it.
   std::vector<LeasedFile> files = {};
   std::vector<LeasedContent> file_contents = {};
+  std::optional<StretchOrder> stretch = {};  ///< Set if the task has checkpoints.
 
   /// Returns whether this is a zk_proof task, whose module is the witness generator itself.
   [[nodiscard]] bool proof_only() const { return task_type == "zk_proof"; }
@@ -158,6 +190,9 @@ void describe(Visitor& visit, Is<Lease> auto& r) {
        .help = "The program's input files, under `/`. Each consists of `size` bytes at `offset` in "
                "the entry of `file_contents` with index `content`. Omitted if there are none."});
   visit(r.file_contents, {.name = "file_contents"});
+  visit(r.stretch, {.name = "stretch",
+                    .help = "Only with checkpoints: the part of the task to run, to which "
+                            "`max_execution_time_sec` applies. Gas counts may exceed 2^53."});
   // The parameters of release 0.1.0 have fixed places above. All later ones follow here.
   const auto visit_later = [&visit](const model::RunField& field, auto& parameter) {
     if (!field.feature.empty()) visit(parameter, {.name = field.name, .help = field.help});

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "vcp/base/byte_source.hpp"
+#include "vcp/base/checkpoint.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/ids.hpp"
@@ -28,7 +29,10 @@ inline constexpr std::uint64_t kMaxClockNs = (std::uint64_t{1} << 53) - 1;
 /// The statuses that a node may report. The others are conclusions that only the coordinator draws.
 inline constexpr auto kReportedStatuses = std::to_array<std::string_view>(
     {"ok", "exit_code", "trap", "stack_overflow", "timeout", "out_of_gas", "out_of_memory",
-     "output_too_large", "module_invalid", "cancelled", "handed_back", "node_error"});
+     "output_too_large", "module_invalid", "cancelled", "handed_back", "node_error", "paused"});
+
+/// The most checkpoints that one report may list.
+inline constexpr std::uint32_t kMaxReportedCheckpoints = 16'384;
 
 /// A file that a program wrote under /out.
 struct WrittenFile {
@@ -80,8 +84,14 @@ struct Report {
   std::string public_signals = {};             ///< Single-line JSON, or empty.
   std::optional<std::uint64_t> clock_ns = {};  ///< Set if the lease has `clock_ns`.
   std::vector<WrittenFile> files = {};         ///< Sorted by path.
-  ByteSource file_bytes = {};  ///< The concatenated contents of `files`, sent after the message.
+  /// Sent after the message: the concatenated contents of `files`, or with `paused` the state file.
+  ByteSource file_bytes = {};
   std::optional<LogCut> log_cut = {};
+  std::vector<Checkpoint> checkpoints = {};      ///< Those that the stretch passed, in order.
+  std::optional<std::uint64_t> state_size = {};  ///< Set with `paused`.
+
+  /// Returns whether `file_bytes` follow the message, which must then be sent on its own.
+  [[nodiscard]] bool has_bytes() const { return !files.empty() || state_size.has_value(); }
 };
 
 template <class Visitor>
@@ -90,7 +100,8 @@ void describe(Visitor& visit, Is<Report> auto& r) {
   visit(r.rank, {.name = "rank", .greatest = 1'000});
   visit(r.status, {.name = "status",
                    .help = "`node_error`: the node itself could not run the task. `handed_back`: "
-                           "it gives the lease back unfinished. Both, and `timeout`, are retried.",
+                           "it gives the lease back unfinished. Both, and `timeout`, are retried. "
+                           "`paused`: a stretch ended at the last of its `checkpoints`.",
                    .names = kReportedStatuses,
                    .required = true});
   visit(r.unfit, {.name = "unfit",
@@ -129,6 +140,15 @@ void describe(Visitor& visit, Is<Report> auto& r) {
                   .help = "The files that the program wrote under `/out`, sorted by path. Only for "
                           "a result with files.",
                   .count = kMaxTaskFiles});
+  visit(r.checkpoints, {.name = "checkpoints",
+                        .help = "If the lease has `stretch`: the checkpoints that the program "
+                                "passed, in order, without the one that it continued from.",
+                        .count = kMaxReportedCheckpoints,
+                        .schema = "TaskCheckpoint"});
+  visit(r.state_size, {.name = "state_size",
+                       .help = "With `paused`: the size of the last checkpoint's state file.",
+                       .least = 1,
+                       .greatest = kMaxCount});
 }
 
 /// How the coordinator handled a report.
