@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "vcp/base/byte_source.hpp"
+#include "vcp/base/checkpoint.hpp"
 #include "vcp/node/lease.hpp"
 #include "vcp/wasm/invocation.hpp"
 
@@ -35,6 +37,16 @@ struct Job {
   std::function<void(bool preparing)> on_preparing = [](bool) {};
   /// Called with the first bytes of standard error as the program writes them. May be null.
   std::function<void(std::string_view)> on_log = {};
+
+  // The members below matter only if the lease has a stretch.
+  ByteSource state = {};  ///< the file of lease.stretch->from, which the run checks
+  /// A stop request ends the run promptly: as `paused` at its newest checkpoint, if it has one.
+  std::stop_token hand_over = {};
+  /// Asked before the newest state grows to `bytes` on disk. May be null, for no limit. From the
+  /// first call on, `state` is not read again.
+  std::function<bool(std::uint64_t bytes)> make_room = {};
+  /// Called with each checkpoint as the program passes it. May be null.
+  std::function<void(const Checkpoint&)> on_checkpoint = {};
 };
 
 /// Returns the lease's input files as views into `contents`. Files that extend past the end of
