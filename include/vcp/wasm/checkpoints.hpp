@@ -42,8 +42,10 @@ struct Stretch {
   std::uint64_t until_gas = UINT64_MAX;    ///< the first checkpoint that reaches it ends the call
   std::optional<StartingState> from = {};  ///< without it, the program starts at its beginning
   std::filesystem::path storage = {};      ///< host directory that holds the newest state
-  /// The disk space for the newest state. A call that needs more ends as `handed_back`.
-  std::uint64_t available_bytes = UINT64_MAX;
+  /// Optional callback that is asked, before each checkpoint is stored, whether the state may take
+  /// this much disk space in all. If not, the call ends as `paused` at the checkpoint before, or
+  /// else as `handed_back`. `from` is never read after its first call.
+  std::function<bool(std::uint64_t bytes)> make_room = {};
   /// Ends the call promptly as `paused` at its newest checkpoint, as the time limit does too. If
   /// the call has passed none, it ends as `cancelled`, or as `timeout`.
   std::stop_token hand_over = {};
