@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 
 namespace vcp {
@@ -15,5 +16,11 @@ struct Checkpoint {
 
   friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
 };
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Checkpoint> auto& r) {
+  visit(r.gas, {.name = "gas", .help = "The gas used since the program began.", .required = true});
+  visit(r.hash, {.name = "hash", .help = "The hash of the program's state.", .required = true});
+}
 
 }  // namespace vcp

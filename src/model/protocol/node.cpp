@@ -34,7 +34,6 @@ std::vector<Digest> Lease::contents() const {
   for (const LeasedContent& content : file_contents) {
     if (content.blob_id) all.push_back(*content.blob_id);
   }
-  if (stretch && stretch->from) all.push_back(stretch->from->blob_id);
   if (proof && proof->has_files()) {
     all.push_back(*proof->proving_key);
     all.push_back(*proof->witness_generator);

@@ -148,7 +148,8 @@ struct Lease : model::RunParameters {
   /// Returns the memory that the lease needs on its node.
   [[nodiscard]] std::uint64_t needed_mb() const;
 
-  /// Returns the digests of all content that must be downloaded before the lease can run.
+  /// Returns the digests of all content that must be downloaded before the lease can run,
+  /// apart from a state.
   [[nodiscard]] std::vector<Digest> contents() const;
 };
 
