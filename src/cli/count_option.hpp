@@ -9,6 +9,7 @@
 #include <string>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/ascii.hpp"
 
 namespace vcp::cli {
 
@@ -38,6 +39,21 @@ CLI::Option* add_count(CLI::App& app, const std::string& name, Count& count,
                        const std::string& help) {
   const auto rewrite = [](std::string& text) { return to_digits(text, kMaxCount<Count>); };
   return app.add_option(name, count, help)->transform(CLI::Validator(rewrite, ""));
+}
+
+/// Like `to_digits`, for an option with a type name of its own. The parser of settings does not
+/// know that such an option is a count, so CLI11 would read 010 as octal and let -1 wrap around.
+inline std::string to_decimal_digits(std::string& text, std::uint64_t most) {
+  if (text.starts_with('-')) return "'" + text + "' is not a non-negative integer";
+  while (text.size() > 1 && text[0] == '0' && is_digit(text[1])) text.erase(0, 1);
+  return to_digits(text, most);
+}
+
+/// Adds an option for an amount of gas. A TOML file may write it like 1e13 too, which is a float.
+inline CLI::Option* add_gas(CLI::App& app, const std::string& name,
+                            std::optional<std::uint64_t>& gas, const std::string& help) {
+  const auto rewrite = [](std::string& text) { return to_decimal_digits(text, UINT64_MAX); };
+  return app.add_option(name, gas, help)->type_name("GAS")->transform(CLI::Validator(rewrite, ""));
 }
 
 }  // namespace vcp::cli
