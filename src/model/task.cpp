@@ -33,6 +33,11 @@ std::uint64_t TaskSpec::memory_mb() const {
   return proves ? std::max<std::uint64_t>(needed, verification.proof->files->memory_mb) : needed;
 }
 
+std::uint64_t TaskSpec::checkpoint_interval() const {
+  const std::uint64_t usual = (kIntervalGasPerByte << 20) * std::max(limits.memory_mb, 1U);
+  return checkpoint_gas ? *checkpoint_gas / (((*checkpoint_gas - 1) / usual) + 1) : usual;
+}
+
 std::vector<ListedFile> TaskFiles::listed() const {
   std::vector<ListedFile> files;
   files.reserve(list.size());
@@ -103,6 +108,7 @@ std::vector<const Payload*> TaskResult::payloads() const {
   std::vector<const Payload*> all;
   add_if_file(all, output);
   if (proof) add_if_file(all, proof->document);
+  if (claim) add_if_file(all, claim->state);
   if (written) {
     for (const Payload& content : written->files.contents) add_if_file(all, content);
   }

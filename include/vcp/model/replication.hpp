@@ -49,6 +49,7 @@ struct Replication {
   std::span<const NodeId> excluded = {};  ///< Nodes that must never get the task.
   bool anonymous = false;                 ///< The nodes that ran the task must not be revealed.
   bool keeps_logs = true;                 ///< False if a log could contain a node's private data.
+  bool has_checkpoints = false;           ///< All of the above applies to each stretch.
 
   [[nodiscard]] bool is_gang() const { return ranks > 1; }
   [[nodiscard]] bool votes() const { return combine == Combine::vote; }
@@ -59,9 +60,10 @@ struct Replication {
   [[nodiscard]] bool is_verified() const { return votes() || check != Check::none; }
 
   /// Returns whether a slow run may be copied. A proof is verified only after all other runs have
-  /// been stopped, so a copy with a false one could end an honest run.
+  /// been stopped, so a copy with a false one could end an honest run. Copies of a stretch would be
+  /// a new draw each time.
   [[nodiscard]] bool allows_copies() const {
-    return !is_gang() && !pools() && check != Check::proof;
+    return !is_gang() && !pools() && check != Check::proof && !has_checkpoints;
   }
 
   /// Returns whether a node may contribute only one run to the task.
@@ -86,6 +88,7 @@ struct Replication {
   const Verification& asked = spec.verification;
   policy.max_retries = spec.max_retries;
   policy.distinct_owners = asked.distinct_owners;
+  policy.has_checkpoints = spec.has_checkpoints();
   if (asked.mode == VerificationMode::automatic) policy.max_wrong = asked.max_wrong;
 
   const Verification& method = plan != nullptr ? plan->verification : asked;
@@ -96,7 +99,8 @@ struct Replication {
       policy.combine = Replication::Combine::vote;
       policy.replicas = method.agree;
       policy.max_replicas = method.max_replicas;
-      policy.adaptive = method.adaptive && ranks == 1 && !spec.segments;
+      // A node that gets one part after another would notice that nobody checks it.
+      policy.adaptive = method.adaptive && ranks == 1 && !spec.segments && !policy.has_checkpoints;
       if (method.referee) policy.check = Check::referee;
       // A single rank collects its replicas one by one, but a gang starts all of them together.
       if (ranks > 1) policy.width = policy.runs = ranks * method.agree;

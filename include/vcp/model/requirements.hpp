@@ -62,6 +62,12 @@ void describe(Visitor& visit, Is<Constraints> auto& r) {
   visit(r.features, {.since = 2});
 }
 
+/// The longest time limit of a task without checkpoints.
+inline constexpr std::uint32_t kMaxPlainSeconds = 3'600;
+
+/// The longest time limit of a task with checkpoints, and of all segments of a run together.
+inline constexpr std::uint64_t kMaxRunSeconds = 30ULL * 24 * 3'600;
+
 /// Specifies which nodes may run a task, how many it needs, and how long it may run.
 struct Requirements {
   std::uint32_t min_nodes = 1;
@@ -79,7 +85,10 @@ void describe(Visitor& visit, Is<Requirements> auto& r) {
                       .least = 1,
                       .greatest = 1'000});
   visit(r.max_execution_time_sec,
-        {.name = "max_execution_time_sec", .least = 1, .greatest = 3'600});
+        {.name = "max_execution_time_sec",
+         .help = "More than 3600 needs `checkpoints`, and then applies to all stretches together.",
+         .least = 1,
+         .greatest = kMaxRunSeconds});
   visit(r.constraints, Flat{});
 }
 

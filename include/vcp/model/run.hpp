@@ -31,11 +31,12 @@ namespace vcp::model {
 inline constexpr std::string_view kFilesFeature = "files";
 inline constexpr std::string_view kProvedCallsFeature = "proved_calls";
 inline constexpr std::string_view kMatrixProductFeature = "matrix_product";
+inline constexpr std::string_view kCheckpointsFeature = "checkpoints";
 
 /// The features that nodes of this release declare. Nodes of release 0.1.0 declare none.
-inline constexpr auto kFeatures =
-    std::to_array<std::string_view>({kFilesFeature, "output_files", "seed", kProvedCallsFeature,
-                                     "segments", kMatrixProductFeature, "scratch", "dev_null"});
+inline constexpr auto kFeatures = std::to_array<std::string_view>(
+    {kFilesFeature, "output_files", "seed", kProvedCallsFeature, "segments", kMatrixProductFeature,
+     "scratch", "dev_null", kCheckpointsFeature});
 
 /// How an input enters the reuse key.
 enum class InKey : std::uint8_t {
@@ -91,6 +92,7 @@ struct RunLimits {
   std::optional<std::uint64_t> files_bytes = {};    ///< Size limit for /out. Unset disables /out.
   std::optional<std::uint64_t> scratch_bytes = {};  ///< If unset, only /out is writable.
   std::optional<std::uint64_t> dev_null = {};       ///< 1 if /dev/null exists, and otherwise unset.
+  std::optional<std::uint64_t> checkpoint_interval = {};  ///< In gas. Unset without checkpoints.
 
   static constexpr void for_each_member(auto&& visit, auto&... r) {
     visit({.name = "gas", .key = InKey::record}, r.gas...);
@@ -100,6 +102,8 @@ struct RunLimits {
           r.files_bytes...);
     visit({.name = "scratch_bytes", .version = 4, .feature = "scratch"}, r.scratch_bytes...);
     visit({.name = "dev_null", .version = 5, .feature = "dev_null"}, r.dev_null...);
+    visit({.name = "checkpoint_interval", .version = 6, .feature = kCheckpointsFeature},
+          r.checkpoint_interval...);
   }
 
   friend bool operator==(const RunLimits&, const RunLimits&) = default;

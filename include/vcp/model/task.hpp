@@ -16,6 +16,7 @@
 #include "vcp/base/run_status.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/model/rules.hpp"
+#include "vcp/model/stretches.hpp"
 #include "vcp/model/task_spec.hpp"
 
 namespace vcp::model {
@@ -161,6 +162,7 @@ struct TaskResult {
   BoxedOptional<WrittenFiles> written = {};  ///< Set if the task keeps files, even zero files.
   BoxedOptional<Segment> segment = {};       ///< For a segment: the position where it ended.
   BoxedOptional<protocol::LogCut> log_cut = {};
+  BoxedOptional<Claim> claim = {};  ///< Only with checkpoints, and only until it is judged.
 
   [[nodiscard]] RunResult run_result() const;
 
@@ -283,6 +285,7 @@ struct Task {
   BoxedDefault<std::vector<Drop>> drops;
   BoxedDefault<TimeNeed> time_need;
   std::shared_ptr<const TaskHistory> history;  ///< Null if there is nothing to keep.
+  BoxedOptional<Stretches> stretches;          ///< Set if the task has checkpoints.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

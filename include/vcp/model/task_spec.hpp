@@ -38,6 +38,12 @@ enum class Strategy : std::uint8_t { weighted, round_robin, least_loaded, latenc
 /// Effectively unlimited: more gas than a task can use within any time limit.
 inline constexpr std::uint64_t kNoGasLimit = 1'000'000'000'000'000;
 
+/// The same for a task with checkpoints, which may run for kMaxRunSeconds.
+inline constexpr std::uint64_t kMaxCheckpointedGas = std::uint64_t{1} << 62;
+
+/// A state is hashed after this much gas for each byte of the memory limit.
+inline constexpr std::uint64_t kIntervalGasPerByte = 1'024;
+
 inline constexpr std::uint64_t kMaxOutputBytes = 64 << 20;
 
 /// The largest content that nodes download. One task's files may become another task's input.
@@ -58,9 +64,10 @@ struct Limits {
 template <class Visitor>
 void describe(Visitor& visit, Is<Limits> auto& r) {
   visit(r.gas, {.name = "gas",
-                .help = "About one per instruction. The default is more than any task can use.",
+                .help = "About one per instruction. The default is more than any task can use. "
+                        "More than 10^15 needs `checkpoints`.",
                 .least = 1,
-                .greatest = kNoGasLimit});
+                .greatest = kMaxCheckpointedGas});
   visit(r.memory_mb, {.name = "memory_mb", .least = 1, .greatest = 4'096});
   visit(r.output_bytes, {.name = "output_bytes", .greatest = kMaxOutputBytes});
   visit(r.files_bytes, {.name = "files_bytes",
@@ -115,9 +122,6 @@ void describe(Visitor& visit, Is<Training> auto& r) {
 
 /// The exit code with which a segment asks to be continued.
 inline constexpr std::int32_t kNextSegment = 75;
-
-/// The limit on the total time of all segments of a run.
-inline constexpr std::uint64_t kMaxRunSeconds = 30ULL * 24 * 3'600;
 
 /// The position of a run at the start or end of a segment. The program's state is in its files.
 struct Segment {
@@ -214,12 +218,21 @@ struct TaskSpec {
   std::optional<std::uint64_t> seed = {};      ///< See randomness().
   std::optional<std::uint32_t> segments = {};  ///< The maximum number of segments in the run.
   BoxedOptional<Segment> segment = {};         ///< The position where this segment starts.
-  bool keep_state = false;  ///< A segment keeps its state after the next segment inherits it.
+  bool keep_state = false;   ///< A segment keeps its state after the next segment inherits it.
+  bool checkpoints = false;  ///< See has_checkpoints().
   BoxedDefault<Lineage> lineage = {};
   /// If not empty, the task is copied when it is much slower than its owner's other tasks of this
   /// group. A set with copies gives its tasks its own id.
   BoxedDefault<std::string> copy_group = {};
-  BoxedDefault<std::string> program = {};  ///< The module's name at submission.
+  BoxedDefault<std::string> program = {};            ///< The module's name at submission.
+  BoxedOptional<std::uint64_t> checkpoint_gas = {};  ///< If unset, the scheduler sizes stretches.
+
+  /// Returns whether the task runs in stretches, between which its state is saved.
+  [[nodiscard]] bool has_checkpoints() const { return checkpoints || checkpoint_gas; }
+
+  /// Returns the gas between two checkpoints of such a task. `checkpoint_gas` is rounded down to a
+  /// whole number of these.
+  [[nodiscard]] std::uint64_t checkpoint_interval() const;
 
   /// Returns whether any arguments or the input are private to the nodes that run the task.
   [[nodiscard]] bool is_private() const {
@@ -280,7 +293,9 @@ struct TaskSpec {
         .output_bytes = limits.output_bytes,
         .files_bytes = keeps_files() ? std::optional(limits.files_bytes) : std::nullopt,
         .scratch_bytes = has_scratch() ? std::optional(limits.scratch_bytes) : std::nullopt,
-        .dev_null = limits.dev_null > 0 ? std::optional<std::uint64_t>(1) : std::nullopt};
+        .dev_null = limits.dev_null > 0 ? std::optional<std::uint64_t>(1) : std::nullopt,
+        .checkpoint_interval =
+            has_checkpoints() ? std::optional(checkpoint_interval()) : std::nullopt};
     return {{.module_id = module,
              .function = function,
              .args = is_private() ? verification.proof->call->private_args : args,
@@ -404,6 +419,20 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
          .since = 5,
          .shown = true});
   visit(r.program, {.since = 6});
+  visit(r.checkpoints,
+        {.name = "checkpoints",
+         .help = "Save the state of a WASI command about every ten minutes, so that it survives "
+                 "the loss of its node and may run for up to 30 days.",
+         .since = 6,
+         .when = runs_module});
+  visit(r.checkpoint_gas, {.name = "checkpoint_gas",
+                           .help = "Save the state after this much gas instead. Implies "
+                                   "`checkpoints`.",
+                           .least = 1,
+                           .greatest = kMaxCheckpointedGas,
+                           .since = 6,
+                           .shown = true,
+                           .when = runs_module});
 }
 
 /// Restricts the task to nodes that support the features it uses. Nodes ignore unknown members of a

@@ -53,6 +53,21 @@ struct Offence {
   std::uint64_t shared_with = 0;  ///< Nodes with the same credential that now share the probation.
 };
 
+/// Checkpoints of a task that have passed its verification. They replace all that it had from
+/// `first` on, because a task may return to an earlier state.
+struct VerifiedCheckpoints {
+  TaskId task;
+  std::uint64_t first = 0;  ///< How many of the task's checkpoints come before these.
+  std::vector<Checkpoint> list = {};
+};
+
+/// A piece of content that a record has begun to refer to.
+struct AddedContent {
+  std::string owner;
+  Digest digest;
+  std::uint64_t size = 0;
+};
+
 /// A changed record, and whether it must be written to the store. Changes such as renewals and
 /// telemetry are kept in memory only.
 template <class Ptr>
@@ -77,6 +92,10 @@ struct Changes {
   std::vector<NodePtr> removed_offenders;
   std::vector<Offence> offences;
   std::vector<PollResponse> polls;
+  /// For tasks with checkpoints, the scheduler lists all content that it keeps from reports and
+  /// verdicts. Count these references before releasing `dropped_contents`.
+  std::vector<AddedContent> added_contents;
+  std::vector<VerifiedCheckpoints> checkpoints;  ///< In chronological order.
   /// The owner and digest of each piece of content that a record has stopped referring to.
   std::vector<std::pair<std::string, Digest>> dropped_contents;
   std::vector<TaskPtr> to_verify;       ///< Call `Scheduler::verified` for each.

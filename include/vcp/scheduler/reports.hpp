@@ -12,7 +12,8 @@
 
 namespace vcp::scheduler {
 
-/// A node's report on how a lease ended.
+/// A node's report on how a lease ended. The state file in a result's `claim` must have been found
+/// to match the claim's last checkpoint.
 struct Report {
   TaskId task;
   NodeId node;
@@ -56,15 +57,11 @@ struct Verdict {
   Duration wasted_time{0};  ///< If undecided: time spent on runs that timed out.
 };
 
-/// Returns the ranks that the coordinator must run itself to verify the task.
+/// Returns the ranks that the coordinator must run itself to verify the task. Of a task with
+/// checkpoints it runs only `stretch_to_rerun`, and the result has a `claim` and a log.
 [[nodiscard]] std::vector<std::uint32_t> ranks_to_run(const Task& task);
 
-/// The reason why the coordinator runs a task itself, which decides how hard it tries.
-enum class RerunPurpose : std::uint8_t {
-  audit,    ///< The quorum stands without the run, and a further node can take its place.
-  check,    ///< The task asks for the run.
-  dispute,  ///< Nothing else can settle the quorum.
-};
+/// Returns why the coordinator runs a task that is in verification.
 [[nodiscard]] RerunPurpose purpose_of_rerun(const Task& task);
 
 }  // namespace vcp::scheduler

@@ -94,6 +94,7 @@ void describe(Visitor& visit, Is<model::TaskResult> auto& r) {
   visit(r.written, {.since = 3});
   visit(r.segment, {.since = 4});
   visit(r.log_cut, {.since = 5});
+  visit(r.claim, {.since = 6});
 }
 
 template <class Visitor>
@@ -140,6 +141,7 @@ void describe(Visitor& visit, Is<model::Task> auto& r) {
   visit(r.history, {.since = 6});
   visit(r.excused_losses, {.since = 6});
   visit(r.time_need, {.since = 6});
+  visit(r.stretches, {.since = 6});
 }
 
 template <class Visitor>

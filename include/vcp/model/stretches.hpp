@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "vcp/base/checkpoint.hpp"
+#include "vcp/base/description.hpp"
+#include "vcp/base/ids.hpp"
+#include "vcp/base/kept_log.hpp"
+#include "vcp/base/time.hpp"
+#include "vcp/model/check_record.hpp"
+#include "vcp/model/payload.hpp"
+
+/// What the record of a task with checkpoints holds between its stretches. None of it grows with
+/// the length of the task. docs/internals/checkpoints.md describes how it is used.
+namespace vcp {
+
+template <class Visitor>
+void describe(Visitor& visit, Is<KeptLog> auto& r) {
+  visit(r.text, r.cut_at, r.omitted);
+}
+
+}  // namespace vcp
+
+namespace vcp::model {
+
+/// The most checkpoints that the coordinator asks of one stretch.
+inline constexpr std::uint64_t kMaxStretchIntervals = 4'096;
+
+/// The most nodes that a task remembers as having vouched for it.
+inline constexpr std::size_t kMaxVouchers = 1'000;
+
+/// A checkpoint and its state file.
+struct SavedState {
+  Checkpoint checkpoint;
+  Payload file;  ///< Never inline. It has no `content` once the task has ended.
+
+  friend bool operator==(const SavedState&, const SavedState&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<SavedState> auto& r) {
+  visit(r.checkpoint, r.file);
+}
+
+/// What the result of a stretch holds beyond that of any other run.
+struct Claim {
+  std::vector<Checkpoint> checkpoints = {};  ///< Those after the state that the run began at.
+  Payload state = {};  ///< If the run is `paused`: the last one's state file, never inline.
+
+  friend bool operator==(const Claim&, const Claim&) = default;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Claim> auto& r) {
+  visit(r.checkpoints, r.state);
+}
+
+/// A node that has held a lease of the task.
+struct Seat {
+  NodeId node;
+  Time held_at;  ///< A node that registered later merely has the same name.
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Seat> auto& r) {
+  visit(r.node, r.held_at);
+}
+
+/// The part of a run that has passed the task's verification.
+struct VerifiedPart {
+  std::optional<SavedState> state = {};  ///< Unset at the beginning.
+  CheckRecord checks = {};
+  std::uint64_t stretches = 0;
+  std::uint64_t time_used_ms = 0;  ///< What counts against the task's time limit.
+  std::uint64_t leased_ms = 0;     ///< The same, with downloads and waits on the nodes.
+  Time at = {};                    ///< When it last grew, or zero.
+  KeptLog log = {};                ///< Moves to the task's result or `aborted_run` at the end.
+  /// The latest nodes whose word was needed for a part that the coordinator did not run.
+  std::vector<Seat> vouchers = {};
+
+  [[nodiscard]] std::uint64_t gas() const { return state ? state->checkpoint.gas : 0; }
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<VerifiedPart> auto& r) {
+  visit(r.state, r.checks, r.stretches, r.time_used_ms, r.leased_ms, r.at, r.log, r.vouchers);
+}
+
+/// The reason why the coordinator runs a task itself, which decides how hard it tries.
+enum class RerunPurpose : std::uint8_t {
+  audit,    ///< The quorum stands without the run, and a further node can take its place.
+  check,    ///< The task asks for the run.
+  dispute,  ///< Nothing else can settle the quorum.
+};
+
+/// The coordinator's run of some intervals of the open claims.
+struct Inquiry {
+  RerunPurpose purpose = RerunPurpose::check;
+  /// The checkpoints before the first interval to run, on which all open claims agree.
+  std::vector<Checkpoint> skipped = {};
+  std::optional<SavedState> from = {};  ///< The last of these, once a node has supplied it.
+  std::uint64_t until_gas = 0;
+  std::vector<NodeId> asked = {};  ///< The nodes that were asked for that state, and have failed.
+
+  /// Returns whether the run has to wait for a node to compute its starting state again.
+  [[nodiscard]] bool needs_state() const { return !skipped.empty() && !from; }
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Inquiry> auto& r) {
+  visit(r.purpose, r.skipped, r.from, r.until_gas, r.asked);
+}
+
+/// The progress of a task with checkpoints. Its live leases and open results all begin at
+/// `verified`.
+struct Stretches {
+  VerifiedPart verified = {};
+  std::uint64_t until_gas = 0;       ///< Where the current stretch ends.
+  std::uint64_t interval_ms = 0;     ///< How long the slowest replica took for one, or 0.
+  std::uint32_t started_before = 0;  ///< Task::started when `verified` last grew.
+  std::vector<Seat> seats = {};      ///< The nodes for which the next leases wait.
+  std::optional<Inquiry> inquiry = {};
+
+  std::vector<NodeId> team = {};  ///< The nodes whose claims were judged last. Sorted.
+  /// Where that team took over. The task returns there if a check convicts all of them.
+  std::optional<VerifiedPart> anchor = {};
+  std::uint32_t planned_teams = 0;  ///< For `automatic`: how many teams the task has had.
+  double wrong = 0;                 ///< For `automatic`: the sum of their plans' risks.
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Stretches> auto& r) {
+  visit(r.verified, r.until_gas, r.interval_ms, r.started_before, r.seats, r.inquiry, r.team,
+        r.anchor, r.planned_teams, r.wrong);
+}
+
+struct Task;
+
+/// What a node or the coordinator has to run.
+struct StretchToRun {
+  const SavedState* from = nullptr;  ///< Points into the task's record. Null for the beginning.
+  std::uint64_t until_gas = 0;
+  std::uint32_t time_limit_sec = 0;  ///< May exceed an hour, because an interval may.
+};
+
+/// Returns the stretch of a task's live leases. The task must have checkpoints.
+[[nodiscard]] StretchToRun leased_stretch(const Task& task);
+
+/// Returns the stretch that the coordinator must run for a task with checkpoints in verification.
+[[nodiscard]] StretchToRun stretch_to_rerun(const Task& task);
+
+/// Returns the state files that the record holds apart from those in its results. A file appears
+/// once for each reference.
+[[nodiscard]] std::vector<const Payload*> kept_states(const Task& task);
+
+}  // namespace vcp::model
