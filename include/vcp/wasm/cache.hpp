@@ -27,9 +27,9 @@ struct CacheOptions {
   bool is_shared = false;
 };
 
-/// A cache of compiled modules, in memory and on disk, keyed by the digest of their binaries.
-/// Thread-safe, and several processes can share the directory. docs/internals/sandbox.md describes
-/// the files.
+/// A cache of compiled modules, in memory and on disk, keyed by the digest of their binaries and
+/// their variant. Thread-safe, and several processes can share the directory.
+/// docs/internals/sandbox.md describes the files.
 ///
 /// Each machine code file carries a MAC under a key that only this user can read. A modified file
 /// is never run: a warning is logged and the module is recompiled.
@@ -43,15 +43,16 @@ class ModuleCache {
   ~ModuleCache();
 
   /// Returns the module from memory or disk, or null if it has to be compiled.
-  [[nodiscard]] std::shared_ptr<const CompiledModule> find(const Digest& digest);
+  [[nodiscard]] std::shared_ptr<const CompiledModule> find(const Digest& digest,
+                                                           Variant variant = Variant::ordinary);
 
   /// Returns the module, compiling it if necessary. Concurrent calls for the same module compile it
   /// once, and modules that exceeded this machine's limits are not retried. Blocks, but returns
   /// promptly if a stop is requested. Fails like `inspect` and `Compiler::compile`, or with
   /// `invalid` if `binary` does not match `digest`.
-  [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> get(const Digest& digest,
-                                                                  std::string_view binary,
-                                                                  const std::stop_token& stop = {});
+  [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> get(
+      const Digest& digest, std::string_view binary, const std::stop_token& stop = {},
+      Variant variant = Variant::ordinary);
 
  private:
   struct State;

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "vcp/base/result.hpp"
+#include "vcp/wasm/module_info.hpp"
 
 namespace vcp::wasm {
 
@@ -57,14 +58,20 @@ class Compiler {
  public:
   explicit Compiler(CompilerProgram program, CompileLimits limits = {});
 
-  /// Compiles a module that has passed `inspect` to machine code for Engine::load. Returns promptly
-  /// if a stop is requested.
+  /// Compiles a module that has passed `inspect` to machine code for Engine::load or, if it is
+  /// pausable, for Engine::load_pausable. Returns promptly if a stop is requested.
   [[nodiscard]] Result<std::string> compile(std::string_view binary,
-                                            const std::stop_token& stop = {}) const;
+                                            const std::stop_token& stop = {},
+                                            Variant variant = Variant::ordinary) const;
+
+  /// Does the work of a SecondCopyCompiler. Never give it a user's module, as it adds no limits.
+  [[nodiscard]] Result<std::string> compile_second_copy(std::string_view binary,
+                                                        const std::stop_token& stop) const;
 
   /// Type-checks a module's function bodies, and checks that rewriting will not make it too large.
   /// This is much faster than `compile`.
-  [[nodiscard]] Result<> validate(std::string_view binary) const;
+  [[nodiscard]] Result<> validate(std::string_view binary,
+                                  Variant variant = Variant::ordinary) const;
 
   /// Converts a module from text to binary.
   [[nodiscard]] Result<std::string> wat_to_wasm(std::string_view text) const;

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -13,6 +15,11 @@
 namespace vcp::wasm {
 
 class CompiledModule;
+
+/// Returns the machine code of a small module that the sandbox writes while a pausable program
+/// runs: the copy of a function that continues after a call. Any thread may call it.
+using SecondCopyCompiler =
+    std::function<Result<std::string>(std::string_view binary, const std::stop_token& stop)>;
 
 /// The sandbox. It runs modules that the Compiler has rewritten, so that a module and its input
 /// give the same bytes and the same gas on every machine. Create one per process, because it has a
@@ -36,6 +43,11 @@ class Engine {
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> load(ModuleInfo info,
                                                                    std::string_view artifact) const;
 
+  /// Does the same for the pausable variant of `binary`. ModuleCache supplies all the arguments.
+  [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> load_pausable(
+      ModuleInfo info, std::string_view artifact, std::string_view binary,
+      SecondCopyCompiler compile_second_copy) const;
+
   /// Runs one call in a new instance on the calling thread. All
   /// failures are reported in the outcome.
   [[nodiscard]] Outcome execute(const CompiledModule& module, const Invocation& invocation) const;
@@ -57,6 +69,7 @@ class CompiledModule {
   CompiledModule& operator=(const CompiledModule&) = delete;
 
   [[nodiscard]] const ModuleInfo& info() const;
+  [[nodiscard]] Variant variant() const;
 
   /// Returns the size of the machine code and the initial memory.
   [[nodiscard]] std::size_t image_bytes() const;

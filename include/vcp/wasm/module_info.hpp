@@ -94,6 +94,16 @@ struct ShapeLimits {
   std::size_t segment_elements = 1'000'000;             ///< summed over all element segments
   std::size_t name_bytes = 4'096;                       ///< per import or export name
   std::uint64_t memory_bytes = std::uint64_t{4} << 30;  ///< the memory's initial size
+
+  /// These bound only the pausable variant, and `Compiler::validate` checks their defaults.
+  std::size_t pause_values = 1'000'000;  ///< per function: live values, summed over its pause sites
+  std::size_t pause_operands = 1'000;    ///< height of the operand stack at a pause site
+};
+
+/// The forms in which a module can be compiled. Both give the same results and gas.
+enum class Variant : std::uint8_t {
+  ordinary,
+  pausable,  ///< for WASI commands with checkpoints: larger, and a little slower
 };
 
 /// Parses a binary and rejects modules that cannot run in the sandbox, giving the reason and the

@@ -49,6 +49,9 @@ class Call {
   /// Returns the maximum gas that the call may use.
   [[nodiscard]] std::uint64_t gas_limit() const { return gas_limit_; }
 
+  /// Returns the gas count, which must be up to date whenever the host runs.
+  [[nodiscard]] virtual std::uint64_t& gas_used() = 0;
+
   /// Charges gas for work done by the host. If the gas runs out, stops the call and returns false.
   [[nodiscard]] bool charge(std::uint64_t gas);
 
@@ -75,9 +78,6 @@ class Call {
   Shortages shortages;
 
  protected:
-  /// Returns the gas count, which must be up to date whenever the host runs.
-  [[nodiscard]] virtual std::uint64_t& gas_used() = 0;
-
   std::optional<RunStatus> stop_status_;
   std::string stop_detail_;
   bool gas_exact_ = true;
