@@ -15,6 +15,7 @@
 #include "ids.hpp"
 #include "output/columns.hpp"
 #include "session.hpp"
+#include "submit/advice.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
@@ -51,14 +52,16 @@ void declare(CLI::App& app, Settings& settings) {
 }
 
 void print(const vcp::Error& error) {
-  std::cerr << "vcp: " << vcp::wasm::with_limit_hint(error.message) << '\n';
+  std::cerr << "vcp: " << vcp::wasm::with_limit_hint(error.message)
+            << vcp::cli::advice_on_refusal(error.message) << '\n';
   if (error.code == vcp::Code::unauthenticated) {
     std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n"
                  "Without them, it is the one that vcp login remembered for this server.\n";
   }
   if (error.fields.size() < 2) return;  // The message already names a single field.
   for (const auto& [pointer, detail] : error.fields) {
-    std::cerr << "  " << pointer << ": " << detail << '\n';
+    const std::string line = pointer + ": " + detail;
+    std::cerr << "  " << line << vcp::cli::advice_on_refusal(line) << '\n';
   }
 }
 

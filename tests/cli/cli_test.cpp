@@ -163,6 +163,17 @@ TEST(Submission, BodyHasWhatWasTold) {
             R"("regions":["eu"]},"limits":{"gas":1000},"priority":9})");
 }
 
+TEST(Submission, LeavesTheTimeLimitToTheServerOnlyWithCheckpoints) {
+  const auto body = [](const Submission& submission) {
+    return submission_body(submission, "sha256:00", {});
+  };
+  EXPECT_THAT(body({}), HasSubstr(R"("max_execution_time_sec":60,)"));
+  EXPECT_FALSE(body({.checkpoints = true}).contains("max_execution_time_sec"));
+  EXPECT_FALSE(body({.checkpoint_gas = 1000}).contains("max_execution_time_sec"));
+  EXPECT_THAT(body({.max_time_sec = 60, .checkpoints = true}),
+              HasSubstr(R"("max_execution_time_sec":60,)"));
+}
+
 TEST(Submission, WhatIsNoJsonIsNamed) {
   const auto wrong = [](Submission submission) {
     submission.module = "a.wasm";

@@ -46,7 +46,10 @@ inline constexpr std::string_view kPlain = "\x1b[0m";
 /// Returns the first digits of "sha256:…", enough to tell modules apart.
 [[nodiscard]] std::string short_hash(std::string_view hash);
 
-/// Formats the time elapsed since an API timestamp: "12 s", "3 min", "5 h" or "9 d".
+/// Formats a duration in one unit: "12 s", "3 min", "5 h" or "9 d".
+[[nodiscard]] std::string rough_duration(Duration duration);
+
+/// Formats the time elapsed since an API timestamp, like `rough_duration`.
 [[nodiscard]] std::string age(std::string_view rfc3339, Time now);
 
 }  // namespace vcp::terminal

@@ -53,6 +53,14 @@ struct TaskFailure {
   void describe(auto visit) { visit("reason", reason, "detail", detail); }
 };
 
+struct TaskCheckpoints {
+  std::uint64_t count = 0;
+  std::uint64_t gas_used = 0;
+  double time_used_sec = 0;
+  void describe(auto visit) { visit("count", count, "gas_used", gas_used, "time_used_sec",
+    time_used_sec); }
+};
+
 struct TaskInfo {
   std::string task_id;
   std::string status;
@@ -71,11 +79,13 @@ struct TaskInfo {
   std::optional<TaskResultInfo> result;
   TaskFailure failure;
   bool unsafe_development_key = false;
+  TaskCheckpoints checkpoints;
   void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
     "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
     retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",
     segment_index, "parameters", parameters, "assigned_nodes", assigned_nodes, "answers", answers,
-    "result", result, "failure", failure, "unsafe_development_key", unsafe_development_key); }
+    "result", result, "failure", failure, "unsafe_development_key", unsafe_development_key,
+    "checkpoints", checkpoints); }
 };
 
 struct TaskPage {

@@ -24,8 +24,8 @@ namespace {
 
 /// The options of `vcp submit` that also make sense for a model.
 constexpr auto kModelTaskOptions = std::to_array<std::string_view>(
-    {"--verify", "--gas", "--memory-mb", "--max-time-sec", "--region", "--label", "--priority",
-     "--name", "--tag", "--seed", "--reuse"});
+    {"--verify", "--gas", "--memory-mb", "--max-time-sec", "--checkpoints", "--checkpoint-gas",
+     "--region", "--label", "--priority", "--name", "--tag", "--seed", "--reuse"});
 
 constexpr std::uint32_t kModelTimeSec = 3600;
 
@@ -52,7 +52,7 @@ struct ModelArguments {
 void declare_model(CLI::App& app, ModelArguments& arguments) {
   Submission& task = arguments.sweep.pattern;
   task.module = "infer";
-  task.max_time_sec = kModelTimeSec;
+  task.default_time_sec = kModelTimeSec;
   declare_options(app, task);
   for (CLI::Option* option : app.get_options()) {
     const bool is_kept = option == app.get_help_ptr() ||
@@ -70,6 +70,7 @@ void declare_model(CLI::App& app, ModelArguments& arguments) {
 
 /// Completes a task with the program's id, and with the files and the memory of the model.
 Result<> add_model(Session& session, const std::string& model, Submission& task) {
+  VCP_TRY(check_length(task));
   // Look for the program first, because a download may take minutes.
   const auto program = find_module(session, task.module);
   if (!program && program.error().code == Code::not_found) {

@@ -6,7 +6,9 @@ namespace vcp::cli {
 std::string_view advice_for(std::string_view reason, std::string_view detail,
                             std::string_view log) {
   if (reason == "out_of_gas") return "; to allow more, use --gas";
-  if (reason == "timeout") return "; to allow more, use --max-time-sec";
+  if (reason == "timeout") {
+    return "; to allow more, use --max-time-sec, with --checkpoints for more than an hour";
+  }
   if (reason == "out_of_memory") return "; to allow more, use --memory-mb";
   if (reason == "output_too_large") return "; to allow more, use --output-bytes or --out-mb";
   if (reason != "exit_code" && reason != "trap") return {};
@@ -33,6 +35,12 @@ std::string_view advice_for(std::string_view reason, std::string_view detail,
     return "; for pandas, use the interpreter python-pandas";
   }
   return {};
+}
+
+std::string_view advice_on_refusal(std::string_view message) {
+  const bool is_old = message.contains("/checkpoints: unknown member") ||
+                      message.contains("/checkpoint_gas: unknown member");
+  return is_old ? "; checkpoints need a coordinator of release 0.4.0 or later" : "";
 }
 
 }  // namespace vcp::cli

@@ -10,4 +10,7 @@ namespace vcp::cli {
 [[nodiscard]] std::string_view advice_for(std::string_view reason, std::string_view detail,
                                           std::string_view log);
 
+/// Returns a clause that explains why the server refused a submission, or "" if none is needed.
+[[nodiscard]] std::string_view advice_on_refusal(std::string_view message);
+
 }  // namespace vcp::cli

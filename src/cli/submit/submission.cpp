@@ -7,11 +7,13 @@
 #include <utility>
 
 #include "count_option.hpp"
+#include "duration_option.hpp"
 #include "json/text.hpp"
 #include "text_option.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/model/task_spec.hpp"
 
 namespace vcp::cli {
 
@@ -127,10 +129,13 @@ Json::array_t files_of(std::span<const SentFile> files,
 }
 
 Json::object_t requirements_of(const Submission& submission) {
-  Json::object_t requirements{{"min_nodes", submission.nodes},
-                              {"max_execution_time_sec", submission.max_time_sec},
-                              {"require_gpu", submission.gpu},
-                              {"require_proof", false}};
+  Json::object_t requirements{{"min_nodes", submission.nodes}};
+  if (submission.max_time_sec || !submission.has_checkpoints()) {
+    requirements["max_execution_time_sec"] =
+        submission.max_time_sec.value_or(submission.default_time_sec);
+  }
+  requirements["require_gpu"] = submission.gpu;
+  requirements["require_proof"] = false;
   add_if_set(requirements, "regions", submission.regions);
   add_if_set(requirements, "node_type", submission.node_type);
   add_if_set(requirements, "labels", to_object(submission.labels));
@@ -201,7 +206,7 @@ void declare_options(CLI::App& app, Submission& task) {
   add_list("--env", task.env, "an environment variable for the program, as K=V; can be repeated");
   app.add_option("--verify", task.verify, "how the result is verified, as a mode or a JSON object")
       ->type_name("{none,quorum,refereed,recheck,auto}");
-  add_count(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
+  add_gas(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
   add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");
   add_count(app, "--output-bytes", task.output_bytes, "limit on the output, in bytes");
   add_list("--file-from", task.files_from,
@@ -211,8 +216,14 @@ void declare_options(CLI::App& app, Submission& task) {
             "keep the files that the program writes under /out, up to this many MiB")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
   declare_scratch(app, task.scratch_mb, task.dev_null);
-  add_count(app, "--max-time-sec", task.max_time_sec, "time limit in seconds")
-      ->capture_default_str();
+  add_seconds(app, "--max-time-sec", task.max_time_sec,
+              "time limit, in seconds or like 12h (default: " +
+                  std::to_string(task.default_time_sec) + ", or 30d with --checkpoints)");
+  app.add_flag("--checkpoints", task.checkpoints,
+               "save the program's state about every ten minutes, so that it survives its node and "
+               "can run for 30 days");
+  add_gas(app, "--checkpoint-gas", task.checkpoint_gas,
+          "like --checkpoints, but save the state whenever this much gas has been used");
   auto* segments =
       add_count(app, "--segments", task.segments,
                 "run the program in up to this many segments, which keep their state under /state")
@@ -269,6 +280,17 @@ Result<> check(const Submission& submission) {
   return good;
 }
 
+Result<> check_length(const Submission& submission, std::string_view option) {
+  if (submission.has_checkpoints()) return {};
+  if (submission.max_time_sec.value_or(0) > model::kMaxPlainSeconds) {
+    return fail(Code::invalid, "a time limit above an hour needs " + std::string(option));
+  }
+  if (submission.gas.value_or(0) > model::kNoGasLimit) {
+    return fail(Code::invalid, "a gas limit above 1e15 needs " + std::string(option));
+  }
+  return {};
+}
+
 std::string submission_body(const Submission& submission, const std::string& module_id,
                             const Input& input, std::span<const SentFile> files) {
   constexpr std::size_t kMaxMembers = 32;
@@ -298,6 +320,8 @@ std::string submission_body(const Submission& submission, const std::string& mod
   if (submission.reuse) body["reuse"] = true;
   add_if_set(body, "segments", submission.segments);
   if (submission.keep_state) body["keep_state"] = true;
+  if (submission.checkpoints) body["checkpoints"] = true;
+  add_if_set(body, "checkpoint_gas", submission.checkpoint_gas);
   add_if_set(body, "set_id", submission.set_id);
   add_if_set(body, "set_index", submission.set_index);
   add_if_set(body, "parameters",

@@ -34,7 +34,8 @@ struct Submission {
   std::optional<std::uint64_t> gas = {};
   std::optional<std::uint32_t> memory_mb = {};
   std::optional<std::uint64_t> output_bytes = {};
-  std::uint32_t max_time_sec = 60;
+  std::optional<std::uint32_t> max_time_sec = {};
+  std::uint32_t default_time_sec = 60;  ///< with checkpoints, the server's default applies instead
   std::uint32_t nodes = 1;
   bool gpu = false;
   std::vector<std::string> regions = {};
@@ -55,6 +56,8 @@ struct Submission {
   bool reuse = false;
   std::optional<std::uint32_t> segments = {};
   bool keep_state = false;
+  bool checkpoints = false;
+  std::optional<std::uint64_t> checkpoint_gas = {};
   std::vector<std::string> files = {};       ///< see map_files
   std::vector<std::string> files_from = {};  ///< [NAME=]TASK/PATH, or NAME=ID
   std::optional<std::uint64_t> out_mb = {};  ///< the size limit of /out; nullopt disables /out
@@ -65,6 +68,8 @@ struct Submission {
   std::string set_id = {};
   std::optional<std::uint64_t> set_index = {};
   std::vector<std::pair<std::string, std::string>> parameters = {};
+
+  [[nodiscard]] bool has_checkpoints() const { return checkpoints || checkpoint_gas.has_value(); }
 };
 
 void declare(CLI::App& app, Submission& submission);
@@ -77,6 +82,11 @@ void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb, bo
 
 /// Validates the options that CLI11 cannot. Fails with `invalid`, naming the flag.
 [[nodiscard]] Result<> check(const Submission& submission);
+
+/// Refuses limits that only a task with checkpoints may have, before anything is uploaded. `option`
+/// is how the user asks for checkpoints.
+[[nodiscard]] Result<> check_length(const Submission& submission,
+                                    std::string_view option = "--checkpoints");
 
 /// A task's input in a submission: either inline bytes or a blob.
 struct Input {

@@ -38,6 +38,7 @@ std::string_view find_proving_conflict(const SubmitArguments& arguments) {
   if (!arguments.prove) return arguments.salt.are_given() ? "a salt needs --prove NAME" : "";
   if (arguments.prove->empty()) return "--prove: the name is empty";
   if (!arguments.submission.files.empty()) return "--file: a proved call cannot read files";
+  if (arguments.submission.has_checkpoints()) return "--checkpoints: a proved call cannot pause";
   if (arguments.submission.scratch_mb) return "--scratch-mb: a proved call writes no files";
   return arguments.submission.out_mb ? "--out: a proved call writes no files" : "";
 }
@@ -90,6 +91,7 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   if (!arguments.packages.empty() && !starts_python_program(arguments.submission.argv)) {
     return usage_error("--package: the arguments must begin with a script, -c CODE or -m MODULE");
   }
+  VCP_TRY(check_length(arguments.submission));
   if (!arguments.out.empty()) {
     VCP_TRY(make_folder(arguments.out));
   }

@@ -43,13 +43,24 @@ std::string stage_of(const TaskInfo& task) {
                                    : stage + ", " + terminal::strip_controls(task.run_progress);
 }
 
+/// Says how much of a task's work would survive the loss of its node, or returns "" if none would.
+std::string saved_work_of(const TaskInfo& task) {
+  const TaskCheckpoints& saved = task.checkpoints;
+  if (saved.count == 0) return {};
+  const auto time = std::chrono::duration<double>(saved.time_used_sec);
+  return "checkpoint " + std::to_string(saved.count) + " is saved, after " +
+         terminal::rough_duration(std::chrono::duration_cast<Duration>(time)) + " and " +
+         std::to_string(saved.gas_used) + " gas";
+}
+
 /// Returns a reason such as "12 tasks come before it" without the number.
 std::string_view without_position(std::string_view reason) {
   return reason.substr(std::min(reason.find_first_not_of("0123456789"), reason.size()));
 }
 
-/// Asks what a task is waiting for, and shows it. Without a terminal, nothing is said if the task
-/// is just running, or has only moved up in the queue since `last_reason`.
+/// Asks what a task is waiting for, and shows that after its saved work. Without a terminal, no
+/// reason is given if the task is just running, or has only moved up in the queue since
+/// `last_reason`.
 void show_reason(Session& session, const TaskInfo& task, Progress& progress,
                  std::string& last_reason) {
   const TaskExplanation explanation =
@@ -63,8 +74,11 @@ void show_reason(Session& session, const TaskInfo& task, Progress& progress,
     return;
   }
   const bool runs = explanation.waiting_for == "result" && !explanation.preparing;
-  progress.show(stage_of(task), share_done(task),
-                progress.visible() || !runs ? last_reason : std::string());
+  std::string text = saved_work_of(task);
+  if ((progress.visible() || !runs) && !last_reason.empty()) {
+    text.append(text.empty() ? "" : "; ").append(last_reason);
+  }
+  progress.show(stage_of(task), share_done(task), text);
 }
 
 /// Prints the new complete lines of a log above the progress line.

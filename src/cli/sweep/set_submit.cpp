@@ -157,6 +157,7 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
   if (!arguments.packages.empty() && !starts_python_program(arguments.pattern.argv)) {
     return usage_error("package: argv must begin with a script, -c CODE or -m MODULE");
   }
+  VCP_TRY(check_length(arguments.pattern, "`checkpoints = true` in the file, or --checkpoints"));
   find_paths(arguments, paths);
   VCP_TRY_ASSIGN(const auto all,
                  combine(arguments, std::move(*parameters), app.count("--count") > 0));

@@ -120,14 +120,17 @@ std::string short_hash(std::string_view hash) {
   return std::string(hash.substr(0, 12));
 }
 
-std::string age(std::string_view rfc3339, Time now) {
-  auto time = parse_rfc3339(rfc3339);
-  if (!time) return "-";
-  auto seconds = std::max<std::int64_t>((now - *time).count() / 1000, 0);
+std::string rough_duration(Duration duration) {
+  auto seconds = std::max<std::int64_t>(duration.count() / 1000, 0);
   if (seconds < 120) return std::to_string(seconds) + " s";
   if (seconds < 120 * 60) return std::to_string(seconds / 60) + " min";
   if (seconds < 48 * 3600) return std::to_string(seconds / 3600) + " h";
   return std::to_string(seconds / 86400) + " d";
+}
+
+std::string age(std::string_view rfc3339, Time now) {
+  const auto time = parse_rfc3339(rfc3339);
+  return time ? rough_duration(now - *time) : "-";
 }
 
 }  // namespace vcp::terminal

@@ -197,6 +197,14 @@ def test_the_log_shows_above_the_progress_while_the_program_runs(programs, serve
     assert seen.count("one") == seen.count("two") == 1
 
 
+def test_waiting_shows_the_saved_work(programs, server, wat):
+    arguments = ["submit", wat(modules.counting()), "--memory-mb=1", "--checkpoint-gas=1e8"]
+    code, seen = on_a_terminal(programs, server, arguments, b" gas", b"\x03")
+    ok(server.admin.post(f"tasks/{re.search(r'task (.{36}) continues', seen)[1]}/cancel"))
+    assert code == -signal.SIGINT, seen
+    assert re.search(r"checkpoint \d+ is saved, after \d+ s and \d{9,} gas", seen), seen
+
+
 def test_q_ends_top(programs, server, real_node):
     code, seen = on_a_terminal(programs, server, ["top"], b"q: quit", b"q")
     assert code == 0
