@@ -101,6 +101,15 @@ def test_a_task_gets_only_the_files_and_the_memory_that_the_model_needs(mesh, mo
     assert task["limits"]["memory_mb"] == 2 * 3 + model_files.WORKING_MEMORY_MB
 
 
+@pytest.mark.parametrize(("flags", "seconds"), [([], 3600), (["--checkpoints"], 30 * 24 * 3600)])
+def test_checkpoints_lift_the_time_limit(vcp, mesh, model, flags, seconds):
+    first = output(vcp("models", "generate", "Hi", "--model", model, *flags, "--no-wait")).strip()
+    second = mesh.models.generate("Hi", model=model, checkpoints=bool(flags)).task.id
+    for task in (first, second):
+        settings = mesh.request("GET", f"/tasks/{task}/settings").json()
+        assert settings["requirements"]["max_execution_time_sec"] == seconds
+
+
 def test_both_clients_submit_equal_tasks(vcp, mesh, model):
     flags = ["--model", model, "--max-tokens", 7, "--temperature", 0.5, "--system=-x"]
     first, second = run_with_both(vcp, mesh, "Hi", *flags, model=model, max_tokens=7,

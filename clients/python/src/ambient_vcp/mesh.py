@@ -43,7 +43,7 @@ from .tasks.arguments import rows, warn_of_replicates
 from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .tasks.result_folder import ResultFolder, saved_path
-from .tasks.submission import Input, Prepared, Program, submission
+from .tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from .tasks.waiting import AsyncTask, events_of
 from .tasks.work import BATCH, Stream, Work
 
@@ -141,7 +141,7 @@ class AsyncMesh:
         *args: Any,
         input: Input = None,
         function: str | None = None,
-        time_limit: int = 3600,
+        time_limit: int = TIME_LIMIT,
         **options: Any,
     ) -> Answer:
         """Runs a program on a node and returns its answer. Raises TaskFailed if it fails.
@@ -152,6 +152,10 @@ class AsyncMesh:
         are other members of a submission in the REST API; `files` can also be paths of files and
         folders, or map names to contents, and `verify` names a mode of verification, such as
         "refereed". Interrupting this call cancels the task.
+
+        With `checkpoints=True`, the program's state is saved about every ten minutes, so that it
+        survives the loss of its node; `checkpoint_gas=N` saves it after every N gas instead.
+        `time_limit` is then 30 days by default, and otherwise an hour.
         """
         task = await self.submit(
             program, *args, input=input, function=function, time_limit=time_limit, **options
@@ -165,7 +169,7 @@ class AsyncMesh:
         *args: Any,
         input: Input = None,
         function: str | None = None,
-        time_limit: int = 3600,
+        time_limit: int = TIME_LIMIT,
         **options: Any,
     ) -> AsyncTask[Answer]:
         """Like `run`, but returns without waiting for the result."""
@@ -182,7 +186,7 @@ class AsyncMesh:
         *,
         inputs: Iterable[Input] | None = None,
         function: str | None = None,
-        time_limit: int = 3600,
+        time_limit: int = TIME_LIMIT,
         **options: Any,
     ) -> list[AsyncTask[Answer]]:
         """Submits a task for each pair of `args` and `inputs`, in batches. An item of `args` is a
@@ -213,7 +217,7 @@ class AsyncMesh:
         *,
         inputs: Iterable[Input] | AsyncIterable[Input] | None = None,
         function: str | None = None,
-        time_limit: int = 3600,
+        time_limit: int = TIME_LIMIT,
         progress: bool | None = None,
         return_exceptions: bool = False,
         **options: Any,
@@ -251,7 +255,9 @@ class AsyncMesh:
         self, /, *, time_limit: int = ..., **options: Any
     ) -> Callable[[Callable[P, T]], AsyncFunction[P, T]]: ...
 
-    def function(self, function: Any = None, /, *, time_limit: int = 3600, **options: Any) -> Any:
+    def function(
+        self, function: Any = None, /, *, time_limit: int = TIME_LIMIT, **options: Any
+    ) -> Any:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
         `run`. With `exact=True`, results keep their tuples and dictionary keys."""
         if function is None:

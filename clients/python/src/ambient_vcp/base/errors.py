@@ -54,6 +54,13 @@ def _advice_on_limits(fields: dict[str, str]) -> str:
     return f"; use limits={{{members}}}" if members else ""
 
 
+def _advice_on_checkpoints(fields: dict[str, str]) -> str:
+    if "unknown member" in (fields.get("/checkpoints"), fields.get("/checkpoint_gas")):
+        return "; checkpoints need a coordinator of release 0.4.0 or later"
+    is_missing = any("needs checkpoints" in detail for detail in fields.values())
+    return "; use checkpoints=True" if is_missing else ""
+
+
 class ApiError(MeshError):
     """The coordinator refused a request.
 
@@ -67,7 +74,8 @@ class ApiError(MeshError):
         self.fields: dict[str, str] = {
             wrong.get("pointer", ""): wrong["detail"] for wrong in problem.get("errors", [])
         }
-        super().__init__(problem["detail"] + _advice_on_limits(self.fields))
+        advice = _advice_on_limits(self.fields) + _advice_on_checkpoints(self.fields)
+        super().__init__(problem["detail"] + advice)
 
     def __reduce__(self) -> tuple[Any, ...]:
         problem = {"status": self.status, "error": self.kind, "detail": str(self)}

@@ -17,7 +17,7 @@ from ..sets import AsyncSets, SetInfo
 from ..storage import AsyncBlobs, BlobInfo
 from ..tasks.answers import Answer, TaskInfo
 from ..tasks.files import repeatable
-from ..tasks.submission import Program
+from ..tasks.submission import TIME_LIMIT, Program
 from .executor import Executor
 from .futures import Function, Task, submit_many, submit_one
 from .loop import Loop
@@ -206,7 +206,9 @@ class Mesh(_Blocking[AsyncMesh]):
         self, /, *, time_limit: int = ..., **options: Any
     ) -> Callable[[Callable[P, T]], Function[P, T]]: ...
 
-    def function(self, function: Any = None, /, *, time_limit: int = 3600, **options: Any) -> Any:
+    def function(
+        self, function: Any = None, /, *, time_limit: int = TIME_LIMIT, **options: Any
+    ) -> Any:
         """A decorator that runs a function on nodes: see Function. `time_limit` and `options`
         are as for `run`. With `exact=True`, results keep their tuples and dictionary keys."""
         decorate = self._async.function(time_limit=time_limit, **options)
@@ -214,7 +216,7 @@ class Mesh(_Blocking[AsyncMesh]):
             return lambda function: Function(self._loop, decorate(function))
         return Function(self._loop, decorate(function))
 
-    def executor(self, /, *, time_limit: int = 3600, **options: Any) -> Executor:
+    def executor(self, /, *, time_limit: int = TIME_LIMIT, **options: Any) -> Executor:
         """Returns a `concurrent.futures.Executor` that runs functions on nodes. The options are as
         for `function`. A function that is already decorated keeps its own options."""
         if options.get("files") is not None:

@@ -19,12 +19,11 @@ from ..tasks import waiting
 from ..tasks.answers import Answer, TaskFailed, TaskInfo
 from ..tasks.arguments import names_a_file
 from ..tasks.files import LocalPath
-from ..tasks.submission import Input, Program, read_input, submission
+from ..tasks.submission import TIME_LIMIT, Input, Program, read_input, submission
 from ..tasks.work import Work
 from .model_files import find_model
 
 PROGRAM = "infer"
-TIME_LIMIT = 3600  # seconds, as in `Mesh.run`
 
 
 @dataclass(frozen=True)

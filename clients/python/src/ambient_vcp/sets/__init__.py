@@ -20,7 +20,7 @@ from ..tasks import waiting
 from ..tasks.answers import TaskInfo
 from ..tasks.arguments import rows, warn_of_replicates
 from ..tasks.obstacles import CHECK_SECONDS, Obstacles
-from ..tasks.submission import Input, Prepared, Program, submission
+from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from ..tasks.uploads.uploader import for_each
 from ..tasks.work import BATCH, NAME, Stream, Work
 from .parameters import Parameters
@@ -97,7 +97,7 @@ class AsyncSets:
         on_failure: str = "continue",
         copies: bool = False,
         function: str | None = None,
-        time_limit: int = 3600,
+        time_limit: int = TIME_LIMIT,
         **options: Any,
     ) -> SetInfo:
         """Submits a task for each pair of `args` and `inputs`, as one set. With
@@ -124,7 +124,7 @@ class AsyncSets:
         on_failure: str = "continue",
         copies: bool = False,
         function: str | None = None,
-        time_limit: int = 3600,
+        time_limit: int = TIME_LIMIT,
         **options: Any,
     ) -> SetInfo:
         """Submits a task for each combination of `parameters`, as one set.

@@ -8,6 +8,7 @@ import re
 from base64 import b64decode
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
+from datetime import timedelta
 from functools import cached_property
 from typing import Any, ClassVar
 
@@ -25,6 +26,7 @@ MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
 ADVICE_ON_LIMITS = {
     "out_of_memory": MORE_MEMORY,
     "out_of_gas": 'To allow more gas, use limits={"gas": ...}.',
+    "timeout": "To allow more time, use time_limit=..., with checkpoints=True above an hour.",
     "output_too_large": 'To allow more, raise "output_bytes" or "files_bytes" in limits={...}.',
     "(limits.memory_mb)": MORE_MEMORY,
     "(limits.scratch_bytes)": 'To allow more scratch space, use limits={"scratch_bytes": ...}.',
@@ -84,6 +86,12 @@ class TaskInfo(Row):
         return bool(self.data.get("suspect"))
 
     @property
+    def checkpoints(self) -> dict[str, Any] | None:
+        """The progress of a task with checkpoints: the `count` of those that are saved, the
+        `gas_used` and `time_used_sec` up to the last one, and its `state`."""
+        return self.data.get("checkpoints")
+
+    @property
     def reason(self) -> str | None:
         """The failure reason, as one word such as "trap"."""
         return (self.data.get("failure") or {}).get("reason")
@@ -107,10 +115,14 @@ class TaskInfo(Row):
         return with_cut_shown(self.data.get("result") or {})
 
     def cells(self) -> dict[str, object]:
+        status = self.status
+        if not self.ended and (saved := self.checkpoints) and saved["count"]:
+            time = timedelta(seconds=int(saved["time_used_sec"]))
+            status += f"; checkpoint {saved['count']} is saved, after {time}"
         return {
             "task": self.id,
             "name": self.name,
-            "status": self.status,
+            "status": status,
             "nodes": ", ".join(self.nodes),
             "created": self.data["created_at"],
             "failure": self.detail,

@@ -30,6 +30,14 @@ VERIFY: dict[str, dict[str, Any]] = {
 }
 
 
+class _Default(int):
+    """A default, which can be told from the same number if the user gives it."""
+
+
+# In seconds. A task with checkpoints gets the coordinator's default instead, which is far longer.
+TIME_LIMIT: int = _Default(3600)
+
+
 def read_program(program: Program) -> tuple[str, bytes]:
     """Returns a module's media type and bytes."""
     if callable(program):
@@ -78,16 +86,15 @@ def submission(
     for name in arguments.keys() & options.keys():
         if arguments[name] and arguments[name] != options[name]:
             raise TypeError(f"{name}= would replace the program or the arguments that are given")
-    requirements = {
-        "min_nodes": 1,
-        "max_execution_time_sec": time_limit,
-        **options.get("requirements", {}),
-    }
+    requirements = {"min_nodes": 1}
+    has_checkpoints = options.get("checkpoints") or "checkpoint_gas" in options
+    if not (has_checkpoints and isinstance(time_limit, _Default)):
+        requirements["max_execution_time_sec"] = time_limit
     return {
         "task_type": "wasm_execution",
         **arguments,
         **_members(options),
-        "requirements": requirements,
+        "requirements": {**requirements, **options.get("requirements", {})},
     }
 
 

@@ -213,16 +213,16 @@ class Waiting:
         return True
 
     async def not_started(self, tasks: list[AsyncTask[T]]) -> list[AsyncTask[T]]:
-        """Returns the tasks that are still waiting for a node."""
+        """Returns the tasks that are still waiting for a node, except those with saved work."""
         pending: set[str] = set()
         ids = [task.id for task in tasks if not task.done()]
         while ids:
             asked, ids = ids[:TOGETHER], ids[TOGETHER:]
             page = (await self.api.request("GET", "/tasks", params={"ids": ",".join(asked)})).json()
-            statuses = {item["task_id"]: item["status"] for item in page["items"]}
-            pending.update(id for id, status in statuses.items() if status == "pending")
+            infos = {info.id: info for info in map(TaskInfo.read, page["items"])}
+            pending.update(id for id, info in infos.items() if _has_not_started(info))
             if page["next_cursor"] is not None:
-                ids += (id for id in asked if id not in statuses)
+                ids += (id for id in asked if id not in infos)
         return [task for task in tasks if task.id in pending]
 
     async def close(self) -> None:
@@ -364,6 +364,11 @@ class Waiting:
             elif infos[id].ended:
                 for task in self._tasks.pop(id, []):
                     task.settle(infos[id])
+
+
+def _has_not_started(task: TaskInfo) -> bool:
+    # A task with checkpoints can be pending again after days of work.
+    return task.status == "pending" and not (task.checkpoints and task.checkpoints["count"])
 
 
 def _warn_of(ids: list[str], reason: str) -> None:
