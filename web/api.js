@@ -119,6 +119,20 @@ export async function request(method, target, { query, headers, ...options } = {
   );
 }
 
+/** This cannot match inside a string, where a backslash precedes each quotation mark. */
+const kLargeGas = /("(?:gas|gas_used|interval_gas)":)(\d{16,})(?=[,}])/g;
+
+/**
+ * Parses a response. Gas above 2^53 becomes a decimal string, because a number would be rounded.
+ * @param {string} text
+ */
+const parseResponse = (text) =>
+  JSON.parse(
+    text.replace(kLargeGas, (member, name, digits) =>
+      Number.isSafeInteger(Number(digits)) ? member : `${name}"${digits}"`,
+    ),
+  );
+
 /**
  * @template T
  * @param {string} target
@@ -127,7 +141,7 @@ export async function request(method, target, { query, headers, ...options } = {
  * @returns {Promise<T>}
  */
 export async function get(target, query, options) {
-  return (await request("GET", target, { query, ...options })).json();
+  return parseResponse(await (await request("GET", target, { query, ...options })).text());
 }
 
 /**

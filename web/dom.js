@@ -229,6 +229,8 @@ const short = new Intl.NumberFormat("en", { notation: "compact", maximumFraction
 
 /** @param {number} number */
 export const count = (number) => whole.format(number);
+/** @param {number | string} gas The page reads large counts as strings. */
+export const gasCount = (gas) => whole.format(BigInt(gas));
 /** @param {number} number */
 export const roughly = (number) => (number < 10_000 ? whole.format(number) : short.format(number));
 

@@ -15,6 +15,8 @@ import {
 } from "../ui/forms.js";
 
 const kMiB = 2 ** 20;
+const kHour = 3_600;
+const kCheckpoints = "Save checkpoints";
 const kVerifications = {
   none: "Trust the node",
   quorum: "Several nodes must agree",
@@ -67,9 +69,15 @@ export function makeCallFields() {
 export const termFields = () => [
   row(
     input("Name", "name", { maxlength: 128 }),
-    numberInput("Time limit in seconds", "seconds", { max: 3600, value: 60 }),
+    numberInput(
+      "Time limit in seconds",
+      "seconds",
+      { required: false, max: 30 * 24 * kHour },
+      "By default 60, or 30 days with checkpoints.",
+    ),
     select("Verification", "verification", kVerifications),
   ),
+  checkbox(`${kCheckpoints}, so that the program survives its node`, "checkpoints"),
   make(
     "details",
     {},
@@ -85,6 +93,12 @@ export const termFields = () => [
       row(
         numberInput("Priority, 0 to 9", "priority", { min: 0, max: 9, value: 5 }),
         input("Regions", "regions", {}, "Separated by commas."),
+        numberInput(
+          "Gas between saved states",
+          "checkpoint_gas",
+          { required: false, max: Number.MAX_SAFE_INTEGER },
+          "By default, that of about ten minutes.",
+        ),
       ),
       row(
         textArea("Node labels", "labels", { placeholder: "key=value" }),
@@ -99,6 +113,9 @@ export const termFields = () => [
 export function submissionOf({ module_id, abi }, values) {
   const isCommand = abi === "wasi-command";
   const mode = values.verification;
+  const hasCheckpoints = "checkpoints" in values || values.checkpoint_gas !== "";
+  if (Number(values.seconds) > kHour && !hasCheckpoints)
+    throw new Error(`A time limit above an hour needs “${kCheckpoints}”.`);
   return {
     module_id,
     name: values.name || values.script?.slice(-128) || undefined,
@@ -110,6 +127,8 @@ export function submissionOf({ module_id, abi }, values) {
       argv: [...(values.script ? [values.script] : []), ...linesOf(values.argv)],
       env: parsePairs(values.env, "Environment"),
     }),
+    ...(hasCheckpoints && { checkpoints: true }),
+    ...(values.checkpoint_gas && { checkpoint_gas: Number(values.checkpoint_gas) }),
     priority: Number(values.priority),
     tags: parsePairs(values.tags, "Tags"),
     verification: mode === "refereed" ? { mode: "quorum", referee: true } : { mode },
@@ -121,7 +140,7 @@ export function submissionOf({ module_id, abi }, values) {
       }),
     },
     requirements: {
-      max_execution_time_sec: Number(values.seconds),
+      ...(values.seconds && { max_execution_time_sec: Number(values.seconds) }),
       require_gpu: "gpu" in values,
       regions: values.regions
         .split(",")

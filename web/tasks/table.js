@@ -78,12 +78,14 @@ function particularsOf(work) {
  */
 export function outcomeOf(work) {
   if (isSet(work)) return setProgress(work);
-  const { failure, result, progress } = work;
+  const { failure, result, progress, checkpoints: saved } = work;
   if (failure?.reason === "exit_code" && result) return `exit code ${result.exit_code}`;
   if (work.status === "cancelled") return null;
   if (failure) return words(failure.reason);
   if (work.reused_from) return "reused";
   if (work.status === "completed" && result) return `ran for ${duration(result.execution_time_ms)}`;
+  // With checkpoints, `progress` covers only one stretch.
+  if (saved) return saved.count > 0 && `${duration(1_000 * saved.time_used_sec)} of work saved`;
   return !hasEnded(work) && progress != null && `${Math.floor(100 * progress)} %`;
 }
 

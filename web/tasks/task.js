@@ -4,10 +4,12 @@
 import { get, Problem, path, post, remove, statusOf } from "../api.js";
 import {
   ago,
+  bytes,
   code,
   count,
   duration,
   facts,
+  gasCount,
   level,
   make,
   makeButton,
@@ -51,7 +53,20 @@ const nodeLink = (id) => itemLink("nodes", id);
 
 /** @type {(gas: number, outcome: string, limit: number) => string} */
 const gasOf = (gas, outcome, limit) =>
-  isCounted(gas, outcome, limit) ? count(gas) : "not counted";
+  isCounted(gas, outcome, limit) ? gasCount(gas) : "not counted";
+
+/** @type {(task: Api.TaskInfo) => Fact[]} */
+function checkpointFacts({ checkpoints: saved }) {
+  if (!saved) return [];
+  return [
+    ["Checkpoints", `${count(saved.count)}, one every ${gasCount(saved.interval_gas)} gas`],
+    [
+      "Last saved",
+      saved.verified_at && [ago(saved.verified_at), `, at ${gasCount(saved.gas_used)} gas`],
+    ],
+    ["Saved state", saved.state && bytes(saved.state.size)],
+  ];
+}
 
 /** @type {(task: Api.TaskInfo, gasLimit: number) => Content} */
 function summary(task, gasLimit) {
@@ -62,8 +77,12 @@ function summary(task, gasLimit) {
     ["State", taskState(task)],
     [
       "Progress",
-      !hasEnded(task) && task.progress != null && level(task.progress, 1, outcomeOf(task)),
+      !hasEnded(task) &&
+        (task.checkpoints
+          ? outcomeOf(task)
+          : task.progress != null && level(task.progress, 1, outcomeOf(task))),
     ],
+    ...checkpointFacts(task),
     ["Program", programOf(task)],
     ["Node", withCommas([...new Set(task.assigned_nodes)].map(nodeLink))],
     ["Set", task.set_id && itemLink("sets", task.set_id, `task ${task.set_index} of its set`)],
@@ -136,7 +155,7 @@ function answers(task, gasLimit) {
   /** @type {Column<Api.TaskAnswer>[]} */
   const columns = [
     { name: "Node", kind: "wraps", cell: (answer) => nodeLink(answer.node_id) },
-    { name: "Judged", cell: (answer) => judgementOf(answer.judgement, answer.status === "ok") },
+    { name: "Judged", cell: (answer) => judgementOf(answer.judgement, answer.status) },
     { name: "Ended", cell: (answer) => words(answer.status) },
     {
       name: "Output",

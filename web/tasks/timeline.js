@@ -4,8 +4,8 @@
 import { get, messageOf, path } from "../api.js";
 import {
   bytes,
-  count,
   duration,
+  gasCount,
   make,
   makeButton,
   note,
@@ -38,9 +38,14 @@ const kShortenings = {
 /** @typedef {Api.TimelineAttempt} Attempt */
 /** @typedef {{from: number, to: number}} Span Milliseconds since 1970. */
 
-/** @type {(judgement: string, isOk: boolean) => HTMLElement} */
-export const judgementOf = (judgement, isOk) =>
-  judgement === "accepted" && !isOk ? state("failed", "counted as a failure") : state(judgement);
+/** @param {string} outcome */
+const isSuccess = (outcome) => outcome === "ok" || outcome === "paused";
+
+/** @type {(judgement: string, outcome: string) => HTMLElement} */
+export const judgementOf = (judgement, outcome) =>
+  judgement === "accepted" && !isSuccess(outcome)
+    ? state("failed", "counted as a failure")
+    : state(judgement);
 
 const kCountedEnds = ["ok", "exit_code", "out_of_gas"];
 
@@ -48,13 +53,14 @@ const kCountedEnds = ["ok", "exit_code", "out_of_gas"];
  * Returns whether a run's gas was counted. Most traps lose the count, and report the whole limit.
  * @type {(gas: number, outcome: string, limit: number) => boolean}
  */
-export const isCounted = (gas, outcome, limit) => gas < limit || kCountedEnds.includes(outcome);
+export const isCounted = (gas, outcome, limit) =>
+  BigInt(gas) < BigInt(limit) || kCountedEnds.includes(outcome);
 
 /** @param {Attempt} attempt */
 function colourOf({ outcome, judgement }) {
   if (!outcome) return "calm";
   if (outcome === "cancelled" || outcome === "handed_back") return "soft";
-  return outcome === "ok" && judgement !== "disputed" ? "good" : "bad";
+  return isSuccess(outcome) && judgement !== "disputed" ? "good" : "bad";
 }
 
 /** @param {Attempt} attempt */
@@ -107,11 +113,11 @@ function describe(attempt, gasLimit) {
       "p",
       { class: "findings" },
       make("span", { class: "outcome" }, endOf(attempt)),
-      judgement && [" ", verdict ?? judgementOf(judgement, outcome === "ok")],
+      judgement && [" ", verdict ?? judgementOf(judgement, outcome ?? "")],
       gas != null &&
         isCounted(gas, outcome ?? "", gasLimit) && [
           " ",
-          make("span", { class: "soft" }, `${count(gas)} gas`),
+          make("span", { class: "soft" }, `${gasCount(gas)} gas`),
         ],
     ),
     attempt.detail && make("p", { class: "detail" }, attempt.detail),

@@ -136,6 +136,31 @@ def test_a_large_integer_is_neither_sent_nor_shown_rounded(page, wat):
     page.sees(f"[{2**53 + 1}]")
 
 
+def test_a_long_task_needs_checkpoints_and_shows_its_saved_work(page, client, wat):
+    page.open("submit")
+    page.fill("Files", wat(modules.counting()))
+    page.sees("Environment")
+    page.fill("Time limit", 7200)
+    page.click("Run it")
+    page.sees("A time limit above an hour needs “Save checkpoints”.")
+    page.field("Time limit").clear()
+    page.field("Save checkpoints").click()
+    page.find("//summary", "the limits").click()
+    page.fill("Memory", 1)
+    page.fill("Gas between saved states", 10**9)
+    page.click("Run it")
+    for text in ["30 days", "one every 1,000,000,000 gas", "of work saved", "Saved state"]:
+        page.sees(text)
+    assert "Gas limit" not in page.text()
+    ok(client.post(f"tasks/{client.items('tasks')[0]['task_id']}/cancel"))
+
+
+def test_a_large_gas_limit_is_not_shown_rounded(page, client):
+    task = tasks.park(client, checkpoints=True, limits={"gas": 2**61 + 1})
+    page.open(f"tasks/{task['task_id']}")
+    page.sees(f"Gas limit\n{2**61 + 1:,}")
+
+
 def test_tasks_are_found_by_parts_of_names_and_ids(page, client):
     module = name_module(client, "fit", modules.unlabelled())["module_id"]
     task = tasks.park(client, module, name="Northern sites")["task_id"]
