@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Estimates pi for a given number of rounds, in segments. A run may take days, although no task
-// takes more than an hour, and each segment may run on a different machine.
+// Estimates pi for a given number of rounds, in segments. A run may take days, although no segment
+// takes more than an hour, and each may run on a different machine.
 //
 //   vcp submit longrun.wasm --segments 40 -- 200
 #include <stdint.h>

@@ -9,7 +9,8 @@ def _in(folder, names):
 # test_manual.py
 QUICK = ["README.md", "SECURITY.md", "examples/README.md",
          *_in("docs", "README concepts release-notes tutorial"),
-         *_in("docs/guides", "command-line many-tasks receipts rest verification web-page"),
+         *_in("docs/guides",
+              "checkpoints command-line many-tasks receipts rest verification web-page"),
          *_in("docs/operating", "browsers clusters installing security witnesses"),
          *_in("docs/reference",
               """errors limits proof-formats python-interpreter receipts rest round-receipts
