@@ -24,4 +24,16 @@ namespace vcp {
   return std::stoi(std::string(text)) * unit->second;
 }
 
+/// Reads a number with a unit, or a plain number of seconds.
+[[nodiscard]] inline std::optional<Duration> duration_of(const std::string& setting) {
+  const auto with_unit = parse_duration(setting);
+  return with_unit ? with_unit : parse_duration(setting + "s");
+}
+
+/// Returns what is wrong with a setting for `duration_of`, or "" if it is valid and positive.
+[[nodiscard]] inline std::string positive_duration_problem(const std::string& setting) {
+  if (duration_of(setting) > Duration::zero()) return "";
+  return "'" + setting + "' is not a positive number of seconds, or one followed by s, m, h or d";
+}
+
 }  // namespace vcp

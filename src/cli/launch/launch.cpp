@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // `vcp nodes launch slurm`: turns its flags into the jobs' command and the description of the pool.
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,7 +10,6 @@
 
 #include "command.hpp"
 #include "commands/invitations.hpp"
-#include "duration_option.hpp"
 #include "join_token.hpp"
 #include "launcher.hpp"
 #include "output/print.hpp"
@@ -19,11 +17,14 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/child_process.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/system/trusted_folder.hpp"
 #include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/shell_word.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/config/duration.hpp"
 #include "vcp/config/paths.hpp"
+#include "vcp/model/node_defaults.hpp"
 
 namespace vcp::cli {
 
@@ -31,8 +32,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr std::chrono::seconds kNodeStartTime{10};
+
 /// The part of a job in which its node starts and stops, and so can run no task.
-constexpr std::chrono::seconds kJobOverhead{40};
+constexpr auto kJobOverhead = kNodeStartTime + node_defaults::kGrace + node_defaults::kHandOverTime;
 
 struct LaunchArguments {
   std::uint32_t max_jobs = 0;
@@ -42,7 +45,7 @@ struct LaunchArguments {
   std::string interval = "5s";
   std::string name = "slurm";
   std::vector<std::string> labels;
-  std::string region = "default";
+  std::string region = node_defaults::kRegion;
   bool gpu = false;
   std::uint32_t memory_mb = 0;
   std::string join_token_file;
@@ -56,7 +59,7 @@ struct LaunchArguments {
 };
 
 std::chrono::seconds launch_seconds(const std::string& duration) {
-  return std::chrono::floor<std::chrono::seconds>(parse_duration(duration).value_or(Duration()));
+  return std::chrono::floor<std::chrono::seconds>(duration_of(duration).value_or(Duration()));
 }
 
 /// Jobs run in another directory, so they need whole paths.
@@ -82,13 +85,8 @@ Result<fs::path> launch_state_directory(const LaunchArguments& arguments) {
 
 /// Creates the launcher's private directory, and returns the lock that keeps a second one out.
 Result<File> enter_launch_directory(const fs::path& directory) {
-  VCP_TRY(make_directory(directory));
-  struct stat status{};
-  if (::stat(directory.c_str(), &status) != 0 || status.st_uid != ::geteuid() ||
-      (status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    return fail(Code::forbidden, directory.string() +
-                                     " will hold a token, so it must be yours, and nobody else may "
-                                     "write to it");
+  if (const auto opened = open_trusted_folder(directory); !opened) {
+    return fail(opened.error().code, "--state-dir cannot hold a token: " + opened.error().message);
   }
   VCP_TRY_ASSIGN(File lock, File::open(directory / "lock", O_RDWR | O_CREAT));
   VCP_TRY_ASSIGN(const bool is_locked, lock.lock());
@@ -153,10 +151,8 @@ Launcher::Settings launcher_settings(const LaunchArguments& arguments, const std
 
 /// Finds the commonest reasons for which every node would refuse to start.
 Result<> check_files_of_nodes(const LaunchArguments& arguments, const fs::path& shared_dir) {
-  struct stat status{};
-  if (::stat(shared_dir.c_str(), &status) == 0 && (status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    return fail(Code::forbidden, "--shared-dir: " + shared_dir.string() +
-                                     " can be written by other users (chmod go-w prevents that)");
+  if (const Result<> trusted = check_trusted_folder(shared_dir); !trusted) {
+    return fail(trusted.error().code, "--shared-dir: " + trusted.error().message);
   }
   if (arguments.node_program.contains('/') && ::access(arguments.node_program.c_str(), X_OK) != 0) {
     print_warning("--node-program: " + arguments.node_program +
@@ -238,8 +234,8 @@ std::string pool_label_problem(const std::string& label) {
 CLI::Option* add_launch_duration(CLI::App& verb, const std::string& flag, std::string& value,
                                  const std::string& least, const std::string& help) {
   const auto problem = [least](const std::string& text) {
-    if (!parse_duration(text)) return duration_problem(text);
-    return parse_duration(text) < parse_duration(least) ? "must be at least " + least : "";
+    if (!duration_of(text)) return positive_duration_problem(text);
+    return duration_of(text) < duration_of(least) ? "must be at least " + least : "";
   };
   return verb.add_option(flag, value, help)->type_name("DURATION")->check(problem);
 }
@@ -249,7 +245,7 @@ void declare_launched_jobs(CLI::App& verb, LaunchArguments& arguments) {
       ->check(CLI::Range(1, 100'000))
       ->required();
   add_launch_duration(verb, "--time-limit", arguments.time_limit, "1m",
-                      "time limit of each job, such as 30m or 4h")
+                      "time limit of each job, such as 30m or 4h; a plain number is seconds")
       ->required();
   verb.add_option("--backlog", arguments.backlog, "most jobs that wait in Slurm's queue")
       ->check(CLI::Range(1, 100'000))

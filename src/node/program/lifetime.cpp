@@ -6,13 +6,12 @@
 
 #include "machine/slurm.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/config/duration.hpp"
+#include "vcp/model/node_defaults.hpp"
 
 namespace vcp::node {
 
 namespace {
-
-/// The time that a node needs after the grace period to hand back its tasks and leave.
-constexpr Duration kHandOverTime = std::chrono::seconds(10);
 
 /// Keeps sums of times far from overflowing. A longer limit is treated as this one.
 constexpr Duration kLongestLife = std::chrono::days(365);
@@ -39,7 +38,8 @@ Lifetime plan_lifetime(const Settings& settings, AgentOptions& options) {
                std::chrono::ceil<std::chrono::seconds>(*limit).count());
   // However short its life is, the node takes work for half of it.
   options.grace = std::min(options.grace, *limit / 4);
-  const auto work_ends = began + *limit - std::min(kHandOverTime, *limit / 4);
+  const auto work_ends =
+      began + *limit - std::min<Duration>(node_defaults::kHandOverTime, *limit / 4);
   options.work_ends = work_ends;
   lifetime.stop_at = work_ends - options.grace;
   return lifetime;

@@ -43,11 +43,6 @@ std::uint64_t default_memory_mb(const Machine& machine, const slurm::Share& shar
 
 }  // namespace
 
-std::optional<Duration> duration_of(const std::string& setting) {
-  const auto with_unit = parse_duration(setting);
-  return with_unit ? with_unit : parse_duration(setting + "s");
-}
-
 void declare(CLI::App& app, Settings& s) {
   using CLI::IsMember, CLI::Range, CLI::Validator;
   app.set_version_flag("--version", "vcp-node " + std::string(kVersion));
@@ -104,11 +99,7 @@ void declare(CLI::App& app, Settings& s) {
          "name of the physical machine, which replicas avoid sharing (default: the host name, for "
          "ephemeral nodes and in Slurm jobs)");
   const auto duration = [&](const char* name, std::string& field, const char* help) {
-    const auto problem = [](const std::string& text) -> std::string {
-      if (duration_of(text) > Duration::zero()) return "";
-      return "'" + text + "' is not a positive number of seconds, or one followed by s, m, h or d";
-    };
-    option(name, field, help, Validator(problem, ""))->type_name("DURATION");
+    option(name, field, help, Validator(positive_duration_problem, ""))->type_name("DURATION");
   };
   duration("--time-limit", s.time_limit,
            "hand back all tasks and exit within this time, such as 3600 or 4h (default: the time "

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "vcp/base/result.hpp"
+#include "vcp/model/node_defaults.hpp"
 #include "vcp/node/agent.hpp"
 #include "vcp/node/machine.hpp"
 #include "vcp/node/train.hpp"
@@ -23,7 +24,7 @@ struct Settings {
   std::string coordinator;
   std::string token_file;
   std::string node_id;
-  std::string region = "default";
+  std::string region = node_defaults::kRegion;
   std::string node_type = "compute";
   std::uint32_t slots = 0;
   std::uint32_t threads = 0;
@@ -37,7 +38,7 @@ struct Settings {
   std::string idle_exit;
   std::string ca_file;
   std::string ca_fingerprint;
-  double bandwidth_mbps = 100;
+  double bandwidth_mbps = node_defaults::kBandwidthMbps;
   std::uint64_t memory_mb = 0;
   double cpu_percent = 100;
   std::uint64_t disk_mb = 4096;
@@ -47,7 +48,7 @@ struct Settings {
   std::vector<std::string> fl_data;
   std::vector<std::string> fl_owners;
   std::uint32_t heartbeat_sec = 10;
-  std::uint32_t grace_sec = 20;
+  std::uint32_t grace_sec = static_cast<std::uint32_t>(node_defaults::kGrace.count());
   std::optional<double> max_temperature_c;
   std::vector<std::string> sensors;
   std::optional<double> max_latency_ms;
@@ -57,9 +58,6 @@ struct Settings {
 
 /// Declares every setting as an option of the program.
 void declare(CLI::App& app, Settings& settings);
-
-/// Reads a duration that is a number of seconds or has a unit. Returns nullopt unless it is one.
-[[nodiscard]] std::optional<Duration> duration_of(const std::string& setting);
 
 /// Converts the settings to agent options, filling in the defaults for this machine.
 [[nodiscard]] Result<AgentOptions> to_options(const Settings& settings, const Machine& machine);

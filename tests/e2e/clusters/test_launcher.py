@@ -137,7 +137,7 @@ def test_it_outlasts_the_coordinator_but_not_its_own_token(mesh, slurm, launcher
 
 def test_a_dry_run_changes_nothing(mesh, slurm, launcher):
     tasks.submit(mesh.admin)
-    assert launcher.start("--dry-run", time_limit="90s").wait() == 0
+    assert launcher.start("--dry-run", time_limit="90").wait() == 0
     assert "--time=2" in shlex.split(launcher.stdout().decode())
     assert "1 would be queued" in launcher.log()
     assert not (slurm.jobs() or launcher.state.exists() or mesh.admin.items("tokens?role=join"))
@@ -151,11 +151,20 @@ def test_a_dry_run_finds_what_would_stop_the_nodes(mesh, launcher, tmp_path):
             ("--join-token-file", mesh.token_file(mesh.token("join")), 1, "--ephemeral"),
             ("--join-token-file", mesh.admin_token, 1, "a token and not a file"),
             ("--shared-dir", tmp_path / "open", 1, "chmod go-w"),
+            ("--shared-dir", tmp_path / "open" / "new", 1, "chmod go-w"),
             ("--node-config", tmp_path / "node.toml", 1, "slotz"),
             ("--node-program", tmp_path / "absent", 0, "is no program on this machine")]:
         assert launcher.start("--dry-run", flag, value).wait() == status
         assert complaint in launcher.log()
         assert mesh.admin_token not in launcher.log()
+
+
+def test_the_token_is_not_kept_below_a_folder_that_others_can_write(launcher, tmp_path):
+    launcher.state.mkdir(parents=True)
+    launcher.state.chmod(0o777)
+    assert launcher.start("--shared-dir", tmp_path / "shared").wait() == 1
+    assert f"cannot hold a token: {launcher.state} can be written" in launcher.log()
+    assert not list(launcher.state.iterdir())
 
 
 def test_it_reports_tasks_that_do_not_fit_and_jobs_that_change_nothing(mesh, slurm, launcher):
