@@ -79,8 +79,11 @@ Result<Keys> keys_of_profile(const Sources& sources) {
 }
 
 Result<> find_keys(const Sources& sources, const Profile& profile, Settings& settings) {
-  VCP_TRY_ASSIGN(settings.keys, keys_in(sources, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY",
-                                        "AWS_SESSION_TOKEN"));
+  // The second name is older, and AWS's tools still follow it.
+  const char* const token =
+      sources.first_of({"AWS_SESSION_TOKEN"}) ? "AWS_SESSION_TOKEN" : "AWS_SECURITY_TOKEN";
+  VCP_TRY_ASSIGN(settings.keys,
+                 keys_in(sources, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", token));
   if (!settings.keys.id.empty()) return {};
   VCP_TRY_ASSIGN(settings.keys, keys_of_profile(sources));
   settings.source_of_keys = profile;
@@ -109,6 +112,20 @@ Result<> refuse_other_endpoints(const Sources& sources) {
     return fail(Code::invalid, std::string(name) +
                                    " is not supported; turn it off, and name the "
                                    "endpoint in AWS_ENDPOINT_URL_S3");
+  }
+  return {};
+}
+
+/// Refuses the settings that ask for other ways to retry, wait or sign than the only one here.
+Result<> refuse_other_modes(const Sources& sources) {
+  const std::initializer_list<std::pair<Setting, std::string>> modes{
+      {sources.first_of({"AWS_RETRY_MODE", "retry_mode"}), "standard"},
+      {sources.first_of({"AWS_DEFAULTS_MODE", "defaults_mode"}), "standard"},
+      {sources.first_of({"AWS_AUTH_SCHEME_PREFERENCE", "auth_scheme_preference"}), "sigv4"},
+      {sources.first_of({"s3.signature_version"}), "s3v4"}};
+  for (const auto& [setting, only] : modes) {
+    if (!setting || lower_case(setting.value) == only) continue;
+    return fail(Code::invalid, setting.name + " must be " + only + ", or not be set");
   }
   return {};
 }
@@ -212,6 +229,7 @@ Result<Settings> read_settings(const std::string& bucket, const Environment& env
                     .ca_file = sources.first_of({"AWS_CA_BUNDLE", "ca_bundle"}).value};
   VCP_TRY(find_server(sources, bucket, settings));
   VCP_TRY(find_keys(sources, profile, settings));
+  VCP_TRY(refuse_other_modes(sources));
   VCP_TRY_ASSIGN(settings.attempts, find_attempts(sources));
   return settings;
 }

@@ -156,12 +156,18 @@ TEST_F(S3Test, RefusesByNameWhatItDoesNotFollow) {
                      {"AWS_CONFIG_FILE", "/dev/null/config"},
                      {"AWS_REGION", "a/b"},
                      {"AWS_MAX_ATTEMPTS", "0"},
+                     {"AWS_RETRY_MODE", "adaptive"},
+                     {"AWS_DEFAULTS_MODE", "auto"},
+                     {"AWS_AUTH_SCHEME_PREFERENCE", "sigv4a"},
+                     {"AWS_SECURITY_TOKEN", "secret\n"},
                      {"AWS_SESSION_TOKEN", "secret\n"}};
   for (const auto& [name, value] : wrong) {
     variables_[name] = value;
     EXPECT_THAT(refusal(), AllOf(StartsWith(name), Not(HasSubstr("secret"))));
     variables_.erase(name);
   }
+  write("config", "[default]\nretry_mode = standard\ns3 =\n  signature_version = s3\n");
+  EXPECT_THAT(refusal(), StartsWith("s3.signature_version must be s3v4"));
   variables_["AWS_PROFILE"] = "other";
   EXPECT_THAT(refusal(), HasSubstr("profile other is neither"));
 }
