@@ -86,6 +86,8 @@ def test_the_groups_are_escaped_and_bounded(mesh):
     tasks.batch(mesh.admin, tasks.lines(*(tasks.body(module, requirements=each)
                                           for each in [odd] * 100 + many)))
     assert r'{labels="a=x\"\\,b",constraints="require_gpu",memory_mb="256"} 100' in series(mesh)
+    assert '{labels="",constraints="unlisted",memory_mb="0"} 101' in series(mesh)
+    assert sum(int(line.split()[-1]) for line in series(mesh)) == 400
     groups = ok(mesh.admin.get("cluster/demand"))["groups"]
     assert len(groups) == 200
     assert groups[0] == {"labels": odd["labels"], "constraints": "require_gpu", "memory_mb": 256,

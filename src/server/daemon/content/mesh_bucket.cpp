@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "mesh_bucket.hpp"
 
-#include <fmt/format.h>
-
 #include <cstdlib>
 
 #include "content/bucket/claims.hpp"
+#include "system/routes/gauge_text.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
@@ -95,14 +94,10 @@ void MeshBucket::leave() {
 
 std::string MeshBucket::metrics() const {
   const bool has_rivals = BucketRecord::read(records_).value_or(BucketRecord()).has_rivals;
-  return fmt::format(
-      "# HELP vcp_bucket_up Whether the bucket for content can be used.\n"
-      "# TYPE vcp_bucket_up gauge\n"
-      "vcp_bucket_up {:d}\n"
-      "# HELP vcp_bucket_contested Whether a copy of the store uses the bucket too.\n"
-      "# TYPE vcp_bucket_contested gauge\n"
-      "vcp_bucket_contested {:d}\n",
-      contents_.works().has_value(), has_rivals);
+  return rest::gauge_text("vcp_bucket_up", "Whether the bucket for content can be used.",
+                          contents_.works() ? 1 : 0) +
+         rest::gauge_text("vcp_bucket_contested",
+                          "Whether a copy of the store uses the bucket too.", has_rivals ? 1 : 0);
 }
 
 }  // namespace vcp::daemon

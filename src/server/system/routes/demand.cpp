@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include "gauge_text.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
@@ -15,6 +16,7 @@
 #include "tasks/statistics.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/node_defaults.hpp"
 
 namespace vcp::rest {
 
@@ -30,9 +32,10 @@ constexpr Parameter kPoolOwner{"owner", param::String{"Owner", false},
 constexpr Parameter kPoolType{
     "node_type", param::ChoiceOr<model::NodeType>{model::NodeType::compute}, "Their type."};
 constexpr Parameter kPoolGpu{"gpu", param::Flag{}, "Whether they report a GPU."};
-constexpr Parameter kPoolBandwidth{"bandwidth_mbps",
-                                   param::Integer{.greatest = 100'000, .fallback = 100},
-                                   "The bandwidth that they report."};
+constexpr Parameter kPoolBandwidth{
+    "bandwidth_mbps",
+    param::Integer{.greatest = 100'000, .fallback = node_defaults::kBandwidthMbps},
+    "The bandwidth that they report."};
 constexpr Parameter kPoolMemory{"memory_mb", param::Integer{.least = 1},
                                 "Each node's memory for tasks; by default, enough."};
 constexpr Parameter kPoolTime{"time_limit_sec",
@@ -130,7 +133,6 @@ DemandResponse summarize_demand(const scheduler::Demand& demand) {
     response.groups.push_back({labels, constraints, memory_mb, fits_pool, threads});
   }
   std::ranges::sort(response.groups, std::ranges::greater(), &DemandGroup::threads);
-  response.groups.resize(std::min(response.groups.size(), kMaxDemandGroups));
   return response;
 }
 
@@ -148,7 +150,7 @@ Result<scheduler::PoolOffer> node_pool_of(const Query& query) {
   scheduler::PoolOffer pool{.max_nodes = or_unlimited(size)};
   if (seconds > 0) pool.time_limit = std::chrono::seconds(static_cast<std::int64_t>(seconds));
   pool.node.labels.insert(labels.begin(), labels.end());
-  pool.node.region = region.value_or("default");
+  pool.node.region = region.value_or(node_defaults::kRegion);
   pool.node.owner = owner.value_or("default");
   pool.node.type = type;
   pool.node.capabilities = {.bandwidth_mbps = static_cast<double>(bandwidth),
@@ -161,35 +163,33 @@ Async<Handled> get_demand(SystemState& api, http::Request&, Query query) {
   VCP_CO_TRY_ASSIGN(const auto pool, node_pool_of(query));
   VCP_CO_TRY_ASSIGN(const auto demand, co_await api.statistics.demand(pool));
   VCP_CO_TRY(co_await api.coordinator.durable_now());
-  co_return json_response(protocol::to_json(summarize_demand(demand), Empty::written));
+  DemandResponse response = summarize_demand(demand);
+  response.groups.resize(std::min(response.groups.size(), kMaxDemandGroups));
+  co_return json_response(protocol::to_json(response, Empty::written));
 }
 
-/// Escapes the value of a label for Prometheus.
-std::string as_series_label(std::string_view text) {
-  std::string escaped;
-  for (const char character : text) {
-    if (character == '\\' || character == '"' || character == '\n') escaped += '\\';
-    escaped += character == '\n' ? 'n' : character;
-  }
-  return escaped;
+GaugeLabels series_of(const DemandGroup& group) {
+  return {{"labels", labels_as_text(group.labels)},
+          {"constraints", group.constraints},
+          {"memory_mb", std::to_string(group.memory_mb)}};
 }
 
 std::string render_demand_metrics(const scheduler::Demand& demand) {
   // The series of ordinary tasks always exists, so that a query for it is 0 and not empty.
-  const auto series_of = [](const DemandGroup& group) {
-    return fmt::format(R"(vcp_demand_threads{{labels="{}",constraints="{}",memory_mb="{}"}})",
-                       as_series_label(labels_as_text(group.labels)),
-                       as_series_label(group.constraints), group.memory_mb);
-  };
-  std::map<std::string, std::uint64_t> series{
-      {series_of({.memory_mb = model::Limits().memory_mb}), 0}};
+  std::map<GaugeLabels, double> series;
+  series[series_of({.memory_mb = model::Limits().memory_mb})] = 0;
   const DemandResponse summary = summarize_demand(demand);
-  for (const DemandGroup& group : summary.groups) series[series_of(group)] += group.threads;
-  std::string text =
-      "# HELP vcp_demand_threads Threads that runnable and running tasks could use, by what they "
-      "need of a node\n# TYPE vcp_demand_threads gauge\n";
-  for (const auto& [name, threads] : series) text += fmt::format("{} {}\n", name, threads);
-  return text;
+  for (const DemandGroup& group : summary.groups) {
+    GaugeLabels labels = series_of(group);
+    if (series.size() > kMaxDemandGroups && !series.contains(labels)) {
+      labels = series_of({.constraints = "unlisted"});
+    }
+    series[std::move(labels)] += static_cast<double>(group.threads);
+  }
+  return gauge_text("vcp_demand_threads",
+                    "Threads that runnable and running tasks could use, by what they need of a "
+                    "node; groups beyond the 200 largest are summed as unlisted",
+                    series);
 }
 
 }  // namespace
