@@ -12,7 +12,7 @@ namespace vcp::server {
                                                                          Digest digest) {
   const store::ContentStore& files = core.contents.files();
   if (auto kept = files.keep_if_at_hand(digest)) co_return std::move(*kept);
-  co_return co_await core.pools.bucket.run([&] { return files.keep(digest); });
+  co_return co_await core.contents.fetches().keep(files, core.pools.bucket, digest);
 }
 
 }  // namespace vcp::server

@@ -105,11 +105,15 @@ Result<std::string> canonical(std::string_view json, std::string_view pointer, s
                     "must not contain numbers other than integers below 2^53");
 }
 
-/// Returns whether a node gave up a download because the bucket is away or slow, which must count
-/// against neither the task nor the node. Nodes of all releases word that failure alike.
-bool is_fault_of_bucket(const Contents& contents, const protocol::Report& sent) {
-  return sent.status == RunStatus::node_error && sent.detail.starts_with("cannot fetch ") &&
-         (contents.is_bucket_away() || contents.is_awaiting_bucket());
+/// Returns whether a node failed while a bucket that is away or slow held up content of its task.
+/// That must count against neither the task nor the node.
+bool is_fault_of_bucket(const Contents& contents, const model::TaskSpec& spec, RunStatus status) {
+  if (status != RunStatus::node_error) return false;
+  bool is_held_up = false;
+  spec.for_each_content([&](const Digest& content) {
+    is_held_up = is_held_up || contents.is_held_up_by_bucket(content);
+  });
+  return is_held_up;
 }
 
 /// Moves a payload's bytes from memory to the content store.
@@ -243,13 +247,13 @@ Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protoc
   if (sent.unfit && sent.status != RunStatus::handed_back) {
     co_return fail_field("/unfit", "is only allowed with the status handed_back");
   }
-  if (is_fault_of_bucket(core.contents, sent)) sent.status = RunStatus::handed_back;
   VCP_CO_TRY_ASSIGN(const auto proof, canonical(sent.proof, "/proof", kMaxProof));
   VCP_CO_TRY_ASSIGN(const auto signals,
                     canonical(sent.public_signals, "/public_signals", kMaxSignals));
   VCP_CO_TRY_ASSIGN(const auto task, core.views.tasks.find(*id));
   if (!task) co_return fail(Code::not_found, "no such task");
   const model::TaskSpec& spec = *task->spec;
+  if (is_fault_of_bucket(core.contents, spec, sent.status)) sent.status = RunStatus::handed_back;
   const RunStatus outcome = outcome_of(spec, sent);
 
   ReportResult prepared;

@@ -114,6 +114,15 @@ def upload(daemon, size=20_000):
     return blob
 
 
+def lease_reading(node, daemon, blob):
+    return node.leased(daemon.admin, input_blob=path_of(blob).removeprefix("blobs/"), max_retries=0)
+
+
+def status_after_error(node, daemon, lease):
+    ok(node.result(lease, status="node_error", detail="in any words"))
+    return ok(daemon.admin.get(f"tasks/{lease['task_id']}"))["status"]
+
+
 def keys_of(bucket, blob):
     return [key for key in bucket.sizes("mesh/content/") if hashlib.sha256(blob).hexdigest() in key]
 
@@ -279,18 +288,19 @@ def test_a_copy_of_a_running_store_stops_all_deleting_until_it_is_gone(mesh, buc
 def test_a_bucket_that_is_away_or_full_refuses_only_what_needs_it(mesh, relay):
     daemon = mesh.start()
     lost = upload(daemon)
-    mesh.cached()[0].unlink()
+    [copy] = mesh.cached()
     cached = upload(daemon)
-    node = FakeNode(daemon, "node")
-    lease = node.leased(daemon.admin, max_retries=0)
+    node = FakeNode(daemon, "node", slots=2)
+    needy, served = (lease_reading(node, daemon, blob) for blob in (lost, cached))
+    copy.unlink()
     relay.answer(s3_error(503, "SlowDown"))
     daemon.crash()
     assert "bucket" in problem(send(daemon, b"new"), 503)["detail"]
     problem(daemon.admin.get(f"{path_of(lost)}/content"), 503)
     assert serves_blob(daemon, cached)
     assert metric(daemon, "vcp_bucket_up") == 0
-    ok(node.result(lease, status="node_error", detail="cannot fetch sha256:0: unavailable"))
-    assert ok(daemon.admin.get(f"tasks/{lease['task_id']}"))["status"] == "pending"
+    assert status_after_error(node, daemon, served) == "failed"
+    assert status_after_error(node, daemon, needy) == "pending"
     relay.answer(None)
     eventually(lambda: serves_blob(daemon, lost), "the bucket is used again")
 
@@ -318,21 +328,33 @@ def test_a_bucket_that_hangs_holds_up_neither_small_tasks_nor_a_stop(mesh, relay
             assert daemon.terminate(8) == 0
 
 
-def test_giving_up_on_a_slow_bucket_uses_no_retry(mesh, relay):
+def test_one_slow_file_takes_one_thread_and_excuses_only_its_own_tasks(mesh, relay):
     daemon = mesh.start("--drain-timeout-ms", "0")
     cold = upload(daemon)
-    mesh.cached()[0].unlink()
-    node = FakeNode(daemon, "node")
-    lease = node.leased(daemon.admin, max_retries=0)
-    with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor(1) as pool:
+    [copy] = mesh.cached()
+    node = FakeNode(daemon, "node", slots=2)
+    needy, served = (lease_reading(node, daemon, blob) for blob in (cold, upload(daemon)))
+    copy.unlink()
+    daemon.restart()  # The cache learns that the copy is gone.
+    with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor(25) as pool:
         relay.lead_to(silent.getsockname()[1])
-        pool.submit(daemon.admin.get, f"{path_of(cold)}/content")
-        silent.settimeout(15)
-        waiting = [silent.accept()[0]]
-        while b"/content/" not in waiting[-1].recv(4096):  # The others concern the claim.
-            waiting.append(silent.accept()[0])
-        ok(node.result(lease, status="node_error", detail="cannot fetch sha256:0: timed out"))
-        assert ok(daemon.admin.get(f"tasks/{lease['task_id']}"))["status"] == "pending"
+        readers = [pool.submit(daemon.admin.get, f"{path_of(cold)}/content") for _ in range(24)]
+        silent.settimeout(8)
+        waiting = []
+
+        def await_request(verb):
+            while True:  # Other requests concern the claim.
+                waiting.append(silent.accept()[0])
+                line = waiting[-1].recv(4096).partition(b"\r\n")[0]
+                if line.startswith(verb) and b"/content/" in line:
+                    return
+
+        await_request(b"GET")
+        assert status_after_error(node, daemon, served) == "failed"
+        assert status_after_error(node, daemon, needy) == "pending"
+        pool.submit(send, daemon, os.urandom(5_000))
+        await_request(b"PUT")
+        assert not any(each.done() for each in readers)
         daemon.terminate(8)
         for connection in waiting:
             connection.close()

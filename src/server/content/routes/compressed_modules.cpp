@@ -4,7 +4,6 @@
 #include <zlib.h>
 
 #include <algorithm>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <utility>
 
@@ -29,7 +28,6 @@ constexpr std::ptrdiff_t kMostQueuedCompressions = 8;
 
 /// The pool may be busy with other long jobs, and nodes give up after 30 seconds of silence.
 constexpr std::chrono::seconds kCompressionPatience{10};
-constexpr std::chrono::milliseconds kLongestCompressionPause{100};
 
 constexpr std::size_t kCompressedPart = 256 << 10;
 
@@ -65,7 +63,8 @@ bool wants_all_compressed(const http::Request& request) {
 Async<CompressedModules::Bytes> CompressedModules::find(State& api, Digest module,
                                                         std::uint64_t size) {
   if (size < kLeastCompressedModule || size > kLargestCompressedModule) co_return nullptr;
-  if (begin(module)) {
+  const Executor executor = co_await asio::this_coro::executor;
+  if (begin(module, executor)) {
     auto kept = co_await server::keep_local(api, module);
     if (!kept) {
       finish(module, std::unexpected(std::move(kept.error())));
@@ -80,21 +79,19 @@ Async<CompressedModules::Bytes> CompressedModules::find(State& api, Digest modul
       finish(module, server::Pool::guarded(compress));
     });
   }
-  asio::steady_timer timer(co_await asio::this_coro::executor);
-  for (std::chrono::milliseconds pause(1);; pause = std::min(2 * pause, kLongestCompressionPause)) {
-    const Entry entry = use(module);
-    if (!entry.is_queued || Clock::now() >= entry.awaited_until) co_return entry.bytes;
-    timer.expires_after(pause);
-    co_await timer.async_wait(use_async);
-  }
+  const Entry entry = use(module);
+  if (!entry.queued) co_return entry.bytes;
+  co_await server::Latch::wait(entry.queued);
+  co_return use(module).bytes;
 }
 
-bool CompressedModules::begin(const Digest& module) {
+bool CompressedModules::begin(const Digest& module, const Executor& executor) {
   const MutexLock lock(mutex_);
-  const auto is_queued = [](const auto& each) { return each.second.is_queued; };
+  const auto is_queued = [](const auto& each) { return each.second.queued != nullptr; };
   if (entries_.contains(module)) return false;
   if (std::ranges::count_if(entries_, is_queued) >= kMostQueuedCompressions) return false;
-  entries_[module] = {.is_queued = true, .awaited_until = Clock::now() + kCompressionPatience};
+  entries_[module].queued =
+      std::make_shared<server::Latch>(executor, Clock::now() + kCompressionPatience);
   return true;
 }
 
@@ -108,6 +105,7 @@ CompressedModules::Entry CompressedModules::use(const Digest& module) {
 
 void CompressedModules::finish(const Digest& module, const Result<Bytes>& bytes) {
   const MutexLock lock(mutex_);
+  entries_.at(module).queued->open();  // The waiters need the lock to look at the entry again.
   if (!bytes) {
     entries_.erase(module);  // The request reports the error when it reads the module itself.
     return;
@@ -115,7 +113,7 @@ void CompressedModules::finish(const Digest& module, const Result<Bytes>& bytes)
   entries_[module] = {.bytes = *bytes, .used_at = Clock::now()};
   if (*bytes) bytes_ += (*bytes)->size();
   const auto age = [](const auto& each) {
-    return std::pair(each.second.is_queued, each.second.used_at);
+    return std::pair(each.second.queued != nullptr, each.second.used_at);
   };
   while (bytes_ > kCompressedCacheBytes || entries_.size() > kCompressedCacheEntries) {
     const auto oldest = std::ranges::min_element(entries_, {}, age);

@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "content.hpp"
+#include "state/latch.hpp"
 #include "vcp/base/system/mutex.hpp"
 
 namespace vcp::rest {
@@ -27,13 +28,12 @@ class CompressedModules {
 
   struct Entry {
     Bytes bytes = {};  ///< null while it is compressed, and if that did not make it smaller
-    bool is_queued = false;
-    Clock::time_point awaited_until = {};
+    std::shared_ptr<server::Latch> queued = {};  ///< null once it has been compressed
     Clock::time_point used_at = {};
   };
 
   /// Returns whether the caller must have the module compressed, and then call `finish`.
-  [[nodiscard]] bool begin(const Digest& module);
+  [[nodiscard]] bool begin(const Digest& module, const Executor& executor);
   [[nodiscard]] Entry use(const Digest& module);
   void finish(const Digest& module, const Result<Bytes>& bytes);
 

@@ -85,9 +85,6 @@ Result<> BucketContents::get(const Digest& digest, const Sink& sink) {
   VCP_TRY_ASSIGN(const auto object, find(digest));
   if (!object) return fail(Code::not_found, "there is no content " + digest.to_string());
   VCP_TRY(works());
-  const auto uncount = [](std::atomic<int>* count) { --*count; };
-  const std::unique_ptr<std::atomic<int>, decltype(uncount)> counted(&downloads_, uncount);
-  ++downloads_;
   Result<> taken;
   Result<> got =
       bucket_.get(object->key(mesh_), [&](std::string_view part) { return taken = sink(part); });

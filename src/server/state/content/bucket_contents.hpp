@@ -78,8 +78,6 @@ class BucketContents final : public store::ContentOrigin {
   /// Fails with `unavailable` during an outage.
   [[nodiscard]] Result<> works() const;
 
-  [[nodiscard]] bool is_downloading() const { return downloads_ > 0; }
-
  private:
   /// An object that the records on disk may not name.
   struct Held {
@@ -108,7 +106,6 @@ class BucketContents final : public store::ContentOrigin {
   std::optional<Error> outage_ VCP_GUARDED_BY(outage_mutex_);
   std::optional<Code> logged_cause_ VCP_GUARDED_BY(outage_mutex_);
   std::atomic<bool> refuses_uploads_ = false;  // as last logged
-  std::atomic<int> downloads_ = 0;
 };
 
 }  // namespace vcp::server

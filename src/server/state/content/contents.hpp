@@ -12,6 +12,7 @@
 #include <unordered_map>
 
 #include "bucket_contents.hpp"
+#include "fetches.hpp"
 #include "records/records.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
@@ -86,6 +87,7 @@ class Contents {
   [[nodiscard]] Result<Pin> adopt(const std::filesystem::path& file);
 
   [[nodiscard]] const store::ContentStore& files() const { return files_; }
+  [[nodiscard]] Fetches& fetches() { return fetches_; }
 
   /// Returns the size that the records give, without fetching the content. Fails with `not_found`
   /// if nothing refers to it.
@@ -102,9 +104,10 @@ class Contents {
   /// Returns whether there is a bucket that currently cannot be used.
   [[nodiscard]] bool is_bucket_away() const { return bucket_ != nullptr && !bucket_->works(); }
 
-  /// Returns whether content is on its way from a bucket, so that its readers have to wait.
-  [[nodiscard]] bool is_awaiting_bucket() const {
-    return bucket_ != nullptr && bucket_->is_downloading();
+  /// Returns whether readers of this content are waiting for the bucket, or would need it while it
+  /// is away.
+  [[nodiscard]] bool is_held_up_by_bucket(const Digest& digest) const {
+    return fetches_.is_awaited(digest) || (is_bucket_away() && !files_.keep_if_at_hand(digest));
   }
 
   /// The disk counts as full if it has less free space than this in addition to its reserve.
@@ -157,6 +160,7 @@ class Contents {
   const store::Backend& backend_;
   BucketContents* const bucket_;
   const std::uint64_t reserve_bytes_;
+  Fetches fetches_;
   mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
 
   std::shared_ptr<Pins> pins_;
