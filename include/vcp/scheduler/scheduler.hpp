@@ -180,7 +180,7 @@ class Scheduler {
   /// Returns how many of the current nodes registered with the join token.
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;
 
-  /// Returns whether a node with the join token was caught with a wrong result, and is gone.
+  /// Returns whether a node with the join token was ever caught with a wrong result.
   [[nodiscard]] bool had_offender(const TokenId& token) const;
 
   /// Returns the offline nodes that have been silent for long enough to be removed.

@@ -33,6 +33,7 @@ void Families::put(Handle handle, const Node& node) {
   const std::optional<TokenId>& credential = node.registration.credential();
   if (!credential) return;
   Family& family = families_[*credential];
+  if (node.contradicted() > 0) family.had_offender = true;
   const Standing standing = standing_of(node);
   const auto known = family.nodes.find(handle);
   if (known != family.nodes.end() && known->second == standing) return;

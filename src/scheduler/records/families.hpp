@@ -18,7 +18,8 @@ class Families {
   /// Adds a node, or catches up with its credit and its probation.
   void put(Handle handle, const Node& node);
 
-  /// Takes out a node that is being removed. An ephemeral one leaves its debt to its family.
+  /// Takes out a node that is being removed. An ephemeral one leaves its debt to its family. That
+  /// is not stored, since debts fade within an hour and no node can bring about a restart.
   void erase(Handle handle, const Node& node);
 
   /// Remembers a node that was caught, and is gone. A probation that it has not served never ends.
@@ -33,7 +34,7 @@ class Families {
   [[nodiscard]] std::uint64_t size_of(const TokenId& credential) const;
   [[nodiscard]] std::vector<Handle> nodes_of(const TokenId& credential) const;
 
-  /// Returns whether a node with this credential was caught, and is gone.
+  /// Returns whether a node with this credential was ever caught, whether or not it is gone.
   [[nodiscard]] bool had_offender(const TokenId& credential) const;
 
  private:

@@ -68,6 +68,7 @@ void Nodes::note_offence(const Lease& lease, Offence offence) {
     families_.put(*node, record);
   } else if (lease.holder) {
     auto gone = std::make_shared<Node>(stand_in_for(lease));
+    gone->registration.ephemeral = true;  // Only such nodes leave a holder in their leases.
     charge(*gone);
     remember_offender(*gone);
     removed_offenders_.push_back(std::move(gone));

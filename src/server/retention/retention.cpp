@@ -7,8 +7,11 @@
 #include <vector>
 
 #include "deletion.hpp"
+#include "records/keys.hpp"
+#include "records/read_table.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -23,6 +26,20 @@ constexpr std::size_t kMaxExaminedPerScan = 10'000;
 /// Returns a task's creation time, which is the first 48 bits of its version 7 UUID (RFC 9562).
 Time made_at(std::string_view id) {
   return Time(Duration(static_cast<std::int64_t>(read_u64(id) >> 16)));
+}
+
+/// Returns when the oldest stored task was made, or `now` if there is none.
+Result<Time> oldest_task_time(const store::Backend& backend, Time now) {
+  Time oldest = now;
+  const auto note_first = [&oldest](std::string_view id, std::string_view) {
+    oldest = std::min(oldest, made_at(id));
+    return false;
+  };
+  // In this order, a task that ends meanwhile is not missed.
+  for (const Table table : {Table::active, Table::finished}) {
+    VCP_TRY(backend.scan(table, "", "", store::Order::ascending, note_first));
+  }
+  return oldest;
 }
 
 /// Runs one step of a deletion, and queues itself again until the deletion is done. After an error,
@@ -46,6 +63,28 @@ struct ContinueDeletion {
 };
 
 }  // namespace
+
+Result<> forget_offenders(const store::Backend& backend, store::Batch& batch, Offenders& offenders,
+                          Time now) {
+  // This covers tasks that are not durable yet, and a clock that was set back.
+  constexpr Duration kMargin = std::chrono::days(1);
+  std::vector<model::Node> gone;
+  VCP_TRY(read_table(backend, Table::meta, decode_node, gone, kOffenderKeys, kOffenderKeysEnd));
+  if (gone.empty()) return {};
+  VCP_TRY_ASSIGN(const Time oldest, oldest_task_time(backend, now));
+  std::ranges::sort(gone, std::ranges::greater(), [](const model::Node& node) {
+    return node.is_on_probation() ? node.offences() : 0;
+  });
+  std::set<std::optional<TokenId>> kept_for;
+  for (const model::Node& node : gone) {
+    const bool is_worst = kept_for.insert(node.registration.credential()).second;
+    if (is_worst || !node.registration.ephemeral) continue;
+    if (std::max(node.last_seen, node.caught_at) + kMargin >= oldest) continue;
+    batch.erase(Table::meta, offender_key(node));
+    offenders.forget(node);
+  }
+  return {};
+}
 
 /// One scan over part of the table of ended tasks.
 struct Retention::Scan {
@@ -110,6 +149,10 @@ void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
 
 void Retention::sweep(Transaction& transaction) {
   finish_set_deletions();
+  Views& views = transaction.views;
+  const Result<> forgot =
+      forget_offenders(views.store, transaction.batch, views.offenders, transaction.now);
+  if (!forgot) spdlog::warn("cannot delete records of caught nodes: {}", forgot.error().message);
   if (keep_.unused_blobs_for) {
     const BlobDeletion unused({.used_before = transaction.now - *keep_.unused_blobs_for});
     queue_.send(ContinueDeletion<BlobDeletion>{queue_, gate_, unused});

@@ -9,6 +9,7 @@
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 #include "engine/gate.hpp"
+#include "state/nodes/offenders.hpp"
 
 namespace vcp::server {
 
@@ -18,6 +19,11 @@ struct RetentionOptions {
   std::optional<std::uint64_t> ended_tasks = {};
   std::optional<Duration> unused_blobs_for = {};
 };
+
+/// Deletes the records of caught ephemeral nodes that left before every remaining task was made.
+/// The worst of each token stays, because later nodes inherit its probation.
+[[nodiscard]] Result<> forget_offenders(const store::Backend& backend, store::Batch& batch,
+                                        Offenders& offenders, Time now);
 
 /// Deletes expired tasks and unused blobs. A pool job scans the ended tasks in creation order, one
 /// batch at a time, and queues a command that deletes the expired ones. A set's tasks are kept as

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from harness import tasks
-from harness.expect import invalid, ok, problem
+from harness.expect import b64, invalid, ok, problem
 from harness.node import FakeNode, registration
 from harness.programs import HEARTBEAT_INTERVAL, LEASE_TTL, Daemon
 from harness.rest import Client
@@ -147,3 +147,18 @@ def test_the_result_of_a_departed_node_is_reused(
     ok(node.result(node.lease_one(), b"42"))
     leave(node)
     assert node.submit(client, reuse=True)["reused_from"] == first["task_id"]
+
+
+def test_it_is_not_reused_once_a_sibling_is_caught(start_daemon: Start) -> None:
+    daemon = start_daemon()
+    token = join_token(daemon)
+    gone = job(daemon, "gone", token, features=["seed"])
+    gone.submit(daemon.admin, reuse=True)
+    ok(gone.result(gone.lease_one(), b"42"))
+    leave(gone)
+    liar = job(daemon, "liar", token)
+    lease = liar.leased(daemon.admin, input=b64(b"another"),
+                        verification={"mode": "recheck", "probability": 1})
+    ok(liar.result(lease, b"lie"))
+    eventually(lambda: ok(daemon.admin.get("nodes/liar"))["offences"] == 1, "the liar is caught")
+    assert not gone.submit(daemon.admin, reuse=True).get("reused_from")

@@ -8,6 +8,11 @@
 #include <string>
 #include <utility>
 
+#include "records/keys.hpp"
+#include "records/records.hpp"
+#include "retention/retention.hpp"
+#include "vcp/store/memory.hpp"
+
 namespace vcp::server {
 namespace {
 
@@ -97,6 +102,47 @@ TEST_F(SuspectResults, AProvedResultNeedsNobodysWord) {
   add_answer("liar").result = std::make_shared<const model::TaskResult>(std::move(proved));
   catch_liar(15);
   EXPECT_FALSE(is_suspect());
+}
+
+TEST(DepartedOffenders, AreForgottenWithTheirTasksExceptTheWorstOfTheToken) {
+  using std::chrono::days;
+  store::MemoryBackend backend;
+  Offenders offenders;
+  store::Batch records;
+  const auto depart = [&](const char* name, std::uint64_t offences, int day, bool is_ephemeral) {
+    model::Node node;
+    node.registration.id = {name};
+    node.registration.joined_with = TokenId();
+    node.registration.ephemeral = is_ephemeral;
+    node.disputed = offences;
+    node.caught_at = Time(days(1));
+    node.last_seen = Time(days(day));
+    offenders.add(node);
+    records.put(store::Table::meta, offender_key(node), encode(node));
+  };
+  depart("early", 1, 1, true);
+  depart("lasting", 1, 1, false);
+  depart("recent", 1, 10, true);
+  depart("worst", 2, 1, true);
+  const TaskId oldest{};  // Its id says that it was made before all of them.
+  records.put(store::Table::finished, oldest.view(), "task");
+  ASSERT_TRUE(backend.commit(records));
+
+  const auto count_after_sweep = [&] {
+    store::Batch batch;
+    EXPECT_TRUE(forget_offenders(backend, batch, offenders, Time(days(10))));
+    EXPECT_TRUE(backend.commit(batch));
+    int count = 0;
+    EXPECT_TRUE(backend.scan(store::Table::meta, "", "", store::Order::ascending,
+                             [&count](std::string_view, std::string_view) { return ++count > 0; }));
+    return count;
+  };
+  EXPECT_EQ(count_after_sweep(), 4);
+  store::Batch expiry;
+  expiry.erase(store::Table::finished, oldest.view());
+  ASSERT_TRUE(backend.commit(expiry));
+  EXPECT_EQ(count_after_sweep(), 3);
+  EXPECT_FALSE(offenders.any_of([](const NodeId& id) { return id.value == "early"; }));
 }
 
 }  // namespace

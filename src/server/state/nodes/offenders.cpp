@@ -18,6 +18,14 @@ void Offenders::add(const model::Node& node) {
   has_any_ = true;
 }
 
+void Offenders::forget(const model::Node& node) {
+  const MutexLock lock(mutex_);
+  const auto named = caught_.find(node.id());
+  if (named == caught_.end()) return;
+  named->second.erase(node.registered_at);
+  if (named->second.empty()) caught_.erase(named);
+}
+
 bool Offenders::any_of(const std::function<bool(const NodeId&)>& matches) const {
   const SharedLock lock(mutex_);
   return std::ranges::any_of(caught_, [&](const auto& entry) { return matches(entry.first); });

@@ -18,6 +18,9 @@ class Offenders {
   /// Records the latest offence of a node. Ignores a node that was never caught.
   void add(const model::Node& node);
 
+  /// Forgets a node on whose answers no task rests any more.
+  void forget(const model::Node& node);
+
   [[nodiscard]] bool empty() const { return !has_any_; }
 
   /// Returns whether `matches` is true for the name of any offender.
