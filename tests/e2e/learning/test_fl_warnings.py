@@ -41,6 +41,14 @@ def test_a_site_is_told_that_it_lacks_the_metric_of_keep_best(create, fl, server
         site.join(step, evaluate=lambda _: (1, {"err": 0.5}))
 
 
+def test_the_best_model_comes_with_the_name_of_a_site_that_froze_the_choice(fl, mesh):
+    job = fl.Job.create(mesh, {"w": 0.0}, rounds=4, clients=1,
+                        keep_best={"metric": "error", "goal": "min"})
+    job.join(step, "north", evaluate=lambda weights: (int(weights.round == 2), {"error": 1}))
+    with pytest.warns(MeshWarning, match="no longer evaluate: north"):
+        assert job.best_model()["w"] == 0.5
+
+
 def test_counters_masks_and_frozen_integers_are_silent(create):
     create({"w": 0.0, "bn.num_batches_tracked": 0, "ids": [1, 2], "mask": [True]},
            tensors={"frozen": ["ids"]}).join(

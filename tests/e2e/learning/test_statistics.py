@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Statistics of the sites' tables: exactness, each site's policy, suppression and noise."""
 
+import json
 import math
 
 import pytest
@@ -182,6 +183,18 @@ def test_noise_is_charged_to_the_ledger_and_a_ledger_demands_it(study, load, np,
         study(*ask, ledgers=[ledger])
     with pytest.raises(MeshError, match="pass this site's ledger"):
         study(*ask, epsilon=1)
+
+
+@pytest.mark.parametrize("is_secure", [False, True])
+def test_the_receipt_shows_what_the_noise_has_spent(study, load, mesh, tmp_path, is_secure):
+    create = load("ambient_vcp.fl.records.ledger").Ledger.create
+    ledgers = [create(tmp_path / f"ledger{n}", epsilon=3, delta=1e-5) for n in range(3)]
+    job = study([{"age": [30] * 500}] * 3, {"age": EDGES}, None, is_secure, ledgers, epsilon=2)
+    receipt = mesh.request("GET", f"/fl/jobs/{job.id}/rounds/1/receipt").json()["receipt"]
+    shown = json.loads(receipt["record_privacy"])
+    assert (shown["epsilon"], shown["delta"]) == (2, 1e-5)
+    assert shown["epsilon_claimed"] == pytest.approx(2, abs=0.02)
+    assert job.result()["age"].count == pytest.approx(1500, abs=150)
 
 
 def test_noise_has_the_scale_that_was_charged(load, fl, np):

@@ -61,6 +61,15 @@ def test_a_job_ends_when_its_patience_does_and_can_be_extended(client):
     assert play(job, both)["state"] == "completed"
 
 
+def test_the_owner_is_told_which_client_has_frozen_the_choice(server, client):
+    job = create(client)
+    assert play(job, {"a": 4, "north": 4}, {"a": 3}, {"a": 2})["warnings"] == []
+    [warning] = play(job, {"a": 1})["warnings"]
+    assert warning.endswith("no longer evaluate: north")
+    assert job.as_client(server, "a").status()["warnings"] == []
+    assert play(job, {"a": 1, "north": 9})["warnings"] == []
+
+
 def test_a_report_can_be_repeated_but_not_changed(client):
     job = create(client)
     play(job, {"a": 2, "b": 4})

@@ -120,6 +120,21 @@ FlRoster::Names FlJobEntry::awaited(const FlRoster::Names& token_holders) const 
   return names;
 }
 
+FlRoster::Names FlJobEntry::lost_evaluators() const {
+  constexpr std::uint64_t kMissedRounds = 3;
+  FlRoster::Names names;
+  if (!job->choice) return names;
+  const std::uint64_t best = job->choice->model.round - 1;
+  for (const auto& [client, site] : roster.sites()) {
+    // A secure job's evaluations have no names, and travel with the next round's update.
+    if (job->secure ? site.last_counted <= best : !site.has_evaluated(best)) continue;
+    const std::uint64_t last = job->secure ? site.last_counted : site.evaluated.rbegin()->second;
+    if (last + kMissedRounds <= job->rounds_done()) names.insert(client);
+    if (names.size() == kMaxFlAwaited) break;
+  }
+  return names;
+}
+
 FlRound summarize(const FlJob& job, std::span<const FlUpdate* const> updates) {
   FlRound round{.round = job.round,
                 .opened_at = job.opened_at,

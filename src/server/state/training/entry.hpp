@@ -27,6 +27,7 @@ struct FlJobView {
   bool closing = false;                         ///< whether the updates are being aggregated
   std::uint64_t commit = 0;                     ///< must be durable before this is shown
   FlRoster::Names awaited = {};                 ///< set only by FlJobs::add_awaited()
+  FlRoster::Names lost_evaluators = {};         ///< likewise
 
   /// Returns the ε spent by the end of `round`, or nothing if the job is not private.
   [[nodiscard]] std::optional<double> epsilon_after(std::uint64_t round) const;
@@ -97,6 +98,10 @@ struct FlJobEntry {
   /// Returns the clients that were asked to train and have not sent an update. If those cannot fill
   /// the round, adds the others on the roster or in `token_holders`. A private job names nobody.
   [[nodiscard]] FlRoster::Names awaited(const FlRoster::Names& token_holders) const;
+
+  /// Returns the first clients that evaluated the best model but none of the last three, so that
+  /// later models cannot be compared with it.
+  [[nodiscard]] FlRoster::Names lost_evaluators() const;
 };
 
 /// Returns the record of a round made up of these updates. For a private job, it omits individual

@@ -157,6 +157,7 @@ void FlJobs::add_awaited(FlJobView& view, const FlRoster::Names& token_holders) 
   const auto found = entries_.find(view.job->id);
   if (found == entries_.end() || found->second.job->round != view.job->round) return;
   view.awaited = found->second.awaited(token_holders);
+  view.lost_evaluators = found->second.lost_evaluators();
   view.commit = found->second.commit;
 }
 

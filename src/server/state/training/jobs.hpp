@@ -48,7 +48,8 @@ class FlJobs {
   [[nodiscard]] std::map<std::string, FlSite> sites(const FlJobId& id, const std::string& first,
                                                     std::size_t limit) const;
 
-  /// Adds the awaited clients to a snapshot, unless its round has closed, and updates its commit.
+  /// Adds the awaited and the lost clients to a snapshot, unless its round has closed, and updates
+  /// its commit. Clients may not see their names.
   void add_awaited(FlJobView& view, const FlRoster::Names& token_holders) const;
 
   /// Returns the inputs of a closed round, or null if the job does not keep them.

@@ -69,6 +69,20 @@ void describe(Visitor& visit, const BestModel& r) {
   visit(r.has_plateaued, {.name = "plateau", .help = "Whether the job's patience has run out."});
 }
 
+std::vector<std::string> warnings_of(const FlJobView& view) {
+  std::vector<std::string> warnings = view.job->warnings;
+  if (view.lost_evaluators.empty()) return warnings;
+  std::string names;
+  for (const std::string& client : view.lost_evaluators) {
+    names += (names.empty() ? "" : ", ") + client;
+  }
+  warnings.push_back(
+      "keep_best cannot compare later models with its choice, so they neither win nor end the job, "
+      "because these clients no longer evaluate: " +
+      names);
+  return warnings;
+}
+
 struct FlJobResponse {
   const FlJobView& view;
   std::optional<fl::Privacy> privacy = {};
@@ -89,9 +103,10 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(job.reason, {.name = "reason",
                      .help = "Why the job is paused, or was completed before its last round.",
                      .empty = Empty::null});
-  visit(job.warnings, {.name = "warnings",
-                       .help = "What the job's owner may not have intended, such as tensors that "
-                               "never train."});
+  visit(warnings_of(r.view),
+        {.name = "warnings",
+         .help = "What the job's owner may not have intended, such as tensors that "
+                 "never train."});
   visit(job.round, {.name = "round",
                     .help = "The round that trains from the newest model. 0 before the first "
                             "model; at the end, one more than the last round."});

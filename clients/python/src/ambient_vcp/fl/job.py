@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -23,6 +24,7 @@ if TYPE_CHECKING:  # Secure jobs need sqlite3, which some builds of Python lack.
     from .secure.site import Site
 
 Model = Mapping[str, Array] | str | os.PathLike[str]
+LearnerFor = Callable[[Terms], Learner]  # A secure site trusts only the terms in its charter.
 
 
 class Job:
@@ -89,13 +91,7 @@ class Job:
         """
         if evaluate is None and isinstance(train, Learner):
             evaluate = train.evaluate
-        learner = Learner(train, evaluate)
-        if site is None and charter is None:
-            terms = self.info()
-            learner = _protected(learner, ledger, terms)
-            checker = self._checker = RoundChecker(terms, self._receipts_for(client))
-            return Client(self._mesh.request, self._path, client, learner, checker).run()
-        self._join_securely(learner, client, site, charter, ledger)
+        self._join(partial(_protected, Learner(train, evaluate), ledger), client, site, charter)
 
     @property
     def checked_receipt(self) -> str | None:
@@ -119,7 +115,11 @@ class Job:
         """Returns the model that the job's `keep_best` has chosen; see `info()["best"]`. Clients
         get it once the job has completed."""
         answer = self._mesh.request("GET", f"{self._path}/model", params={"best": True})
-        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), self.info())
+        terms = self.info()
+        for warning in terms["warnings"]:
+            if warning.startswith("keep_best"):
+                warn(warning)
+        return read_weights(answer.content, int(answer.headers["X-FL-Round"]), terms)
 
     def info(self) -> dict[str, Any]:
         """Returns the job's current state in the API's format."""
@@ -160,13 +160,18 @@ class Job:
         """Raises the total number of rounds. If the job had completed, clients must join again."""
         self._mesh.request("POST", f"{self._path}/extend", json={"rounds": rounds})
 
+    def _join(
+        self, learner_for: LearnerFor, client: str | None, site: Site | None, charter: str | None
+    ) -> None:
+        if site is not None or charter is not None:
+            return self._join_securely(learner_for, client, site, charter)
+        terms = self.info()
+        learner = learner_for(terms)
+        checker = self._checker = RoundChecker(terms, self._receipts_for(client))
+        Client(self._mesh.request, self._path, client, learner, checker).run()
+
     def _join_securely(
-        self,
-        learner: Learner,
-        client: str | None,
-        site: object,
-        fingerprint: object,
-        ledger: Ledger | None,
+        self, learner_for: LearnerFor, client: str | None, site: object, fingerprint: object
     ) -> None:
         from .secure import client as secure
         from .secure.receipts import SecureChecker
@@ -181,7 +186,7 @@ class Job:
         name = charter.name_of(site.public_key)
         if client not in (None, name):
             raise ValueError(f"the charter calls this site {name!r}, not {client!r}")
-        learner = _protected(learner, ledger, charter.terms)
+        learner = learner_for(charter.terms)
         checker = self._checker = SecureChecker(charter, self._receipts_for(name))
         secure.Client(self._mesh.request, site, charter, learner, checker).run()
 

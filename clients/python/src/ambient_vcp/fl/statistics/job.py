@@ -7,14 +7,15 @@ import json
 import math
 import time
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ...base.errors import MeshError, warn
 from ...blocking import Mesh
 from ..client import QUICK, SLOW
 from ..job import Job
-from ..learner import Weights
+from ..learner import Learner, Terms, Weights
 from ..progress import Progress
 from ..tensors import Array
 from .policy import Noise, Policy, Table
@@ -40,6 +41,18 @@ FORMAT = 1  # of the question, and of the tensors that answer it
 OPTIONS = ("name", "secure", "round_timeout_sec", "keep_updates")
 # 64 bits multiply the range by 2¹⁶, which leaves room for sixteen times the largest number.
 ENCODING = {"bits": 64, "range": LARGEST_NUMBER // 2**12, "metrics": []}
+
+
+@dataclass(frozen=True)
+class _Respondent(Learner):
+    """Tells the job what the answer has cost, so that the round's receipt shows it."""
+
+    ledger: Ledger | None
+
+    def claim(self, terms: Terms) -> dict[str, float]:
+        if self.ledger is None or (budget := _budget_of(terms)) is None:
+            return {}
+        return {"record_epsilon": self.ledger.spent(terms["job_id"], budget["delta"])}
 
 
 class Statistics(Job):
@@ -69,7 +82,8 @@ class Statistics(Job):
         if epsilon is not None:
             from ..records.accounting import Budget
 
-            question["budget"] = vars(Budget(float(epsilon), float(delta)))
+            budget = Budget(float(epsilon), float(delta))
+            options["record_privacy"] = {**vars(budget), "batch_size": 1}
         if secure := options.get("secure"):
             if fixed := secure.keys() & ENCODING:
                 raise TypeError(f"statistics choose secure.{min(fixed)} themselves")
@@ -94,8 +108,8 @@ class Statistics(Job):
         if not hasattr(table, "keys") or not isinstance(policy, Policy):
             raise TypeError("answer needs a DataFrame or a dict of columns, and an fl.Policy")
 
-        def train(weights: Weights) -> tuple[dict[str, Array], int]:
-            columns, budget = _read_question(weights.config)
+        def train(terms: Terms, weights: Weights) -> tuple[dict[str, Array], int]:
+            columns, budget = _read_question(weights.config), _budget_of(terms)
 
             def compute(noise: Noise | None = None) -> dict[str, list[int]]:
                 return _tensors(table, policy, columns, noise, is_secure=site is not None)
@@ -109,17 +123,24 @@ class Statistics(Job):
             else:
                 from ..records.accounting import Budget, Cost
 
-                multiplier = Budget(**budget).noise_for(1, 1)
-                noise = Noise(multiplier, len(columns))
+                limit = Budget(**budget)
+                noise = Noise(limit.noise_for(1, 1), len(columns))
                 question = json.dumps([columns, budget, policy.columns, site is None]).encode()
                 released = ledger.release(
-                    self.id, question, Cost(multiplier), lambda: json.dumps(compute(noise)).encode()
+                    self.id,
+                    question,
+                    Cost(noise.multiplier),
+                    lambda: json.dumps(compute(noise)).encode(),
+                    limit,
                 )
                 sums = json.loads(released)
             # Each site has the weight 1, so the mean times their number is the sum.
             return {name: list(map(float, numbers)) for name, numbers in sums.items()}, 1
 
-        self.join(train, client, site=site, charter=charter)
+        def respondent_for(terms: Terms) -> Learner:
+            return _Respondent(partial(train, terms), None, ledger)
+
+        self._join(respondent_for, client, site, charter)
 
     def result(self) -> dict[str, Summary]:
         """Waits for the sites, and returns each column's statistics. Warns of the columns that are
@@ -130,7 +151,7 @@ class Statistics(Job):
             progress.waiting(job["state"], job["round"])
             time.sleep(pause)
             pause = min(pause * 1.3, SLOW)
-        columns, budget = _read_question(job["config"])
+        columns, budget = _read_question(job["config"]), _budget_of(job)
         if job["round"] < 2:
             raise MeshError(f"the job is {job['state']} without statistics: {job['reason']}")
         sites, means = self.round_info(1)["client_count"], self.model(2)
@@ -172,12 +193,17 @@ def _tensor(column: str) -> str:
     return f"{column.encode().hex()}.sums"
 
 
-def _read_question(config: Mapping[str, Any]) -> tuple[dict[str, Bins], dict[str, float] | None]:
+def _budget_of(terms: Terms) -> dict[str, float] | None:
+    asked = terms.get("record_privacy")
+    return {"epsilon": asked["epsilon"], "delta": asked["delta"]} if asked else None
+
+
+def _read_question(config: Mapping[str, Any]) -> dict[str, Bins]:
     if "statistics" not in config:
         raise MeshError("this job asks for no statistics; Statistics.ask creates one that does")
-    if config["statistics"] != FORMAT or config.keys() - {"statistics", "columns", "budget"}:
+    if config["statistics"] != FORMAT or config.keys() - {"statistics", "columns"}:
         raise MeshError("these statistics have a later format; upgrade this package")
-    return read_columns(config.get("columns", [])), config.get("budget")
+    return read_columns(config.get("columns", []))
 
 
 def _tensors(
