@@ -10,6 +10,7 @@
 
 #include "content/disk_cache.hpp"
 #include "content/fetcher.hpp"
+#include "content/kept_states.hpp"
 #include "content/shared_downloads.hpp"
 #include "heartbeats.hpp"
 #include "leases/lease_table.hpp"
@@ -37,6 +38,11 @@ constexpr seconds kWatchInterval{2};
 
 /// A prefetched lease that has waited this long for a thread is handed back for other nodes to run.
 constexpr seconds kMaxQueueTime{5};
+
+/// How long a state is kept for the next stretch, which may have to wait for slower replicas, and
+/// how many are kept for each thread.
+constexpr std::chrono::minutes kMaxKeptTime{30};
+constexpr std::size_t kKeptPerThread = 4;
 
 /// Extra time for submitting results after the grace period.
 constexpr seconds kReportGrace{5};
@@ -85,6 +91,7 @@ class Agent::Impl {
   Heartbeat make_heartbeat() const;
   void apply(const HeartbeatReply& reply);
   void pause_changed();
+  void hand_over_stretches();
   void run_finished(std::optional<RunStatus> status, bool first);
   void on_fetch_done(std::size_t leases);
   void on_progress();
@@ -97,6 +104,7 @@ class Agent::Impl {
   Random& random_;
   const std::unique_ptr<DiskCache> cache_;
   const std::unique_ptr<SharedDownloads> shared_;  // may be null
+  KeptStates states_;
   MachineWatch machine_;
   Heartbeats heartbeats_;
   LeaseTable lease_table_;
@@ -135,13 +143,14 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
                   ? nullptr
                   : std::make_unique<SharedDownloads>(options_.shared_downloads,
                                                       options_.cache_bytes, *cache_)),
+      states_(*cache_, kKeptPerThread * options_.registration.threads),
       machine_(options_, machine, clock),
       heartbeats_(link_, options_.heartbeat_interval),
       lease_table_({.slots = options_.registration.slots,
                     .threads = options_.registration.threads,
                     .memory_mb = options_.memory_mb,
                     .file_bytes = options_.cache_bytes}),
-      fetcher_(executor_, link_, *cache_, shared_.get(), lease_table_, random_,
+      fetcher_(executor_, link_, *cache_, states_, shared_.get(), lease_table_, random_,
                [this](std::size_t leases) { on_fetch_done(leases); }),
       poller_(executor_, link_, random_, options_.poll_wait,
               {.load = [this] { return load(); },
@@ -165,7 +174,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
       watch_wakeup_(executor_),
       settled_wakeup_(executor_),
       workers_(
-          {.threads = options_.registration.threads, .rest = options_.rest}, lease_table_,
+          {.threads = options_.registration.threads, .rest = options_.rest}, lease_table_, states_,
           std::move(execute),
           [this](std::optional<RunStatus> status, bool first) { run_finished(status, first); },
           [this] { log_sharing_.notify(); }) {}
@@ -346,6 +355,7 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
     lease_table_.cancel(epoch);
   }
   if (!reply.cancelled.empty()) poller_.notify();
+  if (is_drained(reply.node_status)) hand_over_stretches();
 }
 
 // Monitoring the machine and its owner's limits
@@ -353,7 +363,11 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
 Async<void> Agent::Impl::watch() {
   while (stage_ == Stage::running) {
     if (machine_.sample()) pause_changed();
-    lease_table_.hand_back_ready_before(LeaseEntry::Clock::now() - kMaxQueueTime);
+    if (!machine_.paused().empty()) hand_over_stretches();
+    const auto now = Steady::now();
+    lease_table_.hand_back_overdue(now);
+    lease_table_.hand_back_ready_before(now - kMaxQueueTime);
+    states_.drop_kept_before(now - kMaxKeptTime);
     if (lease_table_.has_finished()) reporter_.notify();
     co_await watch_wakeup_.wait(kWatchInterval);
   }
@@ -370,12 +384,19 @@ void Agent::Impl::pause_changed() {
   poller_.notify();
 }
 
+/// Unlike other tasks, stretches do not use up the grace period, which their states need to travel.
+void Agent::Impl::hand_over_stretches() {
+  lease_table_.hand_over_stretches(Steady::now() + options_.grace);
+  if (lease_table_.has_finished()) reporter_.notify();
+}
+
 // Shutdown
 
 Async<void> Agent::Impl::drain() {
   stage_ = Stage::draining;
   lease_table_.close();
   lease_table_.hand_back_unstarted();
+  hand_over_stretches();
   fetcher_.stop();
   if (shared_) shared_->stop();
   link_.interrupt();

@@ -26,7 +26,7 @@ struct AgentOptions {
   std::uint64_t memory_mb = 1024;  ///< memory limit for all running tasks together
   double rest = 0;                 ///< seconds a thread sleeps per second of work
   std::filesystem::path cache_directory = {};
-  std::uint64_t cache_bytes = std::uint64_t{1} << 30;  ///< disk space for modules and inputs
+  std::uint64_t cache_bytes = std::uint64_t{1} << 30;  ///< disk space for content and states
   Schedule schedule = {};
   std::chrono::milliseconds heartbeat_interval{10'000};
   std::chrono::seconds poll_wait{30};       ///< how long one lease request waits for work
@@ -62,9 +62,9 @@ class Agent {
   /// Blocks until the running tasks have ended; see `summary().running`.
   ~Agent();
 
-  /// Runs the node until stop() is called. Then lets tasks finish within the grace period, hands
-  /// back the rest, and returns. Fails if the coordinator permanently rejects the node. Call it
-  /// only once.
+  /// Runs the node until stop() is called. Then lets tasks finish or hand over their states within
+  /// the grace period, hands back the rest, and returns. Fails if the coordinator permanently
+  /// rejects the node. Call it only once.
   [[nodiscard]] Async<Result<>> run();
 
   /// Makes run() shut down and return. Thread-safe; can be called repeatedly.

@@ -47,7 +47,7 @@ class Link {
                                                                 std::chrono::seconds wait) = 0;
 
   /// Submits results and returns one settlement for each, in the same order. A result with files
-  /// must be sent on its own.
+  /// or a state must be sent on its own.
   [[nodiscard]] virtual Async<Result<std::vector<Settlement>>> report(
       std::span<const Report> reports) = 0;
 

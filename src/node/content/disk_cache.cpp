@@ -30,6 +30,11 @@ Result<T> with_cache_error(Result<T> result) {
   return result;
 }
 
+std::unexpected<Error> larger_than_cache(std::uint64_t max_bytes) {
+  return fail(Code::too_large,
+              "it is larger than this node's cache of " + std::to_string(max_bytes >> 20) + " MB");
+}
+
 }  // namespace
 
 Result<std::unique_ptr<DiskCache>> DiskCache::open(fs::path directory, std::uint64_t max_bytes) {
@@ -77,22 +82,39 @@ Result<DiskCache::Incoming> DiskCache::begin() const {
 
 Result<> DiskCache::Incoming::append(std::string_view bytes) {
   if (file_.size() + bytes.size() <= max_bytes_) return with_cache_error(file_.append(bytes));
-  return fail(Code::too_large,
-              "it is larger than this node's cache of " + std::to_string(max_bytes_ >> 20) + " MB");
+  return larger_than_cache(max_bytes_);
+}
+
+Result<fs::path> DiskCache::Incoming::finish(const Digest& id) {
+  if (file_.finish() == id) return file_.path();
+  return fail(Code::corrupt, "the download of " + id.to_string() + " has the wrong hash");
 }
 
 Result<> DiskCache::admit(const Digest& id, Incoming& incoming) {
-  TemporaryFile& file = incoming.file_;
-  if (file.finish() != id) {
-    return fail(Code::corrupt, "the download of " + id.to_string() + " has the wrong hash");
-  }
+  VCP_TRY(incoming.finish(id));
+  const TemporaryFile& file = incoming.file_;
   VCP_TRY_ASSIGN(MappedFile mapped, with_cache_error(MappedFile::open(file.path(), O_NOFOLLOW)));
   const std::scoped_lock lock(mutex_);
   if (index_.contains(id)) return {};
-  while (!entries_.empty() && bytes_ + file.size() > max_bytes_) drop(std::prev(entries_.end()));
+  evict_for(file.size());
   VCP_TRY(with_cache_error(files_.publish(file.path(), id)));
   insert({id, file.size(), std::make_shared<const MappedFile>(std::move(mapped))});
   return {};
+}
+
+Result<> DiskCache::resize(Room& room, std::uint64_t bytes) {
+  if (bytes > max_bytes_) return larger_than_cache(max_bytes_);
+  const std::scoped_lock lock(mutex_);
+  if (*lent_ - room.bytes_ + bytes > max_bytes_) {
+    return fail(Code::no_space, "the states of other tasks fill this node's cache");
+  }
+  *lent_ += bytes - std::exchange(room.bytes_, bytes);
+  evict_for(0);
+  return {};
+}
+
+void DiskCache::evict_for(std::uint64_t bytes) {
+  while (!entries_.empty() && bytes_ + *lent_ + bytes > max_bytes_) drop(std::prev(entries_.end()));
 }
 
 void DiskCache::insert(Entry entry) {

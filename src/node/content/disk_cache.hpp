@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <list>
@@ -38,6 +39,9 @@ class DiskCache {
     /// Appends to the file. Fails with `too_large` if the file exceeds the size of the whole cache.
     [[nodiscard]] Result<> append(std::string_view bytes);
 
+    /// Ends the file, and returns its path. Fails with `corrupt` if `id` is not the file's hash.
+    [[nodiscard]] Result<std::filesystem::path> finish(const Digest& id);
+
    private:
     friend class DiskCache;
     TemporaryFile file_;
@@ -50,6 +54,24 @@ class DiskCache {
   /// the file's hash.
   [[nodiscard]] Result<> admit(const Digest& id, Incoming& incoming);
 
+  /// A part of the cache's size that another file uses until this object is destroyed.
+  class Room {
+   public:
+    explicit Room(const DiskCache& cache) : lent_(cache.lent_) {}
+    Room(const Room&) = delete;
+    Room& operator=(const Room&) = delete;
+    ~Room() { *lent_ -= bytes_; }
+
+   private:
+    friend class DiskCache;
+    std::shared_ptr<std::atomic<std::uint64_t>> lent_;  // A room may outlive the cache.
+    std::uint64_t bytes_ = 0;
+  };
+
+  /// Gives the room this size, evicting entries if necessary. Fails with `too_large` if the whole
+  /// cache is smaller, and with `no_space` if other rooms leave too little of it.
+  [[nodiscard]] Result<> resize(Room& room, std::uint64_t bytes);
+
  private:
   struct Entry {
     Digest id;
@@ -60,6 +82,7 @@ class DiskCache {
 
   DiskCache(std::filesystem::path directory, std::uint64_t max_bytes);
 
+  void evict_for(std::uint64_t bytes);
   void drop(Entries::iterator entry);
   void forget(Entries::iterator entry);
   void insert(Entry entry);
@@ -68,6 +91,9 @@ class DiskCache {
   std::uint64_t max_bytes_;
   std::mutex mutex_;
   std::uint64_t bytes_ = 0;
+  // The size of all rooms. It grows only under the mutex.
+  std::shared_ptr<std::atomic<std::uint64_t>> lent_ =
+      std::make_shared<std::atomic<std::uint64_t>>(0);
   Entries entries_;
   std::unordered_map<Digest, Entries::iterator> index_;
 };

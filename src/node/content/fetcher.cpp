@@ -10,6 +10,7 @@
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
+#include "vcp/wasm/checkpoints.hpp"
 #include "wakeup.hpp"
 
 namespace vcp::node {
@@ -31,49 +32,56 @@ constexpr std::uint64_t kMeasuredBytes = 256 * 1024;
 
 }  // namespace
 
-Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, SharedDownloads* shared,
-                 LeaseTable& lease_table, Random& random, std::function<void(std::size_t)> on_done)
+Fetcher::Fetcher(Executor executor, Link& link, DiskCache& cache, KeptStates& states,
+                 SharedDownloads* shared, LeaseTable& lease_table, Random& random,
+                 std::function<void(std::size_t)> on_done)
     : executor_(executor),
       link_(link),
       cache_(cache),
+      states_(states),
       shared_(shared),
       lease_table_(lease_table),
       random_(random),
       on_done_(std::move(on_done)) {}
 
-/// Attaches cached content to the lease. Returns the first digest that is still missing, if any.
-std::optional<Digest> Fetcher::attach_cached_content(LeaseEntry& held) {
+/// Attaches cached content and a kept state to the lease. Returns the first thing that is missing.
+std::optional<Fetcher::Wanted> Fetcher::attach_what_is_here(const LeaseEntryPtr& held) {
+  std::vector<Digest>& missing = held->missing_content;
   // This runs after every download, so it must not rescan thousands of digests each time.
-  if (held.missing_content.empty()) {
-    held.missing_content = held.lease.contents();
-    std::ranges::reverse(held.missing_content);
+  if (missing.empty()) {
+    missing = held->lease.contents();
+    std::ranges::reverse(missing);
   }
-  for (; !held.missing_content.empty(); held.missing_content.pop_back()) {
-    const Digest& id = held.missing_content.back();
-    auto& file = held.files[id];
-    if (!file) file = cache_.find(id);
-    if (!file) return id;
+  for (; !missing.empty(); missing.pop_back()) {
+    auto& file = held->files[missing.back()];
+    if (!file) file = cache_.find(missing.back());
+    if (!file) return Wanted{.id = missing.back()};
   }
+  const protocol::LeasedState* const start = start_of(held->lease);
+  if (start == nullptr) return std::nullopt;
+  std::optional<ByteSource> state = states_.find(checkpoint_of(*start));
+  if (!state) return Wanted{.id = start->blob_id, .state_of = held};
+  held->stretch->start = std::move(*state);
   return std::nullopt;
 }
 
 void Fetcher::provide(const LeaseEntryPtr& held) {
-  auto missing = attach_cached_content(*held);
+  auto missing = attach_what_is_here(held);
   if (!missing) {
     lease_table_.ready(held);
     return;
   }
-  if (auto why = too_large_reason(*missing)) {
+  if (auto why = too_large_reason(missing->id)) {
     lease_table_.refuse(held, std::move(*why));
     on_done_(0);
     return;
   }
   std::unique_lock lock(mutex_);
   if (stopped_) return;
-  auto [waiting, first] = waiting_.try_emplace(*missing);
+  auto [waiting, first] = waiting_.try_emplace(missing->id);
   waiting->second.push_back(held);
   if (!first) return;
-  wanted_.push_back(*missing);
+  wanted_.push_back(std::move(*missing));
   if (active_ == kMaxDownloads) return;
   ++active_;
   lock.unlock();
@@ -89,29 +97,31 @@ std::optional<std::string> Fetcher::too_large_reason(const Digest& content) cons
   return known == too_large_.end() ? std::nullopt : std::optional(known->second);
 }
 
-std::optional<Digest> Fetcher::next() {
+std::optional<Fetcher::Wanted> Fetcher::next() {
   std::scoped_lock lock(mutex_);
   if (wanted_.empty()) {
     --active_;
     return std::nullopt;
   }
-  const Digest content = wanted_.front();
+  Wanted first = std::move(wanted_.front());
   wanted_.pop_front();
-  return content;
+  return first;
 }
 
 Async<void> Fetcher::process_queue() {
-  while (auto content = next()) {
-    auto result = co_await obtain(*content);
-    done(*content, result);
+  while (auto wanted = next()) {
+    auto result = co_await obtain(*wanted);
+    done(wanted->id, result);
   }
 }
 
-Async<Result<>> Fetcher::obtain(Digest content) {
-  const SharedDownloads::Download download = [this, content](Claim& claim) {
-    return fetch(content, claim);
+Async<Result<>> Fetcher::obtain(Wanted wanted) {
+  const SharedDownloads::Download download = [this, &wanted](Claim& claim) {
+    return fetch(wanted, claim);
   };
-  if (shared_ != nullptr) co_return co_await shared_->fetch(content, download);
+  // A state is soon superseded, and nobody would remove it from the shared directory then.
+  if (shared_ != nullptr && !wanted.state_of)
+    co_return co_await shared_->fetch(wanted.id, download);
   Claim none;
   co_return co_await download(none);
 }
@@ -120,11 +130,21 @@ Async<Result<>> Fetcher::obtain(Digest content) {
 struct Fetcher::Partial {
   WantedContent rest;
   std::optional<DiskCache::Incoming> file = {};  ///< empty if the next attempt must start again
+  // These are set only for a state.
+  const Lease* lease = nullptr;
+  const protocol::LeasedState* state = nullptr;
+  KeptStates::Room room = nullptr;
 };
 
-Async<Result<>> Fetcher::fetch(Digest content, Claim& claim) {
+Async<Result<>> Fetcher::fetch(Wanted wanted, Claim& claim) {
   client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
-  Partial partial{.rest = {.id = content}};
+  Partial partial{.rest = {.id = wanted.id}};
+  if (wanted.state_of) {
+    partial.lease = &wanted.state_of->lease;
+    partial.state = start_of(*partial.lease);
+    partial.room = states_.empty_room();
+    VCP_CO_TRY(states_.resize(partial.room, partial.state->size));
+  }
   std::uint64_t furthest = 0;
   int corrupt = 0;
   // Set at the first failure, because a download may run for longer than the retry period.
@@ -143,7 +163,7 @@ Async<Result<>> Fetcher::fetch(Digest content, Claim& claim) {
                                                    std::chrono::steady_clock::now() < *until;
     if (!again) co_return result;
     if (code == Code::corrupt) {
-      spdlog::warn("downloading {} again, from the coordinator: {}", content.to_string(),
+      spdlog::warn("downloading {} again, from the coordinator: {}", wanted.id.to_string(),
                    result.error().message);
       partial.file.reset();
       partial.rest.may_use_bucket = false;
@@ -167,19 +187,35 @@ Async<Result<>> Fetcher::try_fetch(Partial& partial, Claim& claim) {
   }
   // The wait for the first byte is the server's, which may be compressing or fetching the content.
   std::optional<std::chrono::steady_clock::time_point> begin;
-  const ByteSink sink = [&partial, &begin, &claim](std::string_view part) {
+  const ByteSink sink = [&partial, &begin, &claim](std::string_view part) -> Result<> {
     claim.renew();
     if (!begin) begin = std::chrono::steady_clock::now();
     partial.rest.offset += part.size();
+    if (partial.state != nullptr && partial.rest.offset > partial.state->size) {
+      return fail(Code::corrupt, "the state is larger than its lease says");
+    }
     Result<> written = partial.file->append(part);
     if (!written) partial.file.reset();  // The file may no longer match its running hash.
     return written;
   };
   VCP_CO_TRY_ASSIGN(const std::uint64_t travelled, co_await link_.download(partial.rest, sink));
   if (begin) measured(travelled, std::chrono::steady_clock::now() - *begin);
-  Result<> admitted = cache_.admit(partial.rest.id, *partial.file);
+  Result<> stored = store(partial, *partial.file);
   partial.file.reset();
-  co_return admitted;
+  co_return stored;
+}
+
+Result<> Fetcher::store(Partial& partial, DiskCache::Incoming& file) {
+  if (partial.state == nullptr) {
+    // Kept states give way to content. Those in use cannot, and then the cache is full for a while.
+    (void)states_.resize(states_.empty_room(), partial.rest.offset);
+    return cache_.admit(partial.rest.id, file);
+  }
+  VCP_TRY_ASSIGN(const auto path, file.finish(partial.rest.id));
+  VCP_TRY_ASSIGN(ByteSource state, wasm::open_state(path));
+  states_.keep(partial.lease->task_id, checkpoint_of(*partial.state), std::move(state),
+               partial.room);
+  return {};
 }
 
 void Fetcher::done(const Digest& content, const Result<>& result) {

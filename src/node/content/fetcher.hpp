@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "disk_cache.hpp"
+#include "kept_states.hpp"
 #include "leases/lease_table.hpp"
 #include "shared_downloads.hpp"
 #include "vcp/base/async.hpp"
@@ -18,14 +19,15 @@
 
 namespace vcp::node {
 
-/// Downloads the content that leases refer to, and then marks them ready. Each piece of content is
-/// downloaded only once, however many leases need it. Thread-safe.
+/// Downloads the content and the states that leases refer to, and then marks them ready. Each piece
+/// of content is downloaded only once, however many leases need it. Thread-safe.
 class Fetcher {
  public:
   /// `on_done` is called after each download with the number of leases that failed because of it,
   /// which is usually zero. `shared` may be null.
-  Fetcher(Executor executor, Link& link, DiskCache& cache, SharedDownloads* shared,
-          LeaseTable& lease_table, Random& random, std::function<void(std::size_t)> on_done);
+  Fetcher(Executor executor, Link& link, DiskCache& cache, KeptStates& states,
+          SharedDownloads* shared, LeaseTable& lease_table, Random& random,
+          std::function<void(std::size_t)> on_done);
 
   /// Marks `held` ready as soon as its content is available, or ends it if the content cannot be
   /// fetched.
@@ -43,12 +45,18 @@ class Fetcher {
  private:
   struct Partial;
 
-  [[nodiscard]] std::optional<Digest> attach_cached_content(LeaseEntry& held);
+  struct Wanted {
+    Digest id;
+    LeaseEntryPtr state_of = nullptr;  ///< set if it is the state from which this lease continues
+  };
+
+  [[nodiscard]] std::optional<Wanted> attach_what_is_here(const LeaseEntryPtr& held);
   [[nodiscard]] Async<void> process_queue();
-  [[nodiscard]] Async<Result<>> obtain(Digest content);
-  [[nodiscard]] Async<Result<>> fetch(Digest content, Claim& claim);
+  [[nodiscard]] Async<Result<>> obtain(Wanted wanted);
+  [[nodiscard]] Async<Result<>> fetch(Wanted wanted, Claim& claim);
   [[nodiscard]] Async<Result<>> try_fetch(Partial& partial, Claim& claim);
-  [[nodiscard]] std::optional<Digest> next();
+  [[nodiscard]] Result<> store(Partial& partial, DiskCache::Incoming& file);
+  [[nodiscard]] std::optional<Wanted> next();
   void done(const Digest& content, const Result<>& result);
   [[nodiscard]] std::optional<std::string> too_large_reason(const Digest& content) const;
   void measured(std::uint64_t bytes, std::chrono::duration<double> time);
@@ -56,13 +64,14 @@ class Fetcher {
   Executor executor_;
   Link& link_;
   DiskCache& cache_;
+  KeptStates& states_;
   SharedDownloads* shared_;
   LeaseTable& lease_table_;
   Random& random_;
   std::function<void(std::size_t)> on_done_;
 
   mutable std::mutex mutex_;
-  std::deque<Digest> wanted_;
+  std::deque<Wanted> wanted_;
   std::unordered_map<Digest, std::vector<LeaseEntryPtr>> waiting_;
   std::unordered_map<Digest, std::string> too_large_;  ///< oversized content, with its error
   std::size_t active_ = 0;

@@ -13,9 +13,10 @@ namespace {
 /// The weight of the latest task in the moving average of task durations.
 constexpr double kNewestWeight = 0.2;
 
-/// A task may run for up to an hour, and a training task for as long as the longest round.
+/// A task may run for up to an hour. A training task may take as long as the longest round, and a
+/// stretch, which the node can hand over, as long as its whole task.
 constexpr std::chrono::hours kLongestRun{1};
-constexpr std::chrono::hours kLongestTraining{30 * 24};
+constexpr std::chrono::hours kLongestTask{30 * 24};
 
 /// Output is buffered outside the program's memory. It may use this fraction of the node's memory
 /// limit, or more if the lease reserves memory for it.
@@ -50,6 +51,21 @@ std::optional<double> progress_of(const LeaseEntry& held, LeaseEntry::Clock::tim
   return std::clamp(elapsed / Load::Seconds(held.lease.max_execution_time), 0.0, 1.0);
 }
 
+/// Shortens a stretch that would pass more checkpoints than a report can list.
+void limit_checkpoints(Lease& lease) {
+  const std::uint64_t interval = lease.limits.checkpoint_interval.value_or(0);
+  if (!lease.stretch || interval == 0) return;
+  const std::uint64_t passed = gas_before(lease) / interval;
+  const std::uint64_t last = lease.stretch->until_gas / interval;
+  if (last < passed || last - passed < protocol::kMaxReportedCheckpoints) return;
+  lease.stretch->until_gas = (passed + protocol::kMaxReportedCheckpoints) * interval;
+}
+
+void stop_to_hand_back(LeaseEntry& held) {
+  held.hand_back = true;
+  held.stop.request_stop();
+}
+
 }  // namespace
 
 void LeaseTable::enter(LeaseEntry& held, LeaseEntry::State state) {
@@ -62,6 +78,10 @@ void LeaseTable::enter(LeaseEntry& held, LeaseEntry::State state) {
 LeaseEntryPtr LeaseTable::accept(Lease lease) {
   auto held = std::make_shared<LeaseEntry>();
   held->lease = std::move(lease);
+  if (held->lease.stretch) {
+    held->stretch = std::make_unique<StretchEntry>();
+    limit_checkpoints(held->lease);
+  }
   held->since = LeaseEntry::Clock::now();
   std::scoped_lock lock(mutex_);
   if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // duplicate lease
@@ -89,7 +109,7 @@ std::optional<LeaseTable::Refusal> LeaseTable::refusal_of(const Lease& lease) co
                        std::to_string(bounds_.memory_mb) + " MB",
                    true};
   }
-  if (lease.max_execution_time > (lease.training ? kLongestTraining : kLongestRun)) {
+  if (lease.max_execution_time > (lease.training || lease.stretch ? kLongestTask : kLongestRun)) {
     return Refusal{"its time limit is longer than this node allows", true};
   }
   return std::nullopt;
@@ -163,7 +183,8 @@ bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds 
   per_task_ = Load::Seconds(previous + kNewestWeight * (thread_time.count() - previous));
   if (held->discarded) return false;
   if (held->hand_back && report.status == RunStatus::cancelled) {
-    end(held, RunStatus::handed_back, "the node is shutting down");
+    end(held, RunStatus::handed_back,
+        closed_ ? "the node is shutting down" : "the node had to stop before a checkpoint");
   } else if (held->output_capped && report.status == RunStatus::output_too_large) {
     // Memory may be available later, but the owner's limit on files makes the node unfit.
     const bool unfit = held->lease.limits.files_bytes.has_value();
@@ -172,6 +193,10 @@ bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds 
     enter(*held, LeaseEntry::State::finished);
     held->file_bytes = report.file_bytes.size;
     unsent_file_bytes_ += held->file_bytes;
+    if (held->stretch && report.status == RunStatus::paused) {
+      held->stretch->has_paused = true;
+      ++paused_;
+    }
     held->report = std::move(report);
     finished_.push_back(held);
   }
@@ -229,6 +254,7 @@ void LeaseTable::drop_finished(Epoch epoch) {
   const auto found = held_.find(epoch);
   if (found == held_.end()) return;
   if (is_sent(*found->second)) --sent_;
+  if (found->second->stretch && found->second->stretch->has_paused) --paused_;
   const std::uint64_t sent = found->second->file_bytes;
   held_.erase(found);
   if (sent == 0) return;
@@ -253,6 +279,7 @@ void LeaseTable::cancel_all() {
   auto all = std::exchange(held_, {});
   finished_.clear();
   sent_ = 0;
+  paused_ = 0;
   unsent_file_bytes_ = 0;
   for (auto& [epoch, held] : all) {
     if (held->state != LeaseEntry::State::finished) discard(held);
@@ -300,8 +327,36 @@ void LeaseTable::hand_back(const std::vector<LeaseEntryPtr>& leases) {
 void LeaseTable::hand_back_running() {
   std::scoped_lock lock(mutex_);
   for (const auto& held : running_) {
-    held->hand_back = true;
-    held->stop.request_stop();
+    const bool is_pausing = held->stretch && held->stretch->hand_over.stop_requested();
+    if (!is_pausing) stop_to_hand_back(*held);
+  }
+}
+
+void LeaseTable::hand_over_stretches(LeaseEntry::Clock::time_point deadline) {
+  std::scoped_lock lock(mutex_);
+  std::vector<LeaseEntryPtr> unstarted;
+  for (const auto& [epoch, held] : held_) {
+    if (!held->stretch) continue;
+    if (!has_started(*held)) unstarted.push_back(held);
+    StretchEntry& stretch = *held->stretch;
+    stretch.hand_back_at = std::min(deadline, stretch.hand_back_at.value_or(deadline));
+    if (stretch.has_checkpoint) stretch.hand_over.request_stop();
+  }
+  hand_back(unstarted);
+}
+
+void LeaseTable::passed_checkpoint(LeaseEntry& held) {
+  std::scoped_lock lock(mutex_);
+  held.stretch->has_checkpoint = true;
+  if (held.stretch->hand_back_at) held.stretch->hand_over.request_stop();
+}
+
+void LeaseTable::hand_back_overdue(LeaseEntry::Clock::time_point now) {
+  std::scoped_lock lock(mutex_);
+  for (const auto& held : running_) {
+    if (!held->stretch || held->stretch->has_checkpoint) continue;
+    const auto& deadline = held->stretch->hand_back_at;
+    if (deadline && *deadline <= now) stop_to_hand_back(*held);
   }
 }
 
@@ -326,7 +381,8 @@ Load LeaseTable::load() const {
   for (const auto& held : running_) load.running.emplace_back(now - held->since);
   load.sent = static_cast<std::uint32_t>(sent_);
   load.held = static_cast<std::uint32_t>(held_.size() - sent_);
-  load.waiting = static_cast<std::uint32_t>(unstarted_);
+  // A paused task keeps its thread until its state is sent, because its next stretch follows then.
+  load.waiting = static_cast<std::uint32_t>(unstarted_) + paused_;
   return load;
 }
 

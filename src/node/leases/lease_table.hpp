@@ -21,6 +21,18 @@
 
 namespace vcp::node {
 
+/// What the node knows in addition about a lease that has a stretch.
+struct StretchEntry {
+  ByteSource start;  ///< the state to continue from, until the program no longer needs it
+  std::stop_source hand_over;
+
+  // The members below are guarded by the LeaseTable's mutex.
+  bool has_checkpoint = false;
+  bool has_paused = false;  ///< its result is a state
+  /// Set once the node wants to be rid of the lease: how long it waits for a first checkpoint.
+  std::optional<std::chrono::steady_clock::time_point> hand_back_at;
+};
+
 /// A lease that the node holds, together with its content and its progress.
 struct LeaseEntry {
   using Clock = std::chrono::steady_clock;
@@ -31,7 +43,8 @@ struct LeaseEntry {
   std::unordered_map<Digest, std::shared_ptr<const MappedFile>> files;  ///< the lease's content
   std::vector<Digest> missing_content;  ///< content not yet in `files`, fetched from back to front
   std::stop_source stop;
-  LiveLog log;  ///< standard error so far
+  LiveLog log;                            ///< standard error so far
+  std::unique_ptr<StretchEntry> stretch;  ///< set if the lease has one
 
   // The members below are guarded by the LeaseTable's mutex.
   State state = State::fetching;
@@ -40,7 +53,7 @@ struct LeaseEntry {
   std::optional<Clock::time_point> preparing_since;  ///< set during preparation
   bool hand_back = false;                            ///< this node has stopped the run
   bool output_capped = false;                        ///< the node lowered the output limit
-  std::uint64_t file_bytes = 0;                      ///< size of the result's files
+  std::uint64_t file_bytes = 0;                      ///< size of the result's files or state
   bool discarded = false;                            ///< revoked, so its result is not resent
   std::optional<Report> report;  ///< set when finished, until it is taken for sending
 };
@@ -112,6 +125,16 @@ class LeaseTable {
   /// Stops all running tasks, so that their leases are handed back.
   void hand_back_running();
 
+  /// Makes running stretches pause at their newest checkpoint, or else at their first. Hands back
+  /// those that have not started. Earlier deadlines still apply.
+  void hand_over_stretches(LeaseEntry::Clock::time_point deadline);
+
+  /// Notes that a running stretch has a state to hand over.
+  void passed_checkpoint(LeaseEntry& held);
+
+  /// Stops the stretches that have not reached a checkpoint by their deadline.
+  void hand_back_overdue(LeaseEntry::Clock::time_point now);
+
   /// Stops accepting leases.
   void close();
 
@@ -156,6 +179,7 @@ class LeaseTable {
   std::vector<LeaseEntryPtr> running_;
   std::size_t unstarted_ = 0;  // entries of `held_` that have not started
   std::size_t sent_ = 0;       // entries of `held_` whose results are in flight
+  std::uint32_t paused_ = 0;   // entries of `held_` whose results are states
   std::uint64_t running_memory_mb_ = 0;
   std::uint64_t unsent_file_bytes_ = 0;
   std::optional<Load::Seconds> per_task_;

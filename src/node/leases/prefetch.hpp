@@ -16,7 +16,7 @@ struct Load {
   std::uint32_t threads = 1;             ///< maximum number of concurrent tasks
   std::uint32_t sent = 0;                ///< leases whose results are in flight
   std::uint32_t held = 0;                ///< all other leases
-  std::uint32_t waiting = 0;             ///< leases in `held` that have not started
+  std::uint32_t waiting = 0;             ///< leases in `held` that have not started, or paused
   std::uint32_t finished = 0;            ///< leases in `held` with a result to submit
   std::vector<Seconds> running = {};     ///< elapsed time of each running task
   std::optional<Seconds> per_task = {};  ///< recent average duration; empty at first

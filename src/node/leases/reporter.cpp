@@ -108,11 +108,11 @@ Async<void> Reporter::send_groups() {
   }
 }
 
-/// Files can take minutes to send, so each result with files gets a separate, concurrent request.
+/// Files can take minutes to send, so each result with files or a state gets its own request.
 void Reporter::send_files_separately(std::vector<Report>& reports) {
   std::vector<Report> others;
   for (Report& report : reports) {
-    if (report.files.empty()) {
+    if (!report.has_bytes()) {
       others.push_back(std::move(report));
       continue;
     }

@@ -46,26 +46,6 @@ Report attempt(const Execute& execute, const Job& job) {
   }
 }
 
-/// Runs a lease. Training logs are not streamed, because they could reveal the node's data.
-Report run(const Execute& execute, const std::function<void()>& on_log, LeaseTable& lease_table,
-           LeaseEntry& held) {
-  Job job = job_of(held);
-  job.available_scratch_bytes = lease_table.file_bytes_per_thread();
-  if (!held.lease.training) {
-    job.on_log = [&on_log, &held](std::string_view part) {
-      if (held.log.append(part)) on_log();
-    };
-  }
-  job.on_preparing = [&lease_table, &held](bool preparing) {
-    lease_table.set_preparing(held, preparing);
-  };
-  Report report = attempt(execute, job);
-  report.task_id = held.lease.task_id;
-  report.epoch = held.lease.epoch;
-  report.rank = held.lease.rank;
-  return report;
-}
-
 /// Returns the status, unless the run was cancelled or may have failed through its program's fault.
 std::optional<RunStatus> sign_of_health(const Report& report) {
   if (report.status == RunStatus::cancelled || is_full_stack(report.status, report.detail)) {
@@ -76,10 +56,11 @@ std::optional<RunStatus> sign_of_health(const Report& report) {
 
 }  // namespace
 
-Workers::Workers(Options options, LeaseTable& lease_table, Execute execute, OnFinished on_finished,
-                 OnLog on_log)
+Workers::Workers(Options options, LeaseTable& lease_table, KeptStates& states, Execute execute,
+                 OnFinished on_finished, OnLog on_log)
     : options_(options),
       lease_table_(lease_table),
+      states_(states),
       execute_(std::move(execute)),
       on_finished_(std::move(on_finished)),
       on_log_(std::move(on_log)) {
@@ -92,7 +73,7 @@ void Workers::work(const std::stop_token& stop) {
   setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), kNiceness);  // this thread only
   while (LeaseEntryPtr held = lease_table_.take()) {
     auto begin = LeaseEntry::Clock::now();
-    Report report = run(execute_, on_log_, lease_table_, *held);
+    Report report = run(*held);
     Load::Seconds busy = LeaseEntry::Clock::now() - begin;
     const std::optional<RunStatus> status = sign_of_health(report);
     bool first = lease_table_.finish(held, std::move(report), busy * (1 + options_.rest));
@@ -103,6 +84,56 @@ void Workers::work(const std::stop_token& stop) {
       sleep_for(rest, stop);
     }
   }
+}
+
+/// Runs a lease. Training logs are not streamed, because they could reveal the node's data.
+Report Workers::run(LeaseEntry& held) {
+  Job job = job_of(held);
+  job.available_scratch_bytes = lease_table_.file_bytes_per_thread();
+  if (!held.lease.training) {
+    job.on_log = [this, &held](std::string_view part) {
+      if (held.log.append(part)) on_log_();
+    };
+  }
+  job.on_preparing = [this, &held](bool preparing) { lease_table_.set_preparing(held, preparing); };
+  Report report = held.stretch ? run_stretch(held, job) : attempt(execute_, job);
+  report.task_id = held.lease.task_id;
+  report.epoch = held.lease.epoch;
+  report.rank = held.lease.rank;
+  return report;
+}
+
+/// Runs a stretch within the node's disk space, and keeps the state at which it pauses.
+Report Workers::run_stretch(LeaseEntry& held, Job& job) {
+  const Lease& lease = held.lease;
+  if (const auto* from = start_of(lease)) states_.drop_up_to(lease.task_id, checkpoint_of(*from));
+  // The job only borrows the old state, so that its space is free for the new one.
+  ByteSource& start = held.stretch->start;
+  job.state = {.size = start.size,
+               .read = [&start](std::uint64_t offset, std::span<char> out) -> Result<std::size_t> {
+                 if (!start.read) return fail(Code::internal, "the starting state is gone");
+                 return start.read(offset, out);
+               }};
+  const KeptStates::Room room = states_.empty_room();
+  Result<> has_room;
+  job.make_room = [&](std::uint64_t bytes) {
+    start = {};
+    has_room = states_.resize(room, bytes);
+    return has_room.has_value();
+  };
+  job.hand_over = held.stretch->hand_over.get_token();
+  job.on_checkpoint = [this, &held](const Checkpoint&) { lease_table_.passed_checkpoint(held); };
+
+  Report report = attempt(execute_, job);
+  start = {};
+  if (report.status == RunStatus::paused && !report.checkpoints.empty()) {
+    report.file_bytes =
+        states_.keep(lease.task_id, report.checkpoints.back(), std::move(report.file_bytes), room);
+  } else if (report.status == RunStatus::handed_back && !has_room) {
+    report.unfit = has_room.error().code == Code::too_large;
+    report.detail = "cannot store its state: " + has_room.error().message;
+  }
+  return report;
 }
 
 }  // namespace vcp::node

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "content/kept_states.hpp"
 #include "lease_table.hpp"
 #include "vcp/node/execute.hpp"
 
@@ -29,17 +30,20 @@ class Workers {
   using OnLog = std::function<void()>;
 
   /// Starts the threads. They run leases from `lease_table` until it is shut down.
-  Workers(Options options, LeaseTable& lease_table, Execute execute, OnFinished on_finished,
-          OnLog on_log);
+  Workers(Options options, LeaseTable& lease_table, KeptStates& states, Execute execute,
+          OnFinished on_finished, OnLog on_log);
 
   /// Joins the threads. The lease table must be shut down first.
   ~Workers() = default;
 
  private:
   void work(const std::stop_token& stop);
+  [[nodiscard]] Report run(LeaseEntry& held);
+  [[nodiscard]] Report run_stretch(LeaseEntry& held, Job& job);
 
   Options options_;
   LeaseTable& lease_table_;
+  KeptStates& states_;
   Execute execute_;
   OnFinished on_finished_;
   OnLog on_log_;

@@ -376,7 +376,7 @@ class HttpLink::Impl {
   }
 
   Async<Result<std::vector<Settlement>>> post_reports(std::span<const Report> reports) {
-    if (reports.size() == 1 && !reports.front().files.empty()) {
+    if (reports.size() == 1 && reports.front().has_bytes()) {
       co_return co_await report_files(reports.front());
     }
     if (reports.size() == 1) co_return co_await report_one(reports.front());
@@ -399,7 +399,7 @@ class HttpLink::Impl {
     co_return settlement_of(response);
   }
 
-  /// Sends a result and its files in one request.
+  /// Sends a result and its files or state in one request.
   Async<Result<std::vector<Settlement>>> report_files(const Report& report) {
     const std::string body = wire::result_body(node_id_, report) + '\n';
     Request request{.verb = Verb::post,

@@ -26,6 +26,11 @@ ordered_json write_run(const Run& run) {
                       {"owner", run.owner},
                       {"module_id", run.module_id},
                       {"began_at", to_rfc3339(run.began)}};
+  if (run.stretch) {
+    object["stretch"] = {{"from_gas", run.stretch->from_gas},
+                         {"gas", run.stretch->gas},
+                         {"until_gas", run.stretch->until_gas}};
+  }
   if (run.status.empty()) return object;
   object["status"] = run.status;
   return with_cost(std::move(object), run.cost);
@@ -64,13 +69,22 @@ Cost read_cost(const nlohmann::json& object) {
           .last = time_member(object, "last_at")};
 }
 
+std::optional<StretchProgress> read_stretch(const nlohmann::json& run) {
+  const auto stretch = run.find("stretch");
+  if (stretch == run.end()) return std::nullopt;
+  return StretchProgress{.from_gas = number_member(*stretch, "from_gas"),
+                         .gas = number_member(*stretch, "gas"),
+                         .until_gas = number_member(*stretch, "until_gas")};
+}
+
 Run read_run(const nlohmann::json& object) {
   return {.task_id = text_member(object, "task_id"),
           .owner = text_member(object, "owner"),
           .module_id = text_member(object, "module_id"),
           .began = time_member(object, "began_at"),
           .status = text_member(object, "status"),
-          .cost = read_cost(object)};
+          .cost = read_cost(object),
+          .stretch = read_stretch(object)};
 }
 
 }  // namespace
@@ -80,6 +94,13 @@ void Cost::add(const Cost& other) {
   time += other.time;
   gas = gas > UINT64_MAX - other.gas ? UINT64_MAX : gas + other.gas;
   last = std::max(last, other.last);
+}
+
+unsigned StretchProgress::percent() const {
+  if (gas <= from_gas) return 0;
+  if (gas >= until_gas) return 100;
+  return static_cast<unsigned>(100 * static_cast<double>(gas - from_gas) /
+                               static_cast<double>(until_gas - from_gas));
 }
 
 void Activity::add(Run run) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,7 +25,16 @@ struct Cost {
   void add(const Cost& other);
 };
 
-/// A task that is running or has run on this node.
+/// How far a running stretch has come. Gas counts from the beginning of its task.
+struct StretchProgress {
+  std::uint64_t from_gas = 0;
+  std::uint64_t gas = 0;  ///< at the newest checkpoint
+  std::uint64_t until_gas = 0;
+
+  [[nodiscard]] unsigned percent() const;
+};
+
+/// A task, or a stretch of one, that is running or has run on this node.
 struct Run {
   std::string task_id;
   std::string owner;
@@ -33,6 +43,7 @@ struct Run {
   std::string status = {};  ///< the outcome; empty while the task is running
   Cost cost = {};
   std::uint64_t gas_limit = 0;  ///< known only while the task is running
+  std::optional<StretchProgress> stretch = {};
 };
 
 /// A record of the work that a node has done and for whom, for the node's owner to inspect. It is

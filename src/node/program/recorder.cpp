@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "recorder.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <fstream>
 #include <iterator>
@@ -29,10 +30,12 @@ std::string describe(const Cost& cost) {
 
 /// Returns the gas that a run is known to have used. Most traps lose the count and are charged the
 /// whole limit, which says nothing about the work done.
-std::uint64_t counted_gas(const Report& report, std::uint64_t limit) {
+std::uint64_t counted_gas(const Report& report, const Run& run) {
   const bool is_exact = report.status == RunStatus::ok || report.status == RunStatus::exit_code ||
                         report.status == RunStatus::out_of_gas;
-  return is_exact || report.gas_used < limit ? report.gas_used : 0;
+  const std::uint64_t total = is_exact || report.gas_used < run.gas_limit ? report.gas_used : 0;
+  if (!run.stretch) return total;
+  return std::max({total, run.stretch->gas, run.stretch->from_gas}) - run.stretch->from_gas;
 }
 
 Activity read_record(const std::filesystem::path& file) {
@@ -75,7 +78,7 @@ Execute Recorder::recording(Execute run) {
     const std::uint64_t number = begin(job.lease);
     Report report;  // if the run throws, this default (a node error) is recorded
     try {
-      report = run(job);
+      report = job.lease.stretch ? run(with_progress(job, number)) : run(job);
     } catch (...) {
       end(number, report);
       throw;
@@ -116,12 +119,30 @@ std::string Recorder::set_failure(const Error& error) {
 std::uint64_t Recorder::begin(const Lease& lease) {
   const std::lock_guard lock(mutex_);
   changed_ = true;
-  activity_.running.emplace(next_run_, Run{.task_id = lease.task_id,
-                                           .owner = lease.owner,
-                                           .module_id = lease.module_id.to_string(),
-                                           .began = clock_.now(),
-                                           .gas_limit = lease.limits.gas});
+  Run run{.task_id = lease.task_id,
+          .owner = lease.owner,
+          .module_id = lease.module_id.to_string(),
+          .began = clock_.now(),
+          .gas_limit = lease.limits.gas};
+  if (lease.stretch) {
+    run.stretch = StretchProgress{.from_gas = gas_before(lease),
+                                  .gas = gas_before(lease),
+                                  .until_gas = lease.stretch->until_gas};
+  }
+  activity_.running.emplace(next_run_, std::move(run));
   return next_run_++;
+}
+
+/// Returns a copy of the job that records its checkpoints too.
+Job Recorder::with_progress(const Job& job, std::uint64_t number) {
+  Job copy = job;
+  copy.on_checkpoint = [this, &job, number](const Checkpoint& reached) {
+    if (job.on_checkpoint) job.on_checkpoint(reached);
+    const std::lock_guard lock(mutex_);
+    changed_ = true;
+    if (auto& stretch = activity_.running.at(number).stretch) stretch->gas = reached.gas;
+  };
+  return copy;
 }
 
 void Recorder::end(std::uint64_t number, const Report& report) {
@@ -131,8 +152,9 @@ void Recorder::end(std::uint64_t number, const Report& report) {
   run.status = to_string(report.status);
   run.cost = {.tasks = 1,
               .time = report.execution_time,
-              .gas = counted_gas(report, run.gas_limit),
+              .gas = counted_gas(report, run),
               .last = clock_.now()};
+  run.stretch.reset();
   log(run);
   activity_.add(std::move(run));
 }

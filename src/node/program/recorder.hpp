@@ -40,6 +40,7 @@ class Recorder {
 
  private:
   std::uint64_t begin(const Lease& lease);
+  Job with_progress(const Job& job, std::uint64_t run);
   void end(std::uint64_t run, const Report& report);
   void log(const Run& run);
   void log_summary();

@@ -109,7 +109,13 @@ std::string runs_table(const Activity& activity, Time now) {
                std::move(status), describe(time), std::move(gas), std::move(ended)});
   };
   for (const auto& [number, run] : activity.running) {
-    add(run, "running", std::max(now - run.began, Duration{0}), "", "");
+    const Duration time = std::max(now - run.began, Duration{0});
+    if (const auto& stretch = run.stretch) {
+      add(run, fmt::format("running, {}% of a stretch", stretch->percent()), time,
+          describe(stretch->gas - std::min(stretch->from_gas, stretch->gas)), "");
+    } else {
+      add(run, "running", time, "", "");
+    }
   }
   for (const Run& run : activity.latest | std::views::take(kLatestShown)) {
     add(run, plain_text(run.status), run.cost.time, describe(run.cost.gas),
