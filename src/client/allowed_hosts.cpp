@@ -85,6 +85,17 @@ bool is_public(const IpAddress& address) {
          !is_in_networks(address, {"2001::/23", "2001:db8::/32", "2002::/16", "3fff::/20"});
 }
 
+Reach reach_of(const IpAddress& address) {
+  if (is_public(address)) return Reach::internet;
+  if (is_in_networks(address, {"127.0.0.0/8", "::1"})) return Reach::loopback;
+  // Most clouds have their metadata service at a link-local address, but not all.
+  if (is_in_networks(address, {"100.100.100.200", "fd00:ec2::/32", "fd20:ce::254"}))
+    return Reach::special;
+  const bool is_private = is_in_networks(
+      address, {"10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"});
+  return is_private ? Reach::private_network : Reach::special;
+}
+
 // --- IpNetwork
 
 std::optional<IpNetwork> IpNetwork::parse(std::string_view text) {

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/client/guarded_http.hpp"
 
-#include <netdb.h>
-
-#include <array>
 #include <boost/asio/steady_timer.hpp>
 
 #include "transport/transfer.hpp"
@@ -15,13 +12,6 @@ namespace {
 
 /// A body is read only so that its connection can be used again.
 constexpr std::uint64_t kMaxIgnoredBodyBytes = 64 << 10;
-
-std::optional<IpAddress> ip_address_of(const Connector::Address& address) {
-  std::array<char, NI_MAXHOST> text{};
-  const int failed = ::getnameinfo(address.data(), static_cast<socklen_t>(address.size()),
-                                   text.data(), NI_MAXHOST, nullptr, 0, NI_NUMERICHOST);
-  return failed != 0 ? std::nullopt : parse_ip_address(text.data());
-}
 
 }  // namespace
 
@@ -48,8 +38,7 @@ Async<Result<Response>> GuardedHttp::send(std::string_view url, Request request,
   for (const auto& [name, value] : headers) transfer->add_header(name, value);
   transfer->use_proxy({});  // Otherwise libcurl would look for one in the environment.
   if (to.tls) transfer->trust(*options_.authorities);
-  transfer->connect_only_to([this, &to](const Connector::Address& address) {
-    const std::optional<IpAddress> ip = ip_address_of(address);
+  transfer->connect_only_to([this, &to](const std::optional<IpAddress>& ip) {
     return ip && options_.hosts.may_connect(to, *ip);
   });
 

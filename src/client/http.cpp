@@ -91,6 +91,7 @@ class Http::Impl {
         ca_file_(other.ca_file_),
         fingerprint_(other.fingerprint_),
         authorities_(other.authorities_),
+        address_filter_(other.address_filter_),
         multi_(std::move(multi)) {}
 
   [[nodiscard]] std::unique_ptr<Http> sibling() const {
@@ -108,6 +109,8 @@ class Http::Impl {
     if (servers_->urls.size() == 1) return send_to_one(url(), std::move(request), sink, nullptr);
     return send_to_current(std::move(request), sink);
   }
+
+  void connect_only_to(AddressFilter filter) { address_filter_ = std::move(filter); }
 
   void close() {
     ++closed_;
@@ -167,6 +170,7 @@ class Http::Impl {
     Transfer transfer(multi_, executor_, to, request, sink);
     transfer.use_proxy(find_proxy(to, std::getenv));
     if (to.tls) transfer.trust(*authorities_);
+    if (address_filter_) transfer.connect_only_to(address_filter_);
     if (probe != nullptr) transfer.watch_with(*probe);
     active_.push_back(&transfer);
     auto response = co_await transfer.run();
@@ -191,6 +195,7 @@ class Http::Impl {
   std::string ca_file_;
   std::optional<Digest> fingerprint_;
   std::shared_ptr<Authorities> authorities_;  // loaded on first use
+  AddressFilter address_filter_;
   std::shared_ptr<Multi> multi_;
   std::vector<Transfer*> active_;
   std::uint64_t closed_ = 0;  // number of calls to close()
@@ -226,6 +231,8 @@ Async<Result<Response>> Http::send(const Request& request) { return impl_->send(
 Async<Result<Response>> Http::send(const Request& request, const Sink& sink) {
   return impl_->send(request, &sink);
 }
+
+void Http::connect_only_to(AddressFilter filter) { impl_->connect_only_to(std::move(filter)); }
 
 void Http::close() { impl_->close(); }
 

@@ -162,7 +162,8 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
                                          .host_name = node::default_node_id(),
                                          .join_token = join_token.secret,
                                          .data_dir = data_dir,
-                                         .authority = join_token.authority},
+                                         .authority = join_token.authority,
+                                         .buckets = node::allowed_buckets(settings)},
                                         random);
   VCP_TRY(link);
   VCP_TRY_ASSIGN(auto proofs, vcp::node::Proofs::open(engine, compiler,

@@ -23,6 +23,16 @@ using IpAddress = std::array<std::uint8_t, 16>;
 /// link-local, multicast and reserved addresses.
 [[nodiscard]] bool is_public(const IpAddress& address);
 
+/// Where an address leads.
+enum class Reach : std::uint8_t {
+  internet,
+  private_network,
+  loopback,
+  special,  ///< link-local, multicast and reserved addresses, and the metadata services of clouds
+};
+
+[[nodiscard]] Reach reach_of(const IpAddress& address);
+
 /// The addresses that begin with the same `bits` as `first`.
 struct IpNetwork {
   IpAddress first = {};

@@ -16,6 +16,7 @@
 #include "vcp/base/byte_source.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/client/allowed_hosts.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::client {
@@ -69,6 +70,10 @@ struct Response {
 /// Receives the next part of a body. An error aborts the transfer and is returned by send().
 using Sink = std::function<Result<>(std::string_view)>;
 
+/// Decides whether to connect to an address that a server's name has resolved to. It gets none if
+/// the address is unknown, as it is whenever a proxy is set for the server.
+using AddressFilter = std::function<bool(const std::optional<IpAddress>&)>;
+
 /// An HTTP/1.1 client for one server, or for several interchangeable ones. Uses TLS for https URLs,
 /// and the proxy configured in the environment. Keeps connections open between requests. Any number
 /// of requests may be in flight, each on a separate connection. Use it only from the thread that
@@ -105,6 +110,10 @@ class Http {
 
   /// Sends a request, and streams the body of a successful response (see is_success) to `sink`.
   [[nodiscard]] Async<Result<Response>> send(const Request& request, const Sink& sink);
+
+  /// Opens new connections only to addresses that pass `filter`, which sees all of them. If none
+  /// does, the request fails with `forbidden`.
+  void connect_only_to(AddressFilter filter);
 
   /// Cancels all requests in flight. Each of them returns an error.
   void close();

@@ -13,6 +13,7 @@
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/node/bucket_rule.hpp"
 #include "vcp/node/link.hpp"
 
 namespace vcp::node {
@@ -27,6 +28,7 @@ struct HttpLinkOptions {
   /// The fingerprint of the only authority to trust. It is stored once the node has registered, and
   /// the stored one applies if this is empty.
   std::optional<Digest> authority = {};
+  Buckets buckets = Buckets::nearby;
 };
 
 /// A Link that uses the REST API. Must be used from a single thread, except for send_update() and

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transfer.hpp"
 
+#include <netdb.h>
 #include <openssl/x509_vfy.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/as_tuple.hpp>
 #include <new>
 #include <utility>
@@ -43,6 +45,13 @@ std::string response_header(CURL* easy, const char* name) {
 CURLcode apply_authorities(CURL* /*easy*/, void* context, void* authorities) {
   static_cast<Authorities*>(authorities)->apply_to(*static_cast<SSL_CTX*>(context));
   return CURLE_OK;
+}
+
+std::optional<IpAddress> ip_address_of(const Connector::Address& address) {
+  std::array<char, NI_MAXHOST> text{};
+  const int failed = ::getnameinfo(address.data(), static_cast<socklen_t>(address.size()),
+                                   text.data(), NI_MAXHOST, nullptr, 0, NI_NUMERICHOST);
+  return failed != 0 ? std::nullopt : parse_ip_address(text.data());
 }
 
 }  // namespace
@@ -198,10 +207,15 @@ Async<void> Transfer::connect() {
       std::min(probe_ == nullptr ? kConnectTimeout : kFailoverConnectTimeout, request_.timeout);
   connector_.emplace(timer_.get_executor());
   auto addresses = std::exchange(addresses_, {});
-  if (address_filter_) std::erase_if(addresses, std::not_fn(address_filter_));
+  const bool has_proxy = !response_.proxy.empty();  // The addresses may then be the proxy's.
+  std::erase_if(addresses, [this, has_proxy](const Connector::Address& address) {
+    return address_filter_ && !address_filter_(has_proxy ? std::nullopt : ip_address_of(address));
+  });
   if (addresses.empty()) {
-    error_ = Error{.code = Code::forbidden,
-                   .message = to_.host + " resolves to an address that is not allowed"};
+    error_ =
+        Error{.code = Code::forbidden,
+              .message = to_.host + (has_proxy ? " has an unknown address, because a proxy is set"
+                                               : " resolves to an address that is not allowed")};
     co_return;
   }
   auto connected = co_await connector_->run(std::move(addresses), Clock::now() + timeout);

@@ -34,8 +34,6 @@ class Transfer {
   /// Adds a header. An empty value suppresses the header, even one that libcurl sends by default.
   void add_header(std::string_view name, std::string_view value);
 
-  using AddressFilter = std::function<bool(const Connector::Address&)>;
-
   /// Connects only to addresses that pass `filter`. If none does, run() fails with `forbidden`.
   void connect_only_to(AddressFilter filter) { address_filter_ = std::move(filter); }
 

@@ -48,16 +48,17 @@ struct Downloader::Progress {
   }
 };
 
-Downloader::Downloader(asio::io_context& io, client::Api& coordinator, std::string ca_file,
-                       Random& random)
+Downloader::Downloader(asio::io_context& io, client::Api& coordinator, const BucketRule& rule,
+                       std::string ca_file, Random& random)
     : io_(io),
       coordinator_(coordinator),
+      rule_(rule),
       ca_file_(std::move(ca_file)),
       random_(random),
       avoidance_(random, kFirstAvoidance, kLongestAvoidance) {}
 
 Async<Result<std::uint64_t>> Downloader::download(WantedContent wanted, const ByteSink& sink) {
-  if (Clock::now() < avoided_until_) wanted.may_use_bucket = false;
+  if (!rule_.allows_some() || Clock::now() < avoided_until_) wanted.may_use_bucket = false;
   Progress progress{.wanted = wanted, .sink = sink};
   VCP_CO_TRY_ASSIGN(const auto location, co_await ask_coordinator(progress));
   if (!location) co_return progress.travelled;
@@ -177,13 +178,15 @@ Result<std::shared_ptr<client::Http>> Downloader::client_for(const std::string& 
   if (bucket_ && bucket_->url() == server) return bucket_;
   if (bucket_) bucket_->close();  // Otherwise close() would miss its downloads.
   VCP_TRY_ASSIGN(bucket_, client::Http::open(io_, std::move(server), ca_file_));
+  bucket_->connect_only_to(
+      [this](const std::optional<client::IpAddress>& address) { return rule_.allows(address); });
   return bucket_;
 }
 
 void Downloader::note_failure(const Error& error, Clock::duration wasted) {
   if (!std::exchange(is_failing_, true)) {
-    spdlog::warn("downloading through the coordinator, because the bucket fails: {}",
-                 error.message);
+    spdlog::warn("downloading through the coordinator, because the bucket fails: {}{}",
+                 error.message, error.code == Code::forbidden ? "; see --buckets" : "");
   }
   if (wasted > kTolerableWaste && Clock::now() >= avoided_until_) {
     avoided_until_ = Clock::now() + avoidance_.next();

@@ -10,17 +10,19 @@
 #include "vcp/client/api.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/model/protocol/content.hpp"
+#include "vcp/node/bucket_rule.hpp"
 #include "vcp/node/link.hpp"
 
 namespace vcp::node {
 
-/// Downloads content from the bucket if the coordinator names one and this node can reach it, and
+/// Downloads content from the bucket if the coordinator names one and this node may reach it, and
 /// otherwise from the coordinator. The bucket has its own client, which does not know the token.
 /// Use it only from the thread that runs the io_context.
 class Downloader {
  public:
   /// The bucket's certificate must be from one of the system's authorities or from `ca_file`.
-  Downloader(asio::io_context& io, client::Api& coordinator, std::string ca_file, Random& random);
+  Downloader(asio::io_context& io, client::Api& coordinator, const BucketRule& rule,
+             std::string ca_file, Random& random);
 
   /// See Link::download.
   [[nodiscard]] Async<Result<std::uint64_t>> download(WantedContent wanted, const ByteSink& sink);
@@ -41,6 +43,7 @@ class Downloader {
 
   asio::io_context& io_;
   client::Api& coordinator_;
+  const BucketRule& rule_;
   std::string ca_file_;
   Random& random_;
   std::shared_ptr<client::Http> bucket_;

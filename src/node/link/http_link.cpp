@@ -101,9 +101,15 @@ class HttpLink::Impl {
         calls_(io, *http_, identity_.token(), random, kOneAttempt),
         waiting_calls_(io, *waiting_http_, identity_.token(), random, kOneAttempt),
         files_calls_(io, *files_http_, identity_.token(), random, kOneAttempt),
-        downloader_(io, waiting_calls_, options_.ca_file, random),
+        bucket_rule_(options_.buckets),
+        downloader_(io, waiting_calls_, bucket_rule_, options_.ca_file, random),
         node_id_(std::move(node_id)),
-        cancel_timer_(executor_) {}
+        cancel_timer_(executor_) {
+    waiting_http_->connect_only_to([this](const std::optional<client::IpAddress>& address) {
+      bucket_rule_.note_coordinator(address);
+      return true;
+    });
+  }
 
   /// Older coordinators reject unknown members, so this retries without those that are optional.
   Async<Result<std::string>> register_node(const Registration& registration) {
@@ -430,6 +436,7 @@ class HttpLink::Impl {
   Api calls_;
   Api waiting_calls_;
   Api files_calls_;
+  BucketRule bucket_rule_;
   Downloader downloader_;
   std::string node_id_;  // may be empty until the coordinator has returned it
   Timer cancel_timer_;

@@ -111,6 +111,10 @@ void declare(CLI::App& app, Settings& s) {
          "trust only the mesh's own authority with this fingerprint (default: the one in the "
          "token, or the one that the node last registered with)",
          Validator(client::fingerprint_problem, "FINGERPRINT"));
+  option("--buckets", s.buckets,
+         "buckets to download from directly: none, public, nearby (also private or loopback "
+         "addresses, if the coordinator's is of the same kind) or any (also through a proxy)",
+         IsMember({"none", "public", "nearby", "any"}));
   option("--bandwidth-mbps", s.bandwidth_mbps,
          "network bandwidth to report to the coordinator, in Mbit/s", Range(0.0, 100000.0));
   option("--memory-mb", s.memory_mb,
@@ -119,7 +123,8 @@ void declare(CLI::App& app, Settings& s) {
          Range(kMinMemoryMb, std::uint64_t{10'000'000}));
   option("--cpu-percent", s.cpu_percent, "limit on average CPU usage, as a percentage of all cores",
          Range(1.0, 100.0));
-  option("--disk-mb", s.disk_mb, "disk space for cached modules, inputs and compiled code",
+  option("--disk-mb", s.disk_mb,
+         "disk space for cached modules, inputs, compiled code and the states of tasks",
          Range(std::uint64_t{16}, std::uint64_t{100'000'000}));
   option("--max-module-mb", s.max_module_mb, "maximum size of a module that this node will run",
          Range(1, 1'024));
@@ -137,8 +142,8 @@ void declare(CLI::App& app, Settings& s) {
            "owner whose modules may read the training data; can be repeated (default: the owner "
            "named default)");
   option("--heartbeat-sec", s.heartbeat_sec, "maximum time between heartbeats", Range(1, 3600));
-  option("--grace-sec", s.grace_sec, "time allowed for running tasks to finish on shutdown",
-         Range(0, 3600));
+  option("--grace-sec", s.grace_sec,
+         "time allowed for running tasks to finish or be handed over on shutdown", Range(0, 3600));
   option("--max-temperature-c", s.max_temperature_c,
          "stop accepting tasks above this temperature, in degrees Celsius (default: 85)",
          Range(0.0, 150.0));
@@ -159,6 +164,12 @@ void declare(CLI::App& app, Settings& s) {
   as_path(app.get_option("--ca-file"));
   as_path(app.get_option("--shared-dir"));
   as_named_path(app.get_option("--fl-data"));
+}
+
+Buckets allowed_buckets(const Settings& settings) {
+  if (settings.buckets == "any") return Buckets::any;
+  if (settings.buckets == "nearby") return Buckets::nearby;
+  return settings.buckets == "public" ? Buckets::public_only : Buckets::none;
 }
 
 Result<TrainingData> training_data(const Settings& settings) {

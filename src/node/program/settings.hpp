@@ -9,6 +9,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/model/node_defaults.hpp"
 #include "vcp/node/agent.hpp"
+#include "vcp/node/bucket_rule.hpp"
 #include "vcp/node/machine.hpp"
 #include "vcp/node/train.hpp"
 
@@ -38,6 +39,7 @@ struct Settings {
   std::string idle_exit;
   std::string ca_file;
   std::string ca_fingerprint;
+  std::string buckets = "nearby";
   double bandwidth_mbps = node_defaults::kBandwidthMbps;
   std::uint64_t memory_mb = 0;
   double cpu_percent = 100;
@@ -61,6 +63,8 @@ void declare(CLI::App& app, Settings& settings);
 
 /// Converts the settings to agent options, filling in the defaults for this machine.
 [[nodiscard]] Result<AgentOptions> to_options(const Settings& settings, const Machine& machine);
+
+[[nodiscard]] Buckets allowed_buckets(const Settings& settings);
 
 /// Returns the directories that federated learning modules may read, and the permitted owners.
 [[nodiscard]] Result<TrainingData> training_data(const Settings& settings);

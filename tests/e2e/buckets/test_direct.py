@@ -84,6 +84,18 @@ def test_a_silent_bucket_delays_only_one_download(mesh: Mesh) -> None:
     assert mesh.node.log().count("downloading through the coordinator") == 1
 
 
+@pytest.mark.parametrize("allowed", ["none", "public"])
+def test_a_node_leaves_a_bucket_alone_that_its_owner_does_not_allow(
+    bucket: Bucket, start_daemon: Any, start_node: Any, allowed: str
+) -> None:
+    with Meter(bucket.server.port) as to_bucket:
+        daemon = start_daemon(args=["--content", bucket.url()], env=bucket.env(to_bucket.url))
+        node = start_node(daemon, args=["--buckets", allowed])
+        run_with_input(daemon, SIZE, max_retries=0)
+    assert not to_bucket.asked(SIGNED)
+    assert ("not allowed; see --buckets" in node.log()) == (allowed == "public")
+
+
 def test_only_a_lease_entitles_to_a_url(bucket: Bucket, start_daemon: Any) -> None:
     daemon = start_daemon(args=["--content", bucket.url()], env=bucket.env())
     content = os.urandom(SIZE)
