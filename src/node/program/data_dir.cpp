@@ -24,8 +24,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Records which machine and host uses a directory that was chosen without a node id, since home
-/// directories may be shared between machines.
+/// Records the machine id, host name and network cards of the user of a directory that was chosen
+/// without a node id, since home directories may be shared between machines.
 constexpr const char* kMachineFile = "machine";
 
 Result<fs::path> default_parent() {
@@ -60,12 +60,17 @@ std::vector<fs::path> machine_dirs(const fs::path& parent, bool can_join) {
     const bool is_own = has_joined_here || host_of(path) == host || !has_machine_id();
     (is_own ? found : of_other_hosts).push_back(path);
   }
-  // A renamed host looks exactly like a new one with the same image and home directory. Only a node
-  // that cannot be new, for lack of a join token, is therefore taken for renamed.
+  // A renamed host can look exactly like a new one with the same image and home directory. It is
+  // taken for renamed only if it cannot be new, for lack of a join token, and if its network cards
+  // do not prove it to be another machine.
   if (found.empty() && of_other_hosts.size() == 1 && !fs::exists(parent / host, ignored)) {
-    if (!can_join) return of_other_hosts;
-    spdlog::warn("this host becomes a new node; if it is the renamed {}, use --data-dir {}",
-                 host_of(of_other_hosts.front()), of_other_hosts.front().string());
+    const fs::path& other = of_other_hosts.front();
+    if (can_join) {
+      spdlog::warn("this host becomes a new node; if it is the renamed {}, use --data-dir {}",
+                   host_of(other), other.string());
+    } else if (!names_only_other_cards(other / kMachineFile)) {
+      return of_other_hosts;
+    }
   }
   std::ranges::sort(found);
   if (std::ranges::find(found, parent / host) == found.end()) found.push_back(parent / host);
@@ -109,7 +114,7 @@ Result<fs::path> default_data_dir(const std::string& node_id) {
 
 Result<> mark_as_this_machines(const fs::path& directory) {
   return replace_file(directory / kMachineFile,
-                      hash_of_machine_id() + "\n" + default_node_id() + "\n");
+                      hash_of_machine_id() + "\n" + default_node_id() + "\n" + mark_of_cards());
 }
 
 Result<> lock_data_dir(const fs::path& directory) {

@@ -2,6 +2,7 @@
 #include "machine_mark.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <system_error>
 #include <vector>
 
@@ -41,25 +42,36 @@ std::vector<std::string> card_lines() {
   return lines;
 }
 
+/// Returns whether the mark has one of this machine's cards, or nothing if either has no cards.
+std::optional<bool> shares_a_card(const std::string& mark) {
+  const std::vector<std::string> cards = card_lines();
+  if (cards.empty() || !mark.contains(kCardPrefix)) return std::nullopt;
+  return std::ranges::any_of(cards, [&](const std::string& card) { return mark.contains(card); });
+}
+
 }  // namespace
 
 std::string hash_of_machine_id() { return sha256("vcp-node " + machine_id()).hex(); }
 
 bool has_machine_id() { return !machine_id().empty(); }
 
-std::string mark_of_this_machine() {
-  std::string mark = machine_line() + host_line();
+std::string mark_of_this_machine() { return machine_line() + host_line() + mark_of_cards(); }
+
+std::string mark_of_cards() {
+  std::string mark;
   for (const std::string& line : card_lines()) mark += line;
   return mark;
+}
+
+bool names_only_other_cards(const std::filesystem::path& file) {
+  return !shares_a_card(text_or_empty(file)).value_or(true);
 }
 
 bool is_marked_by_another_machine(const std::filesystem::path& folder) {
   const std::string mark = text_or_empty(folder / kMachineMarkFile);
   if (mark.empty()) return false;
   if (!mark.contains(machine_line())) return true;
-  const std::vector<std::string> cards = card_lines();
-  if (cards.empty() || !mark.contains(kCardPrefix)) return !mark.contains(host_line());
-  return std::ranges::none_of(cards, [&](const std::string& card) { return mark.contains(card); });
+  return !shares_a_card(mark).value_or(mark.contains(host_line()));
 }
 
 }  // namespace vcp::node

@@ -21,6 +21,12 @@ inline constexpr std::string_view kMachineMarkFile = "joined-on";
 /// Returns a line each for the machine id, the host name and every network card.
 [[nodiscard]] std::string mark_of_this_machine();
 
+/// Returns a line for every network card.
+[[nodiscard]] std::string mark_of_cards();
+
+/// Returns whether the file and this machine both have network cards, but none in common.
+[[nodiscard]] bool names_only_other_cards(const std::filesystem::path& file);
+
 /// Returns whether the folder has the mark of another machine. A machine is the same if it has the
 /// same id and one of the same network cards. Without cards to compare, the host name decides.
 [[nodiscard]] bool is_marked_by_another_machine(const std::filesystem::path& folder);

@@ -115,6 +115,23 @@ def test_hosts_with_one_home_and_machine_id_keep_their_own_identities(
     assert name_on("renamed", f"--data-dir '{mark.parent}'") == "n1"
 
 
+def test_a_host_without_a_token_takes_the_only_folder_only_with_the_same_network_card(
+    programs: Programs, start_daemon: Callable[..., Daemon], tmp_path: Path
+) -> None:
+    daemon = start_daemon()
+    computer = Computer(programs, tmp_path, "")
+    line = f"{programs.path('vcp-node')} --coordinator {daemon.url} --idle-exit 1"
+    if daemon.ca_file:
+        line += f" --ca-file {daemon.ca_file}"
+    computer.become("first", card=1)
+    computer.run(f"{line} --token-file {daemon.token_file(daemon.token('join'))}")
+
+    computer.become("renamed", card=1)
+    assert "registered as first" in computer.run(line)
+    computer.become("another", card=2)
+    assert "needs a token file" in computer.run(line, 1)
+
+
 # --- The allocation and the end
 
 
