@@ -347,5 +347,44 @@ TEST_F(AgentTest, SaysThatItLeavesOnlyWhenItStops) {
   EXPECT_TRUE(link_.has_left);
 }
 
+Lease lease_of_a_stretch(std::uint64_t epoch) {
+  Lease made = lease(epoch);
+  made.stretch = protocol::StretchOrder{.until_gas = 100};
+  return made;
+}
+
+Report pause_on_hand_over(const Job& job) {
+  const Checkpoint reached{.gas = 10, .hash = sha256("a state")};
+  job.on_checkpoint(reached);
+  while (!job.hand_over.stop_requested() && !job.stop.stop_requested()) {
+    std::this_thread::sleep_for(milliseconds(1));
+  }
+  return {.status = RunStatus::paused,
+          .file_bytes = {.size = 1},
+          .checkpoints = {reached},
+          .state_size = 1};
+}
+
+TEST_F(AgentTest, HandsOverAStretchWhenItsOwnerPausesIt) {
+  ASSERT_TRUE(options_.schedule.add("mains"));
+  link_.pending.push_back(lease_of_a_stretch(1));
+  const Execute unplug = [this](const Job& job) {
+    directory_.write("sys/class/power_supply/BAT0/type", "Battery\n");
+    return pause_on_hand_over(job);
+  };
+  ASSERT_TRUE(run_until([&] { return !link_.reports.empty(); }, unplug));
+  EXPECT_EQ(link_.reports.at(0).status, RunStatus::paused);
+}
+
+TEST_F(AgentTest, DownloadsNoMoreOfAStateThanItsLeaseSays) {
+  const std::string state = "a long state";
+  link_.contents[sha256(state)] = state;
+  Lease made = lease_of_a_stretch(1);
+  made.stretch->from = protocol::LeasedState{.blob_id = sha256(state), .size = state.size() - 1};
+  link_.pending.push_back(made);
+  ASSERT_TRUE(run_until([&] { return !link_.reports.empty(); }));
+  EXPECT_EQ(link_.reports.at(0).status, RunStatus::node_error);
+}
+
 }  // namespace
 }  // namespace vcp::node

@@ -111,7 +111,7 @@ std::optional<Fetcher::Wanted> Fetcher::next() {
 Async<void> Fetcher::process_queue() {
   while (auto wanted = next()) {
     auto result = co_await obtain(*wanted);
-    done(wanted->id, result);
+    done(*wanted, result);
   }
 }
 
@@ -218,9 +218,13 @@ Result<> Fetcher::store(Partial& partial, DiskCache::Incoming& file) {
   return {};
 }
 
-void Fetcher::done(const Digest& content, const Result<>& result) {
+void Fetcher::done(const Wanted& wanted, const Result<>& result) {
+  const Digest& content = wanted.id;
   std::string why;
-  if (!result) why = "cannot fetch " + content.to_string() + ": " + result.error().message;
+  if (!result) {
+    why = (wanted.state_of ? "cannot fetch the state " : "cannot fetch ") + content.to_string() +
+          ": " + result.error().message;
+  }
   const bool too_large = !result && result.error().code == Code::too_large;
   std::unique_lock lock(mutex_);
   if (too_large) {

@@ -57,7 +57,7 @@ class Fetcher {
   [[nodiscard]] Async<Result<>> try_fetch(Partial& partial, Claim& claim);
   [[nodiscard]] Result<> store(Partial& partial, DiskCache::Incoming& file);
   [[nodiscard]] std::optional<Wanted> next();
-  void done(const Digest& content, const Result<>& result);
+  void done(const Wanted& wanted, const Result<>& result);
   [[nodiscard]] std::optional<std::string> too_large_reason(const Digest& content) const;
   void measured(std::uint64_t bytes, std::chrono::duration<double> time);
 

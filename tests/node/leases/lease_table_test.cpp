@@ -402,5 +402,70 @@ TEST_F(LeaseTableTest, TakersLeaveOnceItIsShutDown) {
   EXPECT_EQ(taken, nullptr);
 }
 
+class StretchTableTest : public LeaseTableTest {
+ protected:
+  LeaseEntryPtr accept_stretch(std::uint64_t epoch) {
+    Lease made = sized_lease(epoch);
+    made.limits.checkpoint_interval = 10;
+    made.stretch =
+        protocol::StretchOrder{.until_gas = UINT64_MAX, .from = protocol::LeasedState{.gas = 25}};
+    LeaseEntryPtr held = lease_table_.accept(std::move(made));
+    lease_table_.ready(held);
+    return held;
+  }
+
+  const LeaseEntry::Clock::time_point deadline_ = LeaseEntry::Clock::now();
+};
+
+TEST_F(StretchTableTest, AStretchIsHandedOverAsSoonAsItHasACheckpoint) {
+  const LeaseEntryPtr early = accept_stretch(1);
+  const LeaseEntryPtr late = accept_stretch(2);
+  ASSERT_EQ(lease_table_.take(), early);
+  ASSERT_EQ(lease_table_.take(), late);
+  accept_stretch(3);
+  accept_ready(4);
+  lease_table_.passed_checkpoint(*early);
+  EXPECT_FALSE(early->stretch->hand_over.stop_requested());
+
+  lease_table_.hand_over_stretches(deadline_);
+  EXPECT_THAT(finished(), ElementsAre(Field(&Report::epoch, Epoch{3})));
+  EXPECT_TRUE(early->stretch->hand_over.stop_requested());
+  EXPECT_FALSE(late->stretch->hand_over.stop_requested());
+  lease_table_.passed_checkpoint(*late);
+  EXPECT_TRUE(late->stretch->hand_over.stop_requested());
+  lease_table_.hand_back_overdue(deadline_);
+  lease_table_.hand_back_running();
+  EXPECT_FALSE(late->stop.stop_requested());
+}
+
+TEST_F(StretchTableTest, AStretchWithoutACheckpointIsHandedBackAtItsFirstDeadline) {
+  const LeaseEntryPtr held = accept_stretch(1);
+  ASSERT_EQ(lease_table_.take(), held);
+  lease_table_.hand_over_stretches(deadline_);
+  lease_table_.hand_over_stretches(deadline_ + std::chrono::seconds(1));
+  lease_table_.hand_back_overdue(deadline_ - std::chrono::seconds(1));
+  EXPECT_FALSE(held->stop.stop_requested());
+  lease_table_.hand_back_overdue(deadline_);
+  EXPECT_TRUE(held->stop.stop_requested());
+  lease_table_.finish(held, {.status = RunStatus::cancelled}, kQuick);
+  EXPECT_THAT(finished(), ElementsAre(Field(&Report::status, RunStatus::handed_back)));
+}
+
+TEST_F(StretchTableTest, APausedTaskKeepsItsThreadUntilItsStateIsSettled) {
+  const LeaseEntryPtr held = accept_stretch(1);
+  lease_table_.finish(lease_table_.take(),
+                      {.epoch = Epoch{1}, .status = RunStatus::paused, .file_bytes = {.size = 1}},
+                      kQuick);
+  EXPECT_EQ(finished().size(), 1U);
+  EXPECT_EQ(lease_table_.load().waiting, 1U);
+  lease_table_.settle(Epoch{1});
+  EXPECT_EQ(lease_table_.load().waiting, 0U);
+}
+
+TEST_F(StretchTableTest, AStretchHasNoMoreCheckpointsThanAReportCanList) {
+  EXPECT_EQ(accept_stretch(1)->lease.stretch->until_gas,
+            20 + 10 * std::uint64_t{protocol::kMaxReportedCheckpoints});
+}
+
 }  // namespace
 }  // namespace vcp::node

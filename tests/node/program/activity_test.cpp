@@ -91,5 +91,14 @@ TEST(Activity, RefusesOtherFiles) {
   }
 }
 
+TEST(Activity, KeepsTheProgressOfAStretch) {
+  Activity activity;
+  activity.running[0].stretch = StretchProgress{.from_gas = 100, .gas = 150, .until_gas = 300};
+  const auto read = Activity::parse(activity.to_json());
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->running.at(0).stretch.value().percent(), 25U);
+  EXPECT_EQ((StretchProgress{.gas = 7, .until_gas = 5}.percent()), 100U);
+}
+
 }  // namespace
 }  // namespace vcp::node

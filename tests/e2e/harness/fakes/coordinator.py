@@ -99,6 +99,10 @@ class FakeCoordinator:
             outcome = {"task_id": "", "status": "completed"}
             return 200, outcome if last == "result" else [
                 {"index": index, **outcome} for index in range(len(lines))]
+        if last == "files":
+            line, _, rest = body.partition(b"\n")
+            self.results.put({"task_id": path.split("/")[-3], **json.loads(line), "bytes": rest})
+            return 200, {"task_id": "", "status": "running"}
         return 404, {"detail": f"{method} {path}"}
 
     def _handler(self):
