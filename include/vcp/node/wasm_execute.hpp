@@ -21,8 +21,8 @@ namespace vcp::node {
                                                         std::uint32_t rank = 0);
 
 /// Returns a function that runs tasks in the sandbox. The engine and the cache must outlive it.
-/// `storage` is a directory for the files that programs write; they are deleted when the report is
-/// destroyed.
+/// `storage` is a directory for the files that programs write and for their states; they are
+/// deleted when the report is destroyed.
 ///
 /// Programs in a gang also get VCP_RANK and VCP_SIZE in their environment.
 [[nodiscard]] Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,

@@ -11,6 +11,29 @@ namespace vcp::node {
 
 namespace {
 
+std::optional<wasm::Stretch> stretch_of(const Job& job, const std::filesystem::path& storage) {
+  const Lease& lease = job.lease;
+  if (!lease.stretch) return std::nullopt;
+  wasm::Stretch stretch{.module = lease.module_id,
+                        .interval_gas = lease.limits.checkpoint_interval.value_or(0),
+                        .until_gas = lease.stretch->until_gas,
+                        .storage = storage,
+                        .make_room = job.make_room,
+                        .hand_over = job.hand_over,
+                        .on_checkpoint = job.on_checkpoint};
+  if (const protocol::LeasedState* const start = start_of(lease)) {
+    stretch.from = wasm::StartingState{.file = job.state, .hash = start->hash};
+  }
+  return stretch;
+}
+
+/// Returns whether the lease has a stretch that no coordinator should order. The state of a
+/// training task would even give away the node's data.
+bool has_impossible_stretch(const Lease& lease) {
+  return lease.stretch &&
+         (lease.limits.checkpoint_interval.value_or(0) == 0 || lease.training || lease.proof);
+}
+
 wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& storage) {
   const Lease& lease = job.lease;
   wasm::Invocation invocation{
@@ -29,6 +52,7 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
       .stop = job.stop,
       .on_log = job.on_log,
       .dev_null = lease.limits.dev_null.value_or(0) != 0,
+      .stretch = stretch_of(job, storage),
   };
   if (lease.limits.files_bytes) {
     invocation.output_directory = {.storage = storage, .bytes = *lease.limits.files_bytes};
@@ -54,9 +78,10 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
 /// the time limit.
 Result<std::shared_ptr<const wasm::CompiledModule>> ready_module(wasm::ModuleCache& modules,
                                                                  const Job& job) {
-  if (auto module = modules.find(job.lease.module_id)) return module;
+  const auto variant = job.lease.stretch ? wasm::Variant::pausable : wasm::Variant::ordinary;
+  if (auto module = modules.find(job.lease.module_id, variant)) return module;
   job.on_preparing(true);
-  auto module = modules.get(job.lease.module_id, job.module, job.stop);
+  auto module = modules.get(job.lease.module_id, job.module, job.stop, variant);
   job.on_preparing(false);
   return module;
 }
@@ -154,6 +179,10 @@ Result<model::TaskResult> hashed_result(const Lease& lease, const Report& report
 Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
                      std::filesystem::path storage) {
   return [&engine, &modules, storage = std::move(storage)](const Job& job) -> Report {
+    if (has_impossible_stretch(job.lease)) {
+      return {.status = RunStatus::node_error,
+              .detail = "a stretch needs an interval, and can neither train nor prove"};
+    }
     auto module = ready_module(modules, job);
     if (!module) return not_compiled(job, std::move(module.error()));
     wasm::Outcome outcome = engine.execute(**module, invocation_of(job, storage));
@@ -170,6 +199,11 @@ Execute wasm_execute(const wasm::Engine& engine, wasm::ModuleCache& modules,
                      .omitted = outcome.log_omitted});
     if (job.lease.clock_ns) report.clock_ns = std::min(outcome.clock_ns, protocol::kMaxClockNs);
     if (outcome.files) add_files(std::move(outcome.files), report);
+    report.checkpoints = std::move(outcome.checkpoints);
+    if (outcome.state) {
+      report.state_size = outcome.state->size;
+      report.file_bytes = std::move(*outcome.state);
+    }
     return report;
   };
 }

@@ -96,6 +96,7 @@ STRANGE = {
         "output_too_large"),
     "no time": ({"module": modules.endless(), "max_execution_time_sec": 0}, "timeout"),
     "names that no environment has": ({"env": {"": "", "A=B": "c", "N\0": "\0"}}, "ok"),
+    "a stretch without an interval": ({"stretch": {"until_gas": 1}}, "node_error"),
     "a rank beyond the gang": ({"rank": 7, "size": 2}, "ok"),
     "a path for a task": ({"task_id": "../../nodes?x=#"}, "ok"),
     "an owner who writes to the terminal": ({"owner": ESCAPE, "task_id": ESCAPE}, "ok"),
