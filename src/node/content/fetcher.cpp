@@ -115,13 +115,14 @@ Async<void> Fetcher::process_queue() {
   }
 }
 
-Async<Result<>> Fetcher::obtain(Wanted wanted) {
+Async<Result<>> Fetcher::obtain(const Wanted& wanted) {
   const SharedDownloads::Download download = [this, &wanted](Claim& claim) {
     return fetch(wanted, claim);
   };
   // A state is soon superseded, and nobody would remove it from the shared directory then.
-  if (shared_ != nullptr && !wanted.state_of)
+  if (shared_ != nullptr && !wanted.state_of) {
     co_return co_await shared_->fetch(wanted.id, download);
+  }
   Claim none;
   co_return co_await download(none);
 }
@@ -136,7 +137,7 @@ struct Fetcher::Partial {
   KeptStates::Room room = nullptr;
 };
 
-Async<Result<>> Fetcher::fetch(Wanted wanted, Claim& claim) {
+Async<Result<>> Fetcher::fetch(const Wanted& wanted, Claim& claim) {
   client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
   Partial partial{.rest = {.id = wanted.id}};
   if (wanted.state_of) {

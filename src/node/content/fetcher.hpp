@@ -52,8 +52,8 @@ class Fetcher {
 
   [[nodiscard]] std::optional<Wanted> attach_what_is_here(const LeaseEntryPtr& held);
   [[nodiscard]] Async<void> process_queue();
-  [[nodiscard]] Async<Result<>> obtain(Wanted wanted);
-  [[nodiscard]] Async<Result<>> fetch(Wanted wanted, Claim& claim);
+  [[nodiscard]] Async<Result<>> obtain(const Wanted& wanted);
+  [[nodiscard]] Async<Result<>> fetch(const Wanted& wanted, Claim& claim);
   [[nodiscard]] Async<Result<>> try_fetch(Partial& partial, Claim& claim);
   [[nodiscard]] Result<> store(Partial& partial, DiskCache::Incoming& file);
   [[nodiscard]] std::optional<Wanted> next();

@@ -60,7 +60,7 @@ TEST_F(KeptStatesTest, AStretchSupersedesOnlyTheEarlierStatesOfItsTask) {
 }
 
 TEST_F(KeptStatesTest, AreLimitedInNumberAndAge) {
-  for (const std::uint64_t gas : {1, 2, 3, 4}) keep("a", gas, 1);
+  for (const std::uint64_t gas : {1U, 2U, 3U, 4U}) keep("a", gas, 1);
   states_.drop_kept_before(KeptStates::Clock::now() - std::chrono::hours(1));
   EXPECT_FALSE(has(1));
   EXPECT_TRUE(has(2));
