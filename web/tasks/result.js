@@ -38,6 +38,16 @@ function logSection(result) {
   );
 }
 
+/**
+ * Shows the newest lines of a task's saved work, once its log is too long to be streamed.
+ * @param {Api.TaskCheckpoints} saved
+ */
+export function savedLogSection({ log = "", log_cut: cut }) {
+  if (!cut) return null;
+  const end = new TextDecoder().decode(encode(log).slice(cut.offset));
+  return section("End of the saved log", textBlock("End of the saved log", renderLog(end)));
+}
+
 /** @param {Api.TaskInfo} task */
 function filesSection(task) {
   const written = writtenFiles(task);

@@ -31,7 +31,7 @@ import { dangerButton, inform } from "../ui/dialogs.js";
 import { address, goTo, itemLink, programName, viewLink, withCommas } from "../ui/links.js";
 import { redraw } from "../ui/redraw.js";
 import { readRequest } from "./request.js";
-import { growingLog, resultSections } from "./result.js";
+import { growingLog, resultSections, savedLogSection } from "./result.js";
 import { findOtherView, isAmbiguous, readByShortId } from "./search.js";
 import {
   hasEnded,
@@ -284,6 +284,7 @@ export function openTask({ id, session, rename }) {
         explained && waiting(explained, session),
         task.failure && failure(task.failure),
         task.result && resultSections(task, task.result),
+        task.checkpoints && savedLogSection(task.checkpoints),
       ]);
     });
   }

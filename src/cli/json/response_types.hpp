@@ -57,8 +57,10 @@ struct TaskCheckpoints {
   std::uint64_t count = 0;
   std::uint64_t gas_used = 0;
   double time_used_sec = 0;
+  std::string log;
+  LogCut log_cut;
   void describe(auto visit) { visit("count", count, "gas_used", gas_used, "time_used_sec",
-    time_used_sec); }
+    time_used_sec, "log", log, "log_cut", log_cut); }
 };
 
 struct TaskInfo {

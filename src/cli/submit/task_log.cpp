@@ -32,12 +32,14 @@ constexpr std::string_view kEndIsMissing = "[... the rest of the log is missing 
 /// If the last line is longer than this, only its end is shown.
 constexpr std::size_t kMaxLastLineBytes = 1'000;
 
-/// Reads the log from a task's result. Ignores a cut whose offset is outside the text.
+/// Joins a log and its cut. Ignores a cut whose offset is outside the text.
+KeptLog kept_log_of(const std::string& text, const LogCut& cut) {
+  if (cut.omitted_bytes == 0 || cut.offset > text.size()) return {.text = text};
+  return {.text = text, .cut_at = cut.offset, .omitted = cut.omitted_bytes};
+}
+
 KeptLog kept_log_of(const TaskInfo& task) {
-  if (!task.result) return {};
-  const auto [offset, omitted] = task.result->log_cut;
-  if (omitted == 0 || offset > task.result->log.size()) return {.text = task.result->log};
-  return {.text = task.result->log, .cut_at = offset, .omitted = omitted};
+  return task.result ? kept_log_of(task.result->log, task.result->log_cut) : KeptLog();
 }
 
 bool is_log_truncated(const TaskInfo& task) { return task.result && task.result->log_truncated; }
@@ -53,6 +55,19 @@ std::string with_gaps_shown(const KeptLog& log, bool truncated) {
   if (!lacks_end(log, truncated)) return shown;
   if (!shown.ends_with('\n')) shown += '\n';
   return shown.append(kEndIsMissing).append("\n");
+}
+
+/// Prints the log of an unfinished task's saved work. Unlike the stream, it keeps its newest lines.
+Result<Exit> print_saved_log(Session& session, const std::string& id) {
+  VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(id)));
+  const TaskCheckpoints& saved = task.checkpoints;
+  if (saved.count == 0 || has_ended(task)) {
+    return fail(Code::conflict, "the task has not ended; --follow shows its log as it grows");
+  }
+  std::cerr << "vcp: the task has not ended; this is its log up to checkpoint " << saved.count
+            << '\n';
+  const std::string log = with_cut_shown(kept_log_of(saved.log, saved.log_cut));
+  return print(PrintedLog(STDOUT_FILENO).next(log));
 }
 
 }  // namespace
@@ -146,8 +161,7 @@ Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
       std::cerr
           << "vcp: note: a cancelled run keeps only what arrived while its log was followed\n";
     }
-    if (ended) return print(printed.next(all));
-    return fail(Code::conflict, "the task has not ended; --follow shows its log as it grows");
+    return ended ? print(printed.next(all)) : print_saved_log(session, task);
   }
 
   Result<Exit> shown = Exit::success;

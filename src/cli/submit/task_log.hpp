@@ -62,7 +62,8 @@ class PrintedLog {
   std::string printed_;
 };
 
-/// Prints the log of an ended task. With `follow`, accepts any task and prints its log as it grows.
+/// Prints the log of an ended task, or that of a task's saved work. With `follow`, accepts any task
+/// and prints its log as it grows.
 [[nodiscard]] Result<Exit> print_log(Session& session, const std::string& task, bool follow);
 
 }  // namespace vcp::cli

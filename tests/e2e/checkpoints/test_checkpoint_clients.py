@@ -199,6 +199,22 @@ def test_python_sees_one_task_with_one_log(mesh: Mesh) -> None:
     assert answer.task.checkpoints and answer.task.checkpoints["count"] == 5
 
 
+@pytest.mark.usefixtures("real_node")
+def test_a_long_log_shows_its_newest_saved_lines(mesh: Mesh, vcp: Any, server: Any) -> None:
+    module = program(10**6, logged=40_000).encode()
+    task = mesh.submit(module, limits=LIMITS, checkpoint_gas=INTERVAL)
+    try:
+        reached(server.admin, task.id, 3)
+        printed, info = vcp("tasks", "log", task.id), task.info()
+    finally:
+        task.cancel()
+    assert printed.returncode == 0 and b"up to checkpoint" in printed.stderr, printed
+    for log in (printed.stdout.decode(), info.shown_log):
+        assert log.startswith("aaa") and "bytes omitted" in log
+    assert info.checkpoints
+    assert info.shown_log[-1] == chr(ord("a") + (info.checkpoints["count"] - 1) % 26)
+
+
 def test_an_executor_does_not_cancel_saved_work(start_daemon: Any, start_node: Any) -> None:
     daemon = start_daemon()
     node = start_node(daemon, node_id="lost")

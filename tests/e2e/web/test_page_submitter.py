@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from harness import modules, tasks, zk
 from harness.expect import b64, ok, status
 from harness.models import Job, model, values
+from harness.stretches import program as stretches
 from harness.tools.browser import Page, start_browser
 from harness.tools.interpreters import python_interpreter
 
@@ -153,6 +154,14 @@ def test_a_long_task_needs_checkpoints_and_shows_its_saved_work(page, client, wa
         page.sees(text)
     assert "Gas limit" not in page.text()
     ok(client.post(f"tasks/{client.items('tasks')[0]['task_id']}/cancel"))
+
+
+def test_a_long_log_shows_the_end_that_is_saved(page, client):
+    task = stretches.submit(client, stretches.program(10**6, logged=40_000), 1)
+    stretches.reached(client, task, 2)
+    page.open(f"tasks/{task}")
+    page.sees("End of the saved log")
+    ok(client.post(f"tasks/{task}/cancel"))
 
 
 def test_a_large_gas_limit_is_not_shown_rounded(page, client):

@@ -111,8 +111,9 @@ class TaskInfo(Row):
 
     @property
     def shown_log(self) -> str:
-        """The log for display, with a line that marks any omitted part."""
-        return with_cut_shown(self.data.get("result") or {})
+        """The log for display, with a line that marks any omitted part. Until a task with
+        checkpoints ends, it is the log of its saved work."""
+        return with_cut_shown(self.data.get("result") or self.checkpoints or {})
 
     def cells(self) -> dict[str, object]:
         status = self.status
