@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from harness.stretches.program import INTERVAL, LIMITS, Json, program, reached
 
 from ambient_vcp import ApiError, Mesh, TaskFailed
 from harness import modules
 from harness.expect import ok
 from harness.fakes.relay import Relay
+from harness.stretches.program import INTERVAL, LIMITS, Json, program, reached
 from harness.wait import eventually
 
 DAY = 24 * 3600
