@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Submitting tasks with checkpoints: defaults, limits, and what is refused."""
+
+from typing import Any
+
+import pytest
+
+from harness import modules, tasks
+from harness.expect import invalid, ok, problem
+from harness.stretches.program import INTERVAL
+
+MONTH = 30 * 24 * 3600
+TIME = "/requirements/max_execution_time_sec"
+
+
+def post(client: Any, source: str | None = None, **changes: Any) -> Any:
+    body = tasks.body(tasks.upload(client, source or modules.echo()), requirements={})
+    return client.post("tasks", json={**body, **changes})
+
+
+def settings(client: Any, task: Any) -> Any:
+    return ok(client.get(f"tasks/{task['task_id']}/settings"))
+
+
+def test_the_option_raises_the_defaults_for_time_and_gas(client: Any) -> None:
+    task = ok(post(client, checkpoints=True), 201)
+    assert task["checkpoints"] == {"interval_gas": 1024 * (256 << 20), "count": 0, "stretches": 0,
+                                   "gas_used": 0, "time_used_sec": 0, "state": None,
+                                   "verified_at": None}
+    assert settings(client, task)["requirements"]["max_execution_time_sec"] == MONTH
+    assert settings(client, task)["limits"]["gas"] == 1 << 62
+    assert client.items(f"tasks/{task['task_id']}/checkpoints") == []
+    problem(client.get(f"tasks/{task['task_id']}/state"), 409)
+
+
+def test_limits_that_are_given_stay_even_if_they_are_the_usual_defaults(client: Any) -> None:
+    task = ok(post(client, checkpoints=True, requirements={"max_execution_time_sec": 60},
+                   limits={"gas": 10**15}), 201)
+    assert settings(client, task)["requirements"]["max_execution_time_sec"] == 60
+    assert settings(client, task)["limits"]["gas"] == 10**15
+
+
+def test_a_task_without_the_option_shows_no_checkpoints(client: Any) -> None:
+    task = ok(post(client), 201)
+    assert "checkpoints" not in task and "checkpoint_gas" not in task
+    assert "checkpoints" in problem(client.get(f"tasks/{task['task_id']}/checkpoints"), 409)["detail"]
+
+
+@pytest.mark.parametrize(("gas", "interval"), [(1000, 1000), (4 * INTERVAL, INTERVAL),
+                                               (3 * INTERVAL // 2, 3 * INTERVAL // 4)])
+def test_a_stretch_is_a_whole_number_of_intervals(client: Any, gas: int, interval: int) -> None:
+    task = ok(post(client, checkpoint_gas=gas, limits={"memory_mb": 1}), 201)
+    assert (task["checkpoint_gas"], task["checkpoints"]["interval_gas"]) == (gas, interval)
+
+
+@pytest.mark.parametrize(("changes", "pointer"), [
+    ({"requirements": {"max_execution_time_sec": 3601}}, TIME),
+    ({"limits": {"gas": 10**15 + 1}}, "/limits/gas"),
+    ({"checkpoints": False, "checkpoint_gas": 5}, "/checkpoint_gas"),
+])
+def test_what_needs_the_option_names_it(client: Any, changes: Any, pointer: str) -> None:
+    answer = post(client, **changes)
+    invalid(answer, pointer)
+    assert "checkpoints" in answer.json()["errors"][0]["detail"]
+
+
+@pytest.mark.parametrize(("changes", "pointer"), [
+    ({"requirements": {"max_execution_time_sec": MONTH + 1}}, TIME),
+    ({"limits": {"gas": (1 << 62) + 1}}, "/limits/gas"),
+    ({"checkpoint_gas": 0}, "/checkpoint_gas"),
+    ({"checkpoint_gas": 1 << 60}, "/checkpoint_gas"),
+])
+def test_the_option_has_limits_too(client: Any, changes: Any, pointer: str) -> None:
+    invalid(post(client, checkpoints=True, **changes), pointer)
+
+
+@pytest.mark.parametrize(("source", "changes", "word"), [
+    (None, {"requirements": {"min_nodes": 2}}, "gang"),
+    (None, {"verification": {"mode": "proof", "circuit_id": "sha256:" + "0" * 64}}, "proof"),
+    (None, {"segments": 3}, "segments"),
+    (modules.calculator(), {"function": "add", "args": [1, 2]}, "exported function"),
+    (modules.reactor(), {}, "WASI command"),
+])
+def test_what_cannot_be_paused_is_refused_by_name(
+        client: Any, source: str | None, changes: Any, word: str) -> None:
+    answer = post(client, source, checkpoints=True, **changes)
+    invalid(answer, "/checkpoints")
+    assert word in answer.json()["errors"][0]["detail"]
+
+
+def test_batches_and_sets_take_the_option_line_by_line(client: Any) -> None:
+    set_id = ok(client.post("sets", json={"name": "long", "tasks": 2}), 201)["set_id"]
+    good = tasks.parked(tasks.upload(client, modules.echo()), checkpoints=True, set_id=set_id)
+    bad = {**good, "module_id": tasks.upload(client, modules.reactor())}
+    first, second = tasks.batch(client, tasks.lines(good, bad))
+    assert ok(client.get(f"tasks/{first['task_id']}"))["checkpoints"]["count"] == 0
+    assert second["problem"]["errors"][0]["pointer"] == "/checkpoints"
+
+
+def test_an_old_node_never_gets_the_task_which_says_so(client: Any, make_node: Any) -> None:
+    old = make_node(features=["files", "output_files", "seed", "segments"])
+    task = old.submit(client, checkpoints=True)
+    assert old.lease() == []
+    told = ok(client.get(f"tasks/{task['task_id']}/explain"))
+    assert "too old for tasks with checkpoints" in told["explanation"]
