@@ -22,6 +22,7 @@ void add_submit_endpoints(Endpoints& endpoints);
 void add_batch_endpoints(Endpoints& endpoints);
 void add_task_endpoints(Endpoints& endpoints);
 void add_task_file_endpoints(Endpoints& endpoints);
+void add_task_checkpoint_endpoints(Endpoints& endpoints);
 void add_link_endpoints(Endpoints& endpoints);
 void add_opening_endpoints(Endpoints& endpoints);
 void add_task_event_endpoints(Endpoints& endpoints);
@@ -70,6 +71,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_batch_endpoints(endpoints);
   add_task_endpoints(endpoints);
   add_task_file_endpoints(endpoints);
+  add_task_checkpoint_endpoints(endpoints);
   add_link_endpoints(endpoints);
   add_opening_endpoints(endpoints);
   add_task_event_endpoints(endpoints);

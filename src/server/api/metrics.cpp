@@ -124,6 +124,18 @@ struct Metrics::State {
           .Name("vcp_answers_judged_total")
           .Help("Verification of results since startup, by event")
           .Register(registry);
+  Counter& checkpoints VCP_GUARDED_BY(carrying) =
+      BuildCounter()
+          .Name("vcp_task_checkpoints_verified_total")
+          .Help("Checkpoints of tasks that passed their verification")
+          .Register(registry)
+          .Add({});
+  Counter& referee_gas VCP_GUARDED_BY(carrying) =
+      BuildCounter()
+          .Name("vcp_referee_gas_total")
+          .Help("Gas that the coordinator ran itself to check tasks with checkpoints")
+          .Register(registry)
+          .Add({});
   Gauge& log_leaves = BuildGauge()
                           .Name("vcp_log_leaves")
                           .Help("Receipts in the published log")
@@ -287,6 +299,8 @@ std::string Metrics::render(const server::Assembly& parts, std::size_t connectio
         std::pair("audit_by_node", trust.audits_by_nodes), std::pair("redraw", trust.redraws)}) {
     carry(state_->trust.Add({{"event", event}}), static_cast<double>(count));
   }
+  carry(state_->checkpoints, static_cast<double>(parts.consumers.checkpoints.verified()));
+  carry(state_->referee_gas, static_cast<double>(parts.consumers.verifier.refereed_gas()));
   state_->log_leaves.Set(static_cast<double>(parts.services.receipts.published()->tree.size()));
   for (const WitnessStatus& witness : witnesses) {
     set(state_->witness_up, "witness", witness.name, witness.up ? 1 : 0);

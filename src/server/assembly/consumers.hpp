@@ -4,6 +4,7 @@
 #include <array>
 
 #include "attempts/on_commit.hpp"
+#include "checkpoints/on_commit.hpp"
 #include "content/bucket/keeper.hpp"
 #include "content/on_commit.hpp"
 #include "engine/idempotency_store.hpp"
@@ -56,6 +57,7 @@ struct Consumers {
   IdempotencyStore responses;
   ReceiptIssuer receipts;
   AttemptLogs logs;
+  CheckpointRecorder checkpoints;
   RecordWriter records;
   TaskIndexer indexes;
   HistoryRecorder history;
@@ -75,7 +77,7 @@ struct Consumers {
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 20> in_order = {
+  const std::array<Consumer*, 21> in_order = {
       &responses,
       &silent_nodes,
       &rounds,
@@ -85,6 +87,8 @@ struct Consumers {
       &receipts,
       // Before the records and the views, because it completes the histories of the tasks.
       &logs,
+      // Before the views, from which it learns how long a task's list was.
+      &checkpoints,
       &records,
       &indexes,
       &history,

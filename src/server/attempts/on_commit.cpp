@@ -24,9 +24,20 @@ void shorten_log(model::AttemptLog& log, std::size_t size) {
                              .omitted_bytes = kept.omitted};
 }
 
+/// Returns whether a lease's stretch has become part of the task's own log, or has left the record.
+bool is_past_stretch(const model::Task& task, Epoch epoch) {
+  if (!task.stretches || std::ranges::count(task.leases, epoch, &model::Lease::epoch) > 0) {
+    return false;
+  }
+  return std::ranges::none_of(task.history->leases, [epoch](const model::EndedLease& ended) {
+    return ended.lease.epoch == epoch && ended.outcome != RunStatus::paused;
+  });
+}
+
 /// Fits the logs of a task that has a history into their room, and charges them to its owner.
 void admit_logs(Views& views, model::Task& task) {
   const auto is_in_result = [&task](const model::AttemptLog& log) {
+    if (is_past_stretch(task, log.epoch)) return true;
     return std::ranges::any_of(task.node_results, [&log](const model::NodeResult& each) {
       return each.lease.epoch == log.epoch && !each.result->log.empty();
     });

@@ -76,4 +76,12 @@ model::AttemptLog latest_log(const model::Task& task) {
   return {};
 }
 
+std::string unreported_log(const model::Task& task) {
+  model::AttemptLog latest = latest_log(task);
+  if (!latest.is_partial || latest.cut) return {};
+  const model::Lease* const lease = entries_of(task)[latest.epoch].lease;
+  if (lease == nullptr || lease->granted_at < task.stretches->verified.at) return {};
+  return std::move(latest.text);
+}
+
 }  // namespace vcp::server

@@ -16,6 +16,9 @@ Result<> ContentAccounting::load(RecoveredState& /*stored*/) {
 
 void ContentAccounting::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   Transaction& transaction = cycle.transaction;
+  for (const auto& [owner, content, size] : changes.added_contents) {
+    transaction.refer(owner, content, size);
+  }
   for (const auto& [owner, content] : changes.dropped_contents) transaction.release(owner, content);
   if (!transaction.unreferenced.empty()) remove_unreferenced(cycle);
   if (!transaction.batch.empty()) services_.views.usage.record(transaction.batch);

@@ -6,7 +6,7 @@
 
 namespace vcp::server {
 
-/// Releases the content that records no longer refer to, removes unreferenced files, and stores
+/// Counts the references that the scheduler has added and dropped, removes unreferenced files, and stores
 /// each owner's usage.
 class ContentAccounting final : public Consumer {
  public:

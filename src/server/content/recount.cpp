@@ -12,6 +12,7 @@
 #include "records/records.hpp"
 #include "records/training/records.hpp"
 #include "state/content/usage_records.hpp"
+#include "state/tasks/checkpoint_list.hpp"
 #include "state/tasks/reuse.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
@@ -120,7 +121,8 @@ class Recount {
   void add(std::string_view /*key*/, const model::Task& task) {
     if (task.spec->set) places_.emplace_back(*task.spec->set, task.id);
     if (task.history) totals_[task.spec->owner] += task.history->counted_bytes;
-    for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
+    if (task.stretches) totals_[task.spec->owner] += checkpoint_list_bytes(task);
+    for (const auto& payloads : {task.spec->payloads(), payloads_of(task), kept_states(task)}) {
       for (const model::Payload* payload : payloads) {
         refer(task.spec->owner, {*payload->content, payload->size});
       }

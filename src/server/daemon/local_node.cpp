@@ -5,6 +5,7 @@
 
 #include "engine/local_content.hpp"
 #include "nodes/node_protocol.hpp"
+#include "nodes/routes/state_upload.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
 #include "vcp/base/try.hpp"
@@ -96,11 +97,11 @@ Async<Result<std::vector<node::FollowedLog>>> LocalLink::share_logs(
 }
 
 Async<Result<server::ReportResult>> LocalLink::prepare(const node::Report& report) {
-  if (report.files.empty()) {
+  if (!report.has_bytes()) {
     co_return co_await server::prepare_report(core_, node_, report);
   }
   FilesOfReport bytes(core_, report.file_bytes);
-  VCP_CO_TRY_ASSIGN(auto files, co_await server::receive_files(core_, node_, report, bytes));
+  VCP_CO_TRY_ASSIGN(auto files, co_await rest::receive_state_or_files(core_, node_, report, bytes));
   std::optional<server::ReceivedFiles> received(std::move(files));
   co_return co_await server::prepare_report(core_, node_, report, std::move(received));
 }

@@ -9,6 +9,7 @@
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/node/wasm_execute.hpp"
+#include "vcp/wasm/checkpoints.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -28,6 +29,11 @@ Code code_of(const node::Report& ran) {
 Result<MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
   VCP_TRY_ASSIGN(const auto kept, files.keep(digest));
   return MappedFile::open(files.path(digest));
+}
+
+Result<ByteSource> open_stored_state(const store::ContentStore& files, const Digest& digest) {
+  VCP_TRY_ASSIGN(const auto kept, files.keep(digest));
+  return wasm::open_state(files.path(digest));
 }
 
 }  // namespace
@@ -79,6 +85,9 @@ Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::L
                 .input = input,
                 .files = node::files_of(lease, contents),
                 .stop = stop};
+  if (lease.stretch && lease.stretch->from) {
+    VCP_TRY_ASSIGN(job.state, open_stored_state(files_, lease.stretch->from->blob_id));
+  }
   const auto& demand = spec.verification.proof;
   if (!demand) return execute_(job);
   if (!demand->files || demand->files->memory_mb > kMaxProofMb) {
@@ -97,15 +106,19 @@ Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::L
   return execute_and_prove_(job);
 }
 
-Result<scheduler::Report> Recheck::run(const model::Task& task, std::uint32_t rank,
+Result<server::OwnRun> Recheck::run(const model::Task& task, std::uint32_t rank,
                                        const std::stop_token& stop) const {
   const auto start = std::chrono::steady_clock::now();
   const model::Lease as_if{.node = {}, .epoch = {}, .rank = rank, .granted_at = {}};
   node::Lease lease = server::to_lease(task, as_if, Duration(0), {});
+  if (task.stretches) server::set_stretch(lease, stretch_to_rerun(task));
   lease.max_execution_time = server::rerun_time_limit(task);
-  VCP_TRY_ASSIGN(const auto ran, execute(*task.spec, lease, stop));
+  VCP_TRY_ASSIGN(auto ran, execute(*task.spec, lease, stop));
   const auto outcome = server::outcome_of(*task.spec, ran);
   if (!is_deterministic(outcome)) return fail(code_of(ran), ran.detail);
+  if (outcome == RunStatus::paused && ran.checkpoints.back().gas < lease.stretch->until_gas) {
+    return fail(Code::timed_out, "the time limit of a stretch was reached");
+  }
   scheduler::Report report;
   report.task = task.id;
   report.rank = rank;
@@ -116,7 +129,10 @@ Result<scheduler::Report> Recheck::run(const model::Task& task, std::uint32_t ra
   VCP_TRY_ASSIGN(report.result, node::hashed_result(lease, ran));
   report.result.execution_time_ms =
       static_cast<std::uint64_t>(std::chrono::duration_cast<Duration>(took).count());
-  return report;
+  if (!task.stretches) return server::OwnRun(std::move(report));
+  server::take_log(ran, report.result);
+  report.result.claim = model::Claim{.checkpoints = std::move(ran.checkpoints)};
+  return server::OwnRun(std::move(report), std::move(ran.file_bytes));
 }
 
 }  // namespace vcp::daemon

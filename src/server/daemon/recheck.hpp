@@ -5,6 +5,7 @@
 #include <memory>
 #include <stop_token>
 
+#include "tasks/verification.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/node/execute.hpp"
@@ -30,7 +31,7 @@ class Recheck {
   /// See wasm::Engine::name.
   [[nodiscard]] const std::string& engine() const { return engine_.name(); }
 
-  [[nodiscard]] Result<scheduler::Report> run(const model::Task& task, std::uint32_t rank,
+  [[nodiscard]] Result<server::OwnRun> run(const model::Task& task, std::uint32_t rank,
                                               const std::stop_token& stop) const;
 
  private:

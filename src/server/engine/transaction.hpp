@@ -88,6 +88,8 @@ class Transaction {
 
   Events announced = {};
   std::uint64_t forgotten = 0;            ///< the number of deleted tasks
+  bool has_forgotten_checkpoints = false;  ///< some of these tasks had checkpoints
+  std::vector<Contents::Pin> pins = {};  ///< keep content until the consumers have counted it
   std::vector<Digest> unreferenced = {};  ///< content to remove once this commit is durable
 
  private:

@@ -50,9 +50,10 @@ void HistoryRecorder::on_commit(scheduler::Changes& changes, CommitCycle& cycle)
   }
 }
 
-/// Counts a task's submission or its first start. Retries are not counted.
+/// Counts a task's submission or its first start. Retries and further stretches are not counted.
 void HistoryRecorder::count_active(Time at, model::TaskStatus status, const model::Task& task) {
   if (status == model::TaskStatus::pending && task.created_at == at) history_.submitted(at);
+  if (task.stretches && task.stretches->verified.stretches > 0) return;
   if (status == model::TaskStatus::running && task.failures.empty() && task.node_results.empty()) {
     history_.started(at, std::max(at - task.created_at, Duration::zero()));
   }

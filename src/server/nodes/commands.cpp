@@ -201,7 +201,10 @@ Result<TaskPtr> ReportResult::run(Transaction& transaction) const {
     }
     const std::size_t before = active->node_results.size();
     auto task = scheduler.report(transaction.now, report);
-    if (!task || (*task)->node_results.size() == before) return task;
+    // For a task with checkpoints, the scheduler lists the content that it keeps.
+    if (!task || active->spec->has_checkpoints() || (*task)->node_results.size() == before) {
+      return task;
+    }
     for (const model::Payload* payload : report.result.payloads()) {
       transaction.refer((*task)->spec->owner, *payload->content, payload->size);
     }

@@ -34,6 +34,18 @@ void add_leased_files(const model::TaskFiles& files, protocol::Lease& lease) {
 
 }  // namespace
 
+void set_stretch(protocol::Lease& lease, const model::StretchToRun& stretch) {
+  protocol::StretchOrder order{.until_gas = stretch.until_gas};
+  if (const model::SavedState* const from = stretch.from) {
+    order.from = protocol::LeasedState{.gas = from->checkpoint.gas,
+                                       .hash = from->checkpoint.hash,
+                                       .blob_id = *from->file.content,
+                                       .size = from->file.size};
+  }
+  lease.stretch = order;
+  lease.max_execution_time = std::chrono::seconds(stretch.time_limit_sec);
+}
+
 protocol::Lease to_lease(const model::Task& task, const model::Lease& given, Duration expires_in,
                          LeasedInput input) {
   const model::TaskSpec& spec = *task.spec;
@@ -53,6 +65,8 @@ protocol::Lease to_lease(const model::Task& task, const model::Lease& given, Dur
   lease.expires_in = std::max(expires_in, Duration::zero());
   lease.max_execution_time = std::chrono::seconds(spec.requirements.max_execution_time_sec);
   lease.memory_mb = spec.memory_mb();
+  // A task that ends in the cycle that leased it has given up its state.
+  if (task.stretches && !is_final(task.status)) set_stretch(lease, leased_stretch(task));
   if (spec.verification.proof) lease.proof = to_order(*spec.verification.proof);
   if (const auto& training = spec.training) {
     lease.training = {

@@ -18,6 +18,9 @@ struct LeasedInput {
 [[nodiscard]] protocol::Lease to_lease(const model::Task& task, const model::Lease& given,
                                        Duration expires_in, LeasedInput input);
 
+/// Limits the lease of a task with checkpoints to one stretch.
+void set_stretch(protocol::Lease& lease, const model::StretchToRun& stretch);
+
 /// Converts a status reported by a node to an outcome. A run that the node aborted counts as handed
 /// back, because only the coordinator cancels tasks.
 [[nodiscard]] RunStatus outcome_of(RunStatus status);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "claims.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/logging.hpp"
@@ -54,26 +55,6 @@ bool is_cut_of(std::string_view log, const protocol::LogCut& cut) {
   return without_partial_start(end).size() == end.size();
 }
 
-/// Moves a node's log into the result, as valid UTF-8 of at most 64 KiB.
-void take_log(protocol::Report& sent, model::TaskResult& result) {
-  result.log_truncated = sent.log_truncated || (sent.log_cut && sent.log_cut->omitted_bytes > 0);
-  KeptLog log{.text = std::move(sent.log)};
-  if (sent.log_cut && is_cut_of(log.text, *sent.log_cut)) {
-    log.cut_at = sent.log_cut->offset;
-    log.omitted = sent.log_cut->omitted_bytes;
-  } else if (result.log_truncated) {
-    // The end may be missing, as in logs from older nodes. A `log_cut` would imply it is present.
-    result.log = valid_utf8(utf8_prefix(log.text, kKeptLogBytes));
-    return;
-  }
-  log = as_text(std::move(log));
-  result.log = std::move(log.text);
-  if (log.omitted == 0) return;
-  result.log_truncated = true;
-  result.log_cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(log.cut_at),
-                                    .omitted_bytes = std::min(log.omitted, protocol::kMaxCount)};
-}
-
 /// Returns the first line of the `progress` file, in which a program may report its progress.
 Async<std::string> read_progress(const Core& core, const model::TaskFiles& state) {
   const model::TaskFile* const file = state.find("progress");
@@ -114,6 +95,30 @@ bool is_fault_of_bucket(const Contents& contents, const model::TaskSpec& spec, R
     is_held_up = is_held_up || contents.is_held_up_by_bucket(content);
   });
   return is_held_up;
+}
+
+/// Checks what a report says about a stretch, and adds that to its result.
+Result<> take_claim(const model::Task& task, protocol::Report& sent,
+                    const std::optional<ReceivedFiles>& files, scheduler::Report& report) {
+  if (task.stretches && report.over_quota) {
+    // Failing the task would throw away all its verified work.
+    report.outcome = RunStatus::handed_back;
+    report.result = {};
+    return {};
+  }
+  VCP_TRY(check_claim(task, sent));
+  if (!task.stretches || !is_deterministic(report.outcome)) return {};
+  model::Claim claim{.checkpoints = std::move(sent.checkpoints)};
+  if (report.outcome == RunStatus::paused) {
+    if (!files) {
+      return fail_field("/state_size", "must be sent with its bytes to /tasks/{id}/result/files");
+    }
+    claim.state = files->state;
+    report.result.gas_used = claim.checkpoints.back().gas;
+    report.result.exit_code = 0;
+  }
+  report.result.claim = std::move(claim);
+  return {};
 }
 
 /// Moves a payload's bytes from memory to the content store.
@@ -233,6 +238,25 @@ bool holds(const model::Task& task, const NodeId& node, Epoch epoch) {
   return lease != task.leases.end() && lease->node == node;
 }
 
+void take_log(protocol::Report& sent, model::TaskResult& result) {
+  result.log_truncated = sent.log_truncated || (sent.log_cut && sent.log_cut->omitted_bytes > 0);
+  KeptLog log{.text = std::move(sent.log)};
+  if (sent.log_cut && is_cut_of(log.text, *sent.log_cut)) {
+    log.cut_at = sent.log_cut->offset;
+    log.omitted = sent.log_cut->omitted_bytes;
+  } else if (result.log_truncated) {
+    // The end may be missing, as in logs from older nodes. A `log_cut` would imply it is present.
+    result.log = valid_utf8(utf8_prefix(log.text, kKeptLogBytes));
+    return;
+  }
+  log = as_text(std::move(log));
+  result.log = std::move(log.text);
+  if (log.omitted == 0) return;
+  result.log_truncated = true;
+  result.log_cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(log.cut_at),
+                                    .omitted_bytes = std::min(log.omitted, protocol::kMaxCount)};
+}
+
 Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protocol::Report sent,
                                            std::optional<ReceivedFiles> files) {
   const auto id = TaskId::parse(sent.task_id);
@@ -242,7 +266,7 @@ Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protoc
   }
   if (files && !files->refusal.empty()) {
     sent.status = RunStatus::output_too_large;
-    sent.detail = "its files cannot be kept: " + files->refusal;
+    sent.detail = (sent.state_size ? "" : "its files cannot be kept: ") + files->refusal;
   }
   if (sent.unfit && sent.status != RunStatus::handed_back) {
     co_return fail_field("/unfit", "is only allowed with the status handed_back");
@@ -294,6 +318,7 @@ Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protoc
 
   // A stale report must not fill the disk, or tell a node without a lease anything about the task.
   if (!holds(*task, prepared.report.node, sent.epoch)) co_return prepared;
+  VCP_CO_TRY(take_claim(*task, sent, files, prepared.report));
   if (result.output.size > spec.limits.output_bytes) {
     co_return fail_field("/output", "is longer than the task's limit of " +
                                         std::to_string(spec.limits.output_bytes) + " bytes");

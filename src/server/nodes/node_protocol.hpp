@@ -40,8 +40,11 @@ inline constexpr std::size_t kMaxRecordBytes = 4 * 1024;
 /// Returns whether `node` holds a live lease on the task with this epoch.
 [[nodiscard]] bool holds(const model::Task& task, const NodeId& node, Epoch epoch);
 
+/// Moves a report's log into the result, as valid UTF-8 of at most 64 KiB.
+void take_log(protocol::Report& sent, model::TaskResult& result);
+
 /// Validates a report against its task, and moves large payloads to the content store. `files` are
-/// the files sent with the report. Fails with `invalid`, naming the offending member.
+/// the files or the state sent with the report. Fails with `invalid`, naming the offending member.
 [[nodiscard]] Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node,
                                                          protocol::Report sent,
                                                          std::optional<ReceivedFiles> files = {});

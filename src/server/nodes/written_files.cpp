@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "claims.hpp"
 #include "engine/transaction.hpp"
 #include "node_protocol.hpp"
 #include "vcp/base/file_list.hpp"
@@ -120,8 +121,10 @@ ReceivedFiles refused_for_quota(const Error& error) {
 /// has returned turn out to be wrong. Otherwise a faulty node could fill the quota, and keep out
 /// the results that would refute it. This can exceed the quota by at most the room that was left in
 /// it.
-Async<bool> fits_if_refuted(const Core& core, const std::string& owner, const NodeId& node,
+Async<bool> fits_if_refuted(const Core& core, const model::Task& task, const NodeId& node,
                             std::uint64_t size) {
+  if (task.stretches) co_return check_room_for_stretch(core.views, task, size).has_value();
+  const std::string& owner = task.spec->owner;
   CountUnjudgedBytes count{.owner = owner, .except = node};
   const Result<std::uint64_t> unjudged = co_await core.coordinator.send(std::move(count));
   const std::uint64_t stored = core.views.usage.of(owner);
@@ -141,14 +144,25 @@ Async<Result<ReceivedFiles>> refuse_over_limit(IncomingBytes& bytes, std::uint64
 
 }  // namespace
 
+Result<model::TaskPtr> find_reported_task(const Core& core, const NodeId& node,
+                                          const protocol::Report& report) {
+  const auto id = TaskId::parse(report.task_id);
+  VCP_TRY_ASSIGN(model::TaskPtr task, id ? core.views.tasks.find(*id) : Result<model::TaskPtr>());
+  if (!task) return fail(Code::not_found, "no such task");
+  if (!holds(*task, node, report.epoch) && !has_reported(*task, node, report.epoch)) {
+    return fail(Code::conflict, "the node does not hold this lease");
+  }
+  return task;
+}
+
+Async<Result<ReceivedFiles>> refuse_over_quota(IncomingBytes& bytes, Error error) {
+  VCP_CO_TRY(co_await skip(bytes));
+  co_return refused_for_quota(error);
+}
+
 Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
                                            const protocol::Report& report, IncomingBytes& bytes) {
-  const auto id = TaskId::parse(report.task_id);
-  VCP_CO_TRY_ASSIGN(const auto task, id ? core.views.tasks.find(*id) : Result<model::TaskPtr>());
-  if (!task) co_return fail(Code::not_found, "no such task");
-  if (!holds(*task, node, report.epoch) && !has_reported(*task, node, report.epoch)) {
-    co_return fail(Code::conflict, "the node does not hold this lease");
-  }
+  VCP_CO_TRY_ASSIGN(const auto task, find_reported_task(core, node, report));
   const model::TaskSpec& spec = *task->spec;
   if (!spec.keeps_files()) co_return fail_field("/files", "the task keeps no files");
   VCP_CO_TRY_ASSIGN(auto listed, check_list(report.files));
@@ -163,11 +177,8 @@ Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
   const Result<> may = size > kMaxRecordBytes ? views.may_receive(spec.owner, size)
                                               : views.may_store(spec.owner, size);
   bool is_excused = false;
-  if (!may) is_excused = co_await fits_if_refuted(core, spec.owner, node, size);
-  if (!may && !is_excused) {
-    VCP_CO_TRY(co_await skip(bytes));
-    co_return refused_for_quota(may.error());
-  }
+  if (!may) is_excused = co_await fits_if_refuted(core, *task, node, size);
+  if (!may && !is_excused) co_return co_await refuse_over_quota(bytes, may.error());
   VCP_CO_TRY(core.contents.has_room(size));
   auto kept =
       co_await core.pools.quick.run([&] { return PayloadSink::begin(core.contents, size); });
@@ -189,7 +200,7 @@ Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
   VCP_CO_TRY_ASSIGN(auto content, co_await pool.run([&] { return kept->finish(received.pin); }));
   if (content.content) {
     const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});
-    if (!fits) is_excused = co_await fits_if_refuted(core, spec.owner, node, size);
+    if (!fits) is_excused = co_await fits_if_refuted(core, *task, node, size);
     if (!fits && !is_excused) co_return refused_for_quota(fits.error());
   }
   received.files = to_written(hasher.take(), std::move(content));

@@ -13,12 +13,13 @@
 /// Receives from a node the files that a task wrote under /out.
 namespace vcp::server {
 
-/// The files that were sent with a result.
+/// The files, or the state, that were sent with a result.
 struct ReceivedFiles {
   model::WrittenFiles files;
   std::optional<Contents::Pin> pin;  ///< keeps the content until the result is recorded
   std::string refusal = {};          ///< why the files were discarded, if they were
   bool over_quota = false;           ///< the reason is the owner's quota, not the task's limit
+  model::Payload state = {};
 };
 
 /// A stream of bytes that arrives in chunks.
@@ -30,9 +31,16 @@ class IncomingBytes {
   [[nodiscard]] virtual Async<Result<std::string_view>> next() = 0;
 };
 
+/// Returns the task of a report that bytes follow. Fails with `conflict` if the node neither holds
+/// the lease nor has reported a result for it.
+[[nodiscard]] Result<model::TaskPtr> find_reported_task(const Core& core, const NodeId& node,
+                                                        const protocol::Report& report);
+
+/// Discards the remaining bytes, because the owner's quota has no room for them.
+[[nodiscard]] Async<Result<ReceivedFiles>> refuse_over_quota(IncomingBytes& bytes, Error error);
+
 /// Reads the concatenated bytes of the files that a report lists, and stores them as one payload.
-/// Fails with `conflict` if the node neither holds the lease nor has reported a result for it, and
-/// with `invalid` if the list or the number of bytes is wrong.
+/// Fails like `find_reported_task`, and with `invalid` if the list or the number of bytes is wrong.
 [[nodiscard]] Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
                                                          const protocol::Report& report,
                                                          IncomingBytes& bytes);

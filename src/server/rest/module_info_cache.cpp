@@ -35,9 +35,22 @@ ModuleInfoCache::Ptr ModuleInfoCache::put(const Digest& digest, wasm::ModuleInfo
   while (infos_.size() > kMaxEntries || (bytes_ > kMaxBytes && infos_.size() > 1)) {
     const auto oldest = infos_.extract(oldest_.front());
     bytes_ -= bytes_of(*oldest.mapped());
+    pause_problems_.erase(oldest.key());
     oldest_.pop_front();
   }
   return kept;
+}
+
+std::optional<std::string> ModuleInfoCache::find_pause_problem(const Digest& digest) const {
+  const MutexLock lock(mutex_);
+  const auto found = pause_problems_.find(digest);
+  if (found == pause_problems_.end()) return std::nullopt;
+  return found->second;
+}
+
+void ModuleInfoCache::put_pause_problem(const Digest& digest, std::string problem) {
+  const MutexLock lock(mutex_);
+  if (infos_.contains(digest)) pause_problems_.insert_or_assign(digest, std::move(problem));
 }
 
 }  // namespace vcp::rest

@@ -10,6 +10,7 @@
 #include "records/keys.hpp"
 #include "records/records.hpp"
 #include "state/receipts/receipt_log.hpp"
+#include "state/tasks/checkpoint_list.hpp"
 #include "state/tasks/reuse.hpp"
 #include "tasks/retries.hpp"
 #include "vcp/base/logging.hpp"
@@ -102,7 +103,11 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   if (task.may_have_retry || !transaction.views.offenders.empty()) forget_retry(batch, task.id);
   erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
-  transaction.views.usage.resize(task.owner, task.log_bytes, 0);
+  transaction.views.usage.resize(task.owner, task.counted_bytes, 0);
+  if (task.has_checkpoints) {
+    forget_checkpoints(batch, task.id);
+    transaction.has_forgotten_checkpoints = true;
+  }
   if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));
   for (const Digest& content : task.contents)
     transaction.release(task.owner, content, task.ended_at);
@@ -120,7 +125,8 @@ EndedTask::EndedTask(const model::Task& task)
       equality{equality_key(*task.spec), own_run_key(task)} {
   if (task.spec->set) place = *task.spec->set;
   may_have_retry = is_retry_noted(task);
-  if (task.history) log_bytes = task.history->counted_bytes;
+  counted_bytes = checkpoint_list_bytes(task) + (task.history ? task.history->counted_bytes : 0);
+  has_checkpoints = task.spec->has_checkpoints();
   if (task.reused) original = task.reused->task;
   for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
     for (const model::Payload* payload : payloads) contents.push_back(*payload->content);
@@ -157,6 +163,14 @@ Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const Ende
   for (const std::string& key : refuted) transaction.batch.erase(Table::equal, key);
   counts.deleted = ids.size();
   return counts;
+}
+
+Result<> CheckpointDeletion::step(Transaction& transaction) {
+  VCP_TRY_ASSIGN(const bool more,
+                 erase_forgotten_checkpoints(transaction.views.store, transaction.batch,
+                                             kMaxDeletedPerCycle, reached_));
+  done_ = !more;
+  return {};
 }
 
 // --- Sets

@@ -42,7 +42,8 @@ struct EndedTask {
   bool may_have_retry = false;     ///< see note_retry
   std::optional<TaskId> original;  ///< the task whose result this one reused
   std::vector<Digest> contents;    ///< one entry for each reference
-  std::uint64_t log_bytes = 0;     ///< what its history adds to the owner's usage
+  std::uint64_t counted_bytes = 0;  ///< what its logs and checkpoints add to the owner's usage
+  bool has_checkpoints = false;
   std::optional<Digest> proof;
   model::TaskPtr checked;  ///< the whole record, if it may refute the results of other tasks
 };
@@ -91,6 +92,19 @@ class SetDeletion {
   bool at_replaced_ = false;   // whether the scan of Table::set_tasks is complete
   std::string next_;           // the key at which the scan resumes
   bool postponed_ = false;     // whether a task could not be deleted yet
+  bool done_ = false;
+};
+
+/// Erases the checkpoints of deleted tasks, in steps of bounded size. Each step needs the commit of
+/// the one before to be durable.
+class CheckpointDeletion {
+ public:
+  [[nodiscard]] Result<> step(Transaction& transaction);
+
+  [[nodiscard]] bool done() const { return done_; }
+
+ private:
+  std::string reached_;
   bool done_ = false;
 };
 

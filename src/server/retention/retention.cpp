@@ -144,6 +144,7 @@ void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   for (const model::SetId& id : changes.removed_sets) {
     cycle.follow_up([this, id] { finish_set_deletions(id.view()); });
   }
+  if (cycle.transaction.has_forgotten_checkpoints) cycle.follow_up([this] { delete_checkpoints(); });
   if (is_scan_due()) start_scan(cycle);
 }
 
@@ -231,6 +232,10 @@ void Retention::finish_set_deletions(std::string_view only) {
   for (SetDeletion& deletion : *unfinished) {
     queue_.send(ContinueDeletion<SetDeletion>{queue_, gate_, std::move(deletion)});
   }
+}
+
+void Retention::delete_checkpoints() {
+  queue_.send(ContinueDeletion<CheckpointDeletion>{queue_, gate_, {}});
 }
 
 }  // namespace vcp::server

@@ -49,6 +49,7 @@ class Retention final : public Consumer {
   void restart_scan();
   void delete_expired(Transaction& transaction, const Scan& scan);
   void finish_set_deletions(std::string_view only = {});
+  void delete_checkpoints();
 
   Services& services_;
   CommandQueue& queue_;

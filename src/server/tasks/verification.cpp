@@ -39,9 +39,10 @@ unsigned max_timed_out_reruns(const Task& task) {
 struct ApplyVerdict {
   TaskId id;
   Verdict verdict = {};
-  std::optional<Contents::Pin> pin = {};  ///< keeps the assembled output until it is recorded
+  std::optional<Contents::Pin> pin = {};  ///< keeps the assembled output, or a state
 
-  void run(Transaction& transaction) const {
+  void run(Transaction& transaction) {
+    if (pin) transaction.pins.push_back(std::move(*pin));
     transaction.scheduler.verified(transaction.now, id, verdict);
     const model::TaskPtr task = transaction.scheduler.find_task(id);
     if (!task || !task->assembled || task->assembled != verdict.assembled) return;
@@ -54,7 +55,41 @@ struct ApplyVerdict {
 struct Reruns {
   const Rerun& run;
   std::stop_token stop;
+  std::atomic<std::uint64_t>& refereed_gas;
 };
+
+Result<Contents::Pin> store_own_state(Contents& contents, const ByteSource& state) {
+  VCP_TRY_ASSIGN(auto writer, contents.create());
+  std::string part(std::size_t{1} << 20, '\0');
+  while (writer.size() < state.size) {
+    VCP_TRY_ASSIGN(const std::size_t count, state.read(writer.size(), part));
+    if (count == 0) return fail(Code::internal, "a state is shorter than expected");
+    VCP_TRY(writer.append(std::string_view(part).substr(0, count)));
+  }
+  return contents.finish(std::move(writer));
+}
+
+/// Runs the intervals that are in question, and stores the state that they lead to. The quota does
+/// not apply, because that state takes the place of others.
+Result<> rerun_stretch(const Task& task, const Reruns& reruns, Contents& contents,
+                       ApplyVerdict& verified) {
+  VCP_TRY_ASSIGN(OwnRun own, reruns.run(task, 0, reruns.stop));
+  TaskResult& result = own.report.result;
+  const model::StretchToRun stretch = stretch_to_rerun(task);
+  const std::uint64_t begin = stretch.from ? stretch.from->checkpoint.gas : 0;
+  // A program that fails is charged its whole limit, which it has not run.
+  reruns.refereed_gas += std::max(std::min(result.gas_used, stretch.until_gas), begin) - begin;
+  if (own.report.outcome == RunStatus::paused) {
+    VCP_TRY_ASSIGN(auto pin, store_own_state(contents, own.state));
+    model::Claim claim = *result.claim;
+    claim.state = {.bytes = {}, .content = pin.digest(), .size = own.state.size};
+    result.claim = std::move(claim);
+    verified.pin.emplace(std::move(pin));
+  }
+  verified.verdict.runs.push_back({.outcome = own.report.outcome,
+                                   .result = std::make_shared<const TaskResult>(std::move(result))});
+  return {};
+}
 
 Result<> rerun_ranks(const Task& task, const Reruns& reruns, Verdict& verdict) {
   // In the mode `proof`, an inconclusive result without a rerun means that rerunning has failed.
@@ -66,7 +101,8 @@ Result<> rerun_ranks(const Task& task, const Reruns& reruns, Verdict& verdict) {
   }
   const std::vector<std::uint32_t> ranks = scheduler::ranks_to_run(task);
   for (const std::uint32_t rank : std::span(ranks).subspan(verdict.runs.size())) {
-    VCP_TRY_ASSIGN(auto found, reruns.run(task, rank, reruns.stop));
+    VCP_TRY_ASSIGN(OwnRun own, reruns.run(task, rank, reruns.stop));
+    scheduler::Report& found = own.report;
     verdict.runs.push_back({.rank = rank,
                             .outcome = found.outcome,
                             .result = std::make_shared<const TaskResult>(std::move(found.result))});
@@ -90,7 +126,7 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
 /// Returns whether to stop trying to rerun the task. Other kinds of verification fail only because
 /// of disk problems, which an operator can fix, so they are retried indefinitely.
 bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
-  if (!task.recheck) return false;
+  if (!task.recheck && !task.stretches) return false;
   if (scheduler::purpose_of_rerun(task) == scheduler::RerunPurpose::audit) return true;
   const bool timed_out = failure.code == Code::timed_out;
   return failure.code == Code::too_large ||
@@ -132,6 +168,7 @@ Result<> assemble(const Task& task, Contents& contents, ApplyVerdict& verified) 
 
 Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const ProofCheck& proofs,
                ApplyVerdict& verified) {
+  if (task.stretches) return rerun_stretch(task, reruns, contents, verified);
   if (task.recheck) return rerun_ranks(task, reruns, verified.verdict);
   if (task.spec->verification.mode == model::VerificationMode::proof) {
     return verify_proof(task, proofs, verified.verdict);
@@ -158,7 +195,7 @@ Verdict undecided_verdict(const Task& task, const Error& failure) {
 }  // namespace
 
 std::chrono::seconds rerun_time_limit(const Task& task) {
-  const std::chrono::seconds limit(task.spec->requirements.max_execution_time_sec);
+  const std::chrono::seconds limit(task.stretches ? stretch_to_rerun(task).time_limit_sec : task.spec->requirements.max_execution_time_sec);
   if (scheduler::purpose_of_rerun(task) != scheduler::RerunPurpose::dispute) return limit;
   return std::max(limit, std::min(limit * kDisputeTimeFactor + kDisputeExtraTime, kMaxDisputeTime));
 }
@@ -175,7 +212,7 @@ void TaskVerifier::post(Attempt attempt) {
 
 void TaskVerifier::verify(Attempt attempt) {
   const Task& task = *attempt.task;
-  const Reruns reruns{.run = rerun_, .stop = services_.pools.stopping.get_token()};
+  const Reruns reruns{.run = rerun_, .stop = services_.pools.stopping.get_token(), .refereed_gas = refereed_gas_};
   const ProofCheck proofs{.files = services_.contents.files(),
                           .circuits = services_.views.circuits,
                           .proofs = services_.proofs};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <stop_token>
@@ -10,13 +11,23 @@
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 #include "retry_timer.hpp"
+#include "vcp/base/byte_source.hpp"
 
 namespace vcp::server {
 
-/// Reruns one rank of a task in this process, on the calling thread. Fails if the run could not be
-/// carried out or was stopped. The report's fields that identify the node are left empty.
-using Rerun = std::function<Result<scheduler::Report>(const model::Task& task, std::uint32_t rank,
-                                                      const std::stop_token& stop)>;
+/// How the coordinator's own run ended.
+struct OwnRun {
+  explicit(false) OwnRun(scheduler::Report ended, ByteSource state_file = {})
+      : report(std::move(ended)), state(std::move(state_file)) {}
+
+  scheduler::Report report;  ///< names no node, and its claim names no state file yet
+  ByteSource state;          ///< set if the outcome is `paused`
+};
+
+/// Reruns one rank of a task, or its `stretch_to_rerun`, in this process and on the calling thread.
+/// Fails if the run could not be carried out or was stopped.
+using Rerun = std::function<Result<OwnRun>(const model::Task& task, std::uint32_t rank,
+                                           const std::stop_token& stop)>;
 
 /// Returns how long the coordinator may run one rank of the task. It may be slower than the nodes,
 /// so it gets longer than they do where only its run can keep a faulty node from failing the task.
@@ -35,6 +46,9 @@ class TaskVerifier final : public Consumer {
     post_all(changes);
   }
 
+  /// Returns the gas of the stretches that it has run since startup. Thread-safe.
+  [[nodiscard]] std::uint64_t refereed_gas() const { return refereed_gas_; }
+
  private:
   struct Attempt {
     model::TaskPtr task;
@@ -51,6 +65,7 @@ class TaskVerifier final : public Consumer {
   CommandQueue& queue_;
   const RetryTimer retry_;
   const Rerun rerun_;
+  std::atomic<std::uint64_t> refereed_gas_ = 0;
 };
 
 }  // namespace vcp::server

@@ -68,7 +68,6 @@ def test_what_needs_the_option_names_it(client: Any, changes: Any, pointer: str)
     ({"requirements": {"max_execution_time_sec": MONTH + 1}}, TIME),
     ({"limits": {"gas": (1 << 62) + 1}}, "/limits/gas"),
     ({"checkpoint_gas": 0}, "/checkpoint_gas"),
-    ({"checkpoint_gas": 1 << 60}, "/checkpoint_gas"),
 ])
 def test_the_option_has_limits_too(client: Any, changes: Any, pointer: str) -> None:
     invalid(post(client, checkpoints=True, **changes), pointer)
@@ -78,6 +77,7 @@ def test_the_option_has_limits_too(client: Any, changes: Any, pointer: str) -> N
     (None, {"requirements": {"min_nodes": 2}}, "gang"),
     (None, {"verification": {"mode": "proof", "circuit_id": "sha256:" + "0" * 64}}, "proof"),
     (None, {"segments": 3}, "segments"),
+    (None, {"copy_group": "slow"}, "copies"),
     (modules.calculator(), {"function": "add", "args": [1, 2]}, "exported function"),
     (modules.reactor(), {}, "WASI command"),
 ])

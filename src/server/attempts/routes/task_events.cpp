@@ -42,9 +42,20 @@ Result<Extent> extent_of(const http::Request& request, const Query& query) {
   return Extent{.from = last_id.value_or(from), .lasts = std::chrono::seconds(lasts)};
 }
 
+/// Returns a run with the log of a task that has checkpoints, and has ended without a result.
+model::TaskResult log_of_stretches(const Task& task) {
+  model::TaskResult shown = task.aborted_run ? *task.aborted_run : model::TaskResult();
+  const std::string rest = server::unreported_log(task);
+  if (!shown.log_truncated && shown.log.size() + rest.size() <= LiveLogs::kMaxBytes) {
+    shown.log += rest;
+  }
+  return shown;
+}
+
 /// Returns a run with the log that stands for an ended task. Without a result, that is the last log
 /// that arrived, except that a gang keeps the log of the rank that made it fail.
 model::TaskResult final_log(const Task& task) {
+  if (task.stretches && !task.result()) return log_of_stretches(task);
   model::TaskResult shown{};
   const model::TaskResult* const run = task.last_run();
   model::AttemptLog latest = task.result() ? model::AttemptLog() : server::latest_log(task);

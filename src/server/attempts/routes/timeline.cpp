@@ -92,6 +92,11 @@ struct TimelineResponse {
 /// Returns why the coordinator ran the task itself, or "" if it did not or must not say yet.
 std::string_view coordinator_run_of(const model::Task& task) {
   if (!is_final(task.status) || task.reused) return "";
+  if (task.stretches) {
+    const model::CheckRecord& checks = task.stretches->verified.checks;
+    if (checks.rerun.empty()) return "";
+    return checks.audits > 0 && checks.disputes == 0 ? "audit" : "check";
+  }
   if (!task.rechecked && task.coordinator_runs->empty()) return "";
   return task.audit == model::Audit::coordinator ? "audit" : "check";
 }

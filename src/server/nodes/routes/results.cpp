@@ -6,10 +6,12 @@
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "state_upload.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
+#include "vcp/wasm/checkpoints.hpp"
 
 namespace vcp::rest {
 
@@ -105,7 +107,7 @@ Async<Handled> post_result_files(State& api, http::Exchange& exchange) {
   VCP_CO_TRY_ASSIGN(auto sent, read_report(exchange.request(), line));
   RemainingBody rest(exchange, behind);
   VCP_CO_TRY_ASSIGN(auto received,
-                    co_await server::receive_files(api, sent.node, sent.report, rest));
+                    co_await receive_state_or_files(api, sent.node, sent.report, rest));
   std::optional<server::ReceivedFiles> files(std::move(received));
   co_return co_await accept_report(api, exchange.request().principal, std::move(sent),
                                    std::move(files));
@@ -114,6 +116,13 @@ Async<Handled> post_result_files(State& api, http::Exchange& exchange) {
 Async<Handled> post_result(State& api, http::Request& request) {
   VCP_CO_TRY_ASSIGN(auto sent, read_report(request, request.body));
   co_return co_await accept_report(api, request.principal, std::move(sent), std::nullopt);
+}
+
+/// Returns the size of the largest result with its files, or with a state that contains them.
+std::uint64_t max_upload_bytes(const Limits& limits) {
+  constexpr std::uint64_t kMaxMemoryBytes = std::uint64_t{4} << 30;
+  return kMaxResultBytes + limits.blob_bytes + limits.scratch_bytes + kMaxMemoryBytes +
+         wasm::kMaxStateExtraBytes;
 }
 
 constexpr std::string_view kReport =
@@ -171,12 +180,13 @@ void add_result_endpoints(Endpoints& endpoints) {
   endpoints.add({.method = Method::post,
                  .path = "/api/v1/tasks/{id}/result/files",
                  .roles = kNodes,
-                 .summary = "Report a result with the files that the program left in `/out`",
+                 .summary = "Report a result with the files in `/out`, or with a paused state",
                  .detail = "The body is the result as a line of JSON (`TaskResultReport`), "
-                           "followed by the bytes of its `files`, one after another. 409 if the "
-                           "lease is no longer live; sending the same result twice is safe.",
+                           "followed by the bytes of its `files`, one after another, or with "
+                           "`paused` by the state file. 409 if the lease is no longer live; "
+                           "sending the same result twice is safe.",
                  .parameters = {kTaskId},
-                 .body = Body::bytes(endpoints.limits().blob_bytes + kMaxResultBytes, {kBytes}),
+                 .body = Body::bytes(max_upload_bytes(endpoints.limits()), {kBytes}),
                  .success = {.schema = "TaskResultAnswer"},
                  .errors = {409},
                  .handler = post_result_files});

@@ -41,6 +41,11 @@ bool Offenders::is_suspect(const model::Task& task) const {
   if (policy.pools()) return false;
 
   const SharedLock lock(mutex_);
+  if (task.stretches) {
+    for (const auto& [node, held_at] : task.stretches->verified.vouchers) {
+      if (was_caught_after({.node = node, .granted_at = held_at, .screened = true})) return true;
+    }
+  }
   const auto is_accepted = [](const model::NodeResult& answer) {
     return answer.judgement == model::Judgement::accepted;
   };

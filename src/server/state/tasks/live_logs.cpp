@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "vcp/base/system/mutex.hpp"
+#include "vcp/base/text/utf8_text.hpp"
 #include "vcp/model/history.hpp"
 
 namespace vcp::server {
@@ -21,6 +22,12 @@ constexpr Duration kKeepUnfollowed{10'000};
 
 /// How long to keep it if it has not been saved, which takes a heartbeat or the end of its lease.
 constexpr Duration kKeepUnsaved = std::chrono::hours(1);
+
+/// Returns the start of the log of a task with checkpoints, which no later stretch can cut away.
+std::string start_of_joined_log(const KeptLog& verified, std::string_view live) {
+  if (verified.omitted > 0) return verified.text.substr(0, verified.cut_at);
+  return std::string(utf8_prefix(std::string(verified.text).append(live), kKeptLogBytes / 2));
+}
 
 }  // namespace
 
@@ -144,6 +151,10 @@ std::string LiveLogs::Follower::read(const model::Task& task, std::size_t positi
     const auto next = std::ranges::find(task.leases, 0U, &model::Lease::rank);
     log.begin(next == task.leases.end() ? model::Lease() : *next);
     logs_->wake(log.node);
+  }
+  if (task.stretches) {
+    const std::string start = start_of_joined_log(task.stretches->verified.log, log.text);
+    return start.substr(std::min(position, start.size()));
   }
   return position < log.text.size() ? log.text.substr(position) : std::string();
 }

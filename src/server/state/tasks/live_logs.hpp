@@ -35,6 +35,7 @@ class LiveLogs {
    public:
     /// Returns the part of the log received so far, starting at byte `position`. Requests the log
     /// from the node that runs rank 0, and switches to the next node if that lease is lost.
+    /// With checkpoints, that log follows the one of the verified stretches.
     [[nodiscard]] std::string read(const model::Task& task, std::size_t position);
 
     Follower(std::shared_ptr<Shared> logs, const TaskId& task, std::shared_ptr<Signal> more);

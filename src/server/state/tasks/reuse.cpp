@@ -134,6 +134,7 @@ bool ran_where_allowed(const model::Task& task, const TaskSpec& wanted, const Ta
       task.reused ? tasks.find(task.reused->task).value_or(nullptr) : nullptr;
   const model::Task* const run = task.reused ? original.get() : &task;
   if (run != nullptr && stated_constraints(*run->spec) == allowed) return true;
+  if (task.stretches) return false;  // Its record does not name every node that ran a stretch.
   return std::ranges::all_of(task.node_results, [&](const model::NodeResult& node_result) {
     if (node_result.judgement != model::Judgement::accepted) return true;
     const model::NodePtr node = author(scheduler, node_result);
@@ -146,6 +147,13 @@ bool ran_where_allowed(const model::Task& task, const TaskSpec& wanted, const Ta
 /// node counts as well, because its track record is lost and dishonest nodes tend to be removed.
 /// An ephemeral one leaves as a matter of course, so its token answers for it.
 bool relies_on_suspect_node(const model::Task& task, const scheduler::Scheduler& scheduler) {
+  const auto is_suspect = [&scheduler](const model::Seat& voucher) {
+    const model::NodePtr node = scheduler.find_node(voucher.node);
+    return !node || node->registered_at > voucher.held_at || node->contradicted() > 0;
+  };
+  if (task.stretches && std::ranges::any_of(task.stretches->verified.vouchers, is_suspect)) {
+    return true;
+  }
   return !task.rechecked &&
          std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
            if (node_result.judgement != model::Judgement::accepted) return false;

@@ -30,6 +30,8 @@ void TaskSummary::add(const model::Task& task) {
   has_first_or_alone_ |= is_first_or_alone(spec);
   add_key(spec.module.view());
   for (const model::NodeResult& result : task.node_results) add_key(result.lease.node.value);
+  if (!task.stretches) return;
+  for (const model::Seat& voucher : task.stretches->verified.vouchers) add_key(voucher.node.value);
 }
 
 void TaskSummary::add(const TaskSummary& other) {

@@ -202,6 +202,7 @@ std::string time_remark(const Task& task, const std::vector<NodePtr>& nodes) {
         "least {} s left",
         needed);
   }
+  if (task.stretches) return {};  // Such a task is meant to outlast its nodes.
   const std::chrono::seconds limit(task.spec->requirements.max_execution_time_sec);
   for (const NodePtr& node : nodes) {
     const auto lease = std::ranges::find(task.leases, node->id(), &model::Lease::node);
@@ -211,6 +212,13 @@ std::string time_remark(const Task& task, const std::vector<NodePtr>& nodes) {
     }
   }
   return {};
+}
+
+/// Returns why the latest stretch was put off, if the task is waiting to repeat it.
+std::string put_off_because(const Task& task) {
+  if (!task.stretches || !task.history || task.history->leases.empty()) return {};
+  const model::EndedLease& last = task.history->leases.back();
+  return last.outcome == RunStatus::handed_back && !last.detail.empty() ? ": " + last.detail : "";
 }
 
 std::string predecessors(const scheduler::WaitStatus& wait_status) {
@@ -235,7 +243,7 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
     case WaitReason::verification:
       return "its result is being verified";
     case WaitReason::back_off:
-      return "it will be retried at " + to_rfc3339(wait_status.until.value_or(task.not_before));
+      return "it will be retried at " + to_rfc3339(wait_status.until.value_or(task.not_before)) + put_off_because(task);
     case WaitReason::eligible_nodes:
       return unsuitable(task, wait_status, nodes);
     case WaitReason::free_slots:
@@ -277,6 +285,9 @@ std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,
   std::string text = reason(task, wait_status, nodes);
   if (is_final(task.status)) return text;
   text += time_remark(task, nodes);
+  if (task.stretches && task.stretches->verified.state) {
+    text += "; its work is safe up to " + std::to_string(task.stretches->verified.gas()) + " gas";
+  }
   if (task.failures.empty()) return text;
   const model::Attempt& last = task.failures.back();
   text += "; the last attempt ended on " + last.node.value + " with " +

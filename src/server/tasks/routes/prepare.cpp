@@ -3,6 +3,7 @@
 
 #include <unordered_map>
 
+#include "checkpoints/routes/options.hpp"
 #include "content/routes/content.hpp"
 #include "input_files.hpp"
 #include "modules/routes/modules.hpp"
@@ -114,7 +115,7 @@ Result<bool> QuickPreparer::operator()(Submission& submission) {
   model::TaskSpec& spec = submission.spec;
   if (submission.wasm_module || is_large(spec.input)) return false;
   if (!submission.files.empty() || spec.files || spec.borrowed || spec.keeps_files()) return false;
-  if (spec.has_scratch() || spec.limits.dev_null > 0) return false;
+  if (spec.has_scratch() || spec.limits.dev_null > 0 || spec.has_checkpoints()) return false;
   if (!submission.short_set_id.empty() || !submission.short_after.empty()) return false;
   if (!has_room_) {
     VCP_TRY(api_.contents.has_room());
@@ -173,6 +174,8 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
     VCP_CO_TRY_ASSIGN(auto found, co_await module_info(api, spec.module));
     info = found;
   }
+  spec.owner = who.owner;
+  if (info && spec.has_checkpoints()) VCP_CO_TRY(co_await check_pausable(api, *info, spec));
   VCP_CO_TRY(info ? bind_to_module(*info, spec) : Result<>());
 
   VCP_CO_TRY(info ? check_files(api, *info, spec) : Result<>());
@@ -200,7 +203,6 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
     spec.input.bytes.clear();
     prepared.pins.push_back(std::move(pin));
   }
-  spec.owner = who.owner;
   prepared.spec = std::move(spec);
   co_return prepared;
 }

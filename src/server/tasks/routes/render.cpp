@@ -4,6 +4,7 @@
 
 #include <ranges>
 
+#include "checkpoints/routes/progress.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "tasks/retries.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -123,17 +124,20 @@ void describe(Visitor& visit, const NodeResultResponse& r) {
 /// The requested verification and, in `auto` mode, the method that was chosen.
 struct VerificationResponse {
   const model::Verification& asked;
-  const model::Plan* plan = nullptr;
+  const model::Task& task;
 };
 
 template <class Visitor>
 void describe(Visitor& visit, const VerificationResponse& r) {
   describe(visit, r.asked);
-  visit(r.plan ? &r.plan->verification : nullptr,
+  const BoxedOptional<model::Plan>& plan = r.task.plan;
+  const double* wrong = plan ? &plan->wrong : nullptr;
+  if (plan && r.task.stretches) wrong = &r.task.stretches->wrong;
+  visit(plan ? &plan->verification : nullptr,
         {.name = "plan",
          .help = "auto: the method that was chosen; null until the first node is known.",
          .when = r.asked.mode == model::VerificationMode::automatic});
-  visit(r.plan ? &r.plan->wrong : nullptr, {.name = "estimated_wrong", .empty = Empty::left_out});
+  visit(wrong, {.name = "estimated_wrong", .empty = Empty::left_out});
   const auto& proof = r.asked.proof;
   visit(proof && proof->call && proof->call->is_private() ? &proof->call->commitment : nullptr,
         {.name = "commitment",
@@ -205,7 +209,7 @@ void describe(Visitor& visit, const TaskResponse& r) {
          .help = "Present if the task's circuit has a development key, so that its proof may be "
                  "forged.",
          .empty = Empty::left_out});
-  visit(VerificationResponse{.asked = spec.verification, .plan = task.plan ? &*task.plan : nullptr},
+  visit(VerificationResponse{.asked = spec.verification, .task = task},
         {.name = "verification", .help = "As submitted."});
   visit(answers, {.name = "answers",
                   .help = "What each node returned, and whether it was accepted.",
@@ -275,6 +279,12 @@ void describe(Visitor& visit, const TaskResponse& r) {
   visit(spec.program, {.name = "program",
                        .help = "The module's name at submission, or else the name of its file.",
                        .empty = Empty::left_out});
+  const CheckpointsResponse checkpoints{.task = &task, .shows_log = r.outputs != nullptr};
+  visit(task.stretches ? &checkpoints : nullptr,
+        {.name = "checkpoints",
+         .help = "Only for a task with checkpoints.",
+         .empty = Empty::left_out,
+         .schema = "TaskCheckpoints"});
 }
 
 struct AwaitedFileResponse {
@@ -356,6 +366,7 @@ void define_task_schemas(Endpoints& endpoints) {
   Task task;
   task.spec = std::make_shared<const TaskSpec>();
   task.reason = RunStatus::trap;
+  task.stretches = model::Stretches();
   const RunResponse run{.result = answer.result.get()};
   endpoints.define("TaskInfo", response_schema("", TaskResponse{.task = task}));
   endpoints.define(
@@ -366,6 +377,7 @@ void define_task_schemas(Endpoints& endpoints) {
                       ResultResponse{.whole = run}));
   endpoints.define("TaskSettings",
                    response_schema("", TaskSettingsResponse{*task.spec}, Empty::left_out));
+  endpoints.define("TaskCheckpoints", response_schema("", CheckpointsResponse{.task = &task}));
   endpoints.define("TaskFile", response_schema("", model::TaskFile{}));
   endpoints.define("TaskPart", response_schema("", PartResponse{.run = run}));
   endpoints.define("TaskAnswer", response_schema("", NodeResultResponse{&answer}));
@@ -373,7 +385,8 @@ void define_task_schemas(Endpoints& endpoints) {
   endpoints.define("TaskFailure", response_schema("", FailureResponse{&task}));
   endpoints.define("TaskType", Schema::choice(names_of(model::TaskType{})));
   endpoints.define("TaskStatus", Schema::choice(names_of(model::TaskStatus{})));
-  endpoints.define("FailureReason", Schema::choice(names_of(RunStatus{}).subspan(1)));
+  const auto ends = names_of(RunStatus{}).first(std::to_underlying(RunStatus::paused));
+  endpoints.define("FailureReason", Schema::choice(ends.subspan(1)));
 }
 
 Task visible(Task task) {

@@ -3,6 +3,7 @@
 // the rules that involve several.
 #include "submission.hpp"
 
+#include "checkpoints/routes/options.hpp"
 #include "proofs/binding.hpp"
 #include "rest/path_set.hpp"
 #include "tasks/short_ids.hpp"
@@ -108,6 +109,7 @@ void check_segments(Fields& fields, TaskSpec& spec) {
   constexpr std::uint64_t kDefaultStateBytes = std::uint64_t{1} << 30;
   if (spec.limits.files_bytes == 0) spec.limits.files_bytes = kDefaultStateBytes;
   if (spec.reuse) fields.fail("segments", "cannot be combined with reuse");
+  if (spec.has_checkpoints()) return;  // That is refused already, whatever the time limit.
   const std::uint64_t seconds =
       *spec.segments * std::uint64_t{spec.requirements.max_execution_time_sec};
   if (seconds > model::kMaxRunSeconds) {
@@ -259,6 +261,7 @@ void read_task(Fields& fields, Submission& submission) {
   } else {
     check_program(fields, submission.spec);
   }
+  check_checkpoints(fields, submission.spec);
   check_segments(fields, submission.spec);
   check_files(fields, sources.files);
   check_output_folder(fields, submission.spec, sources.files);
