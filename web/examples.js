@@ -113,6 +113,26 @@ const kWriterTask = {
 };
 const kWritten = kNewWriter + take("ID", "task_id", kWait, ...json(kWriterTask));
 
+const kCounter = `(module
+  (memory (export "memory") 1)
+  (func (export "_start") (local $i i32)
+    (loop $again (br_if $again
+      (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 1000000000))))))`;
+const kCounterTask = {
+  task_type: "computation",
+  module_id: "$MODULE",
+  checkpoint_gas: 50000000,
+  requirements: {},
+};
+const kPaused = `${
+  take("MODULE", "module_id", "modules", kWat, `-d '${kCounter}'`) +
+  take("ID", "task_id", "tasks", ...json(kCounterTask))
+}for _ in {1..1000}; do
+  [[ $(curl -fsS -H "$AUTH" "${kApi}/tasks/$ID") == *'"stretches":0,'* ]] || break
+  sleep 0.05
+done
+`;
+
 const kSet = { name: "example", tasks: 1 };
 const kNewSet = take("ID", "set_id", "sets", ...json(kSet));
 
@@ -312,6 +332,8 @@ const kCommands = {
   get_tasks_id_events: kEndedTask + call("tasks/$ID/events", "-N"),
   get_tasks_id_receipt: kEndedTask + call("tasks/$ID/receipt"),
   get_tasks_id_explain: kEndedTask + call("tasks/$ID/explain"),
+  get_tasks_id_checkpoints: kPaused + call("tasks/$ID/checkpoints?limit=3"),
+  get_tasks_id_state: kPaused + save("tasks/$ID/state", "state"),
   get_tasks_id_files: kWritten + call("tasks/$ID/files"),
   get_tasks_id_files_tar: kWritten + save("tasks/$ID/files.tar", "files.tar"),
   get_tasks_id_files_path___: kWritten + call("tasks/$ID/files/hello.txt"),

@@ -8,14 +8,14 @@ set(slow bucket_content client_failover clients cmake compiled_circuits database
          page_history page_operator page_submitter page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover
-         direct s3_client
+         direct s3_client surviving
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover webhooks)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared bucket_content
                      client_failover database_faults database_settings lost_commits
-                     outages ownership secure_takeover service startup_matrix stopping takeover
+                     outages ownership secure_takeover service startup_matrix stopping surviving takeover
                      webhook_takeover witnesses_takeover)
 # These also run with AddressSanitizer and ThreadSanitizer.
 set(lifetimes abandoned_waits blobs modules stopping takeover webhook_delivery webhooks)

@@ -6,8 +6,8 @@
 
 namespace vcp::server {
 
-/// Counts the references that the scheduler has added and dropped, removes unreferenced files, and stores
-/// each owner's usage.
+/// Counts the references that the scheduler has added and dropped, removes unreferenced files, and
+/// stores each owner's usage.
 class ContentAccounting final : public Consumer {
  public:
   ContentAccounting(Services& services, store::Backend& backend, const DurableGate& gate)

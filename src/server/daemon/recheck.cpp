@@ -107,7 +107,7 @@ Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::L
 }
 
 Result<server::OwnRun> Recheck::run(const model::Task& task, std::uint32_t rank,
-                                       const std::stop_token& stop) const {
+                                    const std::stop_token& stop) const {
   const auto start = std::chrono::steady_clock::now();
   const model::Lease as_if{.node = {}, .epoch = {}, .rank = rank, .granted_at = {}};
   node::Lease lease = server::to_lease(task, as_if, Duration(0), {});

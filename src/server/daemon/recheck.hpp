@@ -32,7 +32,7 @@ class Recheck {
   [[nodiscard]] const std::string& engine() const { return engine_.name(); }
 
   [[nodiscard]] Result<server::OwnRun> run(const model::Task& task, std::uint32_t rank,
-                                              const std::stop_token& stop) const;
+                                           const std::stop_token& stop) const;
 
  private:
   Recheck(wasm::Engine engine, const store::ContentStore& files);

@@ -87,10 +87,10 @@ class Transaction {
   void release(const std::string& owner, const Digest& digest, Time used_at = {});
 
   Events announced = {};
-  std::uint64_t forgotten = 0;            ///< the number of deleted tasks
+  std::uint64_t forgotten = 0;             ///< the number of deleted tasks
   bool has_forgotten_checkpoints = false;  ///< some of these tasks had checkpoints
-  std::vector<Contents::Pin> pins = {};  ///< keep content until the consumers have counted it
-  std::vector<Digest> unreferenced = {};  ///< content to remove once this commit is durable
+  std::vector<Contents::Pin> pins = {};    ///< keep content until the consumers have counted it
+  std::vector<Digest> unreferenced = {};   ///< content to remove once this commit is durable
 
  private:
   [[nodiscard]] Consumer& find_consumer(const std::type_info& type) const;

@@ -9,24 +9,6 @@
 
 namespace vcp::server {
 
-namespace {
-
-Result<> check_passed(const model::Task& task, const protocol::Report& report) {
-  const std::uint64_t interval = task.spec->checkpoint_interval();
-  const std::uint64_t until = task.stretches->until_gas;
-  std::uint64_t gas = task.stretches->verified.gas();
-  for (const Checkpoint& checkpoint : report.checkpoints) {
-    if (gas >= until) return fail_field("/checkpoints", "go on after the end of the stretch");
-    if (checkpoint.gas / interval <= gas / interval || checkpoint.gas > protocol::kMaxCount) {
-      return fail_field("/checkpoints", "must each reach a further multiple of the interval");
-    }
-    gas = checkpoint.gas;
-  }
-  return {};
-}
-
-}  // namespace
-
 Result<> check_claim(const model::Task& task, const protocol::Report& report) {
   const bool is_paused = report.status == RunStatus::paused;
   if (!task.stretches) {
@@ -36,14 +18,13 @@ Result<> check_claim(const model::Task& task, const protocol::Report& report) {
   if (report.state_size.has_value() != is_paused) {
     return fail_field("/state_size", "must be given with the status paused, and only then");
   }
-  if (!task.stretches) return {};
   if (is_paused && report.checkpoints.empty()) {
     return fail_field("/checkpoints", "must end with the one at which the program is paused");
   }
   if (is_paused && !report.files.empty()) {
     return fail_field("/files", "are part of the state while the program is paused");
   }
-  return check_passed(task, report);
+  return {};
 }
 
 Result<> check_room_for_stretch(const Views& views, const model::Task& task, std::uint64_t size) {

@@ -11,8 +11,8 @@
 /// The rules for what a node may report about a stretch.
 namespace vcp::server {
 
-/// Checks a report's status, checkpoints and state size against each other and against the task, on
-/// which its node must hold a lease. Fails with `invalid`, naming the offending member.
+/// Checks that a report's status, checkpoints and state size fit together and suit the task. Fails
+/// with `invalid`, naming the offending member. The scheduler judges the checkpoints themselves.
 [[nodiscard]] Result<> check_claim(const model::Task& task, const protocol::Report& report);
 
 /// Fails with `no_space` unless the owner's quota has room for a state, or the final files, of this

@@ -88,12 +88,14 @@ Result<std::string> canonical(std::string_view json, std::string_view pointer, s
 
 /// Returns whether a node failed while a bucket that is away or slow held up content of its task.
 /// That must count against neither the task nor the node.
-bool is_fault_of_bucket(const Contents& contents, const model::TaskSpec& spec, RunStatus status) {
+bool is_fault_of_bucket(const Contents& contents, const model::Task& task, RunStatus status) {
   if (status != RunStatus::node_error) return false;
   bool is_held_up = false;
-  spec.for_each_content([&](const Digest& content) {
+  const auto check = [&](const Digest& content) {
     is_held_up = is_held_up || contents.is_held_up_by_bucket(content);
-  });
+  };
+  task.spec->for_each_content(check);
+  for (const model::Payload* state : kept_states(task)) check(*state->content);
   return is_held_up;
 }
 
@@ -277,7 +279,7 @@ Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protoc
   VCP_CO_TRY_ASSIGN(const auto task, core.views.tasks.find(*id));
   if (!task) co_return fail(Code::not_found, "no such task");
   const model::TaskSpec& spec = *task->spec;
-  if (is_fault_of_bucket(core.contents, spec, sent.status)) sent.status = RunStatus::handed_back;
+  if (is_fault_of_bucket(core.contents, *task, sent.status)) sent.status = RunStatus::handed_back;
   const RunStatus outcome = outcome_of(spec, sent);
 
   ReportResult prepared;

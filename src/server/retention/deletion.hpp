@@ -39,9 +39,9 @@ struct EndedTask {
   std::vector<std::string> tags;        ///< keys in Table::by_tag
   std::array<std::string, 2> equality;  ///< keys in Table::equal; empty if not applicable
   std::optional<model::SetPosition> place;
-  bool may_have_retry = false;     ///< see note_retry
-  std::optional<TaskId> original;  ///< the task whose result this one reused
-  std::vector<Digest> contents;    ///< one entry for each reference
+  bool may_have_retry = false;      ///< see note_retry
+  std::optional<TaskId> original;   ///< the task whose result this one reused
+  std::vector<Digest> contents;     ///< one entry for each reference
   std::uint64_t counted_bytes = 0;  ///< what its logs and checkpoints add to the owner's usage
   bool has_checkpoints = false;
   std::optional<Digest> proof;

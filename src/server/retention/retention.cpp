@@ -144,12 +144,14 @@ void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   for (const model::SetId& id : changes.removed_sets) {
     cycle.follow_up([this, id] { finish_set_deletions(id.view()); });
   }
-  if (cycle.transaction.has_forgotten_checkpoints) cycle.follow_up([this] { delete_checkpoints(); });
+  if (cycle.transaction.has_forgotten_checkpoints)
+    cycle.follow_up([this] { delete_checkpoints(); });
   if (is_scan_due()) start_scan(cycle);
 }
 
 void Retention::sweep(Transaction& transaction) {
   finish_set_deletions();
+  delete_checkpoints();
   Views& views = transaction.views;
   const Result<> forgot =
       forget_offenders(views.store, transaction.batch, views.offenders, transaction.now);

@@ -86,8 +86,9 @@ Result<> rerun_stretch(const Task& task, const Reruns& reruns, Contents& content
     result.claim = std::move(claim);
     verified.pin.emplace(std::move(pin));
   }
-  verified.verdict.runs.push_back({.outcome = own.report.outcome,
-                                   .result = std::make_shared<const TaskResult>(std::move(result))});
+  verified.verdict.runs.push_back(
+      {.outcome = own.report.outcome,
+       .result = std::make_shared<const TaskResult>(std::move(result))});
   return {};
 }
 
@@ -195,7 +196,8 @@ Verdict undecided_verdict(const Task& task, const Error& failure) {
 }  // namespace
 
 std::chrono::seconds rerun_time_limit(const Task& task) {
-  const std::chrono::seconds limit(task.stretches ? stretch_to_rerun(task).time_limit_sec : task.spec->requirements.max_execution_time_sec);
+  const std::chrono::seconds limit(task.stretches ? stretch_to_rerun(task).time_limit_sec
+                                                  : task.spec->requirements.max_execution_time_sec);
   if (scheduler::purpose_of_rerun(task) != scheduler::RerunPurpose::dispute) return limit;
   return std::max(limit, std::min(limit * kDisputeTimeFactor + kDisputeExtraTime, kMaxDisputeTime));
 }
@@ -212,7 +214,8 @@ void TaskVerifier::post(Attempt attempt) {
 
 void TaskVerifier::verify(Attempt attempt) {
   const Task& task = *attempt.task;
-  const Reruns reruns{.run = rerun_, .stop = services_.pools.stopping.get_token(), .refereed_gas = refereed_gas_};
+  const Reruns reruns{
+      .run = rerun_, .stop = services_.pools.stopping.get_token(), .refereed_gas = refereed_gas_};
   const ProofCheck proofs{.files = services_.contents.files(),
                           .circuits = services_.views.circuits,
                           .proofs = services_.proofs};

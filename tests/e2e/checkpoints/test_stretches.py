@@ -79,7 +79,6 @@ def test_bad_reports_are_refused_and_leave_nothing_behind(own: Mesh) -> None:
     true = own.recording.answer(lease)
     state, passed = true.content, true.report["checkpoints"]
     other = own.recording.answers[1].content
-    beyond = own.recording.answers[4]
 
     def refused(pointer: str, content: bytes = state, **changes: Any) -> None:
         report = {**true.report, "state_size": len(content), **changes}
@@ -96,10 +95,7 @@ def test_bad_reports_are_refused_and_leave_nothing_behind(own: Mesh) -> None:
     refused("/checkpoints", other)
     refused("/checkpoints", checkpoints=[*passed[:3], {**passed[3], "hash": FALSE_HASH}])
     refused("/checkpoints", checkpoints=[])
-    refused("/checkpoints", checkpoints=[passed[1], passed[0], *passed[2:]])
-    refused("/checkpoints", checkpoints=[passed[0], *passed])
     refused("/checkpoints", checkpoints=passed[:1] * 16_385)
-    refused("/checkpoints", beyond.content, checkpoints=passed + beyond.report["checkpoints"])
     invalid(node.result(lease, status="paused", checkpoints=passed, state_size=len(state)),
             "/state_size")
 
@@ -107,6 +103,17 @@ def test_bad_reports_are_refused_and_leave_nothing_behind(own: Mesh) -> None:
     eventually(lambda: len(files_of(own.daemon)) == 1, "only the module is left")
     status(node.send(lease, true), 200)
     own.complete(task_id)
+
+
+@pytest.mark.parametrize("indexes", [[1, 0, 2, 3], [0, 0, 1, 2, 3], [0, 1, 2, 3, 4]], ids=str)
+def test_checkpoints_that_no_run_can_pass_are_an_error_of_the_node(
+        mesh: Mesh, indexes: list[int]) -> None:
+    node, task_id = mesh.add(), mesh.submit(max_retries=0)
+    last = mesh.recording.answers[indexes[-1]]
+    passed = [mesh.recording.checkpoints[index] for index in indexes]
+    status(node.send(node.take(), Answer({**last.report, "checkpoints": passed}, last.content)), 200)
+    task = shown(mesh.client, task_id)
+    assert (task["failure"]["reason"], task["checkpoints"]["count"]) == ("node_error", 0)
 
 
 def test_an_ordinary_task_cannot_be_paused(mesh: Mesh) -> None:

@@ -82,8 +82,9 @@ void check_checkpoints(protocol::Fields& fields, model::TaskSpec& spec) {
 Async<Result<>> check_pausable(State& api, const wasm::ModuleInfo& info,
                                const model::TaskSpec& spec) {
   if (info.abi != wasm::Abi::wasi_command) {
-    co_return fail_field("/checkpoints",
-                         "cannot be used for an exported function; the module must be a WASI command");
+    co_return fail_field(
+        "/checkpoints",
+        "cannot be used for an exported function; the module must be a WASI command");
   }
   const model::SetPtr set = spec.set ? api.views.sets.find(spec.set->set) : nullptr;
   if (set && set->spec.owner == spec.owner && set->spec.copies) {

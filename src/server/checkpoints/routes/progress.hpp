@@ -55,7 +55,9 @@ void describe(Visitor& visit, const CheckpointsResponse& r) {
          .help = "The start and the end of that work's log, until the task ends. Not in lists.",
          .empty = Empty::left_out});
   visit(r.shows_log && log.omitted > 0 ? &cut : nullptr,
-        {.name = "log_cut", .help = "Where the middle of `log` is missing.", .empty = Empty::left_out});
+        {.name = "log_cut",
+         .help = "Where the middle of `log` is missing.",
+         .empty = Empty::left_out});
 }
 
 }  // namespace vcp::rest

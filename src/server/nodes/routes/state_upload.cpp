@@ -54,7 +54,8 @@ Async<Result<server::ReceivedFiles>> receive_state(const server::Core& core, con
   VCP_CO_TRY(server::check_claim(*task, report));
   const std::uint64_t size = report.state_size.value_or(0);
   if (const std::uint64_t most = max_state_bytes(task->spec->limits); size > most) {
-    co_return fail_field("/state_size", "must be at most " + std::to_string(most) + " for this task");
+    co_return fail_field("/state_size",
+                         "must be at most " + std::to_string(most) + " for this task");
   }
   const Result<> room = server::check_room_for_stretch(core.views, *task, size);
   if (!room) co_return co_await server::refuse_over_quota(bytes, room.error());

@@ -5,8 +5,8 @@
 
 namespace vcp::rest {
 
-/// Stores the bytes that follow a report: its state, or else its files. Fails with `conflict` if the
-/// lease has ended, and with `invalid` unless a state is that of the report's last checkpoint.
+/// Stores the bytes that follow a report: its state, or else its files. Fails with `conflict` if
+/// the lease has ended, and with `invalid` unless a state is that of the report's last checkpoint.
 [[nodiscard]] Async<Result<server::ReceivedFiles>> receive_state_or_files(
     const server::Core& core, const NodeId& node, const protocol::Report& report,
     server::IncomingBytes& bytes);

@@ -67,7 +67,7 @@ Async<Result<>> get_task_state(State& api, http::Exchange& exchange) {
   }
   // The task may replace its state during the download.
   const Digest digest = *state->file.content;
-  const auto pin = co_await api.pools.quick.run([&] { return api.contents.pin(digest); });
+  const auto pin = api.contents.pin(digest);
   if (!pin && pin.error().code == Code::not_found) {
     co_return fail(Code::unavailable, "the task has just replaced its state; try again");
   }
@@ -99,7 +99,8 @@ void add_task_checkpoint_endpoints(Endpoints& endpoints) {
                  .handler = get_task_state});
 
   endpoints.define("TaskCheckpoint", response_schema("", Checkpoint{}));
-  endpoints.define("TaskCheckpointList", list_schema("TaskCheckpoint", "In the order of their gas."));
+  endpoints.define("TaskCheckpointList",
+                   list_schema("TaskCheckpoint", "In the order of their gas."));
 }
 
 }  // namespace vcp::rest

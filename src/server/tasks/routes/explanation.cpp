@@ -243,7 +243,8 @@ std::string reason(const Task& task, const scheduler::WaitStatus& wait_status,
     case WaitReason::verification:
       return "its result is being verified";
     case WaitReason::back_off:
-      return "it will be retried at " + to_rfc3339(wait_status.until.value_or(task.not_before)) + put_off_because(task);
+      return "it will be retried at " + to_rfc3339(wait_status.until.value_or(task.not_before)) +
+             put_off_because(task);
     case WaitReason::eligible_nodes:
       return unsuitable(task, wait_status, nodes);
     case WaitReason::free_slots:

@@ -280,11 +280,10 @@ void describe(Visitor& visit, const TaskResponse& r) {
                        .help = "The module's name at submission, or else the name of its file.",
                        .empty = Empty::left_out});
   const CheckpointsResponse checkpoints{.task = &task, .shows_log = r.outputs != nullptr};
-  visit(task.stretches ? &checkpoints : nullptr,
-        {.name = "checkpoints",
-         .help = "Only for a task with checkpoints.",
-         .empty = Empty::left_out,
-         .schema = "TaskCheckpoints"});
+  visit(task.stretches ? &checkpoints : nullptr, {.name = "checkpoints",
+                                                  .help = "Only for a task with checkpoints.",
+                                                  .empty = Empty::left_out,
+                                                  .schema = "TaskCheckpoints"});
 }
 
 struct AwaitedFileResponse {
