@@ -115,8 +115,8 @@ def measure_lie(daemon: Any, folder: Path, memory_mb: int, intervals: int) -> bo
     ran = referee_gas(daemon) / interval
     assert ok(daemon.admin.get("nodes/liar"))["disputed"] == 1
     scaled = seconds * DEFAULT_MEMORY_MB / memory_mb
-    print(f"the referee ran {ran:.2f} of {intervals} intervals; the coordinator took {seconds:.1f} s "
-          f"with {memory_mb} MiB, which makes {scaled:.0f} s with the default memory")
+    print(f"the referee ran {ran:.2f} of {intervals} intervals; the coordinator took "
+          f"{seconds:.1f} s with {memory_mb} MiB, which makes {scaled:.0f} s with the default")
     return ran < 1.01 and scaled <= REFEREE_GOAL_SECONDS
 
 
@@ -157,7 +157,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("what", choices=["lie", "kills"])
     parser.add_argument("--bin-dir", default="build/release/bin")
-    parser.add_argument("--memory-mb", type=int, default=8, help="the memory that the program fills")
+    parser.add_argument("--memory-mb", type=int, default=8, help="how much the program fills")
     parser.add_argument("--intervals", type=int, default=4, help="lie: the length of the task")
     parser.add_argument("--scale", type=float, default=1, help="kills: multiplies all times")
     options = parser.parse_args()

@@ -6,7 +6,6 @@
 namespace vcp::server {
 
 void CheckpointRecorder::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
-  if (changes.checkpoints.empty()) return;
   for (const auto& [task, first, list] : changes.checkpoints) {
     put_checkpoints(cycle.transaction.batch, task, first, list);
     verified_ += list.size();

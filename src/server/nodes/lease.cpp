@@ -36,7 +36,8 @@ void add_leased_files(const model::TaskFiles& files, protocol::Lease& lease) {
 
 void set_stretch(protocol::Lease& lease, const model::StretchToRun& stretch) {
   protocol::StretchOrder order{.until_gas = stretch.until_gas};
-  if (const model::SavedState* const from = stretch.from) {
+  // A task that ends in the cycle that leased it has given up its state.
+  if (const model::SavedState* const from = stretch.from; from != nullptr && from->file.content) {
     order.from = protocol::LeasedState{.gas = from->checkpoint.gas,
                                        .hash = from->checkpoint.hash,
                                        .blob_id = *from->file.content,
@@ -65,8 +66,7 @@ protocol::Lease to_lease(const model::Task& task, const model::Lease& given, Dur
   lease.expires_in = std::max(expires_in, Duration::zero());
   lease.max_execution_time = std::chrono::seconds(spec.requirements.max_execution_time_sec);
   lease.memory_mb = spec.memory_mb();
-  // A task that ends in the cycle that leased it has given up its state.
-  if (task.stretches && !is_final(task.status)) set_stretch(lease, leased_stretch(task));
+  if (task.stretches) set_stretch(lease, leased_stretch(task));
   if (spec.verification.proof) lease.proof = to_order(*spec.verification.proof);
   if (const auto& training = spec.training) {
     lease.training = {

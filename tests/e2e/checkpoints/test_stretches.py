@@ -111,7 +111,8 @@ def test_checkpoints_that_no_run_can_pass_are_an_error_of_the_node(
     node, task_id = mesh.add(), mesh.submit(max_retries=0)
     last = mesh.recording.answers[indexes[-1]]
     passed = [mesh.recording.checkpoints[index] for index in indexes]
-    status(node.send(node.take(), Answer({**last.report, "checkpoints": passed}, last.content)), 200)
+    answer = Answer({**last.report, "checkpoints": passed}, last.content)
+    status(node.send(node.take(), answer), 200)
     task = shown(mesh.client, task_id)
     assert (task["failure"]["reason"], task["checkpoints"]["count"]) == ("node_error", 0)
 

@@ -40,8 +40,8 @@ ENDLESS = program(100_000)
 ], ids=["ok", "long log", "exit code", "trap", "out of gas", "too much output"])
 def test_a_run_in_stretches_ends_like_one_without(
         client: Any, real_node: Any, source: str, limits: Json) -> None:
-    whole, parts = (shown(client, submit(client, source, intervals, limits=LIMITS | limits), wait=60)
-                    for intervals in (None, 2))
+    whole, parts = (shown(client, submit(client, source, each, limits=LIMITS | limits), wait=60)
+                    for each in (None, 2))
     assert parts["checkpoints"]["stretches"] > 0
     assert parts["status"] == whole["status"]
     assert (parts["failure"] or {}).get("reason") == (whole["failure"] or {}).get("reason")

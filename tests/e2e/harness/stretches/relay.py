@@ -11,7 +11,7 @@ from typing import Any, Self
 
 from .program import Json
 
-# Receives a report, which it may change, and the bytes that follow it. Returns whether to pass it on.
+# Receives a report, which it may change, and the bytes that follow it. Returns whether to send it.
 Inspect = Callable[[Json, bytes], bool]
 
 _OWN_HEADERS = ("content-length", "transfer-encoding", "connection", "expect")
