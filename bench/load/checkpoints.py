@@ -50,7 +50,7 @@ GAS_PER_STEP = 27
 def stirring(gas: int, memory_mb: int) -> str:
     """Returns a program that keeps rewriting all of its memory, for about this much gas."""
     size = memory_mb << 20
-    return modules.command(
+    source: str = modules.command(
         f"""
     (local.set $left (i64.const {gas // GAS_PER_STEP}))
     (loop $steps
@@ -66,6 +66,7 @@ def stirring(gas: int, memory_mb: int) -> str:
         memory=str(size // 65536),
         locals_="(local $sum i64) (local $left i64) (local $at i32)",
     )
+    return source
 
 
 def seconds_of(process: Any) -> float:

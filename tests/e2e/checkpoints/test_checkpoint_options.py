@@ -88,6 +88,18 @@ def test_what_cannot_be_paused_is_refused_by_name(
     assert word in answer.json()["errors"][0]["detail"]
 
 
+def test_a_module_that_would_grow_too_much_is_refused_only_with_the_option(client: Any) -> None:
+    tall = modules.command("(i32.const 1)" * 1100 + "(loop (br 0))" + " drop" * 1100)
+    ok(post(client, tall), 201)
+    for _ in range(2):  # The second answer comes from a cache.
+        invalid(post(client, tall, checkpoints=True), "/checkpoints")
+
+
+def test_a_set_with_copies_takes_no_such_task(client: Any) -> None:
+    set_id = ok(client.post("sets", json={"tasks": 2, "copies": True}), 201)["set_id"]
+    invalid(post(client, checkpoints=True, set_id=set_id), "/checkpoints")
+
+
 def test_batches_and_sets_take_the_option_line_by_line(client: Any) -> None:
     set_id = ok(client.post("sets", json={"name": "long", "tasks": 2}), 201)["set_id"]
     good = tasks.parked(tasks.upload(client, modules.echo()), checkpoints=True, set_id=set_id)

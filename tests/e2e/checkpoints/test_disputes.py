@@ -5,7 +5,8 @@ from typing import Any
 
 import pytest
 
-from harness.expect import status
+from harness.expect import ok, status
+from harness.offences import catch
 from harness.stretches.played import FALSE_HASH, Answer, Liar, Mesh, Player, Recording
 from harness.stretches.program import INTERVAL, Json, referee_gas, shown, stored_bytes
 
@@ -138,6 +139,17 @@ def test_a_hand_over_counts_once_the_other_replica_confirms_it(mesh: Mesh) -> No
     mesh.players.append(replacement)
     mesh.complete(task_id)
     assert replacement.leases[0]["stretch"]["from"]["gas"] == mesh.recording.checkpoints[1]["gas"]
+
+
+def test_a_result_is_suspect_if_the_node_of_an_early_stretch_is_caught(mesh: Mesh) -> None:
+    early, task_id = mesh.add(), mesh.submit()
+    early.run_stretch()
+    ok(mesh.daemon.admin.post(f"nodes/{early.node_id}/drain"))
+    mesh.add()
+    assert "suspect" not in mesh.complete(task_id)
+    ok(mesh.daemon.admin.post(f"nodes/{early.node_id}/undrain"))
+    catch(early)
+    assert [task["task_id"] for task in mesh.client.items("tasks?suspect=true")] == [task_id]
 
 
 def test_a_dispute_survives_a_crash_of_the_coordinator(

@@ -74,8 +74,8 @@ class Player(FakeNode):
     """Answers truly, unless a subclass overrides `change`."""
 
     def __init__(self, daemon: Any, node_id: str, recording: Recording, group: str) -> None:
-        super().__init__(daemon, node_id, labels={"group": group}, features=FEATURES,
-                         engine="played/rules-1")
+        super().__init__(daemon, node_id, labels={"node": node_id, "group": group},
+                         features=FEATURES, engine="played/rules-1")
         self.recording = recording
         self.leases: list[Json] = []
 
