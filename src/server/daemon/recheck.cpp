@@ -116,9 +116,6 @@ Result<server::OwnRun> Recheck::run(const model::Task& task, std::uint32_t rank,
   VCP_TRY_ASSIGN(auto ran, execute(*task.spec, lease, stop));
   const auto outcome = server::outcome_of(*task.spec, ran);
   if (!is_deterministic(outcome)) return fail(code_of(ran), ran.detail);
-  if (outcome == RunStatus::paused && ran.checkpoints.back().gas < lease.stretch->until_gas) {
-    return fail(Code::timed_out, "the time limit of a stretch was reached");
-  }
   scheduler::Report report;
   report.task = task.id;
   report.rank = rank;

@@ -65,9 +65,10 @@ def test_honest_nodes_complete_the_task_in_every_mode(mesh: Mesh, verification: 
         mesh.add()
     task = mesh.complete(mesh.submit(verification=verification))
     assert mesh.disputed() == [0] * 4
+    key = mesh.daemon.anonymous.get("/log/key").body.decode().strip()
     done = mesh.daemon.programs.run(
         "vcp", "--server", mesh.daemon.url, "--token-file", mesh.daemon.token_file(),
-        "receipts", "verify", task["task_id"])
+        "receipts", "get", task["task_id"], "--key", key)
     assert done.returncode == 0, done
 
 

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "attempts/timeline.hpp"
+#include "checkpoints/routes/progress.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/streams/event_stream.hpp"
@@ -44,7 +45,15 @@ Result<Extent> extent_of(const http::Request& request, const Query& query) {
 
 /// Returns a run with the log of a task that has checkpoints, and has ended without a result.
 model::TaskResult log_of_stretches(const Task& task) {
-  model::TaskResult shown = task.aborted_run ? *task.aborted_run : model::TaskResult();
+  model::TaskResult shown{};
+  if (const model::TaskResult* const run = task.last_run()) {
+    shown = *run;
+  } else {
+    const KeptLog& log = task.stretches->verified.log;
+    shown.log = log.text;
+    shown.log_truncated = log.omitted > 0;
+    if (shown.log_truncated) shown.log_cut = cut_of(log);
+  }
   const std::string rest = server::unreported_log(task);
   if (!shown.log_truncated && shown.log.size() + rest.size() <= LiveLogs::kMaxBytes) {
     shown.log += rest;
