@@ -48,6 +48,7 @@ export async function checkReceipt(evidence, policy, known, fetchReceipt) {
   if ("commitment" in receipt) names.add("commitment");
   if ("clock_ns" in receipt) names.add("segments");
   if ("reused" in receipt) names.add("reuse");
+  if ("checkpoints" in receipt) names.add("checkpoints");
   const notCompared = [...names].filter((name) => !compared.includes(name)).sort();
   return { cosigners, compared, notCompared, chain };
 }

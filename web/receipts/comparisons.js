@@ -3,7 +3,8 @@
 // A rule returns true for a match, false for a difference, and null if it cannot compare.
 
 import { canonical, encode, hashed, hex, same } from "../hashes.js";
-import { hasLimits } from "./limits.js";
+import { hasIntervalFor } from "./intervals.js";
+import { hasLimits, isSameCount } from "./limits.js";
 import { acceptedAnswers, isVerifiedAsAsked } from "./method.js";
 
 /** @type {(name: string) => Check.Rule} */
@@ -104,6 +105,8 @@ export const kRequestRules = {
   commitment: (commitment, { receipt }) => commitment === (receipt.commitment ?? null),
   reuse: (allowed, { receipt }) => allowed === true || !("reused" in receipt),
   segments: (asked, { receipt }) => asked === "clock_ns" in receipt,
+  checkpoints: (asked, { receipt }) => asked === "checkpoints" in receipt,
+  checkpoint_gas: hasIntervalFor,
   sources: atStart(namesSources),
 };
 
@@ -133,7 +136,7 @@ function areParts(parts, { receipt }) {
 function areAnswers(answers, { receipt }) {
   /** @type {(own: Check.Json, index: number) => boolean} */
   const matches = (own, index) =>
-    Object.entries(answers[index]).every(([name, value]) => !(name in own) || own[name] === value);
+    Object.entries(answers[index]).every(([name, value]) => !(name in own) || isSameCount(own[name], value));
   return answers.length === receipt.answers.length && receipt.answers.every(matches);
 }
 
@@ -143,7 +146,7 @@ export const kResultRules = {
   output: equals("output"),
   output_text: equals("output"),
   exit_code: equals("exit_code"),
-  gas_used: unlessPrivate("gas_used"),
+  gas_used: unlessPrivate("gas_used", (gas, { receipt }) => isSameCount(gas, receipt.gas_used)),
   output_files: listsFiles("output_files"),
   file_contents: areListed,
   parts: areParts,

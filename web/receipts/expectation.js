@@ -47,6 +47,8 @@ export async function rememberRequest(id, submission, input, files) {
     size: 1,
     reuse: false,
     segments: false,
+    checkpoints: submission.checkpoints === true,
+    checkpoint_gas: submission.checkpoint_gas ?? null,
   };
   sessionStorage.setItem(storageKey(id), JSON.stringify(asked));
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Determines from a receipt's answers and verification how its result was checked.
 
+import { areIntervalsConsistent, isEndingRerun } from "./intervals.js";
+
 /** The verification levels, weakest first. */
 export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked", "proof"];
 
-const kVersions = [1, 2, 3, 4, 5];
+const kVersions = [1, 2, 3, 4, 5, 6];
 const kDefaults = { agree: 2, probability: 1, max_wrong: 1e-4 };
 const kProofSettings = ["circuit_id", "bind", "constraints_sha256", "proving_key_sha256"];
 
@@ -35,6 +37,9 @@ export function checkConsistency(receipt) {
   if ("commitment" in receipt && receipt.verification?.mode !== "proof") {
     throw new Error("it has a commitment, but no proof");
   }
+  if (!areIntervalsConsistent(receipt, methodOf(receipt).rechecked === true)) {
+    throw new Error("what it says about checkpoints is inconsistent");
+  }
   if (receipt.task_type === "federated_learning") return;
   const ranks = Array.isArray(receipt.answers) ? acceptedAnswers(receipt) : new Map();
   const own = {
@@ -56,19 +61,26 @@ export function checkConsistency(receipt) {
 }
 
 /**
- * Returns the smallest number of distinct nodes whose answers were accepted for a rank.
+ * Returns the fewest nodes that agreed on a rank or, with checkpoints, on a part of the run that
+ * the coordinator did not run. The answers of such a run cover only its ending.
  * @param {Check.Json} receipt
  */
 function fewestVotes(receipt) {
   const votes = [...acceptedAnswers(receipt).values()].map(
     (answers) => new Set(answers.map((answer) => answer.node_id)).size,
   );
-  return votes.length > 0 ? Math.min(...votes) : 0;
+  const fewest = votes.length > 0 ? Math.min(...votes) : 0;
+  const checks = receipt.checkpoints;
+  if (!checks) return fewest;
+  return Math.min(checks.fewest_votes ?? 0, isEndingRerun(checks) ? Infinity : fewest);
 }
 
-/** @param {Check.Json} receipt */
-const hasDispute = ({ answers }) =>
-  answers.some((/** @type {Check.Json} */ answer) => answer.judgement === "disputed");
+/**
+ * Returns whether votes decided a dispute, in a task that was not rechecked.
+ * @param {Check.Json} receipt
+ */
+const hasDispute = ({ answers, checkpoints }) =>
+  checkpoints ? checkpoints.outvoted > 0 : answers.some((/** @type {Check.Json} */ answer) => answer.judgement === "disputed");
 
 /** @param {Check.Json} receipt */
 export function levelOf(receipt) {

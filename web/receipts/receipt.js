@@ -6,6 +6,7 @@ import { count, flatten, make, makeButton, saveBlob, section, textBlock } from "
 import { CheckFailure, checkReceipt } from "./check.js";
 import { countCosigners } from "./evidence.js";
 import { expectationOf } from "./expectation.js";
+import { describeIntervals } from "./intervals.js";
 import { parseKeys } from "./notes.js";
 import { makeTrustForm } from "./trust.js";
 
@@ -109,6 +110,7 @@ async function verify(id, task, pinned) {
   const evidence = await fetchCosigned(id, policy);
   const known = await expectationOf(id, task, evidence);
   const report = await checkReceipt(evidence, policy, known, fetchLinked);
+  const { checkpoints } = /** @type {Check.Json} */ (evidence.receipt);
   const others = report.compared.filter((name) => name !== "output" && name !== "output_text");
   return [
     report.compared.includes("output") && holds("The receipt matches the output shown here"),
@@ -128,6 +130,7 @@ async function verify(id, task, pinned) {
       ),
     task.unsafe_development_key &&
       open("The proof rests on an unsafe development key, so it may be forged"),
+    checkpoints && make("li", {}, `Checkpoints: ${describeIntervals(checkpoints)}`),
     weakestLink(id, report.chain),
   ];
 }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "intervals.hpp"
 #include "limits.hpp"
 #include "method.hpp"
 #include "vcp/base/file_list.hpp"
@@ -138,6 +139,14 @@ Comparison has_segments(const Subject& subject) {
   return matches_if(subject.value().is_true() == subject.receipt["clock_ns"].exists());
 }
 
+Comparison asks_for_checkpoints(const Subject& subject) {
+  return matches_if(subject.value().is_true() == has_checkpoints(subject.receipt));
+}
+
+Comparison has_interval(const Subject& subject) {
+  return matches_if(has_interval_for(subject.value(), subject.receipt));
+}
+
 Comparison names_sources(const Subject& subject) {
   const Member tasks = subject.value();
   const Member own = subject.receipt["sources"];
@@ -159,6 +168,10 @@ Comparison is_receipt_id(const Subject& subject) {
 
 Comparison is_output(const Subject& subject) {
   return matches_if(subject.value() == subject.receipt["output"]);
+}
+
+Comparison is_gas_used(const Subject& subject) {
+  return matches_if(is_same_count(subject.value(), subject.receipt["gas_used"]));
 }
 
 Comparison are_listed(const Subject& subject) {
@@ -199,7 +212,7 @@ Comparison is_proof_id(const Subject& subject) {
 Comparison are_answers(const Subject& subject) {
   const auto agree = [](const Member& shown, const Member& own) {
     return std::ranges::all_of(shown.names(), [&](const std::string& name) {
-      return !own[name].exists() || own[name] == shown[name];
+      return !own[name].exists() || is_same_count(own[name], shown[name]);
     });
   };
   return matches_if(
@@ -224,6 +237,8 @@ constexpr Rule kRequestRules[] = {
     {.name = "commitment", .compare = has_commitment, .expected = false},
     {.name = "reuse", .compare = allows_reuse, .expected = false},
     {.name = "segments", .compare = has_segments, .expected = false},
+    {.name = "checkpoints", .compare = asks_for_checkpoints, .expected = false},
+    {.name = "checkpoint_gas", .compare = has_interval, .expected = false},
     {.name = "sources", .compare = at_start<names_sources>, .expected = false},
 };
 
@@ -232,7 +247,7 @@ constexpr Rule kResultRules[] = {
     {.name = "output", .compare = is_output},
     {.name = "output_text", .compare = is_output, .expected = false},
     {.name = "exit_code", .compare = equals},
-    {.name = "gas_used", .compare = unless_private<equals>, .expected = false},
+    {.name = "gas_used", .compare = unless_private<is_gas_used>, .expected = false},
     {.name = "output_files", .compare = lists_files},
     {.name = "file_contents", .compare = are_listed},
     {.name = "parts", .compare = are_parts, .expected = false},

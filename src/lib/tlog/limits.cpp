@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "intervals.hpp"
+
 namespace vcp::log {
 namespace {
 
@@ -29,10 +31,11 @@ constexpr DefaultLimits default_limits(std::int64_t gas, std::int64_t output_byt
 
 constexpr DefaultLimits kLimitsOfTask = default_limits(1'000'000'000'000'000, 64 << 20, 0);
 constexpr DefaultLimits kLimitsOfSegment = default_limits(1'000'000'000'000'000, 64 << 20, 1 << 30);
+constexpr DefaultLimits kLimitsWithCheckpoints = default_limits(std::int64_t{1} << 62, 64 << 20, 0);
 constexpr DefaultLimits kLimitsOfFirstRelease = default_limits(10'000'000'000, 1 << 20, 0);
 
 bool is_limit(Member own, std::int64_t value) {
-  return own.exists() ? own.integer() == value : value == 0;
+  return own.exists() ? own.count() == value : value == 0;
 }
 
 /// Returns whether each limit that was left out of the submission has its default.
@@ -46,20 +49,26 @@ bool has_default_limits(Member given, Member own, const DefaultLimits& defaults)
 bool has_stated_limits(Member given, Member own) {
   return std::ranges::all_of(given.names(), [&](const std::string& name) {
     const Member limit = given[name];
-    return limit.is_null() || (own[name].exists() ? limit == own[name] : limit.integer() == 0);
+    return limit.is_null() || (own[name].exists() ? is_same_count(limit, own[name]) : limit.integer() == 0);
   });
 }
 
 /// Returns whether the request determines every limit. A later release may add limits, whose
-/// defaults are not known here.
+/// defaults are not known here. The interval of checkpoints has a rule of its own.
 bool determines_all_limits(Member given, Member own) {
   const auto is_given = [&](const DefaultLimit& limit) { return given[limit.name].exists(); };
   const auto is_determined = [&](const std::string& name) {
     return std::ranges::find(kLimitsOfTask, name, &DefaultLimit::name) != kLimitsOfTask.end() ||
+           name == "checkpoint_interval" ||
            (given[name].exists() && !given[name].is_null());
   };
   return std::ranges::all_of(kLimitsOfTask, is_given) &&
          std::ranges::all_of(own.names(), is_determined);
+}
+
+const DefaultLimits& defaults_for(Member receipt) {
+  if (has_checkpoints(receipt)) return kLimitsWithCheckpoints;
+  return receipt["clock_ns"].exists() ? kLimitsOfSegment : kLimitsOfTask;
 }
 
 }  // namespace
@@ -67,8 +76,7 @@ bool determines_all_limits(Member given, Member own) {
 Comparison compare_limits(Member given, Member receipt) {
   const Member own = receipt["limits"];
   if (!given.is(json::Kind::object) || !has_stated_limits(given, own)) return Comparison::differs;
-  const bool is_segment = receipt["clock_ns"].exists();
-  if (has_default_limits(given, own, is_segment ? kLimitsOfSegment : kLimitsOfTask)) {
+  if (has_default_limits(given, own, defaults_for(receipt))) {
     return determines_all_limits(given, own) ? Comparison::matches : Comparison::impossible;
   }
   // A receipt does not name its release, so these limits may be right or may have been lowered.

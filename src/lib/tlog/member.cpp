@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "member.hpp"
 
+#include <charconv>
 #include <utility>
 
 #include "vcp/base/try.hpp"
@@ -27,6 +28,15 @@ std::optional<double> Member::number() const {
   return value ? value->as_double() : std::nullopt;
 }
 
+std::optional<std::int64_t> Member::count() const {
+  const std::optional<std::string> digits = text();
+  if (!digits) return integer();
+  std::int64_t value = 0;
+  std::from_chars(digits->data(), digits->data() + digits->size(), value);
+  if (value < 0 || std::to_string(value) != *digits) return std::nullopt;
+  return value;
+}
+
 std::vector<Member> Member::elements() const {
   std::vector<Member> all;
   if (!is(json::Kind::array)) return all;
@@ -46,6 +56,10 @@ bool Member::operator==(const Member& other) const {
   const Result<std::string> own = canonical_json(*value_);
   const Result<std::string> others = canonical_json(*other.value_);
   return own && others && *own == *others;
+}
+
+bool is_same_count(Member one, Member other) {
+  return one == other || (one.count() && one.count() == other.count());
 }
 
 Result<std::shared_ptr<const OwnedObject>> OwnedObject::parse(std::string text) {

@@ -34,6 +34,9 @@ class Member {
   /// Returns the number, even if it is written as a string, as fractions in receipts are.
   [[nodiscard]] std::optional<double> number() const;
 
+  /// Returns the integer, even if it is written as a string, as gas that may pass 2^53 is.
+  [[nodiscard]] std::optional<std::int64_t> count() const;
+
   /// Returns the elements of an array, or the member names of an object. Empty for other kinds.
   [[nodiscard]] std::vector<Member> elements() const;
   [[nodiscard]] std::vector<std::string> names() const;
@@ -47,6 +50,9 @@ class Member {
  private:
   std::optional<json::Value> value_;
 };
+
+/// Returns whether two values are equal, or are the same count in different forms.
+[[nodiscard]] bool is_same_count(Member one, Member other);
 
 /// A JSON object together with its text, which its members refer to.
 class OwnedObject {

@@ -9,10 +9,12 @@
 #include <string_view>
 #include <utility>
 
+#include "intervals.hpp"
+
 namespace vcp::log {
 namespace {
 
-constexpr std::int64_t kNewestReceiptVersion = 5;
+constexpr std::int64_t kNewestReceiptVersion = 6;
 
 // The defaults of a submission, which are part of the API and so never change.
 constexpr std::int64_t kDefaultAgree = 2;
@@ -51,7 +53,7 @@ bool answers_support_result(Member receipt) {
 }
 
 /// Returns the minimum, over all ranks, of the number of distinct nodes with an accepted result.
-std::int64_t fewest_votes(Member receipt) {
+std::int64_t fewest_answers(Member receipt) {
   std::optional<std::int64_t> fewest;
   for (const auto& [rank, answers] : accepted_answers(receipt)) {
     std::set<std::string_view> nodes;
@@ -62,7 +64,17 @@ std::int64_t fewest_votes(Member receipt) {
   return fewest.value_or(0);
 }
 
+/// Returns the fewest nodes that agreed on a rank or, with checkpoints, on a part of the run that
+/// the coordinator did not run. The answers of such a run cover only its ending.
+std::int64_t fewest_votes(Member receipt) {
+  if (!has_checkpoints(receipt)) return fewest_answers(receipt);
+  const std::int64_t votes = receipt["checkpoints"]["fewest_votes"].integer().value_or(0);
+  return is_ending_rerun(receipt) ? votes : std::min(votes, fewest_answers(receipt));
+}
+
+/// Returns whether votes decided a dispute, in a task that was not rechecked.
 bool has_dispute(Member receipt) {
+  if (has_checkpoints(receipt)) return receipt["checkpoints"]["outvoted"].integer() != 0;
   return std::ranges::any_of(receipt["answers"].elements(), [](const Member& answer) {
     return answer["judgement"].is_text("disputed");
   });
@@ -140,6 +152,9 @@ Result<> check_consistency(Member receipt) {
   }
   if (receipt["commitment"].exists() && !receipt["verification"]["mode"].is_text("proof")) {
     return fail(Code::invalid, "it has a commitment, but no proof");
+  }
+  if (!are_intervals_consistent(receipt, method_of(receipt)["rechecked"].is_true())) {
+    return fail(Code::invalid, "what it says about checkpoints is inconsistent");
   }
   if (receipt["task_type"].is_text("federated_learning") || answers_support_result(receipt)) {
     return {};

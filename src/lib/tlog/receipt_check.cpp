@@ -69,6 +69,7 @@ std::vector<std::string> names_not_compared(std::initializer_list<Member> given,
   if (receipt["commitment"].exists()) names.emplace("commitment");
   if (receipt["clock_ns"].exists()) names.emplace("segments");
   if (receipt["reused"].exists()) names.emplace("reuse");
+  if (receipt["checkpoints"].exists()) names.emplace("checkpoints");
   for (const Member& object : given) {
     for (std::string& name : object.names()) names.insert(std::move(name));
   }

@@ -15,6 +15,7 @@ from bases import (
     answer,
     content,
     file,
+    intervals,
     link,
     run,
     task_id,
@@ -85,6 +86,20 @@ SIGNED: dict[str, list[tuple[Expected, str]]] = {
     ],
     "scratch": [("limits", "limits/scratch_bytes")],
     "dev_null": [("limits", "limits/dev_null"), ("receipt", "version")],
+    "checkpoints": [
+        (PASSES, "checkpoints/audits checkpoints/count checkpoints/disputes checkpoints/nodes"),
+        (PASSES, "checkpoints/owners checkpoints/rerun_omitted checkpoints/sha256"),
+        (PASSES, "checkpoints/rerun/0/first checkpoints/rerun/0/last"),
+        ("receipt", "checkpoints/fewest_votes verification/rechecked version"),
+        ("verification", "checkpoints/outvoted"),
+        ("checkpoint_gas", "limits/checkpoint_interval"),
+        ("limits", "limits/gas"),
+        ("gas_used", "gas_used"),
+    ],
+    "checkpoints_rechecked": [
+        ("receipt", "checkpoints/count checkpoints/rerun/0/first checkpoints/rerun/0/last"),
+        ("verification", "verification/rechecked"),
+    ],
     "bound": [("verification", "verification/bind/0")],
     "automatic": [
         ("verification", "verification/max_wrong verification/plan/agree"),
@@ -453,10 +468,71 @@ def chains() -> Iterator[Json]:
     yield vector("chain after a segment that ended the run", "run", "chain", patch)
 
 
+def checks_of_intervals() -> Iterator[Json]:
+    """Covers what a receipt with checkpoints may claim, and the level that follows."""
+    base, votes, rerun = "checkpoints", "/checkpoints/fewest_votes", "/checkpoints/rerun"
+    alone: Patch = [["/answers/1"]]
+    rows: list[tuple[str, Expected, Patch]] = [
+        ("as version 5", "receipt", [["/version", 5]]),
+        ("without its checks", "receipt", [["/checkpoints"]]),
+        ("without its interval", "receipt", [["/limits/checkpoint_interval"]]),
+        ("without its votes", "receipt", [[votes]]),
+        ("with a negative count", "receipt", [["/checkpoints/outvoted", -1]]),
+        ("as a proof", "receipt", [["/verification/mode", "proof"]]),
+        ("with no list of reruns", "receipt", [[rerun, {}]]),
+        ("with interval 0 rerun", "receipt", [[rerun, [intervals(0, 1)]]]),
+        ("with a range that runs back", "receipt", [[rerun, [intervals(2, 1)]]]),
+        (
+            "as rechecked by running one half twice",
+            "receipt",
+            [[rerun, [intervals(1, 5)] * 2], ["/verification/rechecked", True]],
+        ),
+        ("with one vote for a part", "verification", [[votes, 1]]),
+        ("with no votes", "verification", [[votes, None]]),
+        ("with one vote for the ending", "verification", alone),
+        ("with the ending rerun", PASSES, [*alone, [rerun, [intervals(10, 10)]]]),
+    ]
+    for name, expected, patch in rows:
+        yield signed(name, base, expected, patch)
+    for weakest, patch in (("unchecked", [[votes, 1]]), ("quorum", [["/checkpoints/outvoted", 1]])):
+        found = {"weakest": weakest, "not_compared": ["verification"]}
+        yield signed(f"as only {weakest}", base, found, patch, ["/asked/verification"])
+
+
+def requests_for_checkpoints() -> Iterator[Json]:
+    base, longest = "checkpoints", 2**38
+    rows: list[tuple[str, str, Expected, str, Any]] = [
+        ("no checkpoints", base, "checkpoints", "checkpoints", False),
+        ("checkpoints", "gang", "checkpoints", "checkpoints", True),
+        ("no checkpoints, and got none", "gang", PASSES, "checkpoints", False),
+        ("stretches", "gang", "checkpoint_gas", "checkpoint_gas", 1000),
+        ("no stretches, and got none", "gang", PASSES, "checkpoint_gas", None),
+        ("short stretches", base, "checkpoint_gas", "checkpoint_gas", 1000),
+        ("empty stretches", base, "checkpoint_gas", "checkpoint_gas", 0),
+        ("stretches of three intervals", base, PASSES, "checkpoint_gas", 3 * longest),
+        ("the most gas", base, PASSES, "limits/gas", str(2**62)),
+        ("nearly the most gas", base, "limits", "limits/gas", str(2**62 - 1)),
+    ]
+    for name, case, expected, path, value in rows:
+        yield vector(f"asked {name}", case, expected, [[f"/asked/{path}", value]])
+    patch: Patch = [["/asked/checkpoints"], ["/asked/checkpoint_gas"]]
+    yield vector("asked nothing about checkpoints", base, {"not_compared": ["checkpoints"]}, patch)
+    yield vector("received rounded gas", base, "gas_used", [["/received/gas_used", str(2**53)]])
+    for gas, interval in ((1000, 1000), (longest + 2, longest // 2 + 1)):
+        patch = [["/limits/checkpoint_interval", interval]]
+        yield signed(f"with stretches of {gas}", base, PASSES, patch, ["/asked/checkpoint_gas", gas])
+    patch = [["/limits/gas", "500"], ["/gas_used", "100"], ["/answers/0/gas_used", "100"]]
+    numbers: Patch = [["/asked/limits/gas", 500], ["/received/gas_used", 100]]
+    numbers += [["/received/answers", [answer(1)]]]
+    yield signed("with gas known as numbers", "checkpoints_rechecked", PASSES, patch, *numbers)
+
+
 def all_vectors() -> Iterator[Json]:
     for base in BASES:
         yield vector("unaltered", base, PASSES, [])
     for group in (receipt_members, signed_changes, evidence, witnesses):
         yield from group()
     for group in (asked_and_received, requests, omissions, results, chains):
+        yield from group()
+    for group in (checks_of_intervals, requests_for_checkpoints):
         yield from group()

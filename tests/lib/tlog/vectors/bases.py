@@ -39,6 +39,7 @@ GIVEN = [file(ASTRAL, "a,b"), file(HIGH, "c"), file("data/in.csv", "1,2")]
 WRITTEN = [file("result.txt", "dose=10"), file("empty", "")]
 LIMITS = {"gas": 10**15, "memory_mb": 256, "output_bytes": 67108864}
 LEFT_OUT = dict.fromkeys([*LIMITS, "files_bytes", "scratch_bytes"])
+LONG_GAS = str(2**53 + 1)
 NONE = {"mode": "none"}
 RECHECK = {"mode": "recheck", "probability": "1", "rechecked": True}
 QUORUM = {
@@ -255,6 +256,47 @@ def dev_null() -> Json:
     return case(head, "unchecked", asked, {})
 
 
+def intervals(first: int, last: int) -> Json:
+    return {"first": first, "last": last}
+
+
+def with_checkpoints(number: int, verification: Json, nodes: int, **checks: Any) -> Json:
+    """Returns the receipt of a run of ten intervals, whose gas no double can hold."""
+    limits = {**LIMITS, "gas": str(2**62), "checkpoint_interval": 1024 * 256 * 2**20}
+    answers = [answer(node + 1, gas_used=LONG_GAS) for node in range(nodes)]
+    unchecked = {
+        **dict.fromkeys(("audits", "disputes", "outvoted", "rerun_omitted"), 0),
+        **dict.fromkeys(("fewest_votes", "nodes", "owners"), nodes),
+        "count": 9,
+        "rerun": [],
+        "sha256": digest("checkpoints"),
+    }
+    members = {"answers": answers, "gas_used": LONG_GAS, "limits": limits, "version": 6}
+    return receipt(number, verification, checkpoints={**unchecked, **checks}, **members)
+
+
+def checkpoints() -> Json:
+    """Returns a refereed quorum in which the coordinator settled one dispute and made one audit."""
+    head = with_checkpoints(23, REFEREED, 2, disputes=1, audits=1, rerun=[intervals(3, 4)])
+    verification = {"mode": "quorum", "referee": True}
+    asked = {"verification": verification, "checkpoints": True, "checkpoint_gas": None}
+    return case(head, "refereed", asked, {"gas_used": LONG_GAS})
+
+
+def checkpoints_rechecked() -> Json:
+    head = with_checkpoints(24, RECHECK, 1, fewest_votes=None, rerun=[intervals(1, 10)])
+    asked = {"verification": {"mode": "recheck"}, "checkpoints": True}
+    return case(head, "rechecked", asked, {})
+
+
+def after_checkpoints() -> Json:
+    """Returns a rechecked task that read the files of one whose intervals were only sampled."""
+    sampled = {**RECHECK, "probability": "0.5", "rechecked": False}
+    source = with_checkpoints(25, sampled, 1, audits=1, rerun=[intervals(2, 10)])
+    head = receipt(26, RECHECK, sources=[link(source)])
+    return case(head, "unchecked", {"verification": {"mode": "recheck"}}, {}, source)
+
+
 def release_0_1_0() -> Json:
     limits = {"gas": 10**10, "memory_mb": 256, "output_bytes": 1048576}
     head = receipt(18, NONE, limits=limits, version=1)
@@ -282,5 +324,6 @@ BASES = {
     for make in (
         *(quorum, gang, private, bound, automatic, automatic_recheck, refereed, adaptive),
         *(reused, run, chain, release_0_1_0, release_0_2_0, training, scratch, dev_null),
+        *(checkpoints, checkpoints_rechecked, after_checkpoints),
     )
 }

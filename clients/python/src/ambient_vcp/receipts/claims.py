@@ -15,7 +15,7 @@ from .checks.limits import DEFAULTS
 # The submission members that `Request.asked` translates. All others are reported as not compared.
 TRANSLATED = set(
     "task_type module_id function args argv env input inputs input_blob files limits seed "
-    "verification reuse segments requirements".split()
+    "verification reuse segments checkpoints checkpoint_gas requirements".split()
 )
 
 
@@ -46,6 +46,8 @@ class Request:
             "verification": body.get("verification", {"mode": "none"}),
             "reuse": body.get("reuse", False),
             "segments": "segments" in body,
+            "checkpoints": bool(body.get("checkpoints") or body.get("checkpoint_gas")),
+            "checkpoint_gas": body.get("checkpoint_gas"),
         }
         if asked["segments"] and not asked["limits"].get("files_bytes"):
             asked["limits"]["files_bytes"] = None  # For a run, 0 stands for the default.

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from hashlib import sha256
@@ -37,6 +38,18 @@ def require(condition: object, otherwise: str) -> None:
 def same(one: object, other: object) -> bool:
     """Like `==`, but does not treat booleans as equal to integers."""
     return one == other and isinstance(one, bool) == isinstance(other, bool)
+
+
+def as_count(value: object) -> object:
+    """Returns a whole number as an int, even if it is written as a string, as gas that may pass
+    2^53 is. Returns any other value unchanged."""
+    if isinstance(value, str) and re.fullmatch("0|[1-9][0-9]{0,18}", value):
+        return int(value)
+    return int(value) if isinstance(value, float) and value.is_integer() else value
+
+
+def same_count(one: object, other: object) -> bool:
+    return same(as_count(one), as_count(other))
 
 
 def integer(value: object) -> int:

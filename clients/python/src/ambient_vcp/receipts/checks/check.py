@@ -11,6 +11,7 @@ from .basics import Json, require, step
 from .chains import MAX_LINKS, Chain
 from .comparisons import REQUEST, RESULT, compare_request, compare_result
 from .evidence import Key, Witnesses, check_evidence
+from .intervals import describe_intervals
 from .limits import advice_on_limits
 from .methods import check_consistent, level_of
 
@@ -21,7 +22,12 @@ EXPECTED = (
 ).split()
 
 # A receipt that has one of these members makes another field expected.
-EXPECTED_WITH = {"commitment": "commitment", "clock_ns": "segments", "reused": "reuse"}
+EXPECTED_WITH = {
+    "commitment": "commitment",
+    "clock_ns": "segments",
+    "reused": "reuse",
+    "checkpoints": "checkpoints",
+}
 
 
 @dataclass(frozen=True)
@@ -39,7 +45,8 @@ class ReceiptCheck(Row):
 
     `level` says how the task's own result was verified, and `weakest` is the lowest level among the
     `receipts` that it depends on, including its own. `bounded` is true if there were too many to
-    follow. `key_from_server` is true if the log's key was not known in advance.
+    follow. `key_from_server` is true if the log's key was not known in advance. For a task
+    with checkpoints, `checkpoints` says how its intervals were checked.
     """
 
     level: str
@@ -50,11 +57,13 @@ class ReceiptCheck(Row):
     receipts: int
     bounded: bool
     key_from_server: bool = False
+    checkpoints: str | None = None
 
     def cells(self) -> dict[str, object]:
         more = ", and more that were not followed" if self.bounded else ""
         return {
             "weakest link": f"{self.weakest} (task {self.weakest_task})",
+            **({"checkpoints": self.checkpoints} if self.checkpoints else {}),
             "receipts": f"{self.receipts}{more}",
             "not compared": ", ".join(self.not_compared) or "nothing",
             "witnesses": ", ".join(self.witnesses) or "none",
@@ -89,6 +98,7 @@ def check_receipt(
         check_consistent(receipt)
     with step("chain"):
         chain = Chain(receipt, linked, keys, max_links)
+    checks = receipt.get("checkpoints")
     return ReceiptCheck(
         not_compared=_compare(claims, chain),  # This can lower the weakest link, so it is first.
         level=level_of(receipt),
@@ -97,6 +107,7 @@ def check_receipt(
         witnesses=tuple(signers),
         receipts=chain.receipts,
         bounded=chain.bounded,
+        checkpoints=describe_intervals(checks) if checks else None,
     )
 
 

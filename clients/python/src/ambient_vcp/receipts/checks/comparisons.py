@@ -8,15 +8,16 @@ from __future__ import annotations
 
 import re
 
-from .basics import Json, canonical, digest, entry, same, summary
+from .basics import Json, canonical, digest, entry, same, same_count, summary
 from .chains import Chain
+from .intervals import has_interval_for
 from .limits import compare_limits
 from .methods import accepted, is_verified_as
 
 # The fields, in comparison order.
 REQUEST = (
     "task_id task_type owner module_id argv env size function args input files limits seed "
-    "verification commitment reuse segments sources"
+    "verification commitment reuse segments checkpoints checkpoint_gas sources"
 ).split()
 RESULT = (
     "receipt_id output output_text exit_code gas_used output_files file_contents parts proof_id "
@@ -58,6 +59,10 @@ def compare_request(name: str, request: Json, chain: Chain) -> bool | None:
             return value is True or "reused" not in receipt
         case "segments":
             return same(value, "clock_ns" in receipt)
+        case "checkpoints":
+            return same(value, "checkpoints" in receipt)
+        case "checkpoint_gas":
+            return has_interval_for(value, receipt)
         case "sources":
             return _compare_sources(value, receipt, chain)
     return same(value, receipt.get(name))
@@ -91,6 +96,8 @@ def compare_result(name: str, received: Json, chain: Chain) -> bool | None:
             return same(value, digest(canonical(receipt)))
         case "output_text":
             return same(value, receipt["output"])
+        case "gas_used":
+            return same_count(value, receipt.get("gas_used"))
         case "output_files":
             return _are_files(value, receipt.get("output_files"))
         case "file_contents":
@@ -101,7 +108,7 @@ def compare_result(name: str, received: Json, chain: Chain) -> bool | None:
             return same(value, receipt["verification"].get("proof_id"))
         case "answers":
             return len(value) == len(receipt["answers"]) and all(
-                same(shown[member], recorded[member])
+                same_count(shown[member], recorded[member])
                 for shown, recorded in zip(value, receipt["answers"], strict=True)
                 for member in shown.keys() & recorded.keys()
             )

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from .basics import Json, same
+from .basics import Json, same_count
 
 # The values that a coordinator gives to the limits that a submission leaves out.
 DEFAULTS = {
@@ -14,6 +14,7 @@ DEFAULTS = {
     "scratch_bytes": 0,
 }
 DEFAULTS_OF_SEGMENT = {**DEFAULTS, "files_bytes": 1 << 30}
+DEFAULTS_WITH_CHECKPOINTS = {**DEFAULTS, "gas": 1 << 62}
 DEFAULTS_OF_FIRST_RELEASE = {**DEFAULTS, "gas": 10**10, "output_bytes": 1 << 20}
 
 
@@ -27,11 +28,13 @@ def compare_limits(given: Json, receipt: Json) -> bool | None:
         return {name: defaults[name] for name in given if name in defaults} | stated
 
     def has(limits: Json) -> bool:
-        return all(same(limit, own.get(name, 0)) for name, limit in limits.items())
+        return all(same_count(limit, own.get(name, 0)) for name, limit in limits.items())
 
-    limits = expected(DEFAULTS_OF_SEGMENT if "clock_ns" in receipt else DEFAULTS)
+    usual = DEFAULTS_OF_SEGMENT if "clock_ns" in receipt else DEFAULTS
+    limits = expected(DEFAULTS_WITH_CHECKPOINTS if "checkpoints" in receipt else usual)
     if has(limits):
-        return True if limits.keys() >= {*DEFAULTS, *own} else None
+        # The interval of checkpoints has a rule of its own.
+        return True if {*limits, "checkpoint_interval"} >= {*DEFAULTS, *own} else None
     # A receipt does not name its release, so these limits may be right or may have been lowered.
     may_be_old = receipt["version"] == 1 and has(expected(DEFAULTS_OF_FIRST_RELEASE))
     return None if may_be_old else False

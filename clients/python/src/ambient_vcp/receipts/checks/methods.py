@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from .basics import MALFORMED, Json, integer, require, same
+from .intervals import check_intervals, count_rerun, is_ending_rerun
 
 LEVELS = ("unknown", "unchecked", "quorum", "refereed", "rechecked", "proof")  # weakest first
 PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha256")
@@ -12,9 +13,12 @@ PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha25
 def check_consistent(receipt: Json) -> None:
     """Checks that a receipt's result matches its accepted answers."""
     version = integer(receipt["version"])
-    require(1 <= version <= 5, f"the receipt has version {version}, which this package cannot read")
+    require(1 <= version <= 6, f"the receipt has version {version}, which this package cannot read")
     if "commitment" in receipt:
         require(receipt["verification"]["mode"] == "proof", "the commitment has no proof")
+    check_intervals(receipt)
+    if (checks := receipt.get("checkpoints")) and _has(_method(receipt), "rechecked"):
+        require(count_rerun(checks) == checks["count"] + 1, "only a part of the run was rechecked")
     if receipt.get("task_type") == "federated_learning":
         return
     ranks, size = accepted(receipt), integer(receipt["size"])
@@ -120,9 +124,18 @@ def _has(method: Json, flag: str) -> bool:
 
 
 def _has_dispute(receipt: Json) -> bool:
+    """Returns whether votes decided a dispute, in a task that was not rechecked."""
+    if checks := receipt.get("checkpoints"):
+        return bool(checks["outvoted"])
     return any(answer["judgement"] == "disputed" for answer in receipt["answers"])
 
 
 def _fewest_nodes(receipt: Json) -> int:
+    """Returns the fewest nodes that agreed on a rank or, with checkpoints, on a part of the run
+    that the coordinator did not run. The answers of such a run cover only its ending."""
     ranks = accepted(receipt).values()
-    return min((len({answer["node_id"] for answer in answers}) for answers in ranks), default=0)
+    fewest = min((len({answer["node_id"] for answer in answers}) for answers in ranks), default=0)
+    if not (checks := receipt.get("checkpoints")):
+        return fewest
+    votes: int = checks["fewest_votes"] or 0
+    return votes if is_ending_rerun(checks) else min(votes, fewest)

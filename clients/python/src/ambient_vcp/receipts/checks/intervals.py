@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reads what the receipt of a task with checkpoints says about the intervals of its run."""
+
+from __future__ import annotations
+
+from .basics import Json, as_count, integer, require, same
+
+VERSION_WITH_CHECKPOINTS = 6
+INTERVAL_GAS_PER_MB = 1024 << 20
+COUNTS = ("audits", "count", "disputes", "nodes", "outvoted", "owners", "rerun_omitted")
+
+
+def check_intervals(receipt: Json) -> None:
+    """Checks that `checkpoints` is in the receipts that need it and in no others, and is
+    well-formed."""
+    is_expected = receipt["version"] == VERSION_WITH_CHECKPOINTS
+    has_interval = "checkpoint_interval" in receipt.get("limits", ())
+    require(
+        ("checkpoints" in receipt) == has_interval == is_expected,
+        "the receipt's version does not fit its checkpoints",
+    )
+    if not is_expected:
+        return
+    checks = receipt["checkpoints"]
+    counts = {name: integer(checks[name]) for name in COUNTS}
+    votes = checks["fewest_votes"]
+    require(votes is None or integer(votes) <= counts["nodes"], "it has more votes than nodes")
+    require(receipt["verification"]["mode"] != "proof", "a task with checkpoints has no proof")
+    require(isinstance(checks["rerun"], list), "the rerun intervals are not a list")
+    reached = 0
+    for each in checks["rerun"]:
+        in_order = reached < integer(each["first"]) <= integer(each["last"]) <= counts["count"] + 1
+        require(in_order, "the rerun intervals are out of order, or not in the run")
+        reached = each["last"]
+
+
+def count_rerun(checks: Json) -> int:
+    """Returns how many intervals are listed as run by the coordinator."""
+    return sum(each["last"] - each["first"] + 1 for each in checks["rerun"])
+
+
+def is_ending_rerun(checks: Json) -> bool:
+    return any(each["last"] == checks["count"] + 1 for each in checks["rerun"])
+
+
+def has_interval_for(checkpoint_gas: object, receipt: Json) -> bool:
+    """Returns whether the receipt's interval follows from a submission's `checkpoint_gas`."""
+    if "checkpoints" not in receipt:
+        return checkpoint_gas is None
+    longest = integer(receipt["limits"]["memory_mb"]) * INTERVAL_GAS_PER_MB
+    stretch = longest if checkpoint_gas is None else integer(as_count(checkpoint_gas))
+    if not stretch or not longest:
+        return False
+    intervals = (stretch - 1) // longest + 1
+    return same(receipt["limits"]["checkpoint_interval"], stretch // intervals)
+
+
+def describe_intervals(checks: Json) -> str:
+    """Returns one line about the checks of a run, in the words that `vcp` and the page use too."""
+    votes = checks["fewest_votes"]
+    return (
+        f"intervals {checks['count'] + 1}, "
+        f"run by the coordinator {count_rerun(checks) + checks['rerun_omitted']}, "
+        f"nodes {checks['nodes']}, owners {checks['owners']}, "
+        + ("" if votes is None else f"fewest votes {votes}, ")
+        + f"disputes {checks['disputes']}, audits {checks['audits']}"
+    )
