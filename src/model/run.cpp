@@ -1,9 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/model/run.hpp"
 
+#include <charconv>
+#include <concepts>
+
 #include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::model {
+
+namespace {
+
+std::optional<std::uint64_t> parse_quoted_count(std::string_view digits) {
+  std::uint64_t count = 0;
+  const char* const end = digits.data() + digits.size();
+  const auto [stop, error] = std::from_chars(digits.data(), end, count);
+  return error == std::errc() && stop == end ? std::optional(count) : std::nullopt;
+}
+
+/// Reads the members of a record as a receipt has them, where a large count is a string.
+template <class Record>
+void read_recorded(protocol::Fields& fields, Record& record) {
+  protocol::MemberReader reader(fields);
+  const auto read_member = [&]<class T>(const RunField& field, T& member) {
+    [[maybe_unused]] const std::string_view name = field.name.text();
+    if constexpr (std::same_as<T, RunLimits>) {
+      if (auto limits = fields.object(name)) return read_recorded(*limits, member);
+    } else if constexpr (std::same_as<T, std::uint64_t>) {
+      if (const auto value = fields.value(name); value && value->is(json::Kind::string)) {
+        member = fields.choice(name, parse_quoted_count).value_or(0);
+        return;
+      }
+    }
+    // The reader treats null as absent.
+    const bool required = field.version == 1 && field.if_empty != "null";
+    reader(member, {.name = field.name, .required = required});
+  };
+  Record::for_each_member(read_member, record);
+}
+
+}  // namespace
 
 HashedContent hashed(const Payload& payload) {
   return {payload.content ? *payload.content : sha256(payload.bytes), payload.size};
@@ -22,15 +57,9 @@ bool agree(const RunResult& a, const RunResult& b) {
 
 Result<RecordedRun> read_run(json::Value receipt) {
   const auto read = [](protocol::Fields& fields) {
-    protocol::MemberReader reader(fields);
-    const auto read_member = [&reader](const RunField& field, auto& member) {
-      // The reader treats null as absent.
-      const bool required = field.version == 1 && field.if_empty != "null";
-      reader(member, {.name = field.name, .required = required});
-    };
     RecordedRun run;
-    RunInputs::for_each_member(read_member, run.inputs);
-    RunResult::for_each_member(read_member, run.result);
+    read_recorded(fields, run.inputs);
+    read_recorded(fields, run.result);
     return run;
   };
   return protocol::read_object(receipt, read, protocol::Strictness::lenient);

@@ -3,7 +3,7 @@
 
 const kVersionWithCheckpoints = 6;
 const kIntervalGasPerMb = 1024n << 20n;
-const kCounts = "audits count disputes nodes outvoted owners rerun_omitted".split(" ");
+const kCounts = "audits count disputes nodes outvoted owners plans rerun_omitted".split(" ");
 
 /** @param {unknown} value */
 const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
@@ -45,6 +45,13 @@ export function areIntervalsConsistent(receipt, isRechecked) {
     receipt.verification?.mode !== "proof"
   );
 }
+
+/**
+ * Returns whether `auto` planned anew when other nodes took over. The receipt has the last plan.
+ * @param {Check.Json} receipt
+ */
+export const hasSeveralPlans = (receipt) =>
+  receipt.verification?.mode === "auto" && receipt.checkpoints?.plans > 1;
 
 /** @param {Check.Json} checks */
 export const isEndingRerun = (checks) => checks.rerun.at(-1)?.last === checks.count + 1;

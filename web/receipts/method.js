@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Determines from a receipt's answers and verification how its result was checked.
 
-import { areIntervalsConsistent, isEndingRerun } from "./intervals.js";
+import { areIntervalsConsistent, hasSeveralPlans, isEndingRerun } from "./intervals.js";
 
 /** The verification levels, weakest first. */
 export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked", "proof"];
@@ -90,6 +90,7 @@ export function levelOf(receipt) {
   if (method.rechecked === true) return "rechecked";
   if (method.mode !== "quorum") return "unchecked";
   if (method.accepted_adaptively === true || fewestVotes(receipt) < 2) return "unchecked";
+  if (hasSeveralPlans(receipt)) return "quorum";
   return method.referee === true && !hasDispute(receipt) ? "refereed" : "quorum";
 }
 
@@ -134,7 +135,7 @@ function isAsStrict(asked, receipt) {
 /** @param {Check.Json} receipt */
 function wasCarriedOut(receipt) {
   const method = methodOf(receipt);
-  if (method.rechecked === true) return true;
+  if (method.rechecked === true || hasSeveralPlans(receipt)) return true;
   if (method.mode === "recheck") return Number(method.probability) !== 1;
   if (method.mode !== "quorum") return true;
   if (method.referee === true && hasDispute(receipt)) return false;

@@ -2,6 +2,7 @@
 #include "exact.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 #include "text.hpp"
 
@@ -56,7 +57,12 @@ terminal::Table describe(const json::Value& object, std::string_view left_out) {
 
 std::uint64_t integer_at(const json::Value& object, std::string_view name) {
   const auto member = object.find(name);
-  return member ? member->as_uint64().value_or(0) : 0;
+  if (!member) return 0;
+  std::uint64_t value = member->as_uint64().value_or(0);
+  if (const auto digits = member->as_plain_string()) {
+    std::from_chars(digits->data(), digits->data() + digits->size(), value);
+  }
+  return value;
 }
 
 }  // namespace vcp::cli

@@ -23,7 +23,8 @@ namespace vcp::cli {
 /// nested objects are listed by their dotted paths.
 [[nodiscard]] terminal::Table describe(const json::Value& object, std::string_view left_out);
 
-/// Returns an unsigned integer member, or 0 if there is none.
+/// Returns an unsigned integer member, or 0 if there is none. It may be a string of digits, as gas
+/// that can pass 2^53 is in receipts.
 [[nodiscard]] std::uint64_t integer_at(const json::Value& object, std::string_view name);
 
 }  // namespace vcp::cli

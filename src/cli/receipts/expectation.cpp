@@ -129,6 +129,9 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
   add_count(verb, "--segments", asked.segments,
             "the task ended a run of at most this many segments; --task, --file and --seed then "
             "describe the first segment");
+  verb.add_flag("--checkpoints", asked.checkpoints, "the task had checkpoints");
+  add_count(verb, "--checkpoint-gas", asked.checkpoint_gas,
+            "the gas of the task's stretches; implies --checkpoints");
   verb.add_flag("--reuse", asked.reuse,
                 "the task was allowed to reuse the result of an identical task");
   verb.add_flag("--exact", asked.exact,
@@ -182,6 +185,9 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
   if (asked.nodes || asked.exact) writer.member("size", asked.nodes.value_or(1));
   if (asked.segments || asked.exact) writer.member("segments", asked.segments.has_value());
   if (asked.reuse || asked.exact) writer.member("reuse", asked.reuse);
+  const bool has_checkpoints = asked.checkpoints || asked.checkpoint_gas;
+  if (has_checkpoints || asked.exact) writer.member("checkpoints", has_checkpoints);
+  if (asked.checkpoint_gas || asked.exact) writer.member("checkpoint_gas", asked.checkpoint_gas);
   write_expected_limits(writer, asked);
 }
 
@@ -239,7 +245,7 @@ void declare_expectation(CLI::App& verb, ExpectationArguments& arguments) {
   const auto not_empty = [](const std::string& value) { return value.empty() ? "is empty" : ""; };
   for (const char* const name :
        {"--input", "--output", "--gas", "--memory-mb", "--output-bytes", "--files-bytes",
-        "--scratch-bytes", "--seed", "--nodes", "--segments", "--exit-code"}) {
+        "--scratch-bytes", "--seed", "--nodes", "--segments", "--checkpoint-gas", "--exit-code"}) {
     verb.get_option(name)->check(not_empty);
   }
 }

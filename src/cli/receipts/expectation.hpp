@@ -36,9 +36,11 @@ struct ExpectationArguments {
   std::optional<std::uint64_t> seed = {};
   std::optional<std::uint64_t> nodes = {};
   std::optional<std::uint64_t> segments = {};
+  std::optional<std::uint64_t> checkpoint_gas = {};
   std::optional<std::string> verify = {};
   std::optional<std::string> commitment = {};
   bool dev_null = false;
+  bool checkpoints = false;
   bool reuse = false;
   bool exact = false;
 

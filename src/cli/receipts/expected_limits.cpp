@@ -95,7 +95,8 @@ std::string flags_for_unstated_limits(const ExpectationArguments& asked,
   for (const ExpectedLimit& limit : expected_limits(asked)) {
     // The state of a run has the same default size as the folder of `--out`.
     const bool is_state = limit.name == "files_bytes" && receipt.find("clock_ns");
-    const std::uint64_t usual = is_state ? kDefaultOutMb * kBytesPerLimitMb : limit.usual;
+    std::uint64_t usual = is_state ? kDefaultOutMb * kBytesPerLimitMb : limit.usual;
+    if (limit.name == "gas" && receipt.find("checkpoints")) usual = model::kMaxCheckpointedGas;
     const std::uint64_t value = integer_at(*limits, limit.name);
     if (limit.stated || value == implied_limit(limit, asked).value_or(usual)) continue;
     if (!flags.empty()) flags += ' ';

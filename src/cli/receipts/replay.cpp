@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "count_option.hpp"
 #include "files.hpp"
 #include "files/temporary_folder.hpp"
 #include "json/exact.hpp"
@@ -37,6 +38,7 @@ struct ReplayArguments {
   TrustArguments trust;
   std::vector<std::string> files;
   std::string model;  ///< a model whose files are added to `files`
+  IntervalArguments intervals;
 };
 
 /// A receipt that has passed its check.
@@ -190,7 +192,7 @@ class Replayer {
   /// `next` is that segment's receipt, or null if it has none.
   Result<Rerun> rerun_up_to(const CheckedReceipt& own, const std::vector<std::string>& files,
                             const std::optional<RunSegment>& after, const CheckedReceipt* next) {
-    Result<Rerun> rerun = rerun_task(session_, own.receipt(), files, directory_, program_);
+    Result<Rerun> rerun = rerun_task(session_, own.receipt(), files, arguments_.intervals, directory_, program_);
     if (!rerun || !rerun->is_same || !after) return rerun;
     std::string flaw;
     if (next != nullptr) {
@@ -224,6 +226,27 @@ Result<Exit> replay_command(Session& session, ReplayArguments arguments,
   });
 }
 
+void declare_intervals(CLI::App& verb, IntervalArguments& arguments) {
+  const auto is_given = [](const std::string& value) {
+    return value.empty() || value == "-" ? "must not be empty or -" : "";
+  };
+  CLI::Option* const interval =
+      add_count(verb, "--interval", arguments.interval,
+                "for a task with checkpoints: replay only this interval, counting from 1")
+          ->check(is_given);
+  verb.add_option("--state", arguments.state,
+                  "the state before that interval, or an earlier one; without it, the "
+                  "coordinator's is used, or the earlier intervals are run too")
+      ->type_name("FILE")
+      ->check(is_given)
+      ->needs(interval);
+  verb.add_option("--save-state", arguments.save_state,
+                  "save the state after that interval, if it is the same")
+      ->type_name("FILE")
+      ->check(is_given)
+      ->needs(interval);
+}
+
 }  // namespace
 
 void add_receipts_replay(CLI::App& group, Commands& commands,
@@ -238,6 +261,7 @@ void add_receipts_replay(CLI::App& group, Commands& commands,
   verb->add_option(
       "--model", arguments->model,
       "the model of a task from `vcp models`: its name on huggingface.co, or its folder");
+  declare_intervals(*verb, arguments->intervals);
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
   commands.push_back({verb, [arguments, &compiler](Session& session) {

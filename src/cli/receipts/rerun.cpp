@@ -6,7 +6,6 @@
 #include <iostream>
 #include <optional>
 #include <set>
-#include <span>
 #include <string_view>
 #include <system_error>
 #include <type_traits>
@@ -14,6 +13,7 @@
 
 #include "files.hpp"
 #include "files/files.hpp"
+#include "intervals.hpp"
 #include "json/exact.hpp"
 #include "submit/task_files.hpp"
 #include "vcp/base/hash.hpp"
@@ -21,6 +21,7 @@
 #include "vcp/client/url.hpp"
 #include "vcp/model/rules.hpp"
 #include "vcp/model/run.hpp"
+#include "vcp/model/task_spec.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -67,7 +68,9 @@ Result<Replay> read_replay(json::Value receipt) {
   static_cast<model::RunParameters&>(replay.lease) = replay.recorded.inputs;
   // A reused result got its random numbers from the task that actually ran.
   replay.lease.task_id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id");
-  replay.lease.max_execution_time = std::chrono::hours(1);
+  replay.lease.max_execution_time = replay.lease.limits.checkpoint_interval
+                                        ? std::chrono::seconds(model::kMaxRunSeconds)
+                                        : std::chrono::seconds(std::chrono::hours(1));
   if (const auto answers = receipt.find("answers")) {
     for (const auto& [name, answer] : *answers) {
       if (text_at(answer, "judgement") != "accepted") continue;
@@ -78,32 +81,33 @@ Result<Replay> read_replay(json::Value receipt) {
   return replay;
 }
 
-/// Reruns every rank in this process. Returns their concatenated outputs and their total gas.
-Result<Replayed> run_again(Replay& replay, std::string_view module, std::string_view input,
-                           std::span<const LocalFile> files, const std::string& directory,
-                           const wasm::CompilerProgram& program) {
-  VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+/// Gives up the comparisons that are impossible if the task ran under other rules, and says so.
+Result<> allow_for_rules(Replay& replay, const wasm::Engine& engine,
+                         const IntervalArguments& intervals) {
   const model::Rules rules = model::rules_of(replay.engine);
-  if (!same_rules(rules, model::kCurrentRules)) {
+  if (same_rules(rules, model::kCurrentRules)) return {};
     std::cerr << "vcp: it ran on " << terminal::strip_controls(replay.engine) << ", this is "
               << engine.name() << ": the rules differ, so gas is not compared"
               << (rules.has_other_nans ? ", and NaNs may have other bits\n" : "\n");
     replay.compares_gas = false;
+  if (intervals.interval) {
+    return fail(Code::invalid, "--interval: checkpoints can be compared only under the same rules");
   }
-  VCP_TRY_ASSIGN(auto modules,
-                 wasm::ModuleCache::open(
-                     engine, wasm::Compiler(program),
-                     {.directory = directory, .shape = {.module_bytes = kMaxModuleBytes}}));
-  const node::Execute execute = node::wasm_execute(engine, modules, directory);
+  if (replay.lease.limits.checkpoint_interval) {
+    std::cerr << "vcp: checkpoints depend on gas, so only the result is compared\n";
+    replay.lease.limits.checkpoint_interval.reset();
+  }
+  return {};
+}
+
+/// Reruns every rank in this process. Returns their concatenated outputs and their total gas.
+/// `job` refers to the lease of `replay`.
+Replayed run_again(Replay& replay, const node::Execute& execute, const node::Job& job) {
   Replayed replayed;
   node::Report& all = replayed.report;
   const std::uint32_t ranks = replay.lease.size;
   for (replay.lease.rank = 0; replay.lease.rank < ranks; ++replay.lease.rank) {
-    const node::Report part = execute({.lease = replay.lease,
-                                       .module = module,
-                                       .input = input,
-                                       .files = inputs_of(files),
-                                       .stop = {}});
+    const node::Report part = execute(job);
     all.output += part.output;
     all.gas_used += part.gas_used;
     all.exit_code = part.exit_code;
@@ -194,9 +198,12 @@ Result<std::string> download_for_replay(Session& session, const std::string& tar
 }  // namespace
 
 Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
-                         const std::vector<std::string>& files, const std::string& directory,
+                         const std::vector<std::string>& files, const IntervalArguments& intervals, const std::string& directory,
                          const wasm::CompilerProgram& program) {
   VCP_TRY_ASSIGN(auto claimed, read_replay(receipt));
+  if (intervals.interval && !claimed.lease.limits.checkpoint_interval) {
+    return fail(Code::invalid, "--interval: the task has no checkpoints");
+  }
   VCP_TRY_ASSIGN(const auto given, files_to_replay(session, receipt, files, directory));
   const model::RunInputs& inputs = claimed.recorded.inputs;
   const std::string module_target = "/modules/" + inputs.module_id.to_string() + "/content";
@@ -206,11 +213,25 @@ Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
   VCP_TRY_ASSIGN(const auto input, download_for_replay(session, "/tasks/" + task + "/input",
                                                        "input", inputs.input.sha256));
   // The module cache needs its own directory, with the same private mode.
+  const std::string storage = directory + "/run";
   std::error_code ignored;
-  std::filesystem::create_directory(directory + "/run", directory, ignored);
-  VCP_TRY_ASSIGN(const auto found,
-                 run_again(claimed, module, input, given, directory + "/run", program));
-  Result<Rerun> rerun = compare_replay(claimed, found);
+  std::filesystem::create_directory(storage, directory, ignored);
+  VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+  VCP_TRY(allow_for_rules(claimed, engine, intervals));
+  VCP_TRY_ASSIGN(auto modules,
+                 wasm::ModuleCache::open(
+                     engine, wasm::Compiler(program),
+                     {.directory = storage, .shape = {.module_bytes = kMaxModuleBytes}}));
+  const node::Execute execute = node::wasm_execute(engine, modules, storage);
+  const node::Job job{
+      .lease = claimed.lease, .module = module, .input = input, .files = inputs_of(given), .stop = {}};
+  if (claimed.lease.limits.checkpoint_interval) {
+    const auto compare_ending = [&claimed](const node::Report& report) {
+      return compare_replay(claimed, {.report = report, .has_answered_gas = false});
+    };
+    return replay_intervals(session, receipt, intervals, {execute, job, compare_ending}, directory);
+  }
+  Result<Rerun> rerun = compare_replay(claimed, run_again(claimed, execute, job));
   if (rerun) rerun->given = list_local_files(given);
   return rerun;
 }

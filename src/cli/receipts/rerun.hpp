@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,13 @@
 #include "vcp/wasm/compiler.hpp"
 
 namespace vcp::cli {
+
+/// Which part of a task with checkpoints to rerun.
+struct IntervalArguments {
+  std::optional<std::uint64_t> interval = {};  ///< if unset, all of them
+  std::string state = {};
+  std::string save_state = {};
+};
 
 /// The outcome of rerunning one task.
 struct Rerun {
@@ -27,6 +35,7 @@ struct Rerun {
 /// initial state is unavailable.
 [[nodiscard]] Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
                                        const std::vector<std::string>& files,
+ const IntervalArguments& intervals,
                                        const std::string& directory,
                                        const wasm::CompilerProgram& program);
 

@@ -2,6 +2,7 @@
 // `vcp receipts verify`: the full check of a saved receipt, without the server.
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <iostream>
 #include <map>
@@ -185,6 +186,25 @@ void explain_uncompared_limits(const ExpectationArguments& given, const json::Va
   }
 }
 
+/// Says how the intervals of a verified receipt were checked, in the words of Python and the page.
+void print_interval_checks(const json::Value& receipt) {
+  const std::optional<json::Value> checks = receipt.find("checkpoints");
+  if (!checks) return;
+  const json::Value ranges = checks->find("rerun").value();
+  std::uint64_t rerun = integer_at(*checks, "rerun_omitted");
+  for (const json::Item range : ranges) {
+    rerun += integer_at(range.value, "last") - integer_at(range.value, "first") + 1;
+  }
+  std::cerr << "checkpoints: intervals " << integer_at(*checks, "count") + 1
+            << ", run by the coordinator " << rerun << ", nodes " << integer_at(*checks, "nodes")
+            << ", owners " << integer_at(*checks, "owners");
+  if (!text_at(*checks, "fewest_votes").empty()) {
+    std::cerr << ", fewest votes " << integer_at(*checks, "fewest_votes");
+  }
+  std::cerr << ", disputes " << integer_at(*checks, "disputes") << ", audits "
+            << integer_at(*checks, "audits") << '\n';
+}
+
 void print_names(std::string_view heading, const std::vector<std::string>& names) {
   if (names.empty()) return;
   std::cerr << heading;
@@ -222,6 +242,7 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
   explain_uncompared_limits(given, receipt, *report);
   print_names("matches", report->compared);
   print_names("not compared", report->not_compared);
+  print_interval_checks(receipt);
   print_assurance(*report, policy);
   return exit;
 }

@@ -13,8 +13,8 @@ namespace {
 constexpr std::int64_t kVersionWithCheckpoints = 6;
 constexpr std::int64_t kIntervalGasPerMb = std::int64_t{1'024} << 20;
 constexpr std::int64_t kLargestMemoryMb = 4'096;
-constexpr std::array<std::string_view, 7> kCountsOfChecks = {
-    "audits", "count", "disputes", "nodes", "outvoted", "owners", "rerun_omitted"};
+constexpr std::array<std::string_view, 8> kCountsOfChecks = {
+    "audits", "count", "disputes", "nodes", "outvoted", "owners", "plans", "rerun_omitted"};
 
 /// Returns the number of the last interval. The numbers of a verified receipt are below 2^53.
 std::int64_t last_interval(Member checks) { return checks["count"].integer().value_or(0) + 1; }
@@ -54,6 +54,11 @@ bool are_intervals_consistent(Member receipt, bool is_rechecked) {
   const std::int64_t rerun = count_rerun(checks);
   return has_votes && rerun >= 0 && (!is_rechecked || rerun == last_interval(checks)) &&
          !receipt["verification"]["mode"].is_text("proof");
+}
+
+bool has_several_plans(Member receipt) {
+  return receipt["verification"]["mode"].is_text("auto") &&
+         receipt["checkpoints"]["plans"].integer() > 1;
 }
 
 bool is_ending_rerun(Member receipt) {

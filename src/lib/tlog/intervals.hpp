@@ -12,6 +12,9 @@ namespace vcp::log {
 /// and lists every interval as rerun if the receipt claims to be rechecked.
 [[nodiscard]] bool are_intervals_consistent(Member receipt, bool is_rechecked);
 
+/// Returns whether `auto` planned anew when other nodes took over. The receipt has the last plan.
+[[nodiscard]] bool has_several_plans(Member receipt);
+
 /// Returns whether the coordinator ran the interval in which the program ended.
 [[nodiscard]] bool is_ending_rerun(Member receipt);
 

@@ -115,7 +115,7 @@ bool is_as_strict(Member asked, Member receipt) {
 
 bool was_carried_out(Member receipt) {
   const Member method = method_of(receipt);
-  if (method["rechecked"].is_true()) return true;
+  if (method["rechecked"].is_true() || has_several_plans(receipt)) return true;
   if (method["mode"].is_text("recheck")) return method["probability"].number() != 1.0;
   if (!method["mode"].is_text("quorum")) return true;
   if (method["referee"].is_true() && has_dispute(receipt)) return false;
@@ -170,6 +170,7 @@ Assurance level_of(Member receipt) {
   if (method["rechecked"].is_true()) return rechecked;
   if (!method["mode"].is_text("quorum")) return unchecked;
   if (method["accepted_adaptively"].is_true() || fewest_votes(receipt) < 2) return unchecked;
+  if (has_several_plans(receipt)) return quorum;
   return method["referee"].is_true() && !has_dispute(receipt) ? refereed : quorum;
 }
 

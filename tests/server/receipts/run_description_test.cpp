@@ -34,7 +34,7 @@ Members members_outside_the_run(const TaskSpec& r) {
           &r.name,        &r.tags,         &r.set,
           &r.parameters,  &r.after,        &r.reuse,
           &r.borrowed,    &r.segments,     &r.keep_state,
-          &r.lineage,     &r.copy_group,   &r.program};
+          &r.lineage,     &r.copy_group,   &r.program, &r.checkpoint_gas};
 }
 
 /// Returns the members that honest nodes may disagree on, and `output`, for which its hash stands.
@@ -203,6 +203,28 @@ TEST_F(RunDescription, EveryInputChangesTheReceiptAndIsReplayedFromIt) {
     EXPECT_THAT(receipt(task), testing::HasSubstr(R"("version":)" + std::to_string(field.version)));
     EXPECT_TRUE(differences(read_back(task).inputs, owned(changed.run_inputs())).empty());
   });
+}
+
+TEST_F(RunDescription, CheckpointsKeepLargeGasExactAndAPartialRerunIsNoRecheck) {
+  TaskSpec long_run = base_;
+  long_run.checkpoint_gas = 5'000;
+  long_run.limits.gas = model::kMaxCheckpointedGas;
+  long_run.verification.mode = model::VerificationMode::recheck;
+  TaskResult ending = result_;
+  ending.gas_used = (std::uint64_t{1} << 53) + 1;
+  model::Task task = completed(long_run, ending);
+  model::Stretches stretches;
+  stretches.verified.checks.verified.count = 2;
+  stretches.verified.checks.note_rerun({.first = 2, .last = 3});
+  task.stretches = stretches;
+  task.rechecked = true;
+
+  const model::RecordedRun run = read_back(task);
+  EXPECT_EQ(run.result.gas_used, ending.gas_used);
+  EXPECT_EQ(run.inputs.limits.gas, model::kMaxCheckpointedGas);
+  EXPECT_EQ(run.inputs.limits.checkpoint_interval, 5'000U);
+  EXPECT_THAT(receipt(task), testing::HasSubstr(R"("rerun":[{"first":2,"last":3}])"));
+  EXPECT_THAT(receipt(task), testing::HasSubstr(R"("rechecked":false)"));
 }
 
 TEST_F(RunDescription, EveryResultExceptTheFinalClockChangesTheReceipt) {

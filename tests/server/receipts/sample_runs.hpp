@@ -71,6 +71,7 @@ inline model::Task completed(model::TaskSpec spec, model::TaskResult result) {
                                  .result = task.assembled,
                                  .judgement = model::Judgement::accepted});
   }
+  if (spec.has_checkpoints()) task.stretches = model::Stretches{};
   task.spec = std::make_shared<const model::TaskSpec>(std::move(spec));
   return task;
 }

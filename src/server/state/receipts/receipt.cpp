@@ -2,6 +2,7 @@
 // Renders receipts directly in canonical form, in which members are sorted by name (RFC 8785).
 #include <algorithm>
 #include <array>
+#include <concepts>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,6 +31,12 @@ struct Answers {
 };
 struct RequestedVerification {
   const Task& task;
+};
+
+/// The ways in which the members of one receipt are written differently from those of others.
+struct ReceiptStyle {
+  bool is_private = false;
+  bool quotes_gas = false;  ///< With checkpoints, gas may pass 2^53, and so is always a string.
 };
 
 /// A run, and the facts about its task: who asked for it, who ran it, and how it was verified.
@@ -64,12 +71,14 @@ struct Receipt {
     visit({.name = "sources", .version = 2}, r.task.spec->lineage->sources...);
     visit({.name = "sources_omitted", .version = 2}, r.sources_omitted...);
     visit({.name = "commitment", .version = 3}, r.commitment...);
+    visit({.name = "checkpoints", .version = 6}, r.task.stretches...);
   }
 };
 
 /// Returns the lowest version that can express the receipt, so that older readers can read as many
 /// receipts as possible. Version 2 adds members; version 3 omits some that version 1 requires;
-/// versions 4 and 5 have an input without which an older reader would replay another run.
+/// versions 4 and 5 have an input without which an older reader would replay another run;
+/// version 6 has `answers` for only the end of a run, which an older reader would overrate.
 std::uint8_t version_of(const Receipt& receipt) {
   const auto& proof = receipt.task.spec->verification.proof;
   std::uint8_t version = proof && proof->call ? 2 : 1;
@@ -93,7 +102,11 @@ void write_part(json::Writer& writer, const Answers& answers) {
     if (const auto& written = node_result.result->written) {
       writer.member("files_sha256", written->sha256.text());
     }
-    if (!task.spec->is_private()) writer.member("gas_used", node_result.result->gas_used);
+    if (task.stretches) {
+      writer.member("gas_used", std::to_string(node_result.result->gas_used));
+    } else if (!task.spec->is_private()) {
+      writer.member("gas_used", node_result.result->gas_used);
+    }
     writer.member("judgement", to_string(node_result.judgement))
         .member("node_id", node_result.lease.node.value)
         .member("output_sha256", node_result.result->output_sha256.text())
@@ -104,10 +117,38 @@ void write_part(json::Writer& writer, const Answers& answers) {
   writer.end_array();
 }
 
+void write_part(json::Writer& writer, const BoxedOptional<model::Stretches>& stretches) {
+  const model::CheckRecord& checks = stretches->verified.checks;
+  writer.begin_object()
+      .member("audits", checks.audits)
+      .member("count", checks.verified.count)
+      .member("disputes", checks.disputes)
+      .member("fewest_votes", checks.fewest_votes)
+      .member("nodes", checks.nodes.size())
+      .member("outvoted", checks.outvoted)
+      .member("owners", checks.owners.size())
+      .member("plans", stretches->planned_teams)
+      .key("rerun")
+      .begin_array();
+  for (const model::IntervalRange& range : checks.rerun) {
+    writer.begin_object().member("first", range.first).member("last", range.last).end_object();
+  }
+  writer.end_array()
+      .member("rerun_omitted", checks.rerun_omitted)
+      .member("sha256", checks.verified.sha256.text())
+      .end_object();
+}
+
+/// Returns whether the coordinator ran the whole task itself.
+bool is_wholly_rechecked(const Task& task) {
+  return task.stretches ? task.stretches->verified.checks.is_all_rerun() : task.rechecked;
+}
+
 /// Returns whether any rank was accepted with fewer matching results than the quorum requires.
 bool accepted_adaptively(const Task& task) {
   const model::Verification& asked = task.verification();
   if (asked.mode != VerificationMode::quorum || asked.referee || task.rechecked) return false;
+  if (task.stretches) return false;  // Such a quorum is never adaptive.
   std::vector<std::uint32_t> votes(task.spec->requirements.min_nodes);
   for (const model::NodeResult& node_result : task.node_results) {
     if (node_result.judgement == model::Judgement::accepted) ++votes[node_result.lease.rank];
@@ -125,6 +166,7 @@ std::string to_text(double probability) {
 /// Writes the verification that was actually applied.
 void write_verification(json::Writer& writer, const Task& task) {
   const model::Verification& held = task.verification();
+  const bool rechecked = is_wholly_rechecked(task);
   writer.begin_object();
   if (held.mode == VerificationMode::quorum) {
     writer.member("accepted_adaptively", accepted_adaptively(task))
@@ -143,11 +185,11 @@ void write_verification(json::Writer& writer, const Task& task) {
   }
   writer.member("mode", to_string(held.mode));
   if (held.mode == VerificationMode::recheck) {
-    writer.member("probability", to_text(held.probability)).member("rechecked", task.rechecked);
+    writer.member("probability", to_text(held.probability)).member("rechecked", rechecked);
   }
   // A quorum without a referee can have reused the result of one with a referee.
-  if (held.referee || (held.mode == VerificationMode::quorum && task.rechecked)) {
-    writer.member("rechecked", task.rechecked);
+  if (held.referee || (held.mode == VerificationMode::quorum && rechecked)) {
+    writer.member("rechecked", rechecked);
   }
   if (held.referee) writer.member("referee", true);
   if (held.proof) writer.member("proof_id", task.evidence()->id.text());
@@ -163,7 +205,7 @@ void write_part(json::Writer& writer, const RequestedVerification& requested) {
   const Task& task = requested.task;
   if (!task.plan) return write_verification(writer, task);
   writer.begin_object()
-      .member("estimated_wrong", to_text(task.plan->wrong))
+      .member("estimated_wrong", to_text(task.stretches ? task.stretches->wrong : task.plan->wrong))
       .member("max_wrong", to_text(task.spec->verification.max_wrong))
       .member("mode", to_string(task.spec->verification.mode))
       .key("plan");
@@ -240,22 +282,31 @@ struct PendingMember {
   bool is_empty;
 };
 
+void write_quoted_gas(json::Writer& writer, const void* gas) {
+  writer.string(std::to_string(*static_cast<const std::uint64_t*>(gas)));
+}
+
 template <class Record>
-void write_canonical(json::Writer& writer, const Record& record, bool is_private) {
+void write_canonical(json::Writer& writer, const Record& record, ReceiptStyle style) {
   std::array<PendingMember, kCanonicalOrder<Record>.size()> members{};
   std::size_t count = 0;
-  const auto collect = [&]<class T>(const RunField& /*field*/, const T& member) {
+  const auto collect = [&]<class T>([[maybe_unused]] const RunField& field, const T& member) {
     const auto write = [](json::Writer& out, const void* value) {
       write_part(out, *static_cast<const T*>(value));
     };
     members[count++] = {&member, write, !protocol::has_content(member)};
+    if constexpr (std::same_as<T, std::uint64_t>) {
+      // These are the limit `gas` and the result's `gas_used`.
+      const bool is_gas = style.quotes_gas && field.name.text().starts_with("gas");
+      if (is_gas) members[count - 1].write = write_quoted_gas;
+    }
   };
   Record::for_each_member(collect, record);
   writer.begin_object();
   for (const auto& [field, position] : kCanonicalOrder<Record>) {
     const PendingMember& member = members[position];
     const bool is_unused = member.is_empty && field.version > 1;
-    if (field.name.text().empty() || is_unused || (is_private && field.is_secret)) continue;
+    if (field.name.text().empty() || is_unused || (style.is_private && field.is_secret)) continue;
     writer.key(field.name);
     if (member.is_empty && !field.if_empty.empty()) {
       writer.raw(field.if_empty);
@@ -267,7 +318,7 @@ void write_canonical(json::Writer& writer, const Record& record, bool is_private
 }
 
 void write_part(json::Writer& writer, const model::RunLimits& limits) {
-  write_canonical(writer, limits, /*is_private=*/false);
+  write_canonical(writer, limits, {.quotes_gas = limits.checkpoint_interval.has_value()});
 }
 
 std::optional<const model::Link*> previous_segment(const TaskSpec& spec) {
@@ -300,7 +351,7 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   std::string out;
   out.reserve(kUsualReceiptBytes);
   json::Writer writer(out);
-  write_canonical(writer, receipt, spec.is_private());
+  write_canonical(writer, receipt, {.is_private = spec.is_private(), .quotes_gas = spec.has_checkpoints()});
   return out;
 }
 

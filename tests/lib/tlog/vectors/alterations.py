@@ -89,7 +89,7 @@ SIGNED: dict[str, list[tuple[Expected, str]]] = {
     "checkpoints": [
         (PASSES, "checkpoints/audits checkpoints/count checkpoints/disputes checkpoints/nodes"),
         (PASSES, "checkpoints/owners checkpoints/rerun_omitted checkpoints/sha256"),
-        (PASSES, "checkpoints/rerun/0/first checkpoints/rerun/0/last"),
+        (PASSES, "checkpoints/plans checkpoints/rerun/0/first checkpoints/rerun/0/last"),
         ("receipt", "checkpoints/fewest_votes verification/rechecked version"),
         ("verification", "checkpoints/outvoted"),
         ("checkpoint_gas", "limits/checkpoint_interval"),
@@ -497,6 +497,19 @@ def checks_of_intervals() -> Iterator[Json]:
     for weakest, patch in (("unchecked", [[votes, 1]]), ("quorum", [["/checkpoints/outvoted", 1]])):
         found = {"weakest": weakest, "not_compared": ["verification"]}
         yield signed(f"as only {weakest}", base, found, patch, ["/asked/verification"])
+    automatic = {"estimated_wrong": "0", "max_wrong": "1e-04", "mode": "auto", "plan": REFEREED}
+    planned: list[tuple[int, int, Expected]] = [
+        (1, 2, PASSES),
+        (1, 1, "verification"),
+        (2, 2, {"weakest": "quorum"}),
+        (2, 1, UNCHECKED),
+    ]
+    for plans, fewest, expected in planned:
+        patch = [["/verification", automatic], ["/checkpoints/plans", plans], [votes, fewest]]
+        asked = ["/asked/verification", {"mode": "auto"}]
+        yield signed(f"with plans {plans} and votes {fewest}", base, expected, patch, asked)
+    patch = [["/checkpoints/plans", 2], [votes, 1]]
+    yield signed("as a quorum with several plans", base, "verification", patch)
 
 
 def requests_for_checkpoints() -> Iterator[Json]:

@@ -265,7 +265,7 @@ def with_checkpoints(number: int, verification: Json, nodes: int, **checks: Any)
     limits = {**LIMITS, "gas": str(2**62), "checkpoint_interval": 1024 * 256 * 2**20}
     answers = [answer(node + 1, gas_used=LONG_GAS) for node in range(nodes)]
     unchecked = {
-        **dict.fromkeys(("audits", "disputes", "outvoted", "rerun_omitted"), 0),
+        **dict.fromkeys(("audits", "disputes", "outvoted", "plans", "rerun_omitted"), 0),
         **dict.fromkeys(("fewest_votes", "nodes", "owners"), nodes),
         "count": 9,
         "rerun": [],

@@ -7,7 +7,7 @@ from .basics import Json, as_count, integer, require, same
 
 VERSION_WITH_CHECKPOINTS = 6
 INTERVAL_GAS_PER_MB = 1024 << 20
-COUNTS = ("audits", "count", "disputes", "nodes", "outvoted", "owners", "rerun_omitted")
+COUNTS = ("audits", "count", "disputes", "nodes", "outvoted", "owners", "plans", "rerun_omitted")
 
 
 def check_intervals(receipt: Json) -> None:
@@ -37,6 +37,13 @@ def check_intervals(receipt: Json) -> None:
 def count_rerun(checks: Json) -> int:
     """Returns how many intervals are listed as run by the coordinator."""
     return sum(each["last"] - each["first"] + 1 for each in checks["rerun"])
+
+
+def has_several_plans(receipt: Json) -> bool:
+    """Returns whether `auto` planned anew when other nodes took over. The receipt has the last
+    plan."""
+    is_planned = receipt["verification"]["mode"] == "auto" and "checkpoints" in receipt
+    return bool(is_planned and receipt["checkpoints"]["plans"] > 1)
 
 
 def is_ending_rerun(checks: Json) -> bool:

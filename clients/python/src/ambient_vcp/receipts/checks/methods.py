@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from .basics import MALFORMED, Json, integer, require, same
-from .intervals import check_intervals, count_rerun, is_ending_rerun
+from .intervals import check_intervals, count_rerun, has_several_plans, is_ending_rerun
 
 LEVELS = ("unknown", "unchecked", "quorum", "refereed", "rechecked", "proof")  # weakest first
 PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha256")
@@ -80,7 +80,7 @@ def _is_as_strict(asked: Json, held: Json) -> bool:
 
 def _was_carried_out(receipt: Json) -> bool:
     method = _method(receipt)
-    if _has(method, "rechecked"):
+    if _has(method, "rechecked") or has_several_plans(receipt):
         return True
     if method["mode"] == "recheck":
         return float(method["probability"]) < 1
@@ -111,6 +111,8 @@ def _level_of(receipt: Json) -> str:
     is_quorum = method["mode"] == "quorum"
     if not is_quorum or _has(method, "accepted_adaptively") or _fewest_nodes(receipt) < 2:
         return "unchecked"
+    if has_several_plans(receipt):
+        return "quorum"
     return "refereed" if _has(method, "referee") and not _has_dispute(receipt) else "quorum"
 
 
