@@ -136,7 +136,9 @@ function areParts(parts, { receipt }) {
 function areAnswers(answers, { receipt }) {
   /** @type {(own: Check.Json, index: number) => boolean} */
   const matches = (own, index) =>
-    Object.entries(answers[index]).every(([name, value]) => !(name in own) || isSameCount(own[name], value));
+    Object.entries(answers[index]).every(
+      ([name, value]) => !(name in own) || isSameCount(own[name], value),
+    );
   return answers.length === receipt.answers.length && receipt.answers.every(matches);
 }
 

@@ -80,7 +80,9 @@ function fewestVotes(receipt) {
  * @param {Check.Json} receipt
  */
 const hasDispute = ({ answers, checkpoints }) =>
-  checkpoints ? checkpoints.outvoted > 0 : answers.some((/** @type {Check.Json} */ answer) => answer.judgement === "disputed");
+  checkpoints
+    ? checkpoints.outvoted > 0
+    : answers.some((/** @type {Check.Json} */ answer) => answer.judgement === "disputed");
 
 /** @param {Check.Json} receipt */
 export function levelOf(receipt) {

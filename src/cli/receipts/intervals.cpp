@@ -146,9 +146,10 @@ class IntervalReplay {
     if (first_ == 1 && goal_ > claimed_.count) {
       return {.is_same = true, .verdict = verdict + ", all intervals (" + all + ")"};
     }
-    const std::string subject = first_ == goal_ ? name(goal_) + " is "
-                                                : "intervals " + std::to_string(first_) + " to " +
-                                                      std::to_string(goal_) + " of " + all + " are ";
+    const std::string subject = first_ == goal_
+                                    ? name(goal_) + " is "
+                                    : "intervals " + std::to_string(first_) + " to " +
+                                          std::to_string(goal_) + " of " + all + " are ";
     return {.is_same = true, .verdict = subject + verdict + "; the rest was not replayed"};
   }
 
@@ -208,7 +209,8 @@ Result<Rerun> replay_intervals(Session& session, const json::Value& receipt,
   std::optional<OutputFile> saved;
   if (!arguments.save_state.empty()) {
     if (goal == last) {
-      return fail(Code::invalid, "--save-state: the last interval ends the program, without a state");
+      return fail(Code::invalid,
+                  "--save-state: the last interval ends the program, without a state");
     }
     // A file that cannot be written should not cost a long computation.
     VCP_TRY(saved.emplace(arguments.save_state).write(""));

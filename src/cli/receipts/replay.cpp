@@ -192,7 +192,8 @@ class Replayer {
   /// `next` is that segment's receipt, or null if it has none.
   Result<Rerun> rerun_up_to(const CheckedReceipt& own, const std::vector<std::string>& files,
                             const std::optional<RunSegment>& after, const CheckedReceipt* next) {
-    Result<Rerun> rerun = rerun_task(session_, own.receipt(), files, arguments_.intervals, directory_, program_);
+    Result<Rerun> rerun =
+        rerun_task(session_, own.receipt(), files, arguments_.intervals, directory_, program_);
     if (!rerun || !rerun->is_same || !after) return rerun;
     std::string flaw;
     if (next != nullptr) {

@@ -86,10 +86,10 @@ Result<> allow_for_rules(Replay& replay, const wasm::Engine& engine,
                          const IntervalArguments& intervals) {
   const model::Rules rules = model::rules_of(replay.engine);
   if (same_rules(rules, model::kCurrentRules)) return {};
-    std::cerr << "vcp: it ran on " << terminal::strip_controls(replay.engine) << ", this is "
-              << engine.name() << ": the rules differ, so gas is not compared"
-              << (rules.has_other_nans ? ", and NaNs may have other bits\n" : "\n");
-    replay.compares_gas = false;
+  std::cerr << "vcp: it ran on " << terminal::strip_controls(replay.engine) << ", this is "
+            << engine.name() << ": the rules differ, so gas is not compared"
+            << (rules.has_other_nans ? ", and NaNs may have other bits\n" : "\n");
+  replay.compares_gas = false;
   if (intervals.interval) {
     return fail(Code::invalid, "--interval: checkpoints can be compared only under the same rules");
   }
@@ -198,8 +198,8 @@ Result<std::string> download_for_replay(Session& session, const std::string& tar
 }  // namespace
 
 Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
-                         const std::vector<std::string>& files, const IntervalArguments& intervals, const std::string& directory,
-                         const wasm::CompilerProgram& program) {
+                         const std::vector<std::string>& files, const IntervalArguments& intervals,
+                         const std::string& directory, const wasm::CompilerProgram& program) {
   VCP_TRY_ASSIGN(auto claimed, read_replay(receipt));
   if (intervals.interval && !claimed.lease.limits.checkpoint_interval) {
     return fail(Code::invalid, "--interval: the task has no checkpoints");
@@ -218,13 +218,16 @@ Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
   std::filesystem::create_directory(storage, directory, ignored);
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
   VCP_TRY(allow_for_rules(claimed, engine, intervals));
-  VCP_TRY_ASSIGN(auto modules,
-                 wasm::ModuleCache::open(
-                     engine, wasm::Compiler(program),
-                     {.directory = storage, .shape = {.module_bytes = kMaxModuleBytes}}));
+  VCP_TRY_ASSIGN(
+      auto modules,
+      wasm::ModuleCache::open(engine, wasm::Compiler(program),
+                              {.directory = storage, .shape = {.module_bytes = kMaxModuleBytes}}));
   const node::Execute execute = node::wasm_execute(engine, modules, storage);
-  const node::Job job{
-      .lease = claimed.lease, .module = module, .input = input, .files = inputs_of(given), .stop = {}};
+  const node::Job job{.lease = claimed.lease,
+                      .module = module,
+                      .input = input,
+                      .files = inputs_of(given),
+                      .stop = {}};
   if (claimed.lease.limits.checkpoint_interval) {
     const auto compare_ending = [&claimed](const node::Report& report) {
       return compare_replay(claimed, {.report = report, .has_answered_gas = false});

@@ -35,7 +35,7 @@ struct Rerun {
 /// initial state is unavailable.
 [[nodiscard]] Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
                                        const std::vector<std::string>& files,
- const IntervalArguments& intervals,
+                                       const IntervalArguments& intervals,
                                        const std::string& directory,
                                        const wasm::CompilerProgram& program);
 

@@ -49,7 +49,8 @@ bool has_default_limits(Member given, Member own, const DefaultLimits& defaults)
 bool has_stated_limits(Member given, Member own) {
   return std::ranges::all_of(given.names(), [&](const std::string& name) {
     const Member limit = given[name];
-    return limit.is_null() || (own[name].exists() ? is_same_count(limit, own[name]) : limit.integer() == 0);
+    return limit.is_null() ||
+           (own[name].exists() ? is_same_count(limit, own[name]) : limit.integer() == 0);
   });
 }
 
@@ -59,8 +60,7 @@ bool determines_all_limits(Member given, Member own) {
   const auto is_given = [&](const DefaultLimit& limit) { return given[limit.name].exists(); };
   const auto is_determined = [&](const std::string& name) {
     return std::ranges::find(kLimitsOfTask, name, &DefaultLimit::name) != kLimitsOfTask.end() ||
-           name == "checkpoint_interval" ||
-           (given[name].exists() && !given[name].is_null());
+           name == "checkpoint_interval" || (given[name].exists() && !given[name].is_null());
   };
   return std::ranges::all_of(kLimitsOfTask, is_given) &&
          std::ranges::all_of(own.names(), is_determined);

@@ -189,7 +189,7 @@ def test_python_compares_the_request_and_uses_the_words_of_vcp(
     token = server.token("submitter", names("owner"))
     with ambient_vcp.Mesh(server.url, token, ca_file=server.ca_file) as client:
         task = client.submit(program(2).encode(), limits=LIMITS, checkpoint_gas=INTERVAL)
-        found = task.result().receipt().check()
+        found = client.receipt(task.result(60)).check()
     assert not {"checkpoints", "checkpoint_gas", "limits", "gas_used"} & {*found.not_compared}
     file, _ = saved(server, task.id, tmp_path)
     says(receipts(server, "verify", file), 0, f"checkpoints: {found.checkpoints}\n")

@@ -28,13 +28,14 @@ using Members = std::set<const void*>;
 /// Returns the members that only affect where, when and for whom a task runs. Some of them select
 /// inputs indirectly, which the recorded runs cover.
 Members members_outside_the_run(const TaskSpec& r) {
-  return {&r.type,        &r.owner,        &r.requirements.max_execution_time_sec,
-          &r.strategy,    &r.priority,     &r.requirements.constraints,
-          &r.max_retries, &r.verification, &r.training,
-          &r.name,        &r.tags,         &r.set,
-          &r.parameters,  &r.after,        &r.reuse,
-          &r.borrowed,    &r.segments,     &r.keep_state,
-          &r.lineage,     &r.copy_group,   &r.program, &r.checkpoint_gas};
+  return {&r.type,          &r.owner,        &r.requirements.max_execution_time_sec,
+          &r.strategy,      &r.priority,     &r.requirements.constraints,
+          &r.max_retries,   &r.verification, &r.training,
+          &r.name,          &r.tags,         &r.set,
+          &r.parameters,    &r.after,        &r.reuse,
+          &r.borrowed,      &r.segments,     &r.keep_state,
+          &r.lineage,       &r.copy_group,   &r.program,
+          &r.checkpoint_gas};
 }
 
 /// Returns the members that honest nodes may disagree on, and `output`, for which its hash stands.

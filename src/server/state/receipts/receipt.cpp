@@ -351,7 +351,8 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   std::string out;
   out.reserve(kUsualReceiptBytes);
   json::Writer writer(out);
-  write_canonical(writer, receipt, {.is_private = spec.is_private(), .quotes_gas = spec.has_checkpoints()});
+  write_canonical(writer, receipt,
+                  {.is_private = spec.is_private(), .quotes_gas = spec.has_checkpoints()});
   return out;
 }
 

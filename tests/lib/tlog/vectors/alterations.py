@@ -533,7 +533,9 @@ def requests_for_checkpoints() -> Iterator[Json]:
     yield vector("received rounded gas", base, "gas_used", [["/received/gas_used", str(2**53)]])
     for gas, interval in ((1000, 1000), (longest + 2, longest // 2 + 1)):
         patch = [["/limits/checkpoint_interval", interval]]
-        yield signed(f"with stretches of {gas}", base, PASSES, patch, ["/asked/checkpoint_gas", gas])
+        yield signed(
+            f"with stretches of {gas}", base, PASSES, patch, ["/asked/checkpoint_gas", gas]
+        )
     patch = [["/limits/gas", "500"], ["/gas_used", "100"], ["/answers/0/gas_used", "100"]]
     numbers: Patch = [["/asked/limits/gas", 500], ["/received/gas_used", 100]]
     numbers += [["/received/answers", [answer(1)]]]
