@@ -12,7 +12,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 
-/// What the receipt of a task with checkpoints says about how the task was checked.
+/// The facts that the receipt of a task with checkpoints states about its checks.
 ///
 /// Intervals are numbered from 1. Interval K ends at checkpoint K, and the last one, whose number
 /// is one more than the count of checkpoints, ends with the program.

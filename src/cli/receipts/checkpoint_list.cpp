@@ -21,10 +21,8 @@ constexpr std::uint64_t kMaxFetchedCheckpoints = 4'000'000;
 
 constexpr std::chrono::minutes kCheckpointDownloadTimeout{5};
 
-/// Returns the path of the task that actually ran, which is an earlier one for a reused result.
 std::string target_of_run(const json::Value& receipt) {
-  const std::string id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id");
-  return "/tasks/" + client::percent_encode(id);
+  return "/tasks/" + client::percent_encode(text_at(receipt, "task_id"));
 }
 
 std::uint64_t largest_state(const json::Value& receipt) {

@@ -19,7 +19,7 @@ namespace vcp::cli {
 [[nodiscard]] model::CheckpointHash read_checkpoint_hash(const json::Value& receipt);
 
 /// Downloads the task's checkpoints. Fails with `corrupt` if they are not those of the receipt, and
-/// with `not_found` if the server no longer has them.
+/// with `conflict` if the server no longer has them.
 [[nodiscard]] Result<std::vector<Checkpoint>> fetch_checkpoints(Session& session,
                                                                 const json::Value& receipt);
 

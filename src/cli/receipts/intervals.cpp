@@ -168,7 +168,7 @@ Result<Rerun> replay_all_intervals(Session& session, const json::Value& receipt,
                                    const PausableTask& task) {
   const model::CheckpointHash claimed = read_checkpoint_hash(receipt);
   Result<std::vector<Checkpoint>> list = fetch_checkpoints(session, receipt);
-  if (!list && (list.error().code == Code::not_found || list.error().code == Code::too_large)) {
+  if (!list && (list.error().code == Code::conflict || list.error().code == Code::too_large)) {
     std::cerr << "vcp: the list of checkpoints is not available, so only its hash is compared\n";
     list = std::vector<Checkpoint>();
   }
