@@ -17,6 +17,8 @@
 /// docs/internals/checkpoints.md describes the state file.
 namespace vcp::wasm {
 
+struct Invocation;
+
 /// The most that a state file holds beyond the program's memory, output and written files.
 inline constexpr std::uint64_t kMaxStateExtraBytes = std::uint64_t{512} << 20;
 
@@ -31,8 +33,8 @@ struct StartingState {
 /// state at the first pause site whose gas count has reached the next multiple of the interval.
 ///
 /// All other members of the Invocation must be the same for every stretch, except the limits on
-/// time and gas. `limits.gas` and `Outcome::gas_used` count from the program's beginning, whereas
-/// `limits.time` and the log belong to this call alone.
+/// time, gas and output. `limits.gas` and `Outcome::gas_used` count from the program's beginning,
+/// whereas `limits.time` and the log belong to this call alone.
 struct Stretch {
   Digest module = {};  ///< the SHA-256 of the module's original binary
   /// A state records the paths and sizes of the input files. A caller who cannot be sure that their
@@ -55,6 +57,10 @@ struct Stretch {
   /// Optional callback that receives each checkpoint as it is passed, on the program's thread.
   std::function<void(const Checkpoint&)> on_checkpoint = {};
 };
+
+/// Returns a hash of all that a program can learn from its invocation. A state continues only in a
+/// call with the same one.
+[[nodiscard]] Digest inputs_hash(const Invocation& invocation);
 
 /// Checks the form of a state file and all its hashes, and returns its checkpoint. Reads the whole
 /// file in small parts. Fails with `malformed`, or with the error of the source.

@@ -31,6 +31,8 @@ vcp_test(
   run/scalar_test.cpp
   wasi/scratch_test.cpp
   run/session_test.cpp
+  state/host_state_test.cpp
+  state/stretch_test.cpp
   wasi/wasi_test.cpp)
 target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 
@@ -50,7 +52,7 @@ endif()
 if(NOT VCP_SANITIZED)
   add_test(NAME unit.wasm_compact
            COMMAND sh -c "ulimit -v 8000000 && exec \"$@\"" sh $<TARGET_FILE:test_wasm> --gtest_brief=1
-                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*:MatrixProduct*:MatrixRounding*:Counted*)
+                   --gtest_filter=-*Compiler.*:Cache.*:*Inspect*:*FileTree*:HostState.*:MatrixProduct*:MatrixRounding*:Counted*)
   set_tests_properties(unit.wasm_compact PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
 endif()
 
@@ -86,6 +88,12 @@ vcp_fuzz(matrix_arguments ../../fuzz/lib/matrix_arguments.cpp LINKS vcp::wasm)
 if(TARGET fuzz_matrix_arguments)
   target_include_directories(fuzz_matrix_arguments PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm"
                                                            "${CMAKE_SOURCE_DIR}/tests")
+endif()
+
+vcp_fuzz(wasm_state ../../fuzz/lib/wasm_state.cpp LINKS vcp::wasm)
+if(TARGET fuzz_wasm_state)
+  target_include_directories(fuzz_wasm_state PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm"
+                                                     "${CMAKE_SOURCE_DIR}/tests")
 endif()
 
 add_subdirectory(rewrite)

@@ -105,6 +105,18 @@ class Execution {
   ProgramInstance& instance_;
 };
 
+/// Returns the reason why a call cannot have checkpoints, or "" if it can or wants none.
+std::string_view stretch_problem(const ModuleInfo& info, const Invocation& invocation) {
+  if (!invocation.stretch) return {};
+  if (info.abi != Abi::wasi_command || is_scalar_call(info, invocation.function)) {
+    return "checkpoints need a WASI command, not an exported function";
+  }
+  if (!invocation.directories.empty()) {
+    return "checkpoints cannot be combined with shared directories, which no state holds";
+  }
+  return invocation.stretch->interval_gas == 0 ? "the interval of checkpoints must not be 0" : "";
+}
+
 }  // namespace
 
 std::optional<Outcome> check_preconditions(const ModuleInfo& info, const Invocation& invocation) {
@@ -112,6 +124,9 @@ std::optional<Outcome> check_preconditions(const ModuleInfo& info, const Invocat
   if (const auto checked = check_call(info, invocation.function, invocation.args); !checked) {
     outcome.status = RunStatus::module_invalid;
     outcome.detail = checked.error().message;
+  } else if (const std::string_view problem = stretch_problem(info, invocation); !problem.empty()) {
+    outcome.status = RunStatus::module_invalid;
+    outcome.detail = problem;
   } else if (info.memory_min_bytes > invocation.limits.memory_bytes) {
     outcome.status = RunStatus::out_of_memory;
     outcome.detail = fmt::format("the module's initial memory is {} bytes; the limit is {}",

@@ -107,6 +107,9 @@ class FileTree {
   [[nodiscard]] Result<OutputFiles> written();
 
  private:
+  friend class TreeReader;
+  friend class TreeWriter;
+
   void number_inputs(std::vector<InputFile> files);
   TreeNodePtr add(const TreeNodePtr& directory, std::string_view name, wasi::FileType type);
   void add_output(const std::string& path);

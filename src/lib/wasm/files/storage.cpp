@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <string>
 
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/files.hpp"
@@ -98,6 +99,7 @@ Result<> StoredFile::write(std::uint64_t offset, std::string_view bytes) {
       VCP_TRY_ASSIGN(const auto block, storage_->take_block());
       blocks_[index] = block;
     }
+    leaves_.erase(index);
     VCP_TRY(storage_->write(blocks_[index] * Storage::kBlockBytes + within, part));
     offset += part.size();
     size_ = std::max(size_, offset);
@@ -112,6 +114,7 @@ Result<> StoredFile::resize(std::uint64_t size) {
   // Zero the truncated part of the last block, or it would reappear if the file grew again.
   const std::uint64_t within = size % Storage::kBlockBytes;
   if (size < size_ && within != 0 && blocks_.contains(kept - 1)) {
+    leaves_.erase(kept - 1);
     VCP_TRY(storage_->clear(blocks_[kept - 1] * Storage::kBlockBytes + within,
                             Storage::kBlockBytes - within));
   }
@@ -119,7 +122,30 @@ Result<> StoredFile::resize(std::uint64_t size) {
   return {};
 }
 
+std::vector<std::uint64_t> StoredFile::written_blocks() const {
+  std::vector<std::uint64_t> numbers;
+  numbers.reserve(blocks_.size());
+  for (const auto& [number, block] : blocks_) numbers.push_back(number);
+  return numbers;
+}
+
+Result<Leaf> StoredFile::leaf(std::uint64_t number) {
+  if (const auto known = leaves_.find(number); known != leaves_.end()) return known->second;
+  const std::uint64_t offset = number * kLeafBytes;
+  std::string block(static_cast<std::size_t>(std::min<std::uint64_t>(kLeafBytes, size_ - offset)),
+                    '\0');
+  VCP_TRY(read(offset, block));
+  return leaves_[number] = leaf_of(number, block);
+}
+
+Result<> StoredFile::write_leaf(const Leaf& leaf, std::string_view bytes) {
+  VCP_TRY(write(leaf.offset(), bytes));
+  leaves_[leaf.number] = leaf;
+  return {};
+}
+
 void StoredFile::free_blocks_from(std::uint64_t index) {
+  leaves_.erase(leaves_.lower_bound(index), leaves_.end());
   while (!blocks_.empty() && blocks_.rbegin()->first >= index) {
     storage_->free_.push_back(blocks_.extract(std::prev(blocks_.end())).mapped());
   }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "leaf.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::wasm {
@@ -28,7 +29,7 @@ class BackingFile {
 /// being modified.
 class Storage {
  public:
-  static constexpr std::uint64_t kBlockBytes = std::uint64_t{64} << 10;
+  static constexpr std::uint64_t kBlockBytes = kLeafBytes;
 
   /// Creates a storage. Each platform defines this: a node uses an unlinked file in `directory`,
   /// which disappears however the process ends, and a browser uses memory.
@@ -86,6 +87,15 @@ class StoredFile {
 
   [[nodiscard]] Result<> resize(std::uint64_t size);
 
+  /// Returns the numbers of the blocks that have been written, in order.
+  [[nodiscard]] std::vector<std::uint64_t> written_blocks() const;
+
+  /// Returns the leaf of a block, which is read and hashed only if it has changed since last time.
+  [[nodiscard]] Result<Leaf> leaf(std::uint64_t number);
+
+  /// Gives an unwritten block the bytes of a leaf.
+  [[nodiscard]] Result<> write_leaf(const Leaf& leaf, std::string_view bytes);
+
  private:
   void free_blocks_from(std::uint64_t index);
 
@@ -94,6 +104,7 @@ class StoredFile {
   /// Maps the index of each written block to its block in the storage. Holes have no entry, because
   /// a program can make gigabytes of them without paying gas.
   std::map<std::uint64_t, std::uint32_t> blocks_;
+  std::map<std::uint64_t, Leaf> leaves_;  // those that are known and still true
 };
 
 }  // namespace vcp::wasm

@@ -11,6 +11,7 @@ namespace {
 
 /// The unit of copying. It decides when scratch space is full, so it must never change.
 constexpr std::uint64_t kCopiedBytes = std::uint64_t{64} << 10;
+static_assert(kCopiedBytes == kLeafBytes, "a state has one flag for each leaf of an original");
 
 }  // namespace
 
@@ -99,6 +100,16 @@ Result<std::shared_ptr<const StoredFile>> WritableFile::detach() {
   VCP_TRY(copy_blocks(0, original_.size()));
   VCP_TRY(resize(size_));
   return stored_;
+}
+
+void WritableFile::resume(std::uint64_t size, std::vector<bool> is_copied) {
+  is_copied_ = std::move(is_copied);
+  shared_bytes_ = 0;
+  for (std::size_t block = 0; block < is_copied_.size(); ++block) {
+    shared_bytes_ += shared_part(block).size();
+  }
+  size_ = size;
+  recount();
 }
 
 std::string_view WritableFile::shared_part(std::uint64_t block) const {

@@ -77,6 +77,16 @@ class WritableFile {
   /// Copies the remaining original blocks, and returns contents that may outlive the original.
   [[nodiscard]] Result<std::shared_ptr<const StoredFile>> detach();
 
+  // A state holds a file as its size, the length of its original, the blocks that are no longer
+  // read from that, and the leaves of the stored blocks.
+
+  [[nodiscard]] std::string_view original() const { return original_; }
+  [[nodiscard]] bool is_shared(std::uint64_t block) const { return !shared_part(block).empty(); }
+  [[nodiscard]] StoredFile& stored() { return *stored_; }
+
+  /// Gives a new file a size of at least its original's, and a flag for each block of the original.
+  void resume(std::uint64_t size, std::vector<bool> is_copied);
+
  private:
   /// Returns the bytes of a block that are read in place, which are none once it has been copied.
   [[nodiscard]] std::string_view shared_part(std::uint64_t block) const;

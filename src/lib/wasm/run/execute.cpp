@@ -7,6 +7,7 @@
 
 #include "compile/engine_state.hpp"
 #include "host/shared_directory.hpp"
+#include "pausable_run.hpp"
 #include "run.hpp"
 #include "vcp/wasm/engine.hpp"
 
@@ -43,6 +44,7 @@ Outcome run_to_end(const Program& program, const Invocation& invocation) {
   const MemoryUse::Scope scope(call.memory);
   call.check_time();
   if (!call.stopped()) open_shared_directories(call);
+  if (program.pausable) return run_pausable(run, program);
   WasmtimeInstance instance(run, *program.instance_pre);
   execute_call(call, program.info, instance);
   return run.finish();
@@ -53,6 +55,12 @@ Outcome run_to_end(const Program& program, const Invocation& invocation) {
 Outcome Engine::execute(const CompiledModule& module, const Invocation& invocation) const {
   const CompiledModule::State& compiled = *module.state_;
   if (auto refused = check_preconditions(compiled.info, invocation)) return std::move(*refused);
+  if (invocation.stretch && !compiled.pausable) {
+    Outcome outcome;
+    outcome.status = RunStatus::node_error;
+    outcome.detail = "checkpoints need the pausable variant of the module";
+    return outcome;
+  }
   const auto start = WasmtimeCall::Clock::now();
   Outcome outcome = run_to_end(compiled, invocation);
   outcome.execution_time =

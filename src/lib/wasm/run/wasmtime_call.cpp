@@ -36,6 +36,9 @@ void WasmtimeCall::check_time() {
     stop(RunStatus::out_of_memory, {});
   } else if (invocation.stop.stop_requested()) {
     stop(RunStatus::cancelled, "cancelled while running");
+  } else if (const auto& stretch = invocation.stretch;
+             stretch && !stretch->pauses_at_once && stretch->hand_over.stop_requested()) {
+    stop(RunStatus::paused, {});
   } else if (Clock::now() >= deadline_) {
     stop(RunStatus::timeout,
          fmt::format("not finished after {} ms", invocation.limits.time.count()));

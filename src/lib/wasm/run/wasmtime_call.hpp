@@ -21,8 +21,8 @@ class WasmtimeCall final : public Call {
 
   WasmtimeCall(const Program& program, const Invocation& invocation);
 
-  /// Stops the call if it has timed out, was cancelled, holds too many exceptions or ran out of
-  /// host memory. It is also called after an interruption.
+  /// Stops the call if it has timed out, was cancelled or handed over, holds too many exceptions or
+  /// ran out of host memory. It is also called after an interruption.
   void check_time() override;
 
   /// Stops the call because the machine's stack has filled up before the counted depth was reached.

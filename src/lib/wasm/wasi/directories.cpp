@@ -42,9 +42,6 @@ void open_tree(Call& call) {
 namespace wasi {
 namespace {
 
-/// Limit on the total size of the listings of all open directories: about a million names.
-constexpr std::size_t kMaxListingBytes = std::size_t{64} << 20;
-
 /// Preview 1's `dirent`, which is followed by the name. The cookie is the offset of the next entry
 /// in the listing.
 struct EntryHeader {

@@ -15,8 +15,6 @@
 namespace vcp::wasm::wasi {
 namespace {
 
-constexpr uint64_t kMaxPosition = std::numeric_limits<std::int64_t>::max();
-
 /// Returns the error for an operation that requires a regular file, when `fd` is not one.
 Errno not_a_file_error(const Call& call, uint32_t fd, Errno stream_error) {
   if (open_as<OpenDirectory>(call, fd) != nullptr) return Errno::is_a_directory;

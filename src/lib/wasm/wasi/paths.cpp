@@ -11,14 +11,6 @@
 namespace vcp::wasm::wasi {
 namespace {
 
-/// Limits on a program's open descriptors, including the standard streams. The limit is lower
-/// without a FileTree, because each open host file uses one of this process's descriptors.
-constexpr std::size_t kMaxDescriptors = 64;
-constexpr std::size_t kMaxDescriptorsWithTree = 1'024;
-
-/// Linux's PATH_MAX.
-constexpr uint32_t kMaxPathBytes = 4'096;
-
 /// Assigns `opened` the lowest free descriptor, as POSIX does, and stores the number at `result`.
 Errno add(Call& call, ProgramDescriptor opened, uint32_t result) {
   auto& descriptors = call.wasi.descriptors;

@@ -53,6 +53,9 @@ class ProgramRandom {
   /// Fills `out` with the next bytes of the stream, which is 256 GiB long.
   void fill(std::span<std::uint8_t> out);
 
+  [[nodiscard]] std::uint64_t position() const { return position_; }
+  void seek(std::uint64_t position) { position_ = position; }
+
  private:
   static constexpr std::size_t kBlockBytes = 64;
 

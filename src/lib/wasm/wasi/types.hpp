@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 /// The types and constants of WASI preview 1, as defined in its witx files.
@@ -79,5 +80,18 @@ inline constexpr uint64_t kRightsToChangeDirectory =
 
 /// The `fdflags` bit that makes each write append to the file.
 inline constexpr uint16_t kFlagAppend = 1;
+
+/// Limits on a program's open descriptors, including the standard streams. The limit is lower
+/// without a FileTree, because each open host file uses one of this process's descriptors.
+inline constexpr std::size_t kMaxDescriptors = 64;
+inline constexpr std::size_t kMaxDescriptorsWithTree = 1'024;
+
+/// Linux's PATH_MAX.
+inline constexpr uint32_t kMaxPathBytes = 4'096;
+
+/// Limit on the total size of the listings of all open directories: about a million names.
+inline constexpr std::size_t kMaxListingBytes = std::size_t{64} << 20;
+
+inline constexpr uint64_t kMaxPosition = INT64_MAX;
 
 }  // namespace vcp::wasm::wasi
