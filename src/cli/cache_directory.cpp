@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "vcp/base/try.hpp"
 #include "vcp/config/paths.hpp"
 
 namespace vcp::cli {
@@ -17,6 +18,13 @@ Result<fs::path> cache_directory() {
     return fs::path(home) / ".cache" / "ambient-vcp";
   }
   return fail(Code::io, "cannot locate the cache directory: set XDG_CACHE_HOME or HOME");
+}
+
+Result<fs::path> state_directory() {
+  const char* const state = std::getenv("XDG_STATE_HOME");
+  const bool is_set = state != nullptr && *state != '\0';
+  VCP_TRY_ASSIGN(const std::string base, expand_home(is_set ? state : "~/.local/state"));
+  return fs::path(base) / "ambient-vcp";
 }
 
 }  // namespace vcp::cli

@@ -10,4 +10,7 @@ namespace vcp::cli {
 /// Returns the user's cache directory, for data that can be recomputed.
 [[nodiscard]] Result<std::filesystem::path> cache_directory();
 
+/// Returns the user's directory for data that must outlast a command.
+[[nodiscard]] Result<std::filesystem::path> state_directory();
+
 }  // namespace vcp::cli

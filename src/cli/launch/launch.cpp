@@ -8,6 +8,7 @@
 #include <iostream>
 #include <memory>
 
+#include "cache_directory.hpp"
 #include "command.hpp"
 #include "commands/invitations.hpp"
 #include "join_token.hpp"
@@ -77,10 +78,8 @@ std::string as_shell_line(const std::vector<std::string>& words) {
 
 Result<fs::path> launch_state_directory(const LaunchArguments& arguments) {
   if (!arguments.state_dir.empty()) return path_for_jobs(arguments.state_dir);
-  const char* const state = std::getenv("XDG_STATE_HOME");
-  const bool is_set = state != nullptr && *state != '\0';
-  VCP_TRY_ASSIGN(const std::string base, expand_home(is_set ? state : "~/.local/state"));
-  return path_for_jobs(fs::path(base) / "ambient-vcp");
+  VCP_TRY_ASSIGN(const fs::path directory, state_directory());
+  return path_for_jobs(directory);
 }
 
 /// Creates the launcher's private directory, and returns the lock that keeps a second one out.

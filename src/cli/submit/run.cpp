@@ -11,14 +11,17 @@
 #include "cache_directory.hpp"
 #include "command.hpp"
 #include "count_option.hpp"
+#include "duration_option.hpp"
 #include "files/files.hpp"
 #include "files/result_files.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
+#include "saved_run.hpp"
 #include "submission.hpp"
 #include "task_files.hpp"
 #include "vcp/base/hash.hpp"
-#include "vcp/base/kept_log.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/requirements.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/engine.hpp"
@@ -43,15 +46,24 @@ struct RunArguments {
   std::uint64_t gas = UINT64_MAX;
   std::uint64_t memory_mb = 256;
   std::uint64_t output_bytes = std::uint64_t{64} << 20;
-  std::uint32_t max_time_sec = 3'600;
+  std::optional<std::uint32_t> max_time_sec;
+  bool checkpoints = false;
+  std::optional<std::uint64_t> checkpoint_gas;
+  std::string state;
+
+  [[nodiscard]] bool is_saved() const { return checkpoints || checkpoint_gas || !state.empty(); }
+};
+
+struct LoadedProgram {
+  std::shared_ptr<const wasm::CompiledModule> module;
+  Digest hash;
 };
 
 /// Compiles the program to machine code, or loads it from the cache.
-Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
-                                                         const std::string& path,
-                                                         const wasm::CompilerProgram& program) {
+Result<LoadedProgram> load(wasm::Engine& engine, const RunArguments& arguments,
+                           const wasm::CompilerProgram& program) {
   VCP_TRY_ASSIGN(const auto cache, cache_directory());
-  auto binary = read_file(path, kMaxModuleBytes);
+  auto binary = read_file(arguments.module, kMaxModuleBytes);
   VCP_TRY(binary);
   const wasm::Compiler compiler(program);
   if (!wasm::is_binary(*binary)) {
@@ -62,7 +74,28 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load(wasm::Engine& engine,
                  wasm::ModuleCache::open(engine, compiler,
                                          {.directory = cache / "compiled",
                                           .shape = {.module_bytes = kMaxModuleBytes}}));
-  return modules.get(sha256(*binary), *binary);
+  if (arguments.is_saved()) {
+    VCP_TRY_ASSIGN(const auto info, wasm::inspect(*binary, {.module_bytes = kMaxModuleBytes}));
+    if (info.abi != wasm::Abi::wasi_command) {
+      return fail(Code::invalid, "--checkpoints needs a WASI command, not an exported function");
+    }
+  }
+  const Digest hash = sha256(*binary);
+  const auto variant = arguments.is_saved() ? wasm::Variant::pausable : wasm::Variant::ordinary;
+  VCP_TRY_ASSIGN(auto module, modules.get(hash, *binary, {}, variant));
+  return LoadedProgram{.module = std::move(module), .hash = hash};
+}
+
+/// Returns the time limit. Earlier releases accepted any limit, so a long one only gets a warning.
+std::chrono::seconds run_time_limit(const RunArguments& arguments) {
+  constexpr std::chrono::seconds kHour{3'600};
+  if (!arguments.max_time_sec)
+    return arguments.is_saved() ? std::chrono::seconds(model::kMaxRunSeconds) : kHour;
+  const std::chrono::seconds limit(*arguments.max_time_sec);
+  if (limit > kHour && !arguments.is_saved()) {
+    print_warning("without --checkpoints, an interruption of a long run loses all its work");
+  }
+  return limit;
 }
 
 /// Reads `--input`, or else standard input if it is redirected and the program can read it.
@@ -76,9 +109,7 @@ Result<std::string> read_input(const RunArguments& arguments, const wasm::Module
 /// Writes the output to standard output, the files to `folder`, and the rest to standard error.
 Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder,
                              const std::set<std::string>& inputs) {
-  const KeptLog log{
-      .text = outcome.log, .cut_at = outcome.log_cut_at, .omitted = outcome.log_omitted};
-  std::cerr << with_cut_shown(log) << std::flush;
+  print_run_log(outcome);
   VCP_TRY(print(outcome.output));
   if (!folder.empty()) {
     ResultFolder results(folder, inputs);
@@ -99,8 +130,8 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
                        " is not a program: use `vcp sets submit` for such a file");
   }
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
-  VCP_TRY_ASSIGN(const auto module, load(engine, arguments.module, program));
-  VCP_TRY_ASSIGN(const auto input, read_input(arguments, module->info()));
+  VCP_TRY_ASSIGN(const auto loaded, load(engine, arguments, program));
+  VCP_TRY_ASSIGN(const auto input, read_input(arguments, loaded.module->info()));
   VCP_TRY_ASSIGN(const auto files, map_files(arguments.files));
   if (const Result<> fine = check_no_files_in_out(files); !fine) {
     return usage_error(fine.error().message);
@@ -112,7 +143,7 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
                               .limits = {.gas = arguments.gas,
                                          .memory_bytes = arguments.memory_mb << 20,
                                          .output_bytes = arguments.output_bytes,
-                                         .time = std::chrono::seconds(arguments.max_time_sec)}};
+                                         .time = run_time_limit(arguments)}};
   for (const std::string& pair : arguments.env) {
     const std::size_t equals = pair.find('=');
     if (equals == 0 || equals == std::string::npos) {
@@ -132,8 +163,17 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.scratch = {.storage = fs::temp_directory_path(),
                           .bytes = *arguments.scratch_mb << 20};
   }
-  return deliver_outcome(engine.execute(*module, invocation), arguments.out,
-                         sources_of(files, arguments.input));
+  const auto deliver = [&](const wasm::Outcome& outcome) {
+    return deliver_outcome(outcome, arguments.out, sources_of(files, arguments.input));
+  };
+  if (!arguments.is_saved()) return deliver(engine.execute(*loaded.module, invocation));
+  return run_saved({.engine = engine,
+                    .module = *loaded.module,
+                    .module_hash = loaded.hash,
+                    .invocation = std::move(invocation),
+                    .stretch_gas = arguments.checkpoint_gas,
+                    .file = arguments.state},
+                   deliver);
 }
 
 }  // namespace
@@ -173,8 +213,18 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->capture_default_str();
   add_count(*verb, "--output-bytes", arguments->output_bytes, "limit on the output, in bytes")
       ->capture_default_str();
-  add_count(*verb, "--max-time-sec", arguments->max_time_sec, "time limit in seconds")
-      ->capture_default_str();
+  add_seconds(*verb, "--max-time-sec", arguments->max_time_sec,
+              "time limit of this start (default: 3600 seconds, or 30d with --checkpoints)");
+  verb->add_flag("--checkpoints", arguments->checkpoints,
+                 "save the program every ten minutes and on Ctrl-C, and continue it when the same "
+                 "command starts again");
+  add_gas(*verb, "--checkpoint-gas", arguments->checkpoint_gas,
+          "save after this much gas instead of ten minutes; implies --checkpoints")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 62));
+  verb->add_option("--state", arguments->state,
+                   "file for the saved program; implies --checkpoints (default: one under "
+                   "$XDG_STATE_HOME or ~/.local/state)")
+      ->type_name("FILE");
   commands.push_back(
       offline_command(verb, [arguments, compiler] { return run(*arguments, compiler); }));
 }
