@@ -185,7 +185,7 @@ step_suites() {
   export VCP_WASM_SUITE
   build release long_tests vcpd vcp vcp-node
   "$root/build/release/bin/test_wasi_suite" --gtest_brief=1
-  "$python" -B -m pytest -q "$root/tests/e2e/cli/wasi_suite.py" \
+  "$python" -B -m pytest -q "$root"/tests/e2e/cli/{wasi_suite,paused_runtimes}.py \
     --bin-dir "$root/build/release/bin"
   "$root/build/release/bin/test_wasm_suite" --gtest_brief=1
   compare_with_oracle

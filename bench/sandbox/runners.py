@@ -58,10 +58,13 @@ class Native:
 
 
 class Sandbox:
-    """One build of `vcp`, with a private cache of machine code."""
+    """One build of `vcp`, with a private cache of machine code. Every run gets `flags`."""
 
-    def __init__(self, name: str, bin_dir: Path, recompile: bool) -> None:
+    def __init__(
+        self, name: str, bin_dir: Path, recompile: bool, flags: Sequence[str] = ()
+    ) -> None:
         self.name = name
+        self.flags = list(flags)
         self.vcp = bin_dir.resolve() / "vcp"
         # A rebuilt vcp may generate different code under the same engine name.
         caches = BUILD / "caches" / fingerprint(self.vcp)
@@ -78,8 +81,8 @@ class Sandbox:
         stdin: str = "",
         files: Sequence[str] = (),
     ) -> Run:
-        flags = [] if gas is None else ["--gas", str(gas)]
-        flags += [f"--file={file}" for file in files]
+        flags = [*self.flags, *(f"--file={file}" for file in files)]
+        flags += [] if gas is None else ["--gas", str(gas)]
         command = [str(self.vcp), "run", str(module), *flags, "--", *arguments]
         return timed(command, {**os.environ, "XDG_CACHE_HOME": str(self.cache)}, stdin)
 
@@ -93,7 +96,7 @@ class Sandbox:
 
     def compile_seconds(self, module: Path) -> float:
         """Compiles a module if it is not cached, and returns the time that compiling it took."""
-        record = self.cache / f"{file_version(module)}.seconds"
+        record = self.cache / f"{fingerprint(file_version(module), self.flags)}.seconds"
         if not record.exists():
             cold = self.load_seconds(module)
             record.write_text(str(cold - self.load_seconds(module)))

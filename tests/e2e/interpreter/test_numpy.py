@@ -17,6 +17,7 @@ from ambient_vcp.interpreter import NUMPY
 from harness.node import FakeNode
 from harness.tools.interpreters import native_numpy, numpy_interpreter, python_interpreter
 from harness.tools.packages import succeed
+from harness.tools.pauses import LocalRun
 
 CASES = Path(__file__).with_name("numpy_cases.py")
 
@@ -164,3 +165,17 @@ def test_a_function_that_imports_numpy_runs_on_a_node(server, interpreter):
             return float(np.trace(a @ a))
 
         assert list(trace_of_square.map([3, 100])) == [5, 328350]
+
+
+def test_a_computation_continues_in_other_processes(programs, interpreter, tmp_path):
+    script = """
+import numpy as np
+chance = np.random.default_rng()
+a = chance.normal(size=(60, 60))
+for _ in range(20):
+    a = np.linalg.qr(a @ chance.normal(size=a.shape))[0] + np.fft.fft2(a).real / 99
+np.save("/out/a", a)
+"""
+    run = LocalRun(programs, tmp_path, [interpreter, "--", "-c", script])
+    ending, states = run.check_pauses(10)
+    assert (ending.code, len(ending.files)) == (0, 1) and states >= 6
