@@ -81,6 +81,7 @@ class Saver:
         """Starts an endless program, and waits until it handles signals."""
         self.module.write_text(modules.printing("open", 2, "(loop $again (br $again))"))
         self.background.launch(["run", self.module, *flags])
+        assert self.background.process
         status = Path(f"/proc/{self.background.process.pid}/status")
 
         def catches_signals() -> bool:
