@@ -51,6 +51,10 @@ bool memory(const Node& node, const Constraints& wanted) {
 
 bool features(const Node& node, const Constraints& wanted) {
   return std::ranges::all_of(wanted.features, [&node](const std::string& feature) {
+    // A state holds counts of gas, so it means something only under one set of rules.
+    if (feature == kCheckpointsFeature && rules_of(node.registration.engine) != kCurrentRules) {
+      return false;
+    }
     return std::ranges::find(node.registration.features, feature) !=
            node.registration.features.end();
   });

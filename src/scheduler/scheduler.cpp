@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "stretches/held_contents.hpp"
+#include "stretches/progress.hpp"
 #include "vcp/base/try.hpp"
 #include "workflows/copies.hpp"
 #include "workflows/demand.hpp"
@@ -40,6 +42,7 @@ struct Scheduler::Parts {
   Polls polls{clock, nodes};
   Leases leases{settings, clock, nodes, polls, tasks};
   ResultFiles files{tasks};
+  HeldContents held{tasks};
 
   Planner planner{settings, random, nodes};
   Judge judge{settings, clock, nodes};
@@ -65,8 +68,10 @@ struct Scheduler::Parts {
                       refusals, dependencies};
   Segments segments{sets, tasks, backlog};
   Audits audits{settings, tasks, draws, backlog, auditor};
+  Relay relay{clock, nodes, tasks, judge, draws, backlog, refusals};
+  Inquiries inquiries{clock, tasks, leases, planner, judge, backlog, audits, lifecycle, relay};
   Results results{nodes, tasks, leases, planner, judge, credits, backlog, refusals, files, audits,
-                  lifecycle, segments};
+                  lifecycle, segments, inquiries};
   Copies copies{clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery,
                 results};
   // clang-format on
@@ -108,6 +113,8 @@ void Scheduler::start(Time now) {
     const Task& task = *entry->record;
     parts.leases.restore(*entry);
     parts.files.track(*entry);
+    parts.held.restore(task);
+    parts.inquiries.restore(task);
     parts.copies.restore(*entry);
     if (Refusals::needs_watching(task)) parts.refusals.watch(task.id);
     if (task.status == TaskStatus::verifying) {
@@ -235,6 +242,9 @@ Result<TaskPtr> Scheduler::submit(Time now, TaskSpec&& spec, std::optional<TaskS
   if (spec.segments && !spec.segment) Segments::begin_run_in_set(spec);
   require_features(spec);
   TaskEntry& entry = parts.tasks.create(std::move(spec));
+  if (entry.record->spec->has_checkpoints()) {
+    parts.tasks.edit(entry).stretches = first_stretch(*entry.record->spec);
+  }
   if (entry.record->spec->after.is_default()) {
     parts.backlog.enqueue(entry);
   } else {
@@ -349,6 +359,7 @@ void Scheduler::advance(Time now) {
   parts.credits.advance();
   parts.backlog.advance();
   parts.judge.advance();
+  parts.results.advance();
   while (auto next = parts.refusals.take_unschedulable()) {
     parts.lifecycle.give_up(next->task, next->reason, std::move(next->detail));
   }
@@ -383,7 +394,7 @@ std::optional<Time> Scheduler::next_event() const {
   for (const std::optional<Time>& each :
        {parts.leases.next_event(), parts.nodes.next_event(), parts.polls.next_event(),
         parts.backlog.next_event(parts.polls.any_open()), parts.gangs.next_event(),
-        parts.refusals.next_event(), parts.draws.next_event(),
+        parts.refusals.next_event(), parts.draws.next_event(), parts.inquiries.next_event(),
         parts.polls.any_open() ? parts.stragglers.next_event() : std::nullopt}) {
     first = earlier(first, each);
   }
@@ -396,6 +407,7 @@ Changes Scheduler::take_changes(std::uint64_t commit) {
   Changes changes;
   parts.copies.observe();
   parts.files.prune();
+  parts.held.publish(changes);
   parts.tasks.publish(changes, commit);
   parts.nodes.publish(changes, commit);  // Appends to the tasks' transitions.
   parts.sets.publish(changes, commit);
@@ -403,6 +415,7 @@ Changes Scheduler::take_changes(std::uint64_t commit) {
   parts.leases.publish(changes);
   parts.dependencies.publish(changes);
   parts.results.publish(changes);
+  parts.relay.publish(changes);
   return changes;
 }
 

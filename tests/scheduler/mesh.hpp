@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,10 +25,33 @@ inline Settings without_audits() {
 /// A core with a hand on its clock. Each call is followed by what a turn of the writer does.
 class Mesh {
  public:
-  explicit Mesh(Settings settings = without_audits()) : scheduler_(settings, random_) {}
+  explicit Mesh(Settings settings = without_audits())
+      : settings_(std::move(settings)),
+        scheduler_(std::make_unique<Scheduler>(settings_, random_)) {}
 
-  Scheduler& scheduler() { return scheduler_; }
+  Scheduler& scheduler() { return *scheduler_; }
   [[nodiscard]] Time now() const { return now_; }
+
+  /// Shows the changes of every turn to `observer`.
+  void observe(std::function<void(const Changes&)> observer) { observer_ = std::move(observer); }
+
+  /// Replaces the scheduler with one that has only the records of the nodes and active tasks.
+  void restart() {
+    scheduler_ = std::make_unique<Scheduler>(settings_, random_);
+    for (const auto& [id, record] : nodes_) {
+      auto node = std::make_shared<Node>(*record);
+      node->leases = 0;
+      node->reserved_mb = node->largest_mb = 0;
+      node->in_cooldown = false;
+      scheduler_->restore(std::move(node));
+    }
+    for (const auto& [id, record] : tasks_) {
+      if (!is_final(record->status)) scheduler_->restore(std::make_shared<Task>(*record));
+    }
+    scheduler_->restore_epoch(last_epoch_);
+    scheduler_->start(now_);
+    turn();
+  }
 
   void pass(Duration time) {
     now_ += time;
@@ -36,7 +62,7 @@ class Mesh {
   void set_clock(Duration by) {
     now_ += by;
     ahead_ += by;
-    scheduler_.set_clock_ahead(ahead_);
+    scheduler_->set_clock_ahead(ahead_);
     turn();
   }
 
@@ -53,7 +79,7 @@ class Mesh {
   }
 
   NodePtr add_node(Registration node) {
-    auto added = scheduler_.register_node(now_, std::move(node), false);
+    auto added = scheduler_->register_node(now_, std::move(node), false);
     EXPECT_TRUE(added.has_value());
     turn();
     return *added;
@@ -72,7 +98,7 @@ class Mesh {
   }
 
   TaskPtr submit(TaskSpec spec = {}) {
-    const auto task = scheduler_.submit(now_, std::move(spec));
+    const auto task = scheduler_->submit(now_, std::move(spec));
     EXPECT_TRUE(task.has_value());
     turn();
     return *task;
@@ -81,7 +107,7 @@ class Mesh {
   /// What the node is given at once.
   std::vector<Offer> lease(const std::string& node, std::uint32_t max = 1) {
     const PollId poll{++polls_};
-    EXPECT_TRUE(scheduler_.poll(poll, NodeId{node}, max, now_).has_value());
+    EXPECT_TRUE(scheduler_->poll(poll, NodeId{node}, max, now_).has_value());
     turn();
     pass(Duration::zero());
     return take(poll);
@@ -91,7 +117,7 @@ class Mesh {
   PollId wait_for_lease(const std::string& node, std::uint32_t max = 1,
                         Duration wait = Duration(60'000)) {
     const PollId poll{++polls_};
-    EXPECT_TRUE(scheduler_.poll(poll, NodeId{node}, max, now_ + wait).has_value());
+    EXPECT_TRUE(scheduler_->poll(poll, NodeId{node}, max, now_ + wait).has_value());
     turn();
     return poll;
   }
@@ -117,7 +143,7 @@ class Mesh {
     report.outcome = outcome;
     report.result.output_sha256 = sha256(output);
     report.result.output.bytes = std::move(output);
-    auto reported = scheduler_.report(now_, report);
+    auto reported = scheduler_->report(now_, report);
     turn();
     return reported;
   }
@@ -132,7 +158,7 @@ class Mesh {
     for (const std::uint32_t rank : ranks_to_run(*this->task(task))) {
       verdict.runs.push_back({.rank = rank, .outcome = outcome, .result = result});
     }
-    scheduler_.verified(now_, task->id, verdict);
+    scheduler_->verified(now_, task->id, verdict);
     turn();
   }
 
@@ -145,13 +171,13 @@ class Mesh {
     report.outcome = RunStatus::handed_back;
     report.detail = why;
     report.unfit = true;
-    EXPECT_TRUE(scheduler_.report(now_, report).has_value());
+    EXPECT_TRUE(scheduler_->report(now_, report).has_value());
     turn();
   }
 
   Result<HeartbeatReply> beat(const std::string& node, Telemetry telemetry = {},
                               const std::vector<LeaseRef>& leases = {}) {
-    auto reply = scheduler_.heartbeat(now_, NodeId{node}, telemetry, leases);
+    auto reply = scheduler_->heartbeat(now_, NodeId{node}, telemetry, leases);
     turn();
     return reply;
   }
@@ -159,18 +185,22 @@ class Mesh {
   /// The newest record of a task, also after its end.
   [[nodiscard]] TaskPtr task(const TaskPtr& task) const { return tasks_.at(task->id); }
   [[nodiscard]] NodePtr node(const std::string& id) const {
-    return scheduler_.find_node(NodeId{id});
+    return scheduler_->find_node(NodeId{id});
   }
 
   [[nodiscard]] const std::vector<Offence>& offences() const { return offences_; }
   [[nodiscard]] WaitStatus wait_status(const TaskPtr& task) const {
-    return scheduler_.wait_status(now_, task->id);
+    return scheduler_->wait_status(now_, task->id);
   }
 
   void turn() {
-    scheduler_.advance(now_);
-    scheduler_.place(now_);
-    Changes changes = scheduler_.take_changes(++commit_);
+    scheduler_->advance(now_);
+    scheduler_->place(now_);
+    Changes changes = scheduler_->take_changes(++commit_);
+    if (observer_) observer_(changes);
+    last_epoch_ = changes.last_epoch.value_or(last_epoch_);
+    for (const NodeId& id : changes.removed_nodes) nodes_.erase(id);
+    for (const auto& change : changes.nodes) nodes_[change.record->id()] = change.record;
     offences_.insert(offences_.end(), changes.offences.begin(), changes.offences.end());
     for (const auto& change : changes.tasks) tasks_[change.record->id] = change.record;
     for (PollResponse& answer : changes.polls) answers_[answer.poll] = std::move(answer.offers);
@@ -178,13 +208,17 @@ class Mesh {
 
  private:
   SeededRandom random_{1};
-  Scheduler scheduler_;
+  Settings settings_;
+  std::unique_ptr<Scheduler> scheduler_;
+  std::function<void(const Changes&)> observer_;
+  Epoch last_epoch_{};
   Time now_{Duration(1'700'000'000'000)};
   Duration ahead_{0};
   std::uint64_t polls_ = 0;
   std::uint64_t commit_ = 0;
   std::map<PollId, std::vector<Offer>> answers_;
   std::map<TaskId, TaskPtr> tasks_;
+  std::map<NodeId, NodePtr> nodes_;
   std::vector<Offence> offences_;
 };
 

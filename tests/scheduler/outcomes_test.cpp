@@ -19,6 +19,11 @@ std::vector<E> all_of() {
   return values;
 }
 
+/// Returns whether the outcome can be the result of a task without checkpoints.
+bool is_ending(RunStatus outcome) {
+  return is_deterministic(outcome) && outcome != RunStatus::paused;
+}
+
 /// Returns settings for the mode under which no single node can decide the result.
 std::vector<Verification> strict_settings(VerificationMode mode) {
   switch (mode) {
@@ -152,7 +157,7 @@ void expect_truth(const TaskSpec& spec, RunStatus truth, RunStatus claim, bool n
       spec.verification.mode == VerificationMode::proof && claim == RunStatus::ok;
   const bool excused = !names_rules && !bad_proof && claim != truth &&
                        (claim == RunStatus::stack_overflow || truth == RunStatus::stack_overflow);
-  EXPECT_EQ(trial.liar()->disputed, is_deterministic(claim) && !excused ? 1U : 0U);
+  EXPECT_EQ(trial.liar()->disputed, is_ending(claim) && !excused ? 1U : 0U);
 }
 
 class EveryOutcome : public testing::TestWithParam<Feature> {};
@@ -162,7 +167,7 @@ TEST_P(EveryOutcome, IsCheckedAsTheTaskAsks) {
     if (mode == VerificationMode::proof && GetParam() != Feature::plain) continue;  // not allowed
     for (const Verification& verification : strict_settings(mode)) {
       for (const RunStatus truth : all_of<RunStatus>()) {
-        if (!is_deterministic(truth)) continue;
+        if (!is_ending(truth)) continue;
         for (const RunStatus claim : all_of<RunStatus>()) {
           for (const bool names_rules : {false, true}) {
             expect_truth(spec_with(verification, GetParam()), truth, claim, names_rules);
@@ -257,7 +262,7 @@ class FaultyNode {
 
 void expect_completion(TaskSpec spec, Misdeed misdeed, RunStatus claim = RunStatus::ok) {
   // A task without retries asks to fail at the first result that is refuted.
-  spec.max_retries = misdeed == Misdeed::reports && is_deterministic(claim) ? 1 : 0;
+  spec.max_retries = misdeed == Misdeed::reports && is_ending(claim) ? 1 : 0;
   for (const bool are_tabs : {false, true}) {
     SCOPED_TRACE(testing::Message()
                  << to_string(spec.verification.mode) << ": misdeed " << static_cast<int>(misdeed)
@@ -284,7 +289,7 @@ TEST_P(EveryOutcome, OneFaultyNodeCannotFailAVerifiedTask) {
 
 TEST(Unverified, TakesEveryOutcomeOnTheNodesWordAndEarnsItNoTrust) {
   for (const RunStatus claim : all_of<RunStatus>()) {
-    if (!is_deterministic(claim)) continue;
+    if (!is_ending(claim)) continue;
     const Trial trial({}, RunStatus::ok, claim);
     EXPECT_EQ(trial.task()->reason.value_or(RunStatus::ok), claim);
     EXPECT_EQ(trial.liar()->valid_in_a_row, 0U);

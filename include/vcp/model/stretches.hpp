@@ -15,7 +15,7 @@
 #include "vcp/model/check_record.hpp"
 #include "vcp/model/payload.hpp"
 
-/// What the record of a task with checkpoints holds between its stretches. None of it grows with
+/// The record that a task with checkpoints holds between its stretches. None of it grows with
 /// the length of the task. docs/internals/checkpoints.md describes how it is used.
 namespace vcp {
 
@@ -47,7 +47,7 @@ void describe(Visitor& visit, Is<SavedState> auto& r) {
   visit(r.checkpoint, r.file);
 }
 
-/// What the result of a stretch holds beyond that of any other run.
+/// The members that the result of a stretch has beyond those of any other run.
 struct Claim {
   std::vector<Checkpoint> checkpoints = {};  ///< Those after the state that the run began at.
   Payload state = {};  ///< If the run is `paused`: the last one's state file, never inline.
@@ -76,7 +76,7 @@ struct VerifiedPart {
   std::optional<SavedState> state = {};  ///< Unset at the beginning.
   CheckRecord checks = {};
   std::uint64_t stretches = 0;
-  std::uint64_t time_used_ms = 0;  ///< What counts against the task's time limit.
+  std::uint64_t time_used_ms = 0;  ///< It counts against the task's time limit.
   std::uint64_t leased_ms = 0;     ///< The same, with downloads and waits on the nodes.
   Time at = {};                    ///< When it last grew, or zero.
   KeptLog log = {};                ///< Moves to the task's result or `aborted_run` at the end.
@@ -101,11 +101,13 @@ enum class RerunPurpose : std::uint8_t {
 /// The coordinator's run of some intervals of the open claims.
 struct Inquiry {
   RerunPurpose purpose = RerunPurpose::check;
-  /// The checkpoints before the first interval to run, on which all open claims agree.
+  std::uint64_t first = 0;  ///< How many intervals of the claims come before the first to check.
+  /// The checkpoints before the next interval to run, on which all open claims agree.
   std::vector<Checkpoint> skipped = {};
   std::optional<SavedState> from = {};  ///< The last of these, once a node has supplied it.
+  KeptLog log = {};                     ///< The program's log up to there.
   std::uint64_t until_gas = 0;
-  std::vector<NodeId> asked = {};  ///< The nodes that were asked for that state, and have failed.
+  std::vector<NodeId> asked = {};  ///< The nodes that were asked for that state.
 
   /// Returns whether the run has to wait for a node to compute its starting state again.
   [[nodiscard]] bool needs_state() const { return !skipped.empty() && !from; }
@@ -113,7 +115,7 @@ struct Inquiry {
 
 template <class Visitor>
 void describe(Visitor& visit, Is<Inquiry> auto& r) {
-  visit(r.purpose, r.skipped, r.from, r.until_gas, r.asked);
+  visit(r.purpose, r.first, r.skipped, r.from, r.log, r.until_gas, r.asked);
 }
 
 /// The progress of a task with checkpoints. Its live leases and open results all begin at
@@ -121,7 +123,7 @@ void describe(Visitor& visit, Is<Inquiry> auto& r) {
 struct Stretches {
   VerifiedPart verified = {};
   std::uint64_t until_gas = 0;       ///< Where the current stretch ends.
-  std::uint64_t interval_ms = 0;     ///< How long the slowest replica took for one, or 0.
+  std::uint64_t interval_ms = 0;     ///< How long the slowest replica takes for one.
   std::uint32_t started_before = 0;  ///< Task::started when `verified` last grew.
   std::vector<Seat> seats = {};      ///< The nodes for which the next leases wait.
   std::optional<Inquiry> inquiry = {};
@@ -141,7 +143,7 @@ void describe(Visitor& visit, Is<Stretches> auto& r) {
 
 struct Task;
 
-/// What a node or the coordinator has to run.
+/// The part of a task that a node or the coordinator has to run.
 struct StretchToRun {
   const SavedState* from = nullptr;  ///< Points into the task's record. Null for the beginning.
   std::uint64_t until_gas = 0;
@@ -152,6 +154,7 @@ struct StretchToRun {
 [[nodiscard]] StretchToRun leased_stretch(const Task& task);
 
 /// Returns the stretch that the coordinator must run for a task with checkpoints in verification.
+/// If its time runs out after a checkpoint, the run may pause there, and is then asked to go on.
 [[nodiscard]] StretchToRun stretch_to_rerun(const Task& task);
 
 /// Returns the state files that the record holds apart from those in its results. A file appears

@@ -231,7 +231,7 @@ bool Draws::is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progr
   const Duration waited = clock_.now() - wait.since;
   if (waited < settings_.min_draw_wait) return false;
   if (quorums.closed >= wait.closed_limit) return true;
-  if (clock_.now() - last_progress >= time_limit(*entry.record->spec)) return true;
+  if (clock_.now() - last_progress >= time_limit(*entry.record)) return true;
   // The fewer nodes are ready, the more a new draw would favour those that always are.
   const double ready = quorums.pool.weight(wait.excluded_owners).ready_part();
   const Duration usual_wait = quorums.closed == 0
@@ -276,6 +276,10 @@ void Draws::note_start(const TaskEntry& entry, Handle node) {
   if (node >= quorums->opened_by.size()) quorums->opened_by.resize(node + 1);
   ++quorums->opened_by[node];
   ++quorums->open;
+}
+
+void Draws::note_progress(const TaskId& id) {
+  if (const auto found = tasks_.find(id); found != tasks_.end()) found->second.redraws = 0;
 }
 
 void Draws::forget(const TaskEntry& entry) {

@@ -93,6 +93,9 @@ class Draws {
   /// Records that the task is about to be leased to `node`, and maybe to others.
   void note_start(const TaskEntry& entry, Handle node);
 
+  /// Lets a task that has reached a verified state wait for drawn nodes as a new one would.
+  void note_progress(const TaskId& id);
+
   /// Forgets a task that is ending.
   void forget(const TaskEntry& entry);
 

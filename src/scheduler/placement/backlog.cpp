@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "replication/quorum.hpp"
+#include "stretches/claims.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -14,6 +15,13 @@ constexpr std::uint32_t kMaxDropsPerNode = 3;
 
 /// How often it checks that it still has them.
 constexpr Duration kOtherNodesCheckInterval{10'000};
+
+/// How long a verified task waits for a node with a seat that is away, and for one that is busy.
+/// The latter may have to finish a task of an hour, and another that it has queued.
+constexpr Duration kAbsentSeatWait = std::chrono::minutes(1);
+constexpr Duration kBusySeatWait = std::chrono::hours(2);
+
+constexpr Duration kSeatCheckInterval{1'000};
 
 }  // namespace
 
@@ -81,10 +89,51 @@ bool Backlog::avoid_relatives(const Task& task, QueueKey& key) const {
   return true;
 }
 
+/// Restricts a task with checkpoints to the nodes that have a seat, if it is waiting for any. A new
+/// draw for each stretch would give colluders another chance of holding the whole quorum.
+bool Backlog::keep_seats(const TaskEntry& entry, QueueKey& key) const {
+  const Task& task = *entry.record;
+  const bool is_fetching = is_fetching_state(task);
+  if (is_fetching) {  // The state's hash is known, so having taken part is no obstacle.
+    key.excluded.clear();
+    key.excluded_owners.clear();
+  }
+  std::vector<NodeId> awaited;
+  for (const Seat& seat : task.stretches->seats) {
+    if (is_worth_waiting_for(entry, seat) && !key.excludes(*nodes_.find_record(seat.node))) {
+      awaited.push_back(seat.node);
+    }
+  }
+  if (awaited.empty() && !is_fetching) return false;
+  key.only = std::move(awaited);
+  return true;
+}
+
+/// Nothing that another replica does can end the wait, or it could force a new draw.
+bool Backlog::is_worth_waiting_for(const TaskEntry& entry, const Seat& seat) const {
+  const Task& task = *entry.record;
+  const std::optional<Handle> handle = nodes_.find(seat.node);
+  if (!handle) return false;
+  const Node& node = nodes_[*handle];
+  if (node.registered_at > seat.held_at || node.offline || node.draining ||
+      !has_memory(node, *task.spec) || !meets(node, task.spec->requirements.constraints)) {
+    return false;
+  }
+  const Duration waited = clock_.now() - entry.not_before;
+  if (!replication_of(task).is_verified()) return waited < kNextPollGrace;
+  return waited < (presence_.is_present(*handle) ? kBusySeatWait : kAbsentSeatWait);
+}
+
+bool Backlog::awaits_seat(const TaskEntry& entry) const {
+  QueueKey key = strict_key_for(entry);
+  return keep_seats(entry, key) && !key.only->empty();
+}
+
 /// Excludes, for a while, the nodes that failed the task or handed it back, and the relatives of
 /// those that have taken part. Returns until when.
 std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const {
   const Task& task = *entry.record;
+  if (task.stretches && keep_seats(entry, key)) return clock_.now() + kSeatCheckInterval;
   std::optional<Time> until;
   if (!task.drops->empty() && replication_of(task).is_verified()) {
     QueueKey without = key;
@@ -139,6 +188,8 @@ void Backlog::restore(TaskEntry& entry) {
   const Duration length =
       std::clamp(task.not_before - task.updated_at, Duration(0), settings_.max_retry_backoff);
   entry.not_before = std::min(clock_.to_monotonic(task.not_before), clock_.now() + length);
+  // The nodes with seats could not ask for the task while the coordinator was away.
+  if (task.stretches) entry.not_before = std::max(entry.not_before, clock_.now());
   if (entry.not_before > clock_.now()) return back_offs_.set(entry.not_before, task.id);
   enqueue(entry);
 }

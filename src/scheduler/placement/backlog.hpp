@@ -71,6 +71,9 @@ class Backlog {
   /// present.
   [[nodiscard]] bool has_other_nodes(const TaskEntry& entry) const;
 
+  /// Returns whether a task with checkpoints is waiting for a node that has a seat.
+  [[nodiscard]] bool awaits_seat(const TaskEntry& entry) const;
+
   /// Returns the owners whose nodes must not get the task, sorted. With `distinct_owners`, these
   /// are all owners that are already involved.
   [[nodiscard]] std::vector<std::string> barred_owners(const Task& task) const;
@@ -85,6 +88,8 @@ class Backlog {
 
  private:
   [[nodiscard]] std::optional<Time> avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const;
+  [[nodiscard]] bool keep_seats(const TaskEntry& entry, QueueKey& key) const;
+  [[nodiscard]] bool is_worth_waiting_for(const TaskEntry& entry, const Seat& seat) const;
   [[nodiscard]] bool avoid_relatives(const Task& task, QueueKey& key) const;
   [[nodiscard]] bool has_nodes_for(const Task& task, const QueueKey& key, bool only_present) const;
 

@@ -167,7 +167,7 @@ Handle Candidates::choose(const Task& task, TaskClass& task_class) {
                                                      : ready.choose(random_, nodes_.regions());
   // Declaring much time must not get one party into the quorums of others.
   if (task_class.quorums && !task_class.quorums->pool.is_one_party()) return chosen;
-  return prefer_more_time(chosen, time_limit(*task.spec), ready.all());
+  return prefer_more_time(chosen, time_limit(task), ready.all());
 }
 
 /// Replaces a node that may end before the task does by one that has a free thread and more time.

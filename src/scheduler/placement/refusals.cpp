@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "replication/quorum.hpp"
+#include "stretches/claims.hpp"
 #include "vcp/model/replication.hpp"
 
 namespace vcp::scheduler {
@@ -116,7 +117,7 @@ std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
 
 bool Refusals::has_hope(const TaskEntry& entry) const {
   const Task& task = *entry.record;
-  if (task.status != TaskStatus::pending) return true;
+  if (task.status != TaskStatus::pending || is_fetching_state(task)) return true;
   if (!is_stalled(task)) return has_willing_nodes(task);
   // The other nodes may be busy for hours. Only the wait for a drawn node has a limit of its own.
   const bool has_waited_enough = entry.queue != nullptr && seeks_confirmation(task) &&

@@ -46,6 +46,9 @@ class Refusals {
   /// Starts or restarts the time that a refused or stalled task waits for a suitable node.
   void watch(const TaskId& id);
 
+  /// Forgets the hand-backs of a task that has reached a verified state.
+  void note_progress(const TaskId& id) { hand_backs_.erase(id); }
+
   /// Forgets a task that has ended.
   void forget(const TaskId& id);
 

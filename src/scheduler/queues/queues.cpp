@@ -197,7 +197,7 @@ bool QueueKey::excludes(const Node& node) const {
          std::ranges::binary_search(excluded_owners, node.registration.owner) ||
          (excludes_transient && node.is_transient()) ||
          (excludes_probation && node.is_on_probation()) || relatives.include(node) ||
-         !time_need.is_met_by(node);
+         !time_need.is_met_by(node) || (only && std::ranges::count(*only, node.id()) == 0);
 }
 
 Queue& Queues::queue_for(const QueueKey& key) {

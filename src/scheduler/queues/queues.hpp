@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -113,6 +114,7 @@ struct QueueKey {
   bool excludes_probation = false;                ///< So are all nodes on probation.
   Relatives relatives = {};                       ///< So are these.
   TimeNeed time_need = {};                        ///< So are the nodes that do not meet it.
+  std::optional<std::vector<NodeId>> only = {};   ///< If set, so are all nodes but these.
 
   /// Returns whether the node must not get the tasks, although it may suit their class.
   [[nodiscard]] bool excludes(const Node& node) const;

@@ -30,6 +30,14 @@ BoxedOptional<Holder> holder_if_ephemeral(const Node& node) {
                 .engine = declared.engine};
 }
 
+/// Ends a task's wait for the node. If the lease is lost, the node has no claim to the next.
+void take_seat(Task& task, const NodeId& node) {
+  Stretches stretches = *task.stretches;
+  std::erase_if(stretches.seats, [&node](const Seat& seat) { return seat.node == node; });
+  if (stretches.inquiry) stretches.inquiry->asked.push_back(node);
+  task.stretches = std::move(stretches);
+}
+
 }  // namespace
 
 void Leases::add_node(Handle node) {
@@ -62,6 +70,7 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
                          .audit = awaits_auditor(task),
                          .holder = holder_if_ephemeral(nodes_[node])});
   ++task.started;
+  if (task.stretches) take_seat(task, nodes_[node].id());
   const Lease& lease = task.leases.back();
   const Time deadline = hold(entry, lease, node).deadline;
   nodes_.note_grant(node, lease.epoch);
@@ -74,12 +83,13 @@ const LiveLease& Leases::hold(TaskEntry& entry, const Lease& lease, Handle node)
   const Time now = clock_.now();
   // The clock may have been fast when a restored lease was granted.
   const Time granted_at = std::min(clock_.to_monotonic(lease.granted_at), now);
-  const LiveLease live{.task = entry,
-                       .node = node,
-                       .deadline = now + settings_.lease_ttl,
-                       .limit = std::max(granted_at + time_limit(spec), now) + settings_.lease_ttl,
-                       .prepared_until = now + settings_.max_preparation,
-                       .memory_mb = spec.memory_mb()};
+  const LiveLease live{
+      .task = entry,
+      .node = node,
+      .deadline = now + settings_.lease_ttl,
+      .limit = std::max(granted_at + time_limit(*entry.record), now) + settings_.lease_ttl,
+      .prepared_until = now + settings_.max_preparation,
+      .memory_mb = spec.memory_mb()};
   const auto [held, is_new_epoch] = live_.emplace(lease.epoch, live);
   VCP_CHECK(is_new_epoch);
   nodes_.add_lease(node, live.memory_mb);
@@ -97,7 +107,7 @@ bool Leases::renew(Handle node, const LeaseRef& named) {
   lease.preparing = named.preparing;
   if (named.preparing) {  // The time limit has not started yet.
     const Time begins = std::min(clock_.now(), lease.prepared_until);
-    const Time ends = begins + time_limit(*lease.task.record->spec);
+    const Time ends = begins + time_limit(*lease.task.record);
     lease.limit = std::max(lease.limit, ends + settings_.lease_ttl);
   }
   ends_.drop(lease.deadline, named.epoch);
@@ -160,9 +170,10 @@ Duration Leases::age_of(const Lease& lease) const {
 
 bool Leases::needs_content(Handle node, const Digest& content) const {
   return std::ranges::any_of(by_node_[node], [&](Epoch epoch) {
-    bool needed = false;
-    at(epoch).task.record->spec->for_each_content(
-        [&](const Digest& each) { needed = needed || each == content; });
+    const Task& task = *at(epoch).task.record;
+    const SavedState* const state = task.stretches ? leased_stretch(task).from : nullptr;
+    bool needed = state != nullptr && *state->file.content == content;
+    task.spec->for_each_content([&](const Digest& each) { needed = needed || each == content; });
     return needed;
   });
 }

@@ -28,8 +28,15 @@ struct TaskEntry {
 };
 static_assert(sizeof(TaskEntry) <= 64);
 
-[[nodiscard]] inline Duration time_limit(const TaskSpec& spec) {
-  return std::chrono::seconds(spec.requirements.max_execution_time_sec);
+/// Returns the time limit of one of the task's leases.
+[[nodiscard]] inline Duration time_limit(const Task& task) {
+  return std::chrono::seconds(task.stretches ? leased_stretch(task).time_limit_sec
+                                             : task.spec->requirements.max_execution_time_sec);
+}
+
+/// Returns how many leases the task has had, since its verified state if it has checkpoints.
+[[nodiscard]] inline std::uint32_t recent_leases(const Task& task) {
+  return task.started - (task.stretches ? task.stretches->started_before : 0);
 }
 
 /// Holds the records of tasks. Every status change passes through this class, which counts it for

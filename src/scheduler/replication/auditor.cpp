@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "records/tasks.hpp"
+
 namespace vcp::scheduler {
 namespace {
 
@@ -54,7 +56,8 @@ double Auditor::suspicion(const Task& task, std::uint32_t redraws) const {
         std::pow(kRecordPerOffence, std::min(node->offences(), kMaxCountedOffences));
     worst = std::max(worst, halving / (halving + node->valid_in_a_row));
   }
-  const std::size_t lost_leases = task.started - task.node_results.size();
+  const std::size_t leases = recent_leases(task);
+  const std::size_t lost_leases = leases - std::min(leases, task.node_results.size());
   return worst + static_cast<double>(redraws + lost_leases);
 }
 

@@ -18,7 +18,7 @@ class Auditor {
  public:
   Auditor(const Settings& settings, Random& random, const Nodes& nodes);
 
-  /// Decides whether to audit a task whose results agree. Call this once for each task.
+  /// Decides whether to audit a task whose results agree. Call this once for each task or stretch.
   [[nodiscard]] bool picks(const Task& task, std::uint32_t redraws);
 
  private:

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "quorum.hpp"
 #include "records/tasks.hpp"
@@ -128,6 +129,15 @@ void Judge::accept_open_results(Task& task) {
   }
 }
 
+void Judge::accept_ending(Task& task, bool confirmed) {
+  bool is_first = true;
+  for (NodeResult& node_result : task.node_results) {
+    if (!is_undecided(node_result)) continue;
+    node_result.only_confirms = !std::exchange(is_first, false);
+    accept(node_result, confirmed);
+  }
+}
+
 /// Accepts a result. Engine-dependent outcomes earn no trust, because faking them is not penalized.
 void Judge::accept(NodeResult& node_result, bool confirmed) {
   node_result.judgement = Judgement::accepted;
@@ -160,7 +170,7 @@ std::vector<Attempt> Judge::compare_with_coordinator_runs(Task& task, const Verd
     auto why = compare(task, node_result, *own);
     if (!why) continue;
     rejected.push_back(std::move(*why));
-    charge_for_run(task, node_result, verdict);
+    charge_for_run(task, node_result.lease.node, verdict);
   }
   return rejected;
 }
@@ -219,21 +229,20 @@ std::vector<Attempt> Judge::apply_proof_check(Task& task, const Verdict& verdict
 
 void Judge::charge_for_undecided(const Task& task, const Verdict& verdict) {
   for (const NodeResult& node_result : task.node_results) {
-    if (is_undecided(node_result) && node_result.outcome != RunStatus::ok) {
-      charge_for_run(task, node_result, verdict);
+    if (is_undecided(node_result) && node_result.outcome != RunStatus::ok &&
+        node_result.outcome != RunStatus::paused) {
+      charge_for_run(task, node_result.lease.node, verdict);
     }
   }
 }
 
-/// Gives a node a cooldown in proportion to the time that its result just cost the coordinator.
-void Judge::charge_for_run(const Task& task, const NodeResult& node_result,
-                           const Verdict& verdict) {
+void Judge::charge_for_run(const Task& task, const NodeId& node, const Verdict& verdict) {
   if (replication_of(task).recheck_probability >= 1) return;  // The run was due in any case.
   Duration wasted = verdict.wasted_time;
   for (const CoordinatorRun& run : verdict.runs) {
     wasted += Duration(static_cast<Duration::rep>(run.result->execution_time_ms));
   }
-  nodes_.extend_cooldown(node_result.lease.node, wasted * kCooldownPerWastedRun);
+  nodes_.extend_cooldown(node, wasted * kCooldownPerWastedRun);
 }
 
 // --- Late results
@@ -241,7 +250,7 @@ void Judge::charge_for_run(const Task& task, const NodeResult& node_result,
 /// Remembers the agreed result, so that late results from lost leases can be compared with it.
 void Judge::expect_late(const Task& task, const std::vector<NodeResult>& voters) {
   if (replication_of(task).is_gang()) return;  // Attempts do not record their rank.
-  const Time until = clock_.now() + time_limit(*task.spec) + settings_.lease_ttl;
+  const Time until = clock_.now() + time_limit(task) + settings_.lease_ttl;
   for (const Attempt& lost : task.failures) {
     const bool has_result = std::ranges::any_of(
         task.node_results,

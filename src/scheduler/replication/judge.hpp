@@ -45,6 +45,17 @@ class Judge {
   /// Charges the nodes that reported a failure which the coordinator was unable to check.
   void charge_for_undecided(const Task& task, const Verdict& verdict);
 
+  /// Gives a node a cooldown in proportion to the time that it has just cost the coordinator.
+  void charge_for_run(const Task& task, const NodeId& node, const Verdict& verdict);
+
+  /// Accepts the open results of a task with checkpoints. Earlier stretches earn no trust, because
+  /// a node can make them as short as it likes.
+  void accept_ending(Task& task, bool confirmed);
+
+  /// Rejects a claim on a stretch. All claims are made under the same rules, so none is excused.
+  void convict(const TaskId& task, NodeResult& claim) { reject(task, claim, Fault::wrong); }
+  void count_rerun() { ++counts_.rechecked; }
+
   /// Judges a result from a replica whose lease was lost before a quorum agreed without it. A late
   /// result never changes its task, but it counts once for or against its node.
   void judge_late(const Report& report);
@@ -70,7 +81,6 @@ class Judge {
   void reject(const TaskId& task, NodeResult& node_result, Fault fault);
   [[nodiscard]] std::optional<Attempt> compare(Task& task, NodeResult& node_result,
                                                const CoordinatorRun& own);
-  void charge_for_run(const Task& task, const NodeResult& node_result, const Verdict& verdict);
   void expect_late(const Task& task, const std::vector<NodeResult>& voters);
 
   const Settings& settings_;

@@ -7,10 +7,23 @@
 #include "trust.hpp"
 
 namespace vcp::scheduler {
+namespace {
+
+/// A node computes the state before a sampled interval again, which is half a stretch on average.
+constexpr double kSamplingCost = 0.5;
+
+/// No plan uses more nodes than this.
+constexpr std::uint32_t kMaxPlannedNodes = 11;
+
+}  // namespace
 
 void Planner::plan(Task& task, const Node& node) const {
   const Replication policy = replication_of(task);
   if (!policy.max_wrong) return;
+  if (task.stretches) {
+    if (!task.plan) task.plan = plan_for_stretches(task, track_record(node));
+    return;
+  }
   if (!task.coordinator_runs->empty()) return;  // All further results are compared with those runs.
   if (starts_from_scratch(task)) task.plan.reset();
   if (task.plan && !policy.is_gang()) return;
@@ -20,8 +33,7 @@ void Planner::plan(Task& task, const Node& node) const {
   NodePool others;
   if (!policy.is_gang() && all > 1) {
     others.nodes = all - 1;
-    others.error_rate =
-        static_cast<double>(nodes_.counts().error_nanos) * 1e-9 / static_cast<double>(all);
+    others.error_rate = mean_error_rate();
   }
   // Each segment of a run is another opportunity for a wrong result.
   const std::uint32_t segments = task.spec->segments.value_or(1);
@@ -33,6 +45,50 @@ void Planner::plan(Task& task, const Node& node) const {
   if (!task.plan || made.verification.probability > task.plan->verification.probability) {
     task.plan = made;
   }
+}
+
+double Planner::mean_error_rate() const {
+  const std::uint64_t all = std::max<std::uint64_t>(nodes_.counts().all_nodes(), 1);
+  return static_cast<double>(nodes_.counts().error_nanos) * 1e-9 / static_cast<double>(all);
+}
+
+/// Returns the plan for the task's next team. Nobody knows how many teams there will be, so the
+/// first n together may use n / (n + 1) of `max_wrong`.
+Plan Planner::plan_for_stretches(const Task& task, const TrackRecord& record) const {
+  const auto can_join = [&task](const Node& node) {
+    const auto is_convicted = [&node](const NodeResult& each) {
+      return !each.is_viable() && each.lease.node == node.id();
+    };
+    return !node.offline && !node.draining && std::ranges::none_of(task.node_results, is_convicted);
+  };
+  // A task must not be stranded halfway by a plan for which it has too few nodes.
+  std::uint32_t nodes = 1;
+  while (nodes < kMaxPlannedNodes && nodes_.has_eligible(*task.spec, nodes + 1, can_join)) ++nodes;
+  const Verification& asked = task.spec->verification;
+  const double teams = task.stretches->planned_teams + 1.0;
+  const double left = (asked.max_wrong * teams / (teams + 1)) - task.stretches->wrong;
+  const PlanTerms terms{.recheck_cost = settings_.recheck_cost,
+                        .coalition = settings_.coalition,
+                        .trusted_after = UINT32_MAX,
+                        .sampling_cost = kSamplingCost};
+  const NodePool others{.nodes = nodes - 1, .error_rate = mean_error_rate()};
+  Plan made = choose_plan(record, others, terms, std::max(left, 0.0)).value();
+  made.verification.distinct_owners = asked.distinct_owners;
+  return made;
+}
+
+bool Planner::plan_for_team(Task& task) const {
+  std::optional<TrackRecord> worst;
+  for (const NodeResult& claim : task.node_results) {
+    if (!claim.is_viable()) continue;
+    const NodePtr node = nodes_.holder_of(claim.lease);
+    const TrackRecord record = node ? track_record(*node) : TrackRecord();
+    if (!worst || error_rate(record) > error_rate(*worst)) worst = record;
+  }
+  const Plan made = plan_for_stretches(task, worst.value_or(TrackRecord()));
+  const bool has_changed = made.verification != task.plan->verification;
+  task.plan = made;
+  return has_changed;
 }
 
 bool Planner::trusts(const Task& task, const Node& node) {
@@ -88,6 +144,25 @@ bool Planner::needs_coordinator_run(const Task& task) {
     default:
       return false;
   }
+}
+
+/// The claim is divided into as many blocks as the probability fits into 1, and at most one block
+/// is run. A node that skips most of its work is then caught in nearly every stretch.
+std::pair<std::size_t, std::size_t> Planner::sample_for_recheck(const Task& task,
+                                                                std::size_t intervals) {
+  const double probability = replication_of(task).recheck_probability;
+  // After a rejection, another node could make the same false claim.
+  if (std::ranges::count(task.failures, RunStatus::refuted, &Attempt::outcome) > 0 ||
+      (probability > 0 && rests_on_probation(task))) {
+    return {0, intervals};
+  }
+  if (probability <= 0) return {0, 0};
+  const auto blocks =
+      static_cast<std::size_t>(std::min(1 / probability, static_cast<double>(intervals)));
+  const double drawn = random_.uniform() / probability;
+  if (drawn >= static_cast<double>(blocks)) return {0, 0};
+  const auto block = static_cast<std::size_t>(drawn);
+  return {block * intervals / blocks, (block + 1) * intervals / blocks};
 }
 
 /// Returns whether any result comes from a node that was contradicted and has not been confirmed

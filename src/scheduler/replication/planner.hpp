@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "records/nodes.hpp"
+#include "trust.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/scheduler/settings.hpp"
 
@@ -17,6 +20,10 @@ class Planner {
 
   /// Chooses the plan of a task in `automatic` mode that is about to be leased to the node.
   void plan(Task& task, const Node& node) const;
+
+  /// Chooses the plan of such a task with checkpoints again, for the nodes of its open claims.
+  /// Returns whether its method has changed.
+  [[nodiscard]] bool plan_for_team(Task& task) const;
 
   /// Decides whether the result of the lease that the node is about to get may be accepted without
   /// confirmation from other nodes.
@@ -34,9 +41,17 @@ class Planner {
   /// Decides whether the coordinator must run the task itself to check the open results.
   [[nodiscard]] bool needs_coordinator_run(const Task& task);
 
+  /// Returns the first of a claim's intervals to recheck, counted from 0, and the one after the
+  /// last. Each interval is among them with the probability that the task asks for.
+  [[nodiscard]] std::pair<std::size_t, std::size_t> sample_for_recheck(const Task& task,
+                                                                       std::size_t intervals);
+  [[nodiscard]] std::size_t sample_one(std::size_t intervals) { return random_.below(intervals); }
+
   [[nodiscard]] std::uint64_t spot_checks() const { return spot_checks_; }
 
  private:
+  [[nodiscard]] double mean_error_rate() const;
+  [[nodiscard]] Plan plan_for_stretches(const Task& task, const TrackRecord& record) const;
   [[nodiscard]] bool has_suspect_node(const Task& task) const;
 
   const Settings& settings_;

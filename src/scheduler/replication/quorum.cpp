@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "comparison.hpp"
+#include "stretches/claims.hpp"
 #include "vcp/scheduler/constraints.hpp"
 #include "vcp/scheduler/reports.hpp"
 
@@ -110,12 +111,31 @@ Tally vote_on_gas(const Task& task, const Replication& policy, const NodeResult&
   return {.wanted = policy.replicas - std::min(policy.replicas, most + live), .fallback = &agreed};
 }
 
+/// Tallies the claims on a stretch that has a referee. Even claims that differ must make a quorum,
+/// because the referee continues from what they agree on. It replaces a convicted node only if no
+/// other node can.
+Tally refereed_stretch(const Task& task, const Replication& policy, std::uint32_t claims,
+                       std::uint32_t live, std::uint32_t room) {
+  const auto votes = static_cast<std::uint32_t>(std::ranges::count_if(
+      task.node_results,
+      [](const NodeResult& each) { return each.is_viable() && !each.on_probation; }));
+  const bool can_do_without = claims >= policy.replicas || claims < task.node_results.size();
+  const NodeResult* const best = can_do_without ? plurality(task, 0).node_result : nullptr;
+  if (best != nullptr && (votes >= policy.replicas || votes + live + room < policy.replicas)) {
+    return {.winner = best};
+  }
+  return {.wanted = policy.replicas - std::min(policy.replicas, votes + live), .fallback = best};
+}
+
 Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
   const auto result_count = static_cast<std::uint32_t>(std::ranges::count_if(
       task.node_results, [&](const NodeResult& each) { return counts_for(each, rank); }));
   const std::uint32_t live = live_runs(task, rank);
   const std::uint32_t room =
       policy.max_replicas > result_count + live ? policy.max_replicas - result_count - live : 0;
+  if (task.stretches && policy.has_referee()) {
+    return refereed_stretch(task, policy, result_count, live, room);
+  }
   const Plurality best = plurality(task, rank);
   Tally result;
   const bool accepted = best.node_result && best.node_result->judgement == Judgement::accepted;
@@ -129,7 +149,8 @@ Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
     return {.wanted = needed - std::min(needed, best.full_votes + live),
             .fallback = best.node_result};
   }
-  if (best.node_result && !accepted && !policy.has_referee() && best.votes >= policy.replicas) {
+  if (best.node_result && !accepted && !policy.has_referee() && best.votes >= policy.replicas &&
+      !task.stretches) {
     return vote_on_gas(task, policy, *best.node_result, live, room);
   }
   if (accepted || result.contested || best.votes >= policy.replicas) {
@@ -162,12 +183,18 @@ bool may_seek_confirmation(const Task& task) {
 Tally tally(const Task& task, std::uint32_t rank) {
   const Replication policy = replication_of(task);
   if (policy.pools()) return pool(task, policy.replicas);
+  if (task.stretches && task.stretches->inquiry) {
+    return {.wanted = is_fetching_state(task) && task.leases.empty() ? 1U : 0U};
+  }
   // Once the coordinator has run the rank itself, a single matching result is enough.
   const bool votes = policy.votes() && !task.coordinator_run(rank);
   return votes ? quorum(task, policy, rank) : first_result(task, rank);
 }
 
+const NodeResult& best_result(const Task& task) { return *plurality(task, 0).node_result; }
+
 bool votes_for(const Task& task, const NodeResult& voter, const NodeResult& candidate) {
+  if (task.stretches) return voter.is_viable() && confirms(voter, candidate);
   if (!counts_for(voter, candidate.lease.rank) || !same(voter, candidate)) return false;
   return voter.result->gas_used == candidate.result->gas_used || !is_gas_contested(task, candidate);
 }
@@ -223,7 +250,7 @@ bool differs_in_gas(const Task& task) {
 }
 
 bool has_its_quorum(const Task& task) {
-  if (!may_seek_confirmation(task) && !differs_in_gas(task)) return false;
+  if (!may_seek_confirmation(task) && !differs_in_gas(task) && !task.stretches) return false;
   const std::uint32_t ranks = replication_of(task).ranks;
   bool is_open = false;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
@@ -249,6 +276,7 @@ bool rests_on_probation(const Task& task, std::optional<std::uint32_t> rank) {
 }
 
 RerunPurpose purpose_of_rerun(const Task& task) {
+  if (task.stretches && task.stretches->inquiry) return task.stretches->inquiry->purpose;
   if (!replication_of(task).has_referee()) return RerunPurpose::check;
   if (!is_unanimous(task) || rests_on_probation(task)) return RerunPurpose::dispute;
   return task.audit == Audit::coordinator ? RerunPurpose::audit : RerunPurpose::check;

@@ -23,9 +23,13 @@ struct Tally {
 };
 [[nodiscard]] Tally tally(const Task& task, std::uint32_t rank);
 
+/// Returns the result with the most votes of a task that has one rank, and a viable result.
+[[nodiscard]] const NodeResult& best_result(const Task& task);
+
 /// Returns whether `voter` is a viable result of the same rank that counts as a vote for
 /// `candidate`. They must match. They may differ in gas, unless the matching results include a
-/// count that is certainly false: then the vote has to decide the gas as well.
+/// count that is certainly false: then the vote has to decide the gas as well. For claims on a
+/// stretch, see `confirms`.
 [[nodiscard]] bool votes_for(const Task& task, const NodeResult& voter,
                              const NodeResult& candidate);
 

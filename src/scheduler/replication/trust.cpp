@@ -77,14 +77,14 @@ Plan refereed_plan(const Plan& voting, double first, double other, const PlanTer
 /// Returns the plan with the lowest recheck probability c that meets `max_wrong`. A result that is
 /// found to be wrong is replaced by another node's result. With error rate e, the fraction of
 /// accepted results that are wrong is therefore (1 - c) e / (1 - c e).
-Plan recheck_plan(double error, double recheck_cost, double max_wrong) {
+Plan recheck_plan(double error, double recheck_cost, double sampling_cost, double max_wrong) {
   const double needed = (error - max_wrong) / (error * (1 - max_wrong));
   const double checked = std::clamp(needed, kMinRecheck, 1.0);
   const double answered = 1 - checked * error;
   return {
       .verification = {.mode = VerificationMode::recheck, .probability = checked},
       .wrong = std::min((1 - checked) * error / answered, max_wrong),  // Absorbs rounding errors.
-      .cost = (1 + checked * recheck_cost) / answered};
+      .cost = (1 + checked * recheck_cost + (checked <= 0.5 ? sampling_cost : 0)) / answered};
 }
 
 }  // namespace
@@ -124,7 +124,9 @@ std::optional<Plan> choose_plan(const TrackRecord& first, const NodePool& others
   const auto consider = [&](const Plan& plan) {
     if (plan.wrong <= max_wrong && (!best || plan.cost < best->cost)) best = plan;
   };
-  if (terms.recheck_cost) consider(recheck_plan(error, *terms.recheck_cost, max_wrong));
+  if (terms.recheck_cost) {
+    consider(recheck_plan(error, *terms.recheck_cost, terms.sampling_cost, max_wrong));
+  }
   for (std::uint32_t agree = 2; agree <= kMaxAgree && agree <= others.nodes + 1; ++agree) {
     const Plan full = quorum_plan(agree, error, others, terms.coalition);
     if (terms.recheck_cost) consider(refereed_plan(full, error, others.error_rate, terms));

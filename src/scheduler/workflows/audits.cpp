@@ -23,6 +23,12 @@ void Audits::reassign(TaskEntry& entry) {
   if (!give_to_node(entry)) tasks_.edit(entry).audit = Audit::nobody;
 }
 
+bool Audits::picks_stretch(const Task& task) {
+  const bool picks = auditor_.picks(task, draws_.redraws(task.id));
+  if (picks) ++by_coordinator_;
+  return picks;
+}
+
 /// A gang only ever runs as a whole, so no single node can audit it.
 bool Audits::give_to_node(TaskEntry& entry) {
   Task& task = tasks_.edit(entry);

@@ -26,6 +26,10 @@ class Audits {
   /// Sets it again after the coordinator has failed to run the task.
   void reassign(TaskEntry& entry);
 
+  /// Decides whether the coordinator audits the stretch of a task with checkpoints. That takes it
+  /// one interval, so no node is asked in its place.
+  [[nodiscard]] bool picks_stretch(const Task& task);
+
   void add_counts(TrustCounts& counts) const {
     counts.audits_by_coordinator = by_coordinator_;
     counts.audits_by_nodes = by_nodes_;

@@ -44,7 +44,7 @@ DemandPart demand_of_key(DemandPart part, const QueueKey& key, const PoolOffer& 
                          const Node& newcomer) {
   part.min_time_sec = key.time_need.seconds;
   part.excludes_owners = !key.excluded_owners.empty();
-  part.fits_pool = part.fits_pool && key.width <= pool.max_nodes &&
+  part.fits_pool = part.fits_pool && !key.only && key.width <= pool.max_nodes &&
                    key.time_need.is_met_by(newcomer) &&
                    !std::ranges::binary_search(key.excluded_owners, pool.node.owner);
   return part;

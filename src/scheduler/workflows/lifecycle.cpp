@@ -9,11 +9,17 @@
 
 #include "preemption.hpp"
 #include "replication/quorum.hpp"
+#include "stretches/claims.hpp"
+#include "stretches/progress.hpp"
 #include "vcp/base/full_stack.hpp"
 #include "vcp/model/history.hpp"
 
 namespace vcp::scheduler {
 namespace {
+
+/// The delays of a task with checkpoints whose owner has no room for its state.
+constexpr Duration kLeastQuotaWait = std::chrono::seconds(1);
+constexpr Duration kMaxQuotaWait = std::chrono::hours(1);
 
 /// Marks conflicting results as inconclusive when a gang restarts before its referee has run. This
 /// keeps them on record, so that the referee still runs later.
@@ -40,6 +46,7 @@ void Lifecycle::complete_reused(TaskEntry& entry, const Task& equal, Reused reus
   task.assembled = equal.assembled;
   task.plan = equal.plan;
   task.rechecked = equal.rechecked;
+  task.stretches = equal.stretches;
   task.reused = std::move(reused);
   complete(entry);
 }
@@ -80,6 +87,7 @@ void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
   dependencies_.forget(task.id);
   task.progress.reset();
   if (status != TaskStatus::failed) task.aborted_run.reset();
+  if (task.stretches) close_stretches(task);
   tasks_.set_status(entry, status);
 }
 
@@ -100,7 +108,7 @@ void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus out
   const bool is_excused =
       has_vanished || (outcome == RunStatus::node_lost && excuse_loss(entry, lease));
   if (is_excused) refusals_.note_drop(entry, lease.node, /*is_loss=*/has_vanished);
-  if (is_excused || lease.copy) return run_again(entry);
+  if (is_excused || lease.copy || is_fetching_state(*entry.record)) return run_again(entry);
   Task& task = tasks_.edit(entry);
   task.failures.push_back(attempt);
   if (retries_exhausted(entry)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
@@ -144,6 +152,14 @@ void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& re
   if (!report.unfit) note_if_cut_short(entry, lease);
   // The delay doubles each time, because the cause may persist.
   requeue(entry, back_off(refusals_.note_hand_back(entry, report)));
+}
+
+void Lifecycle::wait_for_quota(TaskEntry& entry, const Lease& lease, const Report& report) {
+  leases_.note_end(entry, lease, RunStatus::handed_back, report.detail);
+  // The node may have made up a state that is too large, so others are preferred in the end.
+  refusals_.note_drop(entry, lease.node, /*is_loss=*/false);
+  const std::uint32_t doublings = std::min(refusals_.note_hand_back(entry, report), 20U);
+  requeue(entry, std::min(kLeastQuotaWait * (std::int64_t{1} << doublings), kMaxQuotaWait));
 }
 
 /// Returns whether the lease has ended because its node's time is up.
@@ -209,9 +225,10 @@ void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
   Task& task = tasks_.edit(entry);
   const Replication policy = replication_of(task);
   if (policy.is_gang() && !has_its_quorum(task)) restart_gang(entry);
-  if (task.started - task.copies->started >= settings_.max_placements * policy.runs) {
+  const std::uint32_t placements = recent_leases(task);
+  if (placements - task.copies->started >= settings_.max_placements * policy.runs) {
     return give_up(entry, RunStatus::node_lost,
-                   "it was assigned " + std::to_string(task.started) + " times without a result");
+                   "it was assigned " + std::to_string(placements) + " times without a result");
   }
   if (seeks_confirmation(task) && !backlog_.has_other_nodes(entry)) return spare(entry);
   backlog_.back_off(entry, clock_.now() + delay);

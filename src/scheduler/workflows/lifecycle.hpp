@@ -72,6 +72,10 @@ class Lifecycle {
   /// Requeues a task that a node handed back, without using up a retry.
   void hand_back(TaskEntry& entry, const Lease& lease, const Report& report);
 
+  /// Requeues a task with checkpoints whose owner had no room for what a node reported. The delay
+  /// gives the owner days to make room before the task runs out of placements.
+  void wait_for_quota(TaskEntry& entry, const Lease& lease, const Report& report);
+
   /// Ends a lease and requeues its task, without penalizing the node or using up a retry. Does
   /// nothing if the lease has already ended.
   void revoke(Epoch epoch, std::string why);

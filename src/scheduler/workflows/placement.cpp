@@ -82,6 +82,7 @@ void Placement::serve_queues() {
 bool Placement::place_first(const Queue& queue) {
   TaskEntry& entry = tasks_.at(queue.tasks.front());
   if (gangs_.find(entry) != nullptr || !candidates_.may_have_nodes_for(queue)) return false;
+  if (queue.only) return return_to_seat(entry);
   if (queue.width == 1 && entry.record->started > 0 && draws_.governs(entry)) {
     return draw_next_node(entry);
   }
@@ -90,6 +91,18 @@ bool Placement::place_first(const Queue& queue) {
   if (has_nodes) start(entry, std::move(chosen));
   candidates_.refresh();
   return has_nodes;
+}
+
+/// Starts a task with checkpoints on a node that it is waiting for, if one of them is ready.
+bool Placement::return_to_seat(TaskEntry& entry) {
+  for (const NodeId& id : entry.queue->only.value()) {
+    const std::optional<Handle> node = nodes_.find(id);
+    if (!node || !entry.ticket.task_class.ready.contains(*node)) continue;
+    start(entry, {*node});
+    candidates_.refresh();
+    return true;
+  }
+  return false;
 }
 
 /// Draws a node for a queued task, and either starts the task there or moves it to the node's line.

@@ -42,6 +42,7 @@ class Placement {
   void serve_lines();
   void serve_queues();
   [[nodiscard]] bool place_first(const Queue& queue);
+  [[nodiscard]] bool return_to_seat(TaskEntry& entry);
   [[nodiscard]] bool draw_next_node(TaskEntry& entry);
   void start(TaskEntry& entry, std::vector<Handle> chosen);
 

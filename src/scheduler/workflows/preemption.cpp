@@ -43,7 +43,7 @@ bool has_reached_its_end(const Node& node, Duration heartbeat_interval) {
 }
 
 void insist_on_more_time(Task& task, const Lease& lease, const Node& node, Time now) {
-  const Duration asked = std::min(time_to_ask_for(lease, node, now), time_limit(*task.spec));
+  const Duration asked = std::min(time_to_ask_for(lease, node, now), time_limit(task));
   const auto whole_seconds = std::chrono::ceil<std::chrono::seconds>(asked).count();
   TimeNeed need = *task.time_need;
   need.seconds = std::max(need.seconds, static_cast<std::uint32_t>(whole_seconds));

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "replication/quorum.hpp"
+#include "stretches/claims.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/full_stack.hpp"
 #include "vcp/model/history.hpp"
@@ -121,8 +122,14 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   const bool has_result = finished && is_result(replication_of(task), lease, report);
   if (!has_result) add_logs(task, {log_of(lease.epoch, report.result)});
   if (report.outcome == RunStatus::handed_back) {
+    if (report.over_quota) return lifecycle_.wait_for_quota(entry, lease, report);
     nodes_.note_hand_back(node);
     return lifecycle_.hand_back(entry, lease, report);
+  }
+  if (has_result && (task.stretches || report.outcome == RunStatus::paused)) {
+    if (const auto flaw = find_flaw(task, report)) {
+      return lifecycle_.fail_attempt(entry, lease, RunStatus::node_error, std::string(*flaw));
+    }
   }
   if (finished) {
     nodes_.note_result(node, trial);
@@ -130,14 +137,23 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
     keep_log(task, report.result);
   }
   if (!has_result) return lifecycle_.fail_attempt(entry, lease, report.outcome, report.detail);
+  if (is_fetching_state(task)) {
+    inquiries_.take_state(entry, report.result);
+    return take(entry, NextStep::verify);
+  }
   const Duration took = leases_.age_of(lease);
   const Time reported_at = lease.granted_at + took;
   const bool on_probation = lease.screened && nodes_[node].is_on_probation();
   lease.trusted = planner_.still_trusts(lease, nodes_[node]);
+  auto result = std::make_shared<TaskResult>(report.result);
+  if (task.stretches) {  // The time sizes the next stretch, and counts against the task's limit.
+    result->execution_time_ms =
+        std::min(result->execution_time_ms, static_cast<std::uint64_t>(took.count()));
+  }
   task.node_results.push_back({.lease = std::move(lease),
                                .outcome = report.outcome,
                                .detail = report.detail,
-                               .result = std::make_shared<const TaskResult>(report.result),
+                               .result = std::move(result),
                                .rules = rules_of(nodes_[node].registration.engine),
                                .on_probation = on_probation,
                                .took = took,
@@ -192,6 +208,7 @@ void Results::settle_without_more_runs() {
 /// Ends the runs of a rank that has a winner, and concludes the task if it needs no other rank.
 void Results::accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current) {
   Task& task = tasks_.edit(entry);
+  if (task.stretches) return take(entry, inquiries_.decide(entry));
   if (replication_of(task).votes() && rests_on_probation(task, rank)) task.referee_called = true;
   if (current.fallback && task.audit == Audit::node) task.audit = Audit::nobody;
   const Replication policy = replication_of(task);
@@ -228,6 +245,11 @@ void Results::conclude(TaskEntry& entry) {
     judge_.accept_open_results(task);
     if (has_accepted_failure(task) || !policy.is_gang()) return finish(entry);
   }
+  begin_verification(entry);
+}
+
+void Results::begin_verification(TaskEntry& entry) {
+  const Task& task = tasks_.edit(entry);
   backlog_.dequeue(entry);
   leases_.end_all(entry, "other nodes had decided the result");
   // The task is pending if it was waiting for another replica when the deciding result arrived.
@@ -236,11 +258,30 @@ void Results::conclude(TaskEntry& entry) {
   request_verification(task.id);
 }
 
+void Results::take(TaskEntry& entry, NextStep step) {
+  switch (step) {
+    case NextStep::nothing:
+      return;
+    case NextStep::settle:
+      return settle(entry, 0);
+    case NextStep::verify:
+      tasks_.edit(entry).recheck = true;
+      return begin_verification(entry);
+    case NextStep::finish:
+      return finish(entry);
+  }
+}
+
+void Results::advance() {
+  while (TaskEntry* const entry = inquiries_.take_unsupplied()) take(*entry, NextStep::verify);
+}
+
 // --- Verdicts
 
 void Results::verified(const TaskId& id, const Verdict& verdict) {
   TaskEntry* const entry = find_verifying(id);
   if (entry == nullptr) return;
+  if (entry->record->stretches) return take(*entry, inquiries_.apply(*entry, verdict));
   Task& task = tasks_.edit(*entry);
   const Replication policy = replication_of(task);
   const bool proved = policy.check == Replication::Check::proof;

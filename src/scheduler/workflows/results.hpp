@@ -6,6 +6,7 @@
 
 #include "audits.hpp"
 #include "draws/credits.hpp"
+#include "inquiries.hpp"
 #include "lifecycle.hpp"
 #include "placement/backlog.hpp"
 #include "placement/refusals.hpp"
@@ -29,7 +30,7 @@ class Results {
  public:
   Results(Nodes& nodes, Tasks& tasks, Leases& leases, Planner& planner, Judge& judge,
           Credits& credits, Backlog& backlog, Refusals& refusals, ResultFiles& files,
-          Audits& audits, Lifecycle& lifecycle, Segments& segments)
+          Audits& audits, Lifecycle& lifecycle, Segments& segments, Inquiries& inquiries)
       : nodes_(nodes),
         tasks_(tasks),
         leases_(leases),
@@ -41,7 +42,8 @@ class Results {
         files_(files),
         audits_(audits),
         lifecycle_(lifecycle),
-        segments_(segments) {}
+        segments_(segments),
+        inquiries_(inquiries) {}
 
   /// Applies a node's report. See Scheduler::report.
   [[nodiscard]] Result<TaskPtr> report(const Report& report);
@@ -58,12 +60,17 @@ class Results {
   /// Concludes the quorums that can get no more runs to confirm them or to decide their gas.
   void settle_without_more_runs();
 
+  /// Lets the coordinator do without the states that no node is left to supply.
+  void advance();
+
   void publish(Changes& changes);
 
  private:
   void end_lease(TaskEntry& entry, Lease lease, const Report& report);
   void accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current);
   void conclude(TaskEntry& entry);
+  void begin_verification(TaskEntry& entry);
+  void take(TaskEntry& entry, NextStep step);
   void do_without_referee(TaskEntry& entry);
   void retry_elsewhere(TaskEntry& entry, std::vector<Attempt> rejected);
   void finish(TaskEntry& entry);
@@ -81,6 +88,7 @@ class Results {
   Audits& audits_;
   Lifecycle& lifecycle_;
   Segments& segments_;
+  Inquiries& inquiries_;
   std::vector<TaskId> to_verify_;
 };
 

@@ -28,6 +28,7 @@ Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& 
   if (std::ranges::binary_search(key.excluded_owners, node.registration.owner)) {
     return Obstacle::same_owner;
   }
+  if (key.only) return Obstacle::excluded;
   if (!key.time_need.is_met_by(node)) return Obstacle::ends_soon;
   if (key.relatives.include(node)) return Obstacle::related;
   return key.excludes_transient && node.is_transient() ? Obstacle::transient : Obstacle::probation;
@@ -89,6 +90,7 @@ void Waits::count_nodes(const TaskEntry& entry, const QueueKey& key, WaitStatus&
     status.only_to_confirm = key.excludes_probation;
   }
   if (const auto drawn = draws_.awaited_node(entry)) status.drawn = nodes_[*drawn].id();
+  if (key.only && !key.only->empty() && status.nodes_needed > 0) status.drawn = key.only->front();
   for (Handle node = 0; node < nodes_.handle_limit(); ++node) {
     if (nodes_.is_in_use(node)) ++status.nodes.at(std::to_underlying(obstacle_of(node, task, key)));
   }

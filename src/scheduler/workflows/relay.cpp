@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "relay.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "stretches/claims.hpp"
+#include "stretches/logs.hpp"
+#include "stretches/progress.hpp"
+#include "vcp/model/history.hpp"
+
+namespace vcp::scheduler {
+namespace {
+
+/// A task keeps the logs of this many failed attempts from before its verified state.
+constexpr std::size_t kMaxEarlierLogs = 32;
+
+void add_voucher(std::vector<Seat>& vouchers, const Lease& lease) {
+  if (std::ranges::count(vouchers, lease.node, &Seat::node) > 0) return;
+  if (vouchers.size() == kMaxVouchers) vouchers.erase(vouchers.begin());
+  vouchers.push_back({.node = lease.node, .held_at = lease.granted_at});
+}
+
+/// Returns the nodes that keep the task when it has reached `gas`. Without verification, that only
+/// saves a download, so the task does not wait for a node that has paused early.
+std::vector<Seat> seats_at(const Task& task, std::uint64_t gas) {
+  const Replication policy = replication_of(task);
+  std::vector<Seat> seats;
+  if (!policy.is_verified() && gas < task.stretches->until_gas) return seats;
+  for (const NodeResult& claim : task.node_results) {
+    const bool counts = claim.is_viable() && !(claim.on_probation && policy.is_verified());
+    if (!counts || seats.size() == policy.replicas) continue;
+    seats.push_back({.node = claim.lease.node, .held_at = claim.lease.granted_at});
+  }
+  return seats;
+}
+
+/// Returns what a claim says beyond the end of a paused run that it confirms.
+std::shared_ptr<const TaskResult> rest_of(const NodeResult& claim, const TaskResult& paused) {
+  const std::size_t passed = paused.claim->checkpoints.size();
+  const std::span<const Checkpoint> later = checkpoints_of(claim).subspan(passed);
+  auto rest = std::make_shared<TaskResult>(*claim.result);
+  rest->claim =
+      Claim{.checkpoints = {later.begin(), later.end()}, .state = claim.result->claim->state};
+  rest->execution_time_ms -= time_for(claim, passed);
+  set_log(*rest, after(kept_log_of(paused), kept_log_of(*rest)));
+  return rest;
+}
+
+/// Removes the claims that a paused run covers, and that part of the others. Only the leases that
+/// ended early enter the history, which would otherwise hold nothing but stretches.
+void consume_claims(Task& task, const TaskResult& paused) {
+  std::vector<Epoch> consumed;
+  std::vector<EndedLease> early;
+  for (NodeResult& claim : task.node_results) {
+    if (!claim.is_viable()) continue;
+    if (intervals_of(claim) > paused.claim->checkpoints.size()) {
+      claim.result = rest_of(claim, paused);
+      continue;
+    }
+    consumed.push_back(claim.lease.epoch);
+    if (checkpoints_of(claim).back().gas >= task.stretches->until_gas) continue;
+    early.push_back({claim.lease, claim.reported_at, RunStatus::paused,
+                     "the node handed over its state before the end of the stretch"});
+  }
+  const auto is_consumed = [&](Epoch epoch) { return std::ranges::count(consumed, epoch) > 0; };
+  std::erase_if(task.node_results,
+                [&](const NodeResult& each) { return is_consumed(each.lease.epoch); });
+  add_ended_leases(task, early);
+  if (!task.history || task.history->logs.empty()) return;
+  auto history = std::make_shared<TaskHistory>(*task.history);
+  std::vector<AttemptLog>& logs = history->logs;
+  std::erase_if(logs, [&](const AttemptLog& log) { return is_consumed(log.epoch); });
+  while (logs.size() > kMaxEarlierLogs) logs.erase(logs.begin());
+  task.history = std::move(history);
+}
+
+}  // namespace
+
+/// Returns the task's progress with a further verified part, apart from that part's state and log.
+Stretches Relay::with_part(const Task& task, std::span<const Checkpoint> checkpoints,
+                           std::size_t intervals, const Passage& passage) {
+  const Replication policy = replication_of(task);
+  const bool rests_on_nodes = !passage.is_all_rerun(intervals);
+  Stretches stretches = *task.stretches;
+  VerifiedPart& verified = stretches.verified;
+  if (rests_on_nodes && policy.check != Replication::Check::none && !stretches.anchor) {
+    stretches.anchor = verified;
+  }
+  CheckRecord& checks = verified.checks;
+  const std::uint64_t before = checks.verified.count;
+  for (const Checkpoint& checkpoint : checkpoints) checks.verified.add(checkpoint);
+  verified_.push_back(
+      {.task = task.id, .first = before, .list = {checkpoints.begin(), checkpoints.end()}});
+  if (const std::size_t end = std::min(passage.rerun_end, intervals); passage.rerun_begin < end) {
+    checks.note_rerun({.first = before + passage.rerun_begin + 1, .last = before + end});
+  }
+  std::uint32_t votes = 0;
+  for (const NodeResult& claim : passage.vouchers) {
+    if (claim.on_probation && policy.votes() && rests_on_nodes) continue;
+    const NodePtr node = nodes_.holder_of(claim.lease);
+    checks.note_node(claim.lease.node, node ? node->registration.owner : "");
+    if (rests_on_nodes) add_voucher(verified.vouchers, claim.lease);
+    ++votes;
+  }
+  if (rests_on_nodes) checks.note_votes(votes);
+  note_time(stretches, passage.vouchers, intervals);
+  ++verified.stretches;
+  verified.at = clock_.wall_clock();
+  stretches.inquiry.reset();
+  return stretches;
+}
+
+void Relay::advance(TaskEntry& entry, const TaskResult& paused, const Passage& passage) {
+  Task& task = tasks_.edit(entry);
+  const Claim& reached = *paused.claim;
+  Stretches stretches = with_part(task, reached.checkpoints, reached.checkpoints.size(), passage);
+  VerifiedPart& verified = stretches.verified;
+  verified.state = {.checkpoint = reached.checkpoints.back(), .file = reached.state};
+  verified.log = joined(std::move(verified.log), kept_log_of(paused));
+  stretches.started_before = task.started;
+  stretches.seats = seats_at(task, verified.gas());
+  consume_claims(task, paused);
+  // A claim that is still open must be met by one that ends at the same place.
+  if (std::ranges::none_of(task.node_results, &NodeResult::is_viable)) {
+    stretches.until_gas = end_of_next_stretch(*task.spec, stretches);
+  }
+  task.stretches = std::move(stretches);
+  forget_setbacks(entry);
+}
+
+/// Resets all that limits how often a task is tried, because it has made progress.
+void Relay::forget_setbacks(TaskEntry& entry) {
+  Task& task = tasks_.edit(entry);
+  task.failures.clear();
+  task.drops = {};
+  task.time_need = {};
+  task.transient_losses = task.excused_losses = 0;
+  task.handed_back_by.reset();
+  task.aborted_run.reset();
+  task.updated_at = clock_.wall_clock();
+  refusals_.note_progress(task.id);
+  draws_.note_progress(task.id);
+  backlog_.back_off(entry, clock_.now());  // The wait for its seats begins.
+}
+
+void Relay::accept_ending(TaskEntry& entry, const Passage& passage) {
+  Task& task = tasks_.edit(entry);
+  const std::vector<NodeResult> endings = open_claims(task);
+  const std::size_t intervals = intervals_of(endings.front());
+  Stretches stretches = with_part(task, checkpoints_of(endings.front()), intervals, passage);
+  const KeptLog earlier_log = std::exchange(stretches.verified.log, {});
+  for (NodeResult& ending : task.node_results) {
+    if (!ending.is_viable()) continue;
+    auto whole = std::make_shared<TaskResult>(*ending.result);
+    whole->execution_time_ms = stretches.verified.time_used_ms;
+    set_log(*whole, joined(earlier_log, kept_log_of(*whole)));
+    ending.result = std::move(whole);
+  }
+  task.rechecked = stretches.verified.checks.is_all_rerun();
+  task.stretches = std::move(stretches);
+  judge_.accept_ending(task, passage.vouchers.size() > 1 || passage.is_all_rerun(intervals));
+}
+
+void Relay::return_to_anchor(TaskEntry& entry) {
+  Task& task = tasks_.edit(entry);
+  Stretches stretches = *task.stretches;
+  const VerifiedPart given_up = std::exchange(stretches.verified, stretches.anchor.value());
+  stretches.anchor.reset();
+  // The checks stay on record, and no node can keep the task going by being caught.
+  stretches.verified.leased_ms = given_up.leased_ms;
+  stretches.verified.checks.disputes = given_up.checks.disputes;
+  stretches.verified.checks.audits = given_up.checks.audits;
+  stretches.until_gas = end_of_next_stretch(*task.spec, stretches);
+  verified_.push_back({.task = task.id, .first = stretches.verified.checks.verified.count});
+  task.stretches = std::move(stretches);
+}
+
+void Relay::publish(Changes& changes) {
+  if (!verified_.empty()) changes.checkpoints.swap(verified_);
+}
+
+}  // namespace vcp::scheduler

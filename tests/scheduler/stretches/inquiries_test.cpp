@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests how the stretches of a task with checkpoints are verified, against nodes that lie.
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "long_mesh.hpp"
+
+namespace vcp::scheduler {
+namespace {
+
+using Names = std::vector<std::string>;
+
+/// Starts a task on a liar and an honest node, and then lets a further honest node join.
+void begin_with_liar(LongMesh& mesh, Conduct liar,
+                     const Verification& verification = kLongRefereed) {
+  mesh.join("a-liar", std::move(liar));
+  mesh.join("honest");
+  mesh.begin(LongMesh::spec_of(verification));
+  const std::vector<Offer> offers = mesh.offers();
+  mesh.join("spare");
+  for (const Offer& offer : offers) mesh.answer(offer);
+}
+
+/// Returns the conduct of a node that changes its claims with at least three checkpoints.
+Conduct forging(const std::function<void(Report&, std::vector<Checkpoint>&)>& change) {
+  return {.alters = [change](Report& report) {
+    Claim claim = *report.result.claim;
+    if (claim.checkpoints.size() < 3) return;
+    change(report, claim.checkpoints);
+    report.result.claim = claim;
+  }};
+}
+
+Settings always_auditing() {
+  Settings settings;
+  settings.audit_budget = 4;
+  return settings;
+}
+
+TEST(Dispute, CostsTheRefereeOneIntervalWhereverTheLieIs) {
+  for (std::uint64_t lie = 1; lie <= 21; ++lie) {
+    SCOPED_TRACE(lie);
+    LongMesh mesh(20);
+    begin_with_liar(mesh, {.lies_from = lie});
+    mesh.expect_true_result();
+    EXPECT_EQ(mesh.rerun, 1U);
+    EXPECT_EQ(mesh.caught(), Names{"a-liar"});
+    EXPECT_TRUE(mesh.node("a-liar")->is_on_probation());
+    const CheckRecord checks = mesh.verified().checks;
+    EXPECT_EQ(checks.rerun, (std::vector<IntervalRange>{{lie, lie}}));
+    EXPECT_EQ(checks.fewest_votes, 2U);
+    EXPECT_EQ(checks.disputes, 1U);
+    EXPECT_FALSE(mesh.current()->rechecked);
+    EXPECT_EQ(mesh.leases_of["spare"] > 0, lie < 21);
+  }
+}
+
+TEST(Dispute, CostsOneIntervalWhateverTheLieIs) {
+  using List = std::vector<Checkpoint>;
+  const auto ends_with = [](RunStatus outcome, std::size_t kept) {
+    return forging([=](Report& report, List& list) {
+      report.outcome = outcome;
+      list.resize(kept);
+    });
+  };
+  const std::vector<Conduct> lies{
+      ends_with(RunStatus::ok, 0),
+      ends_with(RunStatus::ok, 2),
+      ends_with(RunStatus::trap, 2),
+      ends_with(RunStatus::stack_overflow, 1),
+      ends_with(RunStatus::out_of_gas, 0),
+      forging([](Report&, List& list) { list.erase(list.begin() + 1); }),
+      forging([](Report&, List& list) { list.erase(list.begin(), list.end() - 1); }),
+      forging([](Report&, List& list) { ++list[2].gas; }),
+      forging([](Report& report, List&) { ++report.result.gas_used; }),
+      forging([](Report& report, List&) { report.result.exit_code = 1; }),
+      forging([](Report& report, List& list) {
+        if (report.outcome == RunStatus::ok) list.push_back({.gas = report.result.gas_used});
+      })};
+  for (std::size_t i = 0; i < lies.size(); ++i) {
+    SCOPED_TRACE(i);
+    LongMesh mesh(20);
+    begin_with_liar(mesh, lies[i]);
+    mesh.expect_true_result();
+    EXPECT_EQ(mesh.rerun, 1U);
+    EXPECT_EQ(mesh.caught(), Names{"a-liar"});
+  }
+}
+
+TEST(Dispute, DoesNotProveTheLaterIntervalsOfTheOtherNode) {
+  LongMesh mesh(20);
+  mesh.join("early", {.lies_from = 3});
+  mesh.join("late", {.lies_from = 6});
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  mesh.round();
+  mesh.join("one");
+  mesh.join("two");
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.caught(), (Names{"early", "late"}));
+  EXPECT_EQ(mesh.rerun, 2U);
+}
+
+TEST(Dispute, WaitsForTheWholeQuorumBeforeItTrustsWhatLiarsAgreeOn) {
+  LongMesh mesh(20);
+  mesh.join("a", {.lies_from = 2});
+  Conduct second = forging([](Report&, std::vector<Checkpoint>& list) { ++list[2].gas; });
+  second.lies_from = 2;
+  mesh.join("b", second);
+  mesh.join("honest");
+  Verification three = kLongRefereed;
+  three.agree = 3;
+  mesh.begin(LongMesh::spec_of(three));
+  mesh.round();
+  mesh.join("one");
+  mesh.join("two");
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.caught(), (Names{"a", "b"}));
+  EXPECT_EQ(mesh.rerun, 1U);
+}
+
+TEST(Dispute, GetsTheAgreedStateFromTheOtherNodeIfOneRefuses) {
+  for (const RunStatus refusal : {RunStatus::handed_back, RunStatus::node_error, RunStatus::ok}) {
+    LongMesh mesh(20);
+    begin_with_liar(mesh, {.lies_from = 6});
+    mesh.conducts["a-liar"].alters = [refusal](Report& report) { report.outcome = refusal; };
+    mesh.expect_true_result();
+    EXPECT_EQ(mesh.leases_of["a-liar"], 2);
+    EXPECT_EQ(mesh.rerun, 1U);
+  }
+}
+
+TEST(Dispute, RunsFromTheVerifiedStateIfNobodySuppliesTheAgreedOne) {
+  LongMesh mesh(20);
+  begin_with_liar(mesh, {.lies_from = 6});
+  mesh.leave("honest");
+  mesh.conducts.erase("a-liar");  // It stays registered, and never asks for work again.
+  mesh.join("further");
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.rerun, 6U);
+  EXPECT_EQ(mesh.caught(), Names{"a-liar"});
+}
+
+TEST(Dispute, LetsTheRefereeReplaceTheLiarIfNoNodeCan) {
+  LongMesh mesh(20);
+  mesh.join("liar", {.lies_from = 4});
+  mesh.join("honest");
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.verified().checks.rerun, (std::vector<IntervalRange>{{4, 21}}));
+}
+
+TEST(Dispute, FailsTheTaskIfTheRefereeCannotRun) {
+  LongMesh mesh(20);
+  begin_with_liar(mesh, {.lies_from = 1});
+  Verdict verdict;
+  verdict.undecided = "too large";
+  mesh.scheduler().verified(mesh.now(), mesh.current()->id, verdict);
+  mesh.turn();
+  EXPECT_EQ(mesh.current()->reason, RunStatus::no_agreement);
+  EXPECT_TRUE(mesh.caught().empty());
+  EXPECT_TRUE(mesh.references.empty());
+}
+
+TEST(LongQuorum, OutvotesALiarWithoutTheCoordinator) {
+  for (const std::uint64_t pauses_after : {std::uint64_t{4}, kNever}) {
+    LongMesh mesh(20);
+    begin_with_liar(mesh, {.lies_from = 3, .pauses_after = pauses_after}, kLongQuorum);
+    EXPECT_TRUE(mesh.stored.empty());
+    mesh.expect_true_result();
+    EXPECT_EQ(mesh.caught(), Names{"a-liar"});
+    EXPECT_EQ(mesh.verified().checks.outvoted, 1U);
+    EXPECT_EQ(mesh.rerun, 0U);
+  }
+}
+
+TEST(LongQuorum, IsNeverAdaptiveAndKeepsOwnersDistinct) {
+  LongMesh mesh(20);
+  Verification verification = kLongQuorum;
+  verification.distinct_owners = true;
+  EXPECT_FALSE(replication_of(LongMesh::spec_of(verification)).adaptive);
+  mesh.join("a");
+  mesh.join("b");
+  mesh.begin(LongMesh::spec_of(verification));
+  mesh.round();
+  mesh.leave("b");
+  Registration twin = LongMesh::registration_of("a-twin");
+  twin.owner = "a";
+  mesh.add_node(twin);
+  mesh.conducts["a-twin"] = {};
+  for (int i = 0; i < 5; ++i) mesh.round();
+  EXPECT_EQ(mesh.stored.size(), LongMesh::kStretch);
+  mesh.join("c");
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.leases_of["a-twin"], 0);
+}
+
+TEST(LongQuorum, DoesNotCountTheWordOfANodeOnProbation) {
+  for (const Verification& verification : {kLongQuorum, kLongRefereed}) {
+    LongMesh mesh(20);
+    begin_with_liar(mesh, {.lies_from = 1});
+    mesh.play();
+    mesh.leave("spare");
+    mesh.pass(Duration(10'000));                 // The liar is suspended for a while.
+    mesh.conducts["honest"] = {.lies_from = 1};  // Both nodes now tell the same lie.
+    mesh.begin(LongMesh::spec_of(verification));
+    mesh.round();
+    mesh.join("one");
+    mesh.join("two");
+    mesh.expect_true_result();
+    EXPECT_EQ(mesh.caught(), (Names{"a-liar", "a-liar", "honest"}));
+  }
+}
+
+TEST(LongAudit, SamplesOneIntervalOfAStretch) {
+  LongMesh mesh(79, always_auditing());
+  mesh.join("a");
+  mesh.join("b");
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.rerun, 10U);
+  EXPECT_EQ(mesh.verified().checks.audits, 10U);
+  EXPECT_FALSE(mesh.current()->rechecked);
+}
+
+TEST(LongAudit, GivesUpAllThatRestsOnAQuorumThatItConvicts) {
+  LongMesh mesh(100, always_auditing());
+  mesh.join("a");
+  mesh.join("b");
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  mesh.play_until([&] { return mesh.stored.size() == 16; });
+  mesh.leave("a");
+  mesh.leave("b");
+  mesh.join("x");
+  mesh.join("y");
+  mesh.play_until([&] { return mesh.stored.size() == 40; });
+  mesh.conducts["x"] = mesh.conducts["y"] = forging([](Report&, std::vector<Checkpoint>& list) {
+    for (Checkpoint& checkpoint : list) ++checkpoint.gas;
+  });
+  mesh.play_until([&] { return !mesh.caught().empty(); });
+  EXPECT_EQ(mesh.caught(), (Names{"x", "y"}));
+  EXPECT_EQ(mesh.stored.size(), 16U);
+  mesh.join("c");
+  mesh.join("d");
+  mesh.expect_true_result();
+}
+
+TEST(LongRecheck, RunsEverythingAndGoesOnWhenItsTimeRunsOut) {
+  LongMesh mesh(20);
+  mesh.coordinator.pauses_after = 3;
+  mesh.join("liar", {.lies_from = 13});
+  mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck}));
+  mesh.play_until([&] { return !mesh.caught().empty(); });
+  mesh.join("honest");
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.caught(), Names{"liar"});
+  EXPECT_EQ(mesh.rerun, 21U);
+  EXPECT_TRUE(mesh.current()->rechecked);
+}
+
+TEST(LongRecheck, SamplesEachIntervalWithItsProbability) {
+  for (const double probability : {0.05, 0.3, 0.7}) {
+    LongMesh mesh(3'999);
+    mesh.join("a");
+    mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck, .probability = probability}));
+    mesh.expect_true_result();
+    std::vector<double> by_place(LongMesh::kStretch);
+    for (const IntervalRange& range : mesh.verified().checks.rerun) {
+      for (std::uint64_t i = range.first; i <= range.last; ++i) ++by_place[i % LongMesh::kStretch];
+    }
+    for (const double count : by_place) EXPECT_NEAR(count / 500, probability, 0.07);
+    EXPECT_GT(std::ranges::min(by_place), 0);
+    EXPECT_FALSE(mesh.current()->rechecked);
+  }
+}
+
+TEST(LongRecheck, SuspendsANodeThatWithholdsTheStateOfASample) {
+  LongMesh mesh(400);
+  mesh.join("a", {.alters = [&mesh](Report& report) {
+              if (mesh.current()->stretches->inquiry) report.outcome = RunStatus::handed_back;
+            }});
+  mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck, .probability = 0.125}));
+  mesh.play_until([&] { return mesh.node("a")->in_cooldown; });
+  EXPECT_TRUE(mesh.node("a")->in_cooldown);
+  EXPECT_LE(mesh.verified().stretches, 3U);
+}
+
+TEST(LongAuto, KeepsTheRiskOfAllItsTeamsWithinMaxWrong) {
+  LongMesh mesh(400);
+  for (int i = 0; i < 8; ++i) mesh.join("n" + std::to_string(i));
+  mesh.begin(LongMesh::spec_of({.mode = VerificationMode::automatic, .max_wrong = 0.01}));
+  mesh.play_until([&] { return mesh.stored.size() >= 80; });
+  EXPECT_EQ(mesh.current()->stretches->planned_teams, 1U);
+  for (int i = 0; i < 30; ++i) {
+    const std::size_t before = mesh.stored.size();
+    mesh.leave(std::string(mesh.current()->stretches->team.at(0).value));
+    mesh.join("m" + std::to_string(i));
+    mesh.play_until([&] { return mesh.stored.size() > before; });
+  }
+  mesh.expect_true_result();
+  EXPECT_GE(mesh.current()->stretches->planned_teams, 31U);
+  EXPECT_GT(mesh.current()->stretches->wrong, 0);
+  EXPECT_LE(mesh.current()->stretches->wrong, 0.01);
+}
+
+TEST(LongTask, SurvivesARestartAfterEveryStep) {
+  const Verification automatic{.mode = VerificationMode::automatic, .max_wrong = 1e-9};
+  for (const Verification& verification : {kLongQuorum, kLongRefereed, automatic}) {
+    LongMesh mesh(30, always_auditing());
+    begin_with_liar(mesh, {.lies_from = 13, .pauses_after = 7}, verification);
+    mesh.after_step = [&] { mesh.restart(); };
+    mesh.expect_true_result();
+    EXPECT_EQ(mesh.caught(), Names{"a-liar"});
+  }
+}
+
+}  // namespace
+}  // namespace vcp::scheduler
