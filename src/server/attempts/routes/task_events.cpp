@@ -4,7 +4,6 @@
 #include <memory>
 
 #include "attempts/timeline.hpp"
-#include "checkpoints/routes/progress.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/streams/event_stream.hpp"
@@ -45,15 +44,7 @@ Result<Extent> extent_of(const http::Request& request, const Query& query) {
 
 /// Returns a run with the log of a task that has checkpoints, and has ended without a result.
 model::TaskResult log_of_stretches(const Task& task) {
-  model::TaskResult shown{};
-  if (const model::TaskResult* const run = task.last_run()) {
-    shown = *run;
-  } else {
-    const KeptLog& log = task.stretches->verified.log;
-    shown.log = log.text;
-    shown.log_truncated = log.omitted > 0;
-    if (shown.log_truncated) shown.log_cut = cut_of(log);
-  }
+  model::TaskResult shown = task.aborted_run ? *task.aborted_run : model::TaskResult();
   const std::string rest = server::unreported_log(task);
   if (!shown.log_truncated && shown.log.size() + rest.size() <= LiveLogs::kMaxBytes) {
     shown.log += rest;

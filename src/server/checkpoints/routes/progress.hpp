@@ -10,10 +10,6 @@
 /// The part of a task's response that shows how far its checkpoints have come.
 namespace vcp::rest {
 
-[[nodiscard]] inline protocol::LogCut cut_of(const KeptLog& log) {
-  return {.offset = static_cast<std::uint32_t>(log.cut_at), .omitted_bytes = log.omitted};
-}
-
 struct VerifiedStateResponse {
   Digest hash = {};
   std::uint64_t size = 0;
@@ -39,7 +35,8 @@ void describe(Visitor& visit, const CheckpointsResponse& r) {
     state = {.hash = verified.state->checkpoint.hash, .size = verified.state->file.size};
   }
   const KeptLog& log = verified.log;
-  const protocol::LogCut cut = cut_of(log);
+  const protocol::LogCut cut{.offset = static_cast<std::uint32_t>(log.cut_at),
+                             .omitted_bytes = log.omitted};
   visit(r.task->spec->checkpoint_interval(),
         {.name = "interval_gas", .help = "The gas from one checkpoint to the next."});
   visit(verified.checks.verified.count,
@@ -55,7 +52,7 @@ void describe(Visitor& visit, const CheckpointsResponse& r) {
         {.name = "verified_at", .help = "When the verified work last grew."});
   visit(r.shows_log && !log.text.empty() ? &log.text : nullptr,
         {.name = "log",
-         .help = "The start and the end of that work's log, until `result` has it. Not in lists.",
+         .help = "The start and the end of that work's log, until the task ends. Not in lists.",
          .empty = Empty::left_out});
   visit(r.shows_log && log.omitted > 0 ? &cut : nullptr,
         {.name = "log_cut",
