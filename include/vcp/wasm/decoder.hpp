@@ -89,7 +89,8 @@ struct DecodedModule {
   std::vector<ElementSegment> elements;
   std::vector<Reader> bodies;  ///< one for each function that is not imported
   std::vector<DataSegment> data;
-  bool throws = false;  ///< whether any function has a throw instruction
+  bool throws = false;                ///< whether any function has a throw instruction
+  std::vector<bool> is_mutable = {};  ///< for each of `globals`
 
   [[nodiscard]] const FunctionType& function_type(std::size_t index) const {
     return types[functions[index]];

@@ -24,7 +24,8 @@ set(base_patterns file_list.cpp json/*.cpp kept_log.cpp result.cpp run_status.cp
                   text/encoding.cpp text/text.cpp text/utf8_text.cpp)
 set(wasm_patterns browser/*.cpp call/*.cpp decode/*.cpp files/*.cpp matrix/*.cpp
                   matrix/kernels/integer_fma.cpp matrix/kernels/portable.cpp rewrite/*.cpp
-                  rewrite/browser/*.cpp wasi/*.cpp)
+                  rewrite/browser/*.cpp rewrite/pause/*.cpp rewrite/placement/value_types.cpp
+                  wasi/*.cpp)
 
 # fmt and Boost are used as headers. Their folders come last, after the C library for WASI.
 find_path(FMT_HEADERS fmt/format.h REQUIRED)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "artifact.hpp"
 
+#include "vcp/wasm/process_limits.hpp"
 #include "vcp/wasm/sections.hpp"
 
 namespace vcp::wasm {
@@ -41,6 +42,14 @@ Result<Artifact> read_artifact(std::string_view bytes) {
   } catch (const Refusal&) {
     return fail(Code::internal, "the machine code cannot be loaded: its header is damaged");
   }
+}
+
+Result<ModulePtr> load_machine_code(wasm_engine_t& engine, std::string_view code) {
+  wasmtime_module_t* module = nullptr;
+  const ErrorPtr error(wasmtime_module_deserialize(&engine, as_bytes(code), code.size(), &module));
+  if (error == nullptr) return ModulePtr(module);
+  return fail(Code::internal,
+              with_limit_hint("the machine code cannot be loaded: " + message(*error)));
 }
 
 }  // namespace vcp::wasm

@@ -8,6 +8,7 @@
 
 #include "rewrite/rewrite.hpp"
 #include "vcp/base/result.hpp"
+#include "wasmtime_api.hpp"
 
 namespace vcp::wasm {
 
@@ -25,5 +26,8 @@ struct Artifact {
 
 /// Splits an artifact into its parts, which point into `bytes`. Fails with `internal`.
 [[nodiscard]] Result<Artifact> read_artifact(std::string_view bytes);
+
+/// Fails with `internal` if the code was compiled for a different engine.
+[[nodiscard]] Result<ModulePtr> load_machine_code(wasm_engine_t& engine, std::string_view code);
 
 }  // namespace vcp::wasm

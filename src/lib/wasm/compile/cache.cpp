@@ -32,6 +32,15 @@ constexpr std::chrono::milliseconds kStopPollInterval{50};
 constexpr std::chrono::seconds kBasePatience{30};
 constexpr std::chrono::seconds kPatiencePerMiB{10};
 
+/// The module that a caller asks for.
+struct WantedModule {
+  Digest digest;
+  Variant variant;
+  /// Stands for both in memory and on disk.
+  Digest key =
+      variant == Variant::ordinary ? digest : sha256(std::string(digest.view()) + "/pausable");
+};
+
 /// An LRU cache of modules, bounded by the total size of their machine code. Not thread-safe.
 class RecentModules {
  public:
@@ -95,55 +104,76 @@ struct ModuleCache::State {
     return sha256(std::string(digest.view()) + engine.name() + "/blake2b");
   }
 
-  CompiledPtr load_from_disk(const Digest& digest) {
-    const auto entry = disk.load(file_name(digest));
+  /// Returns a compiler that keeps its results on disk. It does not refer to the cache, which a
+  /// module may outlive.
+  [[nodiscard]] SecondCopyCompiler second_copy_compiler() const {
+    return [own = compiler, store = disk, suffix = engine.name() + "/second copy"](
+               std::string_view binary, const std::stop_token& stop) -> Result<std::string> {
+      const Digest name = sha256(std::string(binary) + suffix);
+      if (auto entry = store.load(name)) return std::move(entry->artifact);
+      auto code = own.compile_second_copy(binary, stop);
+      if (code) store.save(name, {}, *code);
+      return code;
+    };
+  }
+
+  Loaded load(Variant variant, ModuleInfo info, std::string_view binary,
+              std::string_view artifact) const {
+    if (variant == Variant::ordinary) return engine.load(std::move(info), artifact);
+    return engine.load_pausable(std::move(info), artifact, binary, second_copy_compiler());
+  }
+
+  CompiledPtr load_from_disk(const WantedModule& wanted) {
+    const auto entry = disk.load(file_name(wanted.key));
     if (!entry) return nullptr;
     auto info = inspect(entry->binary, options.shape, options.host);
     if (!info) return nullptr;
-    return engine.load(std::move(*info), entry->artifact).value_or(nullptr);
+    return load(wanted.variant, std::move(*info), entry->binary, entry->artifact).value_or(nullptr);
   }
 
-  Loaded compile(const Digest& digest, std::string_view binary, const std::stop_token& stop) {
-    if (sha256(binary) != digest) {
+  Loaded compile(const WantedModule& wanted, std::string_view binary, const std::stop_token& stop) {
+    if (sha256(binary) != wanted.digest) {
       return fail(Code::invalid,
-                  "the module's bytes do not match the digest " + digest.to_string());
+                  "the module's bytes do not match the digest " + wanted.digest.to_string());
     }
     VCP_TRY_ASSIGN(auto info, inspect(binary, options.shape, options.host));
-    VCP_TRY_ASSIGN(auto artifact, compile_throttled(binary, stop));
-    auto module = engine.load(std::move(info), artifact);
-    if (module) disk.save(file_name(digest), binary, artifact);
+    VCP_TRY_ASSIGN(auto artifact, compile_throttled(binary, wanted.variant, stop));
+    auto module = load(wanted.variant, std::move(info), binary, artifact);
+    if (module) disk.save(file_name(wanted.key), binary, artifact);
     return module;
   }
 
-  Result<std::string> compile_throttled(std::string_view binary, const std::stop_token& stop) {
+  Result<std::string> compile_throttled(std::string_view binary, Variant variant,
+                                        const std::stop_token& stop) {
     while (!compilations.try_acquire_for(kStopPollInterval)) {
       if (stop.stop_requested()) return stopped();
     }
     const std::shared_ptr<void> turn(nullptr, [this](void*) { compilations.release(); });
-    return compiler.compile(binary, stop);
+    return compiler.compile(binary, stop, variant);
   }
 
   /// Compiles the module, unless another process that shares the directory does.
-  Loaded compile_once(const Digest& digest, std::string_view binary, const std::stop_token& stop) {
+  Loaded compile_once(const WantedModule& wanted, std::string_view binary,
+                      const std::stop_token& stop) {
     const auto patience = kBasePatience + kPatiencePerMiB * static_cast<int>(binary.size() >> 20);
-    Claim claim = disk.claim(file_name(digest), patience, stop);
+    Claim claim = disk.claim(file_name(wanted.key), patience, stop);
     if (stop.stop_requested()) return stopped();
-    if (auto module = load_from_disk(digest)) return module;
+    if (auto module = load_from_disk(wanted)) return module;
     const std::jthread renewer([&claim](const std::stop_token& done) {
       for (; !done.stop_requested(); sleep_for(Claim::kRenewal, done)) claim.renew();
     });
-    return compile(digest, binary, stop);
+    return compile(wanted, binary, stop);
   }
 
-  Loaded load_or_compile(const Digest& digest, std::string_view binary,
+  Loaded load_or_compile(const WantedModule& wanted, std::string_view binary,
                          const std::stop_token& stop) {
-    Loaded loaded = load_from_disk(digest);
+    Loaded loaded = load_from_disk(wanted);
     if (*loaded == nullptr) {
       loaded =
-          options.is_shared ? compile_once(digest, binary, stop) : compile(digest, binary, stop);
+          options.is_shared ? compile_once(wanted, binary, stop) : compile(wanted, binary, stop);
     }
-    if (loaded) remember(digest, *loaded);
-    if (!loaded && loaded.error().code == Code::too_large) refuse(digest, loaded.error());
+    if (loaded) remember(wanted.key, *loaded);
+    if (!loaded && loaded.error().code == Code::too_large) refuse(wanted.key, loaded.error());
     return loaded;
   }
 
@@ -189,29 +219,31 @@ Result<ModuleCache> ModuleCache::open(Engine& engine, Compiler compiler, CacheOp
       std::make_unique<State>(engine, std::move(compiler), std::move(options), std::move(store)));
 }
 
-CompiledPtr ModuleCache::find(const Digest& digest) {
-  if (auto module = state_->find_in_memory(digest)) return module;
-  auto module = state_->load_from_disk(digest);
-  if (module != nullptr) state_->remember(digest, module);
+CompiledPtr ModuleCache::find(const Digest& digest, Variant variant) {
+  const WantedModule wanted{digest, variant};
+  if (auto module = state_->find_in_memory(wanted.key)) return module;
+  auto module = state_->load_from_disk(wanted);
+  if (module != nullptr) state_->remember(wanted.key, module);
   return module;
 }
 
 Result<CompiledPtr> ModuleCache::get(const Digest& digest, std::string_view binary,
-                                     const std::stop_token& stop) {
+                                     const std::stop_token& stop, Variant variant) {
+  const WantedModule wanted{digest, variant};
   while (!stop.stop_requested()) {
     std::promise<State::Loaded> promise;
     std::unique_lock lock(state_->mutex);
-    if (auto module = state_->recent.find(digest)) return module;
-    if (const auto known = state_->refused.find(digest); known != state_->refused.end()) {
+    if (auto module = state_->recent.find(wanted.key)) return module;
+    if (const auto known = state_->refused.find(wanted.key); known != state_->refused.end()) {
       return std::unexpected(known->second);
     }
     const State::Work own{.result = promise.get_future().share(), .stop = stop};
-    const auto [entry, first] = state_->in_flight.try_emplace(digest, own);
+    const auto [entry, first] = state_->in_flight.try_emplace(wanted.key, own);
     const State::Work work = entry->second;
     lock.unlock();
     if (first) {
-      const std::shared_ptr<void> end(nullptr, [&](void*) { state_->forget_work(digest); });
-      State::Loaded loaded = state_->load_or_compile(digest, binary, stop);
+      const std::shared_ptr<void> end(nullptr, [&](void*) { state_->forget_work(wanted.key); });
+      State::Loaded loaded = state_->load_or_compile(wanted, binary, stop);
       promise.set_value(loaded);
       return loaded;
     }

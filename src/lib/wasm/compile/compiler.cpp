@@ -99,7 +99,10 @@ bool is_final(const ChildResult& result, const CompileLimits& limits) {
 /// succeed. Parsing and validation are so cheap that the module is at fault, unless `this_machine`
 /// indicates that an inherited limit was hit.
 Code code_for_limit(CompilerTask task, bool this_machine) {
-  if (task == CompilerTask::compile) return Code::too_large;
+  if (task == CompilerTask::compile || task == CompilerTask::compile_pausable ||
+      task == CompilerTask::compile_second_copy) {
+    return Code::too_large;
+  }
   return this_machine ? Code::unavailable : Code::invalid;
 }
 
@@ -154,7 +157,9 @@ std::unexpected<Error> explain(const ChildResult& result, CompilerTask task,
 
 Result<std::string> run(const CompilerProgram& program, const CompileLimits& asked,
                         CompilerTask task, std::string_view input, const std::stop_token& stop) {
-  CompileLimits limits = with_defaults(asked, input.size());
+  // A pausable module has about twice the code, so it gets the limits of one of twice the size.
+  const std::size_t growth = task == CompilerTask::compile_pausable ? 2 : 1;
+  CompileLimits limits = with_defaults(asked, growth * input.size());
   const auto attempt = [&] {
     return run_child({.program = program.path(),
                       .arguments = child_arguments(task, limits, input.size()),
@@ -197,16 +202,26 @@ CompilerProgram CompilerProgram::at(std::string path) { return CompilerProgram(s
 Compiler::Compiler(CompilerProgram program, CompileLimits limits)
     : program_(std::move(program)), limits_(limits) {}
 
-Result<std::string> Compiler::compile(std::string_view binary, const std::stop_token& stop) const {
-  auto artifact = run(program_, limits_, CompilerTask::compile, binary, stop);
+Result<std::string> Compiler::compile(std::string_view binary, const std::stop_token& stop,
+                                      Variant variant) const {
+  const auto task =
+      variant == Variant::pausable ? CompilerTask::compile_pausable : CompilerTask::compile;
+  auto artifact = run(program_, limits_, task, binary, stop);
   if (artifact && artifact->empty()) {
     return fail(Code::unavailable, "the compiler process wrote no machine code");
   }
   return artifact;
 }
 
-Result<> Compiler::validate(std::string_view binary) const {
-  VCP_TRY(run(program_, limits_, CompilerTask::validate, binary, {}));
+Result<std::string> Compiler::compile_second_copy(std::string_view binary,
+                                                  const std::stop_token& stop) const {
+  return run(program_, limits_, CompilerTask::compile_second_copy, binary, stop);
+}
+
+Result<> Compiler::validate(std::string_view binary, Variant variant) const {
+  const auto task =
+      variant == Variant::pausable ? CompilerTask::validate_pausable : CompilerTask::validate;
+  VCP_TRY(run(program_, limits_, task, binary, {}));
   return {};
 }
 

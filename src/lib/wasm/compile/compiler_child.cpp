@@ -119,30 +119,30 @@ void validate(const ChildOptions& options, std::string_view binary) {
 }
 
 /// Refuses a module that no node could compile, so that its owner learns of it at the upload.
-void check_growth(std::string_view valid_binary) {
-  const auto rewritten = rewrite(valid_binary);
+void check_growth(std::string_view valid_binary, Variant variant) {
+  const auto rewritten = rewrite(valid_binary, variant);
   if (rewritten || rewritten.error().code != Code::too_large) return;
   exit_with(kRefusedExitCode, rewritten.error().message);
 }
 
-void compile(const ChildOptions& options, std::string_view binary) {
-  validate(options, binary);  // After rewriting, a bad index could name what the pass has added.
-  const auto rewritten = rewrite(binary);
-  if (!rewritten) exit_with(kRefusedExitCode, rewritten.error().message);
-
+void write_machine_code(const ChildOptions& options, std::string_view rewritten, bool optimizes) {
   ConfigPtr config = make_configuration(options.layout);
   allow_rewritten_modules(*config);
-  if (!rewritten->may_be_optimized) {
-    wasmtime_config_cranelift_opt_level_set(config.get(), WASMTIME_OPT_LEVEL_NONE);
-  }
+  if (!optimizes) wasmtime_config_cranelift_opt_level_set(config.get(), WASMTIME_OPT_LEVEL_NONE);
   wasmtime_module_t* module = nullptr;
-  check_compiled(wasmtime_module_new(start_engine(options, std::move(config)),
-                                     as_bytes(rewritten->binary), rewritten->binary.size(),
-                                     &module));
+  check_compiled(wasmtime_module_new(start_engine(options, std::move(config)), as_bytes(rewritten),
+                                     rewritten.size(), &module));
   ByteVector machine_code;
   check_compiled(wasmtime_module_serialize(module, machine_code.get()));
-  write_or_exit(STDOUT_FILENO, artifact_header(*rewritten));
   write_or_exit(STDOUT_FILENO, machine_code.view());
+}
+
+void compile(const ChildOptions& options, std::string_view binary, Variant variant) {
+  validate(options, binary);  // After rewriting, a bad index could name what the pass has added.
+  const auto rewritten = rewrite(binary, variant);
+  if (!rewritten) exit_with(kRefusedExitCode, rewritten.error().message);
+  write_or_exit(STDOUT_FILENO, artifact_header(*rewritten));
+  write_machine_code(options, rewritten->binary, rewritten->may_be_optimized);
 }
 
 void translate_text(std::string_view text) {
@@ -154,10 +154,17 @@ void translate_text(std::string_view text) {
 void run(const ChildOptions& options, std::string_view input) {
   switch (options.task) {
     case CompilerTask::compile:
-      return compile(options, input);
+      return compile(options, input, Variant::ordinary);
+    case CompilerTask::compile_pausable:
+      return compile(options, input, Variant::pausable);
+    case CompilerTask::compile_second_copy:
+      return write_machine_code(options, input, false);
     case CompilerTask::validate:
       validate(options, input);
-      return check_growth(input);
+      return check_growth(input, Variant::ordinary);
+    case CompilerTask::validate_pausable:
+      validate(options, input);
+      return check_growth(input, Variant::pausable);
     case CompilerTask::wat_to_wasm:
       return translate_text(input);
   }

@@ -10,7 +10,14 @@
 namespace vcp::wasm {
 
 /// The operation that a compiler process performs on its standard input.
-enum class CompilerTask : unsigned char { compile, validate, wat_to_wasm };
+enum class CompilerTask : unsigned char {
+  compile,
+  validate,
+  wat_to_wasm,
+  compile_pausable,
+  validate_pausable,
+  compile_second_copy,
+};
 
 /// The exit code for invalid input, as opposed to a host failure. The reason is on standard error.
 inline constexpr int kRefusedExitCode = 10;

@@ -60,7 +60,7 @@ constexpr std::array kSettings{
 };
 
 /// Increment this when the machine code or the artifact changes without a change in the rules.
-constexpr int kArtifactRevision = 5;
+constexpr int kArtifactRevision = 6;
 
 struct CpuFeature {
   std::string_view name;
@@ -146,6 +146,7 @@ ConfigPtr make_configuration(MemoryLayout layout) {
 void allow_rewritten_modules(wasm_config_t& config) {
   wasmtime_config_wasm_multi_memory_set(&config, true);
   wasmtime_config_wasm_custom_page_sizes_set(&config, true);
+  wasmtime_config_wasm_branch_hinting_set(&config, true);
 }
 
 std::string engine_name(MemoryLayout layout) {

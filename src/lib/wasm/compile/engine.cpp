@@ -9,7 +9,6 @@
 #include "engine_state.hpp"
 #include "run/imports.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -22,6 +21,26 @@ EnginePtr make_engine(MemoryPool& memories) {
 }
 
 }  // namespace
+
+Result<> load_program(Program& program, const std::shared_ptr<Runtime>& runtime, ModuleInfo info,
+                      std::string_view artifact) {
+  VCP_TRY_ASSIGN(const Artifact parts, read_artifact(artifact));
+  program.runtime = runtime;
+  VCP_TRY_ASSIGN(program.module, load_machine_code(*runtime->engine, parts.machine_code));
+  program.info = std::move(info);
+  program.instantiation_gas = parts.instantiation_gas;
+  program.image = MemoryImage(parts.initial_memory, memory_layout());
+  program.offsets = OffsetMap(std::string(parts.offsets));
+  if (program.info.abi == Abi::hosted) return {};  // a Session links it later
+  wasmtime_instance_pre_t* instance_pre = nullptr;
+  if (const ErrorPtr error(wasmtime_linker_instantiate_pre(runtime->linker.get(),
+                                                           program.module.get(), &instance_pre));
+      error != nullptr) {
+    return fail(Code::internal, "the module cannot be linked: " + message(*error));
+  }
+  program.instance_pre.reset(instance_pre);
+  return {};
+}
 
 Runtime::Runtime()
     : counters(memory_layout()),
@@ -50,32 +69,18 @@ const std::string& Engine::name() const { return state_->name; }
 
 Result<std::shared_ptr<const CompiledModule>> Engine::load(ModuleInfo info,
                                                            std::string_view artifact) const {
-  VCP_TRY_ASSIGN(const Artifact parts, read_artifact(artifact));
-  wasmtime_module_t* module = nullptr;
-  if (const ErrorPtr error(wasmtime_module_deserialize(
-          state_->engine.get(), as_bytes(parts.machine_code), parts.machine_code.size(), &module));
-      error != nullptr) {
-    return fail(Code::internal,
-                with_limit_hint("the machine code cannot be loaded: " + message(*error)));
-  }
   auto state = std::make_unique<CompiledModule::State>();
-  state->runtime = state_;
-  state->info = std::move(info);
-  state->module.reset(module);
-  state->instantiation_gas = parts.instantiation_gas;
-  state->image = MemoryImage(parts.initial_memory, memory_layout());
-  state->offsets = OffsetMap(std::string(parts.offsets));
+  VCP_TRY(load_program(*state, state_, std::move(info), artifact));
+  return std::shared_ptr<const CompiledModule>(new CompiledModule(std::move(state)));
+}
 
-  if (state->info.abi == Abi::hosted) {  // a Session links it later
-    return std::shared_ptr<const CompiledModule>(new CompiledModule(std::move(state)));
-  }
-  wasmtime_instance_pre_t* instance_pre = nullptr;
-  if (const ErrorPtr error(
-          wasmtime_linker_instantiate_pre(state_->linker.get(), module, &instance_pre));
-      error != nullptr) {
-    return fail(Code::internal, "the module cannot be linked: " + message(*error));
-  }
-  state->instance_pre.reset(instance_pre);
+Result<std::shared_ptr<const CompiledModule>> Engine::load_pausable(
+    ModuleInfo info, std::string_view artifact, std::string_view binary,
+    SecondCopyCompiler compile_second_copy) const {
+  auto state = std::make_unique<CompiledModule::State>();
+  VCP_TRY(load_program(*state, state_, std::move(info), artifact));
+  state->pausable =
+      std::make_unique<PausableProgram>(*state_->engine, binary, std::move(compile_second_copy));
   return std::shared_ptr<const CompiledModule>(new CompiledModule(std::move(state)));
 }
 
@@ -84,12 +89,17 @@ CompiledModule::~CompiledModule() = default;
 
 const ModuleInfo& CompiledModule::info() const { return state_->info; }
 
+Variant CompiledModule::variant() const {
+  return state_->pausable == nullptr ? Variant::ordinary : Variant::pausable;
+}
+
 std::size_t CompiledModule::image_bytes() const {
   void* begin = nullptr;
   void* end = nullptr;
   wasmtime_module_image_range(state_->module.get(), &begin, &end);
   return static_cast<std::size_t>(static_cast<char*>(end) - static_cast<char*>(begin)) +
-         state_->image.size() + state_->offsets.encoding().size();
+         state_->image.size() + state_->offsets.encoding().size() +
+         (state_->pausable == nullptr ? 0 : state_->pausable->plan().module.binary.size());
 }
 
 }  // namespace vcp::wasm

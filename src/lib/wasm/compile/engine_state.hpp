@@ -3,10 +3,12 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "memory/counter_pool.hpp"
 #include "memory/linear_memory.hpp"
 #include "memory/memory_image.hpp"
+#include "pausable_program.hpp"
 #include "rewrite/offset_map.hpp"
 #include "run/watchdog.hpp"
 #include "vcp/wasm/engine.hpp"
@@ -35,7 +37,12 @@ struct Program {
   std::uint64_t instantiation_gas = 0;
   MemoryImage image;
   OffsetMap offsets;
+  std::unique_ptr<PausableProgram> pausable;  // null for an ordinary module
 };
+
+/// Does the work of Engine::load on an empty program.
+[[nodiscard]] Result<> load_program(Program& program, const std::shared_ptr<Runtime>& runtime,
+                                    ModuleInfo info, std::string_view artifact);
 
 struct Engine::State : Runtime {};
 struct CompiledModule::State : Program {};

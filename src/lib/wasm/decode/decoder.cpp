@@ -206,7 +206,8 @@ class SectionDecoder {
   void read_globals(Reader& in) {
     const std::uint32_t count = in.count("globals", limits_.globals, 4);
     for (std::uint32_t i = 0; i < count; ++i) {
-      const ValueType type = read_global_type(in);
+      const auto [type, is_mutable] = read_global_type(in);
+      module_.is_mutable.push_back(is_mutable);
       module_.globals.push_back({.type = type, .value = read_constant_expression(in)});
     }
   }
@@ -331,12 +332,13 @@ class SectionDecoder {
     return size;
   }
 
-  static ValueType read_global_type(Reader& in) {
+  /// Also returns whether the global is mutable.
+  static std::pair<ValueType, bool> read_global_type(Reader& in) {
     const ValueType type = read_value_type(in);
     const std::uint8_t flags = in.byte();
     if ((flags & 2U) != 0) refuse("shared globals are not supported");
     if (flags > 1) in.malformed("unknown flags on a global");
-    return type;
+    return {type, flags == 1};
   }
 
   std::string_view read_name(Reader& in) const {
@@ -385,7 +387,9 @@ ShapeLimits any_shape() {
           .element_segments = kAny,
           .segment_elements = kAny,
           .name_bytes = kAny,
-          .memory_bytes = kAny};
+          .memory_bytes = kAny,
+          .pause_values = kAny,
+          .pause_operands = kAny};
 }
 
 Result<DecodedModule> decode(std::string_view binary, const ShapeLimits& limits) {

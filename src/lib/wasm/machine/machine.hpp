@@ -60,10 +60,10 @@ class Machine {
  private:
   bool step();
   bool enter(std::uint32_t link, std::uint32_t function);
-  bool resume(Frame frame);
+  bool resume(const Frame& frame);
   bool end_phase();
   void take_frame(std::uint32_t offset);
-  void set_pause_limit(std::uint64_t gas);
+  void keep_unwound_frames();
 
   Call& call_;
   const PausePlan& plan_;

@@ -95,13 +95,25 @@ void CanonicalNans::add_temporaries() {
 // --- Writing
 
 void CanonicalNans::at_entry() {
-  for (std::uint32_t local = 0; local < function_.type->params.size(); ++local) {
-    for (const std::uint32_t shadow : shadows_[local]) {
-      if (shadow == 0) continue;
-      code_.get(local);
-      code_.set(shadow);
-    }
+  for (std::uint32_t local = 0; local < function_.type->params.size(); ++local)
+    renew_shadows(local);
+}
+
+void CanonicalNans::renew_shadows(std::uint32_t local) {
+  for (const std::uint32_t shadow : shadows_[local]) {
+    if (shadow == 0) continue;
+    code_.get(local);
+    code_.set(shadow);
   }
+}
+
+void CanonicalNans::forget_payloads(std::uint32_t local, Precision precision) {
+  const ValueType type = code_.local_type(local);
+  if ((precisions_of(type) & precision) == 0) return;
+  code_.get(shadow_or_local(local, precision));
+  canonicalize(precision,
+               type == ValueType::v128 ? vector_temporary_ : scalar_temporaries_[precision]);
+  code_.set(local);
 }
 
 void CanonicalNans::write(std::size_t index, EngineCode& engine) {

@@ -35,6 +35,17 @@ class CanonicalNans {
   /// Returns the local from which arithmetic most likely reads the value of `local`.
   [[nodiscard]] std::uint32_t read_by_arithmetic(std::uint32_t local) const;
 
+  /// Returns the precision of which any NaN will do in the value that an instruction produces.
+  /// Saved states depend on the result, so a change needs a new kMachineStateVersion.
+  [[nodiscard]] Precision tolerated(std::size_t index) const { return steps_[index].tolerated; }
+
+  /// Gives a local's shadows the value that it has been set to.
+  void renew_shadows(std::uint32_t local);
+
+  /// Replaces each NaN of this precision in a local with the canonical one, whether it was computed
+  /// or not. This reads the shadow, so the engine need not keep the local itself up to date.
+  void forget_payloads(std::uint32_t local, Precision precision);
+
  private:
   /// An instruction, and the fate of the value that it produces.
   struct Step {

@@ -32,6 +32,9 @@ class CodeWriter {
   /// Writes the declarations of the locals, which precede the instructions.
   void begin();
 
+  /// Returns the number of bytes of the body that have been written.
+  [[nodiscard]] std::size_t size() const { return out_.size() - begin_; }
+
   void copy(std::string_view encoding) { out_.append(encoding); }
   void byte(unsigned value) { out_.push_back(static_cast<char>(value)); }
   void number(std::uint64_t value) { append_unsigned(out_, value); }
@@ -40,6 +43,12 @@ class CodeWriter {
   void set(std::uint32_t local) { with_index(op::local_set, local); }
   void tee(std::uint32_t local) { with_index(op::local_tee, local); }
   void vector(std::uint8_t opcode) { with_index(op::vector, opcode); }
+
+  /// Writes an instruction with the prefix 0xfc and one index.
+  void prefixed(unsigned opcode, std::uint32_t index) {
+    with_index(op::prefix, opcode & 0xffU);
+    number(index);
+  }
 
   void with_index(unsigned opcode, std::uint32_t index) {
     byte(opcode);
@@ -53,6 +62,7 @@ class CodeWriter {
 
  private:
   std::string& out_;
+  std::size_t begin_ = out_.size();
   std::size_t parameters_;
   std::vector<ValueType> locals_;  ///< includes the parameters
 };

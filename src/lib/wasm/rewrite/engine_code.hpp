@@ -44,6 +44,20 @@ class EngineCode {
   /// Does the same, but saves the count in either case.
   virtual void save_and_check_gas(std::uint64_t pending) = 0;
 
+  /// Pushes whether the gas count is above the limit for pausing.
+  virtual void test_pause_limit(std::uint64_t pending, bool is_in_loop) = 0;
+
+  /// Pushes whether the count that has just been loaded is kUnwindingGas.
+  virtual void test_unwinding() = 0;
+
+  /// Adds the i64 at the top of the stack to the gas count, and saves the sum.
+  void correct_gas() {
+    code_.get(gas_);
+    code_.byte(op::i64_add);
+    code_.set(gas_);
+    save_gas(0);
+  }
+
   /// Traps if the program has been stopped, but not if it is merely out of gas.
   virtual void check_stop() = 0;
 

@@ -16,19 +16,6 @@ bool is_free(std::uint16_t opcode) {
          opcode == op::end;
 }
 
-bool opens_block(std::uint16_t opcode) {
-  return opcode == op::block || opcode == op::loop || opcode == op::if_then ||
-         opcode == op::try_table;
-}
-
-bool is_call(std::uint16_t opcode) { return opcode == op::call || opcode == op::call_indirect; }
-
-bool never_continues(std::uint16_t opcode) {
-  return opcode == op::br || opcode == op::br_table || opcode == op::unreachable ||
-         opcode == op::return_now || opcode == op::return_call ||
-         opcode == op::return_call_indirect || opcode == op::throw_tag || opcode == op::throw_ref;
-}
-
 /// Returns the constant offset of a load or a store, and nullopt for any other instruction.
 std::optional<std::uint64_t> memory_offset(const DecodedFunction& function, std::size_t index) {
   const Instruction& instruction = function.code[index];
@@ -43,10 +30,11 @@ std::optional<std::uint64_t> memory_offset(const DecodedFunction& function, std:
 }  // namespace
 
 Metering::Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes,
-                   EngineCode& counters)
+                   EngineCode& counters, bool has_pause_sites)
     : function_(function),
       max_memory_bytes_(max_memory_bytes),
       counters_(counters),
+      has_pause_sites_(has_pause_sites),
       uses_(function.code.size()),
       leads_to_loop_(function.code.size() + 1) {
   find_label_uses();
@@ -61,8 +49,8 @@ void Metering::find_label_uses() {
       LabelUse& use = uses_[blocks[blocks.size() - 1 - label]];
       (instruction.opcode == op::br_table ? use.in_table : use.catches) = true;
     }
-    if (is_call(instruction.opcode) || instruction.opcode == op::try_table) is_leaf_ = false;
-    if (opens_block(instruction.opcode)) blocks.push_back(i);
+    if (op::is_call(instruction.opcode) || instruction.opcode == op::try_table) is_leaf_ = false;
+    if (op::opens_block(instruction.opcode)) blocks.push_back(i);
     if (instruction.opcode == op::end) blocks.pop_back();
   }
 }
@@ -72,14 +60,18 @@ void Metering::find_free_paths_to_loops() {
     const Instruction& instruction = function_.code[i];
     const std::uint16_t opcode = instruction.opcode;
     const std::size_t next = opcode == op::if_else ? instruction.end : i + 1;
-    const bool passes_freely = is_free(opcode) && !never_continues(opcode);
+    const bool passes_freely = is_free(opcode) && !op::never_continues(opcode);
     leads_to_loop_[i] = opcode == op::loop || (passes_freely && leads_to_loop_[next]);
   }
 }
 
 // Gas is checked first, so the host knows that a trap with gas left is a stack overflow.
 void Metering::at_entry() {
-  counters_.load_and_check_gas();
+  if (has_pause_sites_) {
+    counters_.load_gas();
+  } else {
+    counters_.load_and_check_gas();
+  }
   pending_ = 1;
   if (is_leaf_) {
     counters_.check_depth();
@@ -92,7 +84,7 @@ void Metering::at_entry() {
 void Metering::before(std::size_t index) {
   const Instruction& instruction = function_.code[index];
   if (!is_free(instruction.opcode)) ++pending_;
-  if (opens_block(instruction.opcode)) return open(index);
+  if (op::opens_block(instruction.opcode)) return open(index);
   if (!is_reachable_) return;
   switch (instruction.opcode) {
     case op::if_else:
@@ -142,13 +134,13 @@ void Metering::after(std::size_t index) {
   } else if (opcode == op::if_else) {
     pending_ = labels_.back().pending_at_if;
     is_reachable_ = true;
-  } else if (never_continues(opcode)) {
+  } else if (op::never_continues(opcode)) {
     is_reachable_ = false;
   } else if (opcode == op::loop) {
     if (labels_.back().catches) counters_.recover_from_exception();
     // Loops are free, so a row of them gets one check. All its checks would see the same count.
-    if (!leads_to_loop_[index + 1]) counters_.check_gas(0);
-  } else if (is_call(opcode)) {
+    if (!has_pause_sites_ && !leads_to_loop_[index + 1]) counters_.check_gas(0);
+  } else if (op::is_call(opcode)) {
     counters_.load_gas();
     pending_ = 0;
   }

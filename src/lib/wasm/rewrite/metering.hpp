@@ -22,7 +22,10 @@ inline constexpr std::uint64_t kSmallBulkLength = 128;
 class Metering {
  public:
   /// `max_memory_bytes` is the size to which the type of the program's memory lets it grow.
-  Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes, EngineCode& counters);
+  /// Pause sites take over the checks at the entry and at loops. They need the count in its local,
+  /// with 1 pending at the entry, and nothing before a loop, at its head and after a call.
+  Metering(const DecodedFunction& function, std::uint64_t max_memory_bytes, EngineCode& counters,
+           bool has_pause_sites);
 
   /// Each of these writes the code that belongs at the place that it names. The caller must wrap
   /// the body in a block, so that branches out of the function also arrive at its exit.
@@ -59,6 +62,7 @@ class Metering {
   const DecodedFunction& function_;
   std::uint64_t max_memory_bytes_;
   EngineCode& counters_;
+  bool has_pause_sites_;
   /// Indexed by the instruction that opens a block. The function's own label uses the last entry.
   std::vector<LabelUse> uses_;
   /// Whether control goes from an instruction straight to a loop, with no gas charged on the way.

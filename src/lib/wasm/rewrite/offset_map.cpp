@@ -13,6 +13,13 @@ void OffsetMap::add(std::size_t rewritten, std::size_t original) {
   append_unsigned(encoding_, original - std::exchange(original_, original));
 }
 
+void OffsetMap::prepend(std::size_t bytes) {
+  std::string step;
+  append_unsigned(step, bytes);
+  append_unsigned(step, 0);
+  encoding_.insert(0, step);
+}
+
 std::size_t OffsetMap::original_of(std::size_t rewritten) const {
   std::size_t original = 0;
   for (Reader in(encoding_); !in.at_end();) {

@@ -18,6 +18,9 @@ class OffsetMap {
   /// Records where an instruction went. Both offsets must be higher than in the previous call.
   void add(std::size_t rewritten, std::size_t original);
 
+  /// Records that `bytes` have been put ahead of the rewritten code. Nothing may be added later.
+  void prepend(std::size_t bytes);
+
   [[nodiscard]] std::size_t original_of(std::size_t rewritten) const;
   [[nodiscard]] std::string_view encoding() const { return encoding_; }
 

@@ -48,10 +48,14 @@ enum : std::uint16_t {
   i64_const = 0x42,
   f32_const = 0x43,
   f64_const = 0x44,
+  i32_eqz = 0x45,
   i32_eq = 0x46,
+  i32_ne = 0x47,
   i32_gt_u = 0x4b,
+  i32_le_u = 0x4d,
   i32_ge_u = 0x4f,
   i64_eqz = 0x50,
+  i64_lt_s = 0x53,
   i64_gt_s = 0x55,
   i64_gt_u = 0x56,
   i64_le_u = 0x58,
@@ -60,18 +64,25 @@ enum : std::uint16_t {
   f32_ge = 0x60,
   f64_ge = 0x66,
   i32_add = 0x6a,
+  i32_sub = 0x6b,
   i32_and = 0x71,
   i64_add = 0x7c,
   i64_extend_i32_u = 0xad,
+  i32_reinterpret_f32 = 0xbc,
+  i64_reinterpret_f64 = 0xbd,
+  f32_reinterpret_i32 = 0xbe,
+  f64_reinterpret_i64 = 0xbf,
   ref_null = 0xd0,
   ref_is_null = 0xd1,
   ref_func = 0xd2,
   prefix = 0xfc,
   vector = 0xfd,
   memory_init = 0xfc08,
+  data_drop = 0xfc09,
   memory_copy = 0xfc0a,
   memory_fill = 0xfc0b,
   table_init = 0xfc0c,
+  elem_drop = 0xfc0d,
   table_copy = 0xfc0e,
   table_grow = 0xfc0f,
   table_size = 0xfc10,
@@ -82,9 +93,13 @@ enum : std::uint16_t {
 enum : std::uint8_t {
   v128_load = 0x00,
   v128_store = 0x0b,
+  v128_const = 0x0c,
   i8x16_shuffle = 0x0d,
+  i64x2_splat = 0x12,
   f32x4_splat = 0x13,
   f64x2_splat = 0x14,
+  i64x2_extract_lane = 0x1d,
+  i64x2_replace_lane = 0x1e,
   f32x4_eq = 0x41,
   f64x2_eq = 0x47,
   v128_bitselect = 0x52,
@@ -97,6 +112,19 @@ enum : std::uint8_t {
   i32x4_add = 0xae,
   i32x4_dot_i16x8_s = 0xba,
 };
+
+constexpr bool opens_block(std::uint16_t opcode) {
+  return opcode == block || opcode == loop || opcode == if_then || opcode == try_table;
+}
+
+/// Returns true for a call that returns to its caller.
+constexpr bool is_call(std::uint16_t opcode) { return opcode == call || opcode == call_indirect; }
+
+constexpr bool never_continues(std::uint16_t opcode) {
+  return opcode == br || opcode == br_table || opcode == unreachable || opcode == return_now ||
+         opcode == return_call || opcode == return_call_indirect || opcode == throw_tag ||
+         opcode == throw_ref;
+}
 
 /// Returns true for a load or a store.
 constexpr bool accesses_memory(const Instruction& instruction) {

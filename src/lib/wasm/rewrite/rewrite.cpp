@@ -18,10 +18,21 @@ namespace {
 /// Returns true for the sections that must come after the memory section.
 bool follows_memories(Section id) { return id > Section::memories; }
 
+/// Returns the type of the memory that holds the counters. Its pages are single bytes, so that it
+/// is exactly as large as they are.
+std::string counters_type() {
+  constexpr char kWithMaximumAndPageSize = 0x09;
+  std::string type(1, kWithMaximumAndPageSize);
+  append_unsigned(type, sizeof(Counters));
+  append_unsigned(type, sizeof(Counters));
+  append_unsigned(type, 0);
+  return type;
+}
+
 class WasmtimeRewriter final : Rewriter {
  public:
-  WasmtimeRewriter(const DecodedModule& module, bool adds_anchors)
-      : Rewriter(module), adds_anchors_(adds_anchors) {}
+  WasmtimeRewriter(const DecodedModule& module, PauseLayout* pauses, bool adds_anchors)
+      : Rewriter(module, pauses), adds_anchors_(adds_anchors) {}
 
   RewrittenModule run() {
     for_each_section(module_.binary, [this](Section id, Reader content, std::string_view encoding) {
@@ -33,23 +44,25 @@ class WasmtimeRewriter final : Rewriter {
       write_memories(content.take(content.remaining()));
     });
     if (!has_memories_) write_memories({});
-    return {.binary = std::move(out_),
+    return {.binary = finish(),
             .instantiation_gas = instantiation_gas(module_),
             .initial_memory = std::move(initial_memory_),
             .offsets = std::move(offsets_),
             .may_be_optimized = adds_anchors_};
   }
 
+  RewrittenModule run_for_second_copy() {
+    return {.binary = write_second_copy(),
+            .initial_memory = {},
+            .offsets = std::move(offsets_),
+            .may_be_optimized = adds_anchors_};
+  }
+
  private:
-  /// Writes the type of the program's memory, if it has one, and then that of the counters. Their
-  /// pages are single bytes, so that the memory is exactly as large as they are.
+  /// Writes the type of the program's memory, if it has one, and then that of the counters.
   void write_memories(std::string_view program_memory) {
-    constexpr char kWithMaximumAndPageSize = 0x09;
     std::string content(1, module_.memory ? '\2' : '\1');
-    content.append(program_memory) += kWithMaximumAndPageSize;
-    append_unsigned(content, sizeof(Counters));
-    append_unsigned(content, sizeof(Counters));
-    append_unsigned(content, 0);
+    content.append(program_memory).append(counters_type());
     append_section(out_, Section::memories, content);
     has_memories_ = true;
   }
@@ -97,7 +110,7 @@ class WasmtimeRewriter final : Rewriter {
     for (const Anchor& anchor : anchors) {
       if (!anchor.local) counters.add_temporary(anchor.type);
     }
-    write_body(function, code, counters, [&](std::size_t index, const CanonicalNans& nans) {
+    const auto add_anchors = [&](std::size_t index, const CanonicalNans& nans) {
       for (; next_anchor != anchors.end() && next_anchor->before == index; ++next_anchor) {
         if (next_anchor->local) {
           counters.anchor_local(nans.read_by_arithmetic(*next_anchor->local));
@@ -105,10 +118,11 @@ class WasmtimeRewriter final : Rewriter {
           counters.anchor_top_of_stack(next_anchor->type);
         }
       }
-      if (function.code[index].opcode == op::loop) {
-        use_invariants(*next_loop++, code, counters, nans);
-      }
-    });
+    };
+    const auto add_invariants = [&](const CanonicalNans& nans) {
+      use_invariants(*next_loop++, code, counters, nans);
+    };
+    write_body(function, code, counters, {.before = add_anchors, .before_loop = add_invariants});
   }
 
   void use_invariants(const LoopInvariants& invariants, CodeWriter& code, WasmtimeCode& counters,
@@ -126,9 +140,13 @@ class WasmtimeRewriter final : Rewriter {
   bool has_memories_ = false;
 };
 
-Result<RewrittenModule> rewrite_decoded(const DecodedModule& module, bool adds_anchors) {
+Result<RewrittenModule> rewrite_decoded(const DecodedModule& module, Variant variant,
+                                        bool adds_anchors) {
   try {
-    return WasmtimeRewriter(module, adds_anchors).run();
+    if (variant == Variant::ordinary) return WasmtimeRewriter(module, nullptr, adds_anchors).run();
+    const PausePlan plan(module);
+    PauseLayout pauses{.plan = plan};
+    return WasmtimeRewriter(module, &pauses, adds_anchors).run();
   } catch (Refusal& refusal) {
     return std::unexpected(std::move(refusal.error));
   }
@@ -136,11 +154,20 @@ Result<RewrittenModule> rewrite_decoded(const DecodedModule& module, bool adds_a
 
 }  // namespace
 
-Result<RewrittenModule> rewrite(std::string_view binary) {
+Result<RewrittenModule> rewrite(std::string_view binary, Variant variant) {
   VCP_TRY_ASSIGN(const DecodedModule module, decode(binary, any_shape()));
-  auto anchored = rewrite_decoded(module, true);
+  auto anchored = rewrite_decoded(module, variant, true);
   if (anchored || anchored.error().code != Code::too_large) return anchored;
-  return rewrite_decoded(module, false);
+  return rewrite_decoded(module, variant, false);
+}
+
+Result<RewrittenModule> rewrite_second_copy(const PausePlan& plan, std::uint32_t function) {
+  try {
+    PauseLayout pauses{.plan = plan, .second_copy = function, .engine_memory = counters_type()};
+    return WasmtimeRewriter(plan.module, &pauses, false).run_for_second_copy();
+  } catch (Refusal& refusal) {
+    return std::unexpected(std::move(refusal.error));
+  }
 }
 
 }  // namespace vcp::wasm

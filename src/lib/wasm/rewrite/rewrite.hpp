@@ -9,6 +9,7 @@
 
 #include "instantiation.hpp"
 #include "offset_map.hpp"
+#include "pause/pause_plan.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::wasm {
@@ -33,6 +34,12 @@ struct RewrittenModule {
 /// Rewrites a module that has passed `inspect` and validation. Validation is what keeps the program
 /// away from the added locals, types and memory: all indices that it uses are below theirs.
 /// Fails with `too_large` if the result would be too large.
-[[nodiscard]] Result<RewrittenModule> rewrite(std::string_view binary);
+[[nodiscard]] Result<RewrittenModule> rewrite(std::string_view binary,
+                                              Variant variant = Variant::ordinary);
+
+/// Returns the module that continues a function of a pausable module after a call. It never goes
+/// round a loop, so it need not be optimized.
+[[nodiscard]] Result<RewrittenModule> rewrite_second_copy(const PausePlan& plan,
+                                                          std::uint32_t function);
 
 }  // namespace vcp::wasm

@@ -3,7 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <optional>
+#include <utility>
+
 #include "metering.hpp"
+#include "pause/pausable_module.hpp"
+#include "pause/pausing_code.hpp"
 #include "rewrite.hpp"
 
 namespace vcp::wasm {
@@ -48,8 +53,8 @@ std::uint64_t max_memory_pages(const DecodedModule& module) {
   return module.memory ? module.memory->max.value_or(kMaxPages) : 0;
 }
 
-Rewriter::Rewriter(const DecodedModule& module)
-    : module_(module), out_(module.binary.substr(0, kHeaderBytes)) {
+Rewriter::Rewriter(const DecodedModule& module, PauseLayout* pauses)
+    : module_(module), out_(module.binary.substr(0, kHeaderBytes)), pauses_(pauses) {
   // An imported memory or global would take an index that is meant for the counters.
   for (const DecodedModule::Import& item : module.imports) {
     if (item.kind != ExternKind::function) refuse("only functions may be imported");
@@ -58,8 +63,18 @@ Rewriter::Rewriter(const DecodedModule& module)
 
 void Rewriter::write_section(Section id, Reader content, std::string_view encoding) {
   if (id == Section::types) return write_types(content);
-  if (id == Section::code) return write_code();
+  if (id == Section::code) return write_code(module_.imported_functions, module_.bodies.size());
   if (id != Section::custom || is_name_section(content)) out_.append(encoding);
+}
+
+std::string Rewriter::finish() {
+  return pauses_ == nullptr ? std::move(out_) : complete_pausable_module(out_, *pauses_, offsets_);
+}
+
+std::string Rewriter::write_second_copy() {
+  write_types(find_section(module_.binary, Section::types).value());
+  write_code(pauses_->second_copy.value(), 1);
+  return complete_second_copy(out_, *pauses_, offsets_);
 }
 
 /// Adds the types of the blocks that wrap the bodies of functions with several results.
@@ -72,20 +87,24 @@ void Rewriter::write_types(Reader content) {
     append_unsigned(added, type.results.size());
     for (const ValueType result : type.results) added += static_cast<char>(encoding_of(result));
   }
+  if (pauses_ != nullptr) {
+    pauses_->first_type = static_cast<std::uint32_t>(module_.types.size() + block_types_.size());
+  }
   std::string types;
   append_unsigned(types, content.u32() + block_types_.size());
   append_section(out_, Section::types, types.append(content.take(content.remaining())) + added);
 }
 
-void Rewriter::write_code() {
+void Rewriter::write_code(std::size_t first, std::size_t count) {
   out_ += static_cast<char>(Section::code);
   SizePrefix section(out_);
-  append_unsigned(out_, module_.bodies.size());
-  for (std::size_t index = module_.imported_functions; index < module_.functions.size(); ++index) {
+  append_unsigned(out_, count);
+  if (pauses_ != nullptr) offset_origin_ = out_.size();  // The code will move.
+  for (function_ = static_cast<std::uint32_t>(first); function_ < first + count; ++function_) {
     SizePrefix body(out_);
-    write_function(decode_function(module_, static_cast<std::uint32_t>(index)));
+    write_function(decode_function(module_, function_));
     body.finish();
-    check_rewritten_size(fmt::format("function {}", index), body.size(),
+    check_rewritten_size(fmt::format("function {}", function_), body.size(),
                          kMaxRewrittenFunctionBytes);
     check_rewritten_size("the module", out_.size(), kMaxRewrittenBytes);
   }
@@ -93,21 +112,31 @@ void Rewriter::write_code() {
 }
 
 void Rewriter::write_body(const DecodedFunction& function, CodeWriter& code, EngineCode& engine,
-                          const std::function<void(std::size_t, const CanonicalNans&)>& before) {
-  Metering metering(function, max_memory_pages(module_) * kPageBytes, engine);
+                          const Additions& additions) {
+  const bool may_pause = pauses_ != nullptr && pauses_->plan.may_pause[function_];
+  Metering metering(function, max_memory_pages(module_) * kPageBytes, engine, may_pause);
   CanonicalNans nans(function, code);
+  const auto open = [&](const std::vector<ValueType>& results) { open_block(code, results); };
+  std::optional<PausingCode> pausing;
+  if (may_pause) pausing.emplace(*pauses_, function_, function, code, engine, nans, open);
   code.begin();
   metering.at_entry();
   nans.at_entry();
-  open_block(code, function.type->results);  // The function's own `end` closes it.
+  if (pausing) pausing->before_body();
+  open(function.type->results);  // The function's own `end` closes it.
+  if (pausing) pausing->at_entry();
   for (std::size_t i = 0; i < function.code.size(); ++i) {
-    if (before) before(i, nans);
+    if (additions.before) additions.before(i, nans);
     metering.before(i);
-    offsets_.add(out_.size(), function.code[i].offset);
-    nans.write(i, engine);
+    if (pausing) pausing->before(i);
+    if (additions.before_loop && function.code[i].opcode == op::loop) additions.before_loop(nans);
+    offsets_.add(out_.size() - offset_origin_, function.code[i].offset);
+    if (!pausing || !pausing->replace(i)) nans.write(i, engine);
     metering.after(i);
+    if (pausing) pausing->after(i);
   }
   metering.at_exit();
+  if (pausing) pausing->after_body();
   code.byte(op::end);
 }
 

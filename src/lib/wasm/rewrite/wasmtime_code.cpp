@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t kGasUsed = offsetof(Counters, gas_used);
 constexpr std::size_t kGasLimit = offsetof(Counters, gas_limit);
+constexpr std::size_t kPauseLimit = offsetof(Counters, pause_limit);
 constexpr std::size_t kDepth = offsetof(Counters, depth);
 constexpr std::size_t kProgramTrapped = offsetof(Counters, program_trapped);
 constexpr std::size_t kDiscarded = offsetof(Counters, discarded);
@@ -53,6 +54,19 @@ void WasmtimeCode::save_and_check_gas(std::uint64_t pending) {
   push_gas(pending);
   load(op::i64_load, kGasLimit);
   trap_if(op::i64_gt_u);
+}
+
+void WasmtimeCode::test_pause_limit(std::uint64_t pending, bool is_in_loop) {
+  if (is_in_loop) save_gas(pending);  // for the same reason as in check_gas
+  push_gas(pending);
+  load(op::i64_load, kPauseLimit);
+  code_.byte(op::i64_gt_u);
+}
+
+void WasmtimeCode::test_unwinding() {
+  code_.get(gas_);
+  code_.with_signed(op::i64_const, 0);
+  code_.byte(op::i64_lt_s);
 }
 
 void WasmtimeCode::check_stop() {

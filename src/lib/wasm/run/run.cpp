@@ -30,9 +30,12 @@ Run::Run(const Program& program, const Invocation& invocation)
   constexpr std::int64_t kMemoryBytes = std::int64_t{4} << 30;
   constexpr std::int64_t kMemories = 2;  // the program's and the counters
   const ShapeLimits shape;
-  wasmtime_store_limiter(store_.get(), kMemoryBytes,
-                         static_cast<std::int64_t>(shape.table_elements), 1,
-                         static_cast<std::int64_t>(shape.tables), kMemories);
+  const bool is_pausable = program.pausable != nullptr;
+  const std::size_t instances = is_pausable ? 1 + kMaxSecondCopies : 1;
+  const std::size_t tables = shape.tables + (is_pausable ? 2 : 0);  // the links and the exceptions
+  wasmtime_store_limiter(
+      store_.get(), kMemoryBytes, static_cast<std::int64_t>(shape.table_elements),
+      static_cast<std::int64_t>(instances), static_cast<std::int64_t>(tables), kMemories);
 }
 
 /// Calls `enter`, which runs code of the module. Returns true on success, and otherwise records the
@@ -62,16 +65,28 @@ bool Run::instantiate(wasmtime_instance_pre_t& instance_pre) {
          });
 }
 
-bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
+bool Run::link(const wasmtime_module_t& module, std::span<const wasmtime_extern_t> imports) {
+  wasmtime_instance_t added;
+  return succeeds([&](wasm_trap_t** trap) {
+    return wasmtime_instance_new(context_, &module, imports.data(), imports.size(), &added, trap);
+  });
+}
+
+std::optional<wasmtime_extern_t> Run::find_export(std::string_view name) {
   wasmtime_extern_t item;
   const bool found =
       wasmtime_instance_export_get(context_, &instance_, name.data(), name.size(), &item);
-  if (!found || item.kind != WASMTIME_EXTERN_FUNC) {
+  return found ? std::optional(item) : std::nullopt;
+}
+
+bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
+  const auto item = find_export(name);
+  if (!item || item->kind != WASMTIME_EXTERN_FUNC) {
     call_.stop(RunStatus::node_error, fmt::format("the engine cannot find the function {}", name));
     return false;
   }
   const bool has_returned = succeeds([&](wasm_trap_t** trap) {
-    return wasmtime_func_call_unchecked(context_, &item.of.func, values.data(), values.size(),
+    return wasmtime_func_call_unchecked(context_, &item->of.func, values.data(), values.size(),
                                         trap);
   });
   const auto& status = call_.stop_status();
@@ -80,12 +95,10 @@ bool Run::call(std::string_view name, std::span<wasmtime_val_raw_t> values) {
 }
 
 void Run::examine_stack() {
-  wasmtime_extern_t item;
-  const bool found = wasmtime_instance_export_get(context_, &instance_, kStackPointerExport.data(),
-                                                  kStackPointerExport.size(), &item);
-  if (!found || item.kind != WASMTIME_EXTERN_GLOBAL) return;
+  const auto item = find_export(kStackPointerExport);
+  if (!item || item->kind != WASMTIME_EXTERN_GLOBAL) return;
   wasmtime_val_t value;
-  wasmtime_global_get(context_, &item.of.global, &value);
+  wasmtime_global_get(context_, &item->of.global, &value);
   if (value.kind == WASMTIME_I32) call_.examine_stack(value.of.i32);
 }
 
@@ -97,14 +110,14 @@ void Run::classify(const wasm_trap_t& failure) {
   if (kind == TrapKind::unreachable && counters.program_trapped == 0) {
     // An interruption comes first, because the place at which it strikes must not decide a result.
     if (counters.gas_limit != call_.gas_limit()) return call_.check_time();
-    return call_.stop_on_failed_check(name_function(failure));
+    return call_.stop_on_failed_check(name_function(failure, copy_));
   }
   if (known && code == WASMTIME_TRAP_CODE_STACK_OVERFLOW) {
     return call_.stop_on_full_stack(
         fmt::format("{}{} bytes is full{}, before the limit of {} nested calls", kFullStackDetail,
-                    wasm_stack_bytes(), name_function(failure), kMaxCallDepth));
+                    wasm_stack_bytes(), name_function(failure, copy_), kMaxCallDepth));
   }
-  call_.stop_on_trap(kind, call_.memory.over_limit, describe(failure, program_.offsets));
+  call_.stop_on_trap(kind, call_.memory.over_limit, describe(failure, program_.offsets, copy_));
 }
 
 Outcome Run::finish() {

@@ -33,27 +33,38 @@ std::string_view describe(wasmtime_trap_code_t code) {
   }
 }
 
+std::string_view view_of(const wasm_name_t* name) {
+  return name == nullptr ? std::string_view() : std::string_view(name->data, name->size);
+}
+
+bool is_in_copy(const wasm_frame_t& frame, const SecondCopy* copy) {
+  return copy != nullptr && view_of(wasmtime_frame_module_name(&frame)) == kSecondCopyName;
+}
+
 }  // namespace
 
-std::string describe(const wasm_trap_t& trap, const OffsetMap& offsets) {
+std::string describe(const wasm_trap_t& trap, const OffsetMap& offsets, const SecondCopy* copy) {
   wasmtime_trap_code_t code = 0;
   std::string text(wasmtime_trap_code(&trap, &code) ? describe(code) : "uncaught exception");
-  text += name_function(trap);
+  text += name_function(trap, copy);
   constexpr std::size_t kUnknown = SIZE_MAX;
   const FramePtr frame(wasm_trap_origin(&trap));
   const std::size_t offset = frame == nullptr ? kUnknown : wasm_frame_module_offset(frame.get());
-  return offset == kUnknown ? text : text + fmt::format(" at byte {}", offsets.original_of(offset));
+  if (offset == kUnknown) return text;
+  const OffsetMap& map = is_in_copy(*frame, copy) ? copy->offsets : offsets;
+  return text + fmt::format(" at byte {}", map.original_of(offset));
 }
 
-std::string name_function(const wasm_trap_t& trap) {
+std::string name_function(const wasm_trap_t& trap, const SecondCopy* copy) {
   const FramePtr frame(wasm_trap_origin(&trap));
   if (frame == nullptr) return {};
-  std::string text = fmt::format(" in function {}", wasm_frame_func_index(frame.get()));
-  if (const wasm_name_t* name = wasmtime_frame_func_name(frame.get()); name != nullptr) {
-    constexpr std::size_t kShown = 200;
-    text += fmt::format(" ({})", utf8_prefix({name->data, name->size}, kShown));
-  }
-  return text;
+  const bool is_copy = is_in_copy(*frame, copy);
+  std::string text =
+      fmt::format(" in function {}", is_copy ? copy->function : wasm_frame_func_index(frame.get()));
+  const std::string_view name =
+      is_copy ? copy->name : view_of(wasmtime_frame_func_name(frame.get()));
+  constexpr std::size_t kShown = 200;
+  return name.empty() ? text : text + fmt::format(" ({})", utf8_prefix(name, kShown));
 }
 
 }  // namespace vcp::wasm

@@ -51,6 +51,18 @@ void BrowserCode::save_and_check_gas(std::uint64_t pending) {
   save_gas(pending);
 }
 
+void BrowserCode::test_pause_limit(std::uint64_t pending, bool) {
+  push_gas(pending);
+  get(AddedGlobal::pause_limit);
+  code_.byte(op::i64_gt_s);
+}
+
+void BrowserCode::test_unwinding() {
+  code_.get(gas_);
+  code_.with_signed(op::i64_const, kUnwindingGas);
+  code_.byte(op::i64_lt_s);
+}
+
 void BrowserCode::check_depth() {
   get(AddedGlobal::depth);
   code_.with_signed(op::i32_const, kMaxCallDepth);
@@ -126,8 +138,7 @@ void BrowserCode::grow_table(std::uint32_t table, std::string_view encoding) {
   const auto limit = std::min<std::uint64_t>(module_.tables[table].max.value_or(UINT32_MAX),
                                              ShapeLimits().table_elements);
   code_.set(length_);
-  code_.with_index(op::prefix, op::table_size & 0xffU);
-  code_.number(table);
+  code_.prefixed(op::table_size, table);
   push_size_after_growth();
   code_.with_signed(op::i64_const, static_cast<std::int64_t>(limit));
   code_.byte(op::i64_le_u);

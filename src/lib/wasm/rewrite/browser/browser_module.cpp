@@ -79,8 +79,10 @@ bool has_segment_out_of_bounds(const DecodedModule& module) {
 
 class BrowserRewriter final : Rewriter {
  public:
-  explicit BrowserRewriter(const DecodedModule& module)
-      : Rewriter(module), max_throws_(max_throws_of(module)) {}
+  BrowserRewriter(const DecodedModule& module, PauseLayout* pauses)
+      : Rewriter(module, pauses), max_throws_(max_throws_of(module)) {}
+
+  using Rewriter::write_second_copy;
 
   BrowserModule run() {
     for_each_section(module_.binary, [this](Section id, Reader content, std::string_view encoding) {
@@ -88,7 +90,7 @@ class BrowserRewriter final : Rewriter {
       if (id < Section::globals || id > Section::start) write_section(id, content, encoding);
     });
     write_globals_and_exports();
-    return {.binary = std::move(out_),
+    return {.binary = finish(),
             .instantiation_gas = instantiation_gas(module_),
             .has_segment_out_of_bounds = has_segment_out_of_bounds(module_),
             .needs_fused_multiply_add = has_multiply_add_};
@@ -143,7 +145,7 @@ class BrowserRewriter final : Rewriter {
   void write_function(const DecodedFunction& function) override {
     CodeWriter code(out_, function);
     BrowserCode engine(module_, function, code, max_throws_);
-    write_body(function, code, engine);
+    write_body(function, code, engine, {});
     has_multiply_add_ = has_multiply_add_ || std::ranges::any_of(function.code, is_multiply_add);
   }
 
@@ -152,12 +154,31 @@ class BrowserRewriter final : Rewriter {
   bool has_multiply_add_ = false;
 };
 
+PauseLayout browser_layout(const PausePlan& plan, std::optional<std::uint32_t> second_copy) {
+  PauseLayout layout{.plan = plan, .second_copy = second_copy};
+  for (const AddedGlobalExport& global : kAddedGlobals)
+    layout.engine_globals.push_back(global.type);
+  return layout;
+}
+
 }  // namespace
 
-Result<BrowserModule> rewrite_for_browsers(std::string_view binary) {
+Result<BrowserModule> rewrite_for_browsers(std::string_view binary, Variant variant) {
   VCP_TRY_ASSIGN(const DecodedModule module, decode(binary, any_shape()));
   try {
-    return BrowserRewriter(module).run();
+    if (variant == Variant::ordinary) return BrowserRewriter(module, nullptr).run();
+    const PausePlan plan(module);
+    PauseLayout pauses = browser_layout(plan, std::nullopt);
+    return BrowserRewriter(module, &pauses).run();
+  } catch (Refusal& refusal) {
+    return std::unexpected(std::move(refusal.error));
+  }
+}
+
+Result<std::string> second_copy_for_browsers(const PausePlan& plan, std::uint32_t function) {
+  try {
+    PauseLayout pauses = browser_layout(plan, function);
+    return BrowserRewriter(plan.module, &pauses).write_second_copy();
   } catch (Refusal& refusal) {
     return std::unexpected(std::move(refusal.error));
   }

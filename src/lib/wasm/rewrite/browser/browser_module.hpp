@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "rewrite/pause/pause_plan.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::wasm {
@@ -24,7 +25,8 @@ inline constexpr std::string_view kStartExport = "start";
 /// with no more features than the program uses itself, apart from SIMD.
 ///
 /// Instantiating it runs no code. The host must charge `instantiation_gas`, set the globals `gas`
-/// and `memory_pages`, and then call the start function.
+/// and `memory_pages`, and then call the start function. The pausable variant leaves the calls to a
+/// Machine, and exports none of the program's functions.
 struct BrowserModule {
   std::string binary;
   std::uint64_t instantiation_gas = 0;
@@ -35,6 +37,11 @@ struct BrowserModule {
 
 /// Rewrites a module for browsers. Like `rewrite`, it requires that the module has passed `inspect`
 /// and validation, and fails with `too_large` if the result would be too large.
-[[nodiscard]] Result<BrowserModule> rewrite_for_browsers(std::string_view binary);
+[[nodiscard]] Result<BrowserModule> rewrite_for_browsers(std::string_view binary,
+                                                         Variant variant = Variant::ordinary);
+
+/// Does for browsers what `rewrite_second_copy` does.
+[[nodiscard]] Result<std::string> second_copy_for_browsers(const PausePlan& plan,
+                                                           std::uint32_t function);
 
 }  // namespace vcp::wasm

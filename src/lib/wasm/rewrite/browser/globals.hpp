@@ -17,6 +17,7 @@ enum class AddedGlobal : std::uint8_t {
   memory_pages,  ///< the task's memory limit, which the host must set
   over_limit,    ///< 1 if the program has asked for more memory than that
   throws,        ///< the number of exceptions created, if the module can hold on to them
+  pause_limit,   ///< the count above which a pausable module pauses, minus the limit
 };
 
 struct AddedGlobalExport {
@@ -32,6 +33,7 @@ inline constexpr auto kAddedGlobals = std::to_array<AddedGlobalExport>({
     {"memory_pages", ValueType::i64},
     {"over_limit", ValueType::i32},
     {"throws", ValueType::i32},
+    {"pause_limit", ValueType::i64},
 });
 
 /// The reasons for which the added code traps. No instruction of a module has so low an offset.

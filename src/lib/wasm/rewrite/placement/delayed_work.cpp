@@ -6,8 +6,6 @@
 #include <span>
 #include <utility>
 
-#include "decode/values.hpp"
-#include "rewrite/float_effects.hpp"
 #include "rewrite/opcodes.hpp"
 #include "value_types.hpp"
 #include "vcp/base/check.hpp"
@@ -253,61 +251,16 @@ class AnchorFinder {
       case op::local_tee:
         assign(index);
         return push(type_of(index), delay_of(index));
-      case op::global_get:
-        return push(module_.globals[index].type, 0);
       case op::select:
       case op::typed_select:
         return compute(stack_[stack_.size() - 2].type, 3);
-      case op::ref_is_null:
-        return compute(ValueType::i32, 1);
       default:
         break;
     }
-    const auto effect = float_effect(instruction, function_.encoding_of(index_));
-    if (!effect) return visit_rare(instruction);
-    // The engine never moves a load, and it computes the operands of a load or a store in place.
-    if (effect->has_result && effect->operands > 0 && !op::accesses_memory(instruction)) {
-      return compute(result_type(instruction), effect->operands);
-    }
-    pop(effect->operands);
-    if (effect->has_result) push(result_type(instruction), 0);
-  }
-
-  /// Handles the instructions for references, tables and whole memories.
-  void visit_rare(const Instruction& instruction) {
-    switch (instruction.opcode) {
-      case op::ref_null: {
-        const bool is_exnref = function_.encoding_of(index_).back() == static_cast<char>(kExnref);
-        return push(is_exnref ? ValueType::exnref : ValueType::funcref, 0);
-      }
-      case op::table_get:
-        pop(1);
-        [[fallthrough]];
-      case op::ref_func:
-        return push(ValueType::funcref, 0);
-      case op::table_grow:
-        pop(1);
-        [[fallthrough]];
-      case op::memory_grow:
-        pop(1);
-        [[fallthrough]];
-      case op::memory_size:
-      case op::table_size:
-        return push(ValueType::i32, 0);
-      case op::table_set:
-        pop(2);
-        return;
-      case op::memory_init:
-      case op::memory_copy:
-      case op::memory_fill:
-      case op::table_init:
-      case op::table_copy:
-      case op::table_fill:
-        pop(3);
-        return;
-      default:  // nop, data.drop and elem.drop
-        return;
-    }
+    const auto [operands, result, is_pure] = stack_effect(module_, function_, index_);
+    if (result && is_pure) return compute(*result, operands);
+    pop(operands);
+    if (result) push(*result, 0);
   }
 
   void compute(ValueType type, std::size_t operands) {
@@ -335,8 +288,7 @@ class AnchorFinder {
   }
 
   [[nodiscard]] ValueType type_of(std::uint32_t local) const {
-    const std::vector<ValueType>& params = function_.type->params;
-    return local < params.size() ? params[local] : function_.locals[local - params.size()];
+    return local_type(function_, local);
   }
 
   const DecodedModule& module_;

@@ -8,6 +8,7 @@
 
 #include "decode/values.hpp"
 #include "rewrite/code_writer.hpp"
+#include "rewrite/float_effects.hpp"
 #include "rewrite/opcodes.hpp"
 
 namespace vcp::wasm {
@@ -23,8 +24,7 @@ ValueType look_up_result(std::span<const ResultRow> rows, std::uint64_t opcode) 
   return (std::ranges::upper_bound(rows, opcode, {}, &ResultRow::first) - 1)->type;
 }
 
-}  // namespace
-
+/// Returns the type of the value that a constant, a load or a numeric instruction produces.
 ValueType result_type(const Instruction& instruction) {
   using enum ValueType;
   static constexpr auto kScalar = std::to_array<ResultRow>({
@@ -52,6 +52,63 @@ ValueType result_type(const Instruction& instruction) {
   });
   return instruction.opcode == op::vector ? look_up_result(kVector, instruction.immediate)
                                           : look_up_result(kScalar, instruction.opcode);
+}
+
+/// Handles the instructions for references, tables and whole memories.
+StackEffect rare_stack_effect(std::uint16_t opcode, std::string_view encoding) {
+  using enum ValueType;
+  switch (opcode) {
+    case op::ref_null:
+      return {0, encoding.back() == static_cast<char>(kExnref) ? exnref : funcref};
+    case op::ref_is_null:
+      return {.operands = 1, .result = i32, .is_pure = true};
+    case op::ref_func:
+      return {0, funcref};
+    case op::table_get:
+      return {1, funcref};
+    case op::table_set:
+      return {2};
+    case op::table_grow:
+      return {2, i32};
+    case op::memory_grow:
+      return {1, i32};
+    case op::memory_size:
+    case op::table_size:
+      return {0, i32};
+    case op::memory_init:
+    case op::memory_copy:
+    case op::memory_fill:
+    case op::table_init:
+    case op::table_copy:
+    case op::table_fill:
+      return {3};
+    default:  // nop, data.drop and elem.drop
+      return {};
+  }
+}
+
+}  // namespace
+
+StackEffect stack_effect(const DecodedModule& module, const DecodedFunction& function,
+                         std::size_t index) {
+  const Instruction& instruction = function.code[index];
+  const std::uint16_t opcode = instruction.opcode;
+  const auto effect = float_effect(instruction, function.encoding_of(index));
+  if (!effect) return rare_stack_effect(opcode, function.encoding_of(index));
+  if (!effect->has_result) return {effect->operands};
+  if (opcode == op::global_get) return {0, module.globals[instruction.immediate].type};
+  if (opcode == op::local_get || opcode == op::local_tee) {
+    return {effect->operands, local_type(function, instruction.immediate)};
+  }
+  // The engine never moves a load, and it computes the operands of a load or a store in place.
+  return {.operands = effect->operands,
+          .result = result_type(instruction),
+          .is_pure = effect->operands > 0 && !op::accesses_memory(instruction)};
+}
+
+ValueType local_type(const DecodedFunction& function, std::size_t local) {
+  const std::vector<ValueType>& params = function.type->params;
+  return local < params.size() ? params[local] : function.locals[local - params.size()];
 }
 
 FunctionType block_type(const DecodedModule& module, std::string_view encoding) {

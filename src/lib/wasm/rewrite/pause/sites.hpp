@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "pause_plan.hpp"
+#include "rewrite/float_effects.hpp"
+
+namespace vcp::wasm {
+
+enum class SiteKind : std::uint8_t {
+  entry,  ///< A program pauses at an entry or a loop, whose frame is then the innermost.
+  loop,
+  call,      ///< All other frames wait for a call.
+  handlers,  ///< No frame stops at a `try_table`, but one that resumes has to enter it.
+};
+
+struct LiveLocal {
+  std::uint32_t index = 0;
+  /// Set if every later use treats all NaNs of this precision alike.
+  Precision tolerated = no_precision;
+
+  friend bool operator==(const LiveLocal&, const LiveLocal&) = default;
+};
+
+/// A place at which a frame can be saved. Its values are the locals and then the operands.
+struct Site {
+  SiteKind kind = SiteKind::entry;
+  std::uint32_t instruction = 0;       ///< its index, or 0 for the entry
+  std::uint32_t offset = 0;            ///< in the original module; for the entry, that of the body
+  std::vector<LiveLocal> locals = {};  ///< for the entry, all parameters
+  std::vector<ValueType> operands = {};  ///< the whole stack, without a call's arguments
+  std::vector<ValueType> results = {};   ///< those of a call, which a saved frame still lacks
+};
+
+struct FunctionSites {
+  std::vector<Site> sites;  ///< in order, beginning with the entry
+  /// For each instruction that opens a block, the height of the stack below its parameters.
+  std::vector<std::uint32_t> heights;
+};
+
+/// Returns the sites of a function that may pause, without their live locals. Code that cannot be
+/// reached has none: it counts no gas, so a forged state must not lead there. Throws a Refusal if
+/// the function exceeds ShapeLimits.
+[[nodiscard]] FunctionSites find_sites(const PausePlan& plan, std::uint32_t index,
+                                       const DecodedFunction& function);
+
+/// Throws a Refusal if the sites of a function hold too many values together.
+void check_pause_values(std::uint32_t function, std::size_t values);
+
+}  // namespace vcp::wasm
