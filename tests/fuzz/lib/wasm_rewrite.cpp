@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rewriting pass: it turns every valid module into a valid one of bounded size, both for nodes
-// and for browsers.
+// and for browsers. Its pausable variants and their second copies are valid too.
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -19,7 +19,7 @@ namespace {
 /// No byte of a module grows to more than this many. The counters come on top.
 constexpr std::size_t kGrowthPerByte = 64;
 constexpr std::size_t kFixedGrowth = 32;
-constexpr std::size_t kFixedGrowthForBrowsers = 160;
+constexpr std::size_t kFixedGrowthForBrowsers = 184;
 
 /// A module with something for every kind of index to refer to.
 constexpr std::string_view kSurroundings = R"((module
@@ -27,7 +27,7 @@ constexpr std::string_view kSurroundings = R"((module
   (type (func (param f32) (result f32 v128)))
   (memory 1) (table 1 funcref) (tag) (tag (param f64)) (global (mut f32) (f32.const 0))
   (elem func 0) (data "passive") (data (i32.const 0) "active")
-  (func (export "f") (type 0) (data.drop 0))))";
+  (func (export "_start") (type 0) (data.drop 0))))";
 
 /// Returns a module with `code` in a function. A few random bytes are seldom a valid module, but
 /// often valid code, especially if they need not leave the stack empty.
@@ -68,6 +68,21 @@ void check_rewritten(const auto& rewritten, const EnginePtr& validator, std::siz
   VCP_CHECK(is_valid(validator, rewritten->binary));
 }
 
+void check_pausable(std::string_view binary, const EnginePtr& for_browsers,
+                    const EnginePtr& for_nodes) {
+  const auto native = rewrite(binary, Variant::pausable);
+  const auto portable = rewrite_for_browsers(binary, Variant::pausable);
+  if (!native || !portable) return;
+  VCP_CHECK(is_valid(for_nodes, native->binary) && is_valid(for_browsers, portable->binary));
+  const DecodedModule module = decode(binary).value();
+  const PausePlan plan(module);
+  for (std::uint32_t function = 0; function < module.functions.size(); ++function) {
+    if (!plan.may_pause[function]) continue;
+    VCP_CHECK(is_valid(for_nodes, rewrite_second_copy(plan, function).value().binary));
+    VCP_CHECK(is_valid(for_browsers, second_copy_for_browsers(plan, function).value()));
+  }
+}
+
 void check_rewriting(std::string_view binary) {
   static const EnginePtr kBefore = make_validator(false);
   static const EnginePtr kAfter = make_validator(true);
@@ -75,6 +90,7 @@ void check_rewriting(std::string_view binary) {
   const std::size_t grown = kGrowthPerByte * binary.size();
   check_rewritten(rewrite(binary), kAfter, grown + kFixedGrowth);
   check_rewritten(rewrite_for_browsers(binary), kBefore, grown + kFixedGrowthForBrowsers);
+  check_pausable(binary, kBefore, kAfter);
 }
 
 }  // namespace

@@ -49,6 +49,19 @@ std::shared_ptr<const CompiledModule> load(std::string_view wat) {
   return load_binary(found->second);
 }
 
+std::shared_ptr<const CompiledModule> load_pausable(std::string_view wat) {
+  static std::map<std::string, std::shared_ptr<const CompiledModule>, std::less<>> loaded;
+  if (const auto found = loaded.find(wat); found != loaded.end()) return found->second;
+  const std::string binary = assemble(wat);
+  const std::string artifact = value_or_throw(compiler().compile(binary, {}, Variant::pausable));
+  return loaded[std::string(wat)] = value_or_throw(engine().load_pausable(
+             value_or_throw(inspect(binary)), artifact, binary, compile_second_copy));
+}
+
+Result<std::string> compile_second_copy(std::string_view binary, const std::stop_token& stop) {
+  return compiler({.threads = 1}).compile_second_copy(binary, stop);
+}
+
 Outcome run(std::string_view wat, const Invocation& invocation) {
   return engine().execute(*load(wat), invocation);
 }

@@ -22,6 +22,12 @@ std::shared_ptr<const CompiledModule> load(std::string_view wat);
 std::shared_ptr<const CompiledModule> load_binary(const std::string& binary,
                                                   std::span<const Import> host = {});
 
+/// The pausable variant of the module of `wat`, which must be a good command.
+std::shared_ptr<const CompiledModule> load_pausable(std::string_view wat);
+
+/// Compiles second copies without a cache.
+Result<std::string> compile_second_copy(std::string_view binary, const std::stop_token& stop);
+
 /// The engine that `load` uses.
 const Engine& engine();
 

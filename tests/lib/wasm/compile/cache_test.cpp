@@ -70,6 +70,31 @@ void write(const fs::path& path, const std::string& bytes) {
   std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
 }
 
+TEST_F(Cache, KeepsThePausableVariantAndItsSecondCopiesApart) {
+  const std::string binary =
+      assemble(R"((module (func $f (loop)) (func (export "_start") (call $f))))");
+  const Digest digest = sha256(binary);
+  const auto run_with_pauses = [&](const CompiledModule& module) {
+    Invocation invocation;
+    invocation.stretch.emplace();
+    invocation.stretch->interval_gas = 1;
+    invocation.stretch->until_gas = 1'000;
+    invocation.stretch->storage = directory_;
+    return engine_.execute(module, invocation).status;
+  };
+  ModuleCache cache = open();
+  EXPECT_EQ(cache.get(digest, binary).value()->variant(), Variant::ordinary);
+  EXPECT_EQ(cache.find(digest, Variant::pausable), nullptr);
+  const auto pausable = cache.get(digest, binary, {}, Variant::pausable).value();
+  EXPECT_EQ(pausable->variant(), Variant::pausable);
+  EXPECT_EQ(run_with_pauses(*pausable), RunStatus::ok);
+  EXPECT_EQ(files().size(), 3U);
+
+  const auto from_disk = open_without_compiler().find(digest, Variant::pausable);
+  ASSERT_NE(from_disk, nullptr);
+  EXPECT_EQ(run_with_pauses(*from_disk), RunStatus::ok);
+}
+
 TEST_F(Cache, ModuleBeyondThisMachineIsTriedOnce) {
   const fs::path tries = directory_ / "tries";
   const fs::path program = directory_ / "compiler";

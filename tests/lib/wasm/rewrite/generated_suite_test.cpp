@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <iterator>
 #include <map>
 #include <random>
 #include <string>
@@ -17,10 +19,13 @@
 #include "oracle/commands.hpp"
 #include "oracle/comparison.hpp"
 #include "oracle/float_programs.hpp"
+#include "oracle/pausing.hpp"
 #include "vcp/wasm/decoder.hpp"
 
 namespace vcp::wasm {
 namespace {
+
+constexpr std::uint64_t kGas = 2'000'000;  // Many of the functions never end.
 
 /// Returns calls of each exported function, each followed by a look at the module's state.
 std::vector<Step> random_steps(const DecodedModule& module) {
@@ -41,7 +46,6 @@ std::vector<Step> random_steps(const DecodedModule& module) {
 }
 
 TEST(GeneratedModules, ThoseOfWasmSmithAgreeWithTheOracle) {
-  constexpr std::uint64_t kGas = 2'000'000;  // Many of the functions never end.
   const char* directory = std::getenv("VCP_SMITH_MODULES");
   ASSERT_NE(directory, nullptr) << "VCP_SMITH_MODULES names no directory of modules";
   std::size_t compared = 0;
@@ -75,6 +79,32 @@ TEST(GeneratedModules, FloatProgramsAgreeWithTheOracle) {
     for (const std::string& function : programs.functions) {
       EXPECT_TRUE(comparison.agrees(float_steps(function)));
     }
+  }
+}
+
+TEST(GeneratedModules, ThoseOfWasmSmithAreUnchangedByPauses) {
+  const char* directory = std::getenv("VCP_SMITH_MODULES");
+  ASSERT_NE(directory, nullptr) << "VCP_SMITH_MODULES names no directory of modules";
+  std::size_t compared = 0;
+  for (const auto& entry : std::filesystem::directory_iterator(directory)) {
+    const std::string binary = read_test_file(entry.path());
+    const auto module = decode(binary);
+    if (!module || !oracle_accepts(binary)) continue;
+    ++compared;
+    EXPECT_TRUE(is_unchanged_by_pauses(with_adapters(binary), random_steps(*module), kGas))
+        << entry.path();
+  }
+  EXPECT_GT(compared, 0U);
+}
+
+TEST(GeneratedModules, FloatProgramsAreUnchangedByPauses) {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    const FloatPrograms programs = random_float_programs(seed, 10);
+    std::vector<Step> steps;
+    for (const std::string& function : programs.functions) {
+      std::ranges::copy(float_steps(function), std::back_inserter(steps));
+    }
+    EXPECT_TRUE(is_unchanged_by_pauses(programs.binary, steps, kGas)) << "seed " << seed;
   }
 }
 

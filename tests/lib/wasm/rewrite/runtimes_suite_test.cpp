@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "oracle/commands.hpp"
+#include "oracle/pausing.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -12,7 +13,9 @@ namespace {
 TEST(Runtimes, GoAgreesWithTheOracle) {
   const char* module = std::getenv("VCP_GO_PRIMES");
   ASSERT_NE(module, nullptr) << "VCP_GO_PRIMES names no build of the Go example";
-  expect_same_command(module, {.input = R"({"from": 1000000, "to": 1000500})"});
+  const Invocation invocation{.input = R"({"from": 1000000, "to": 1000500})"};
+  expect_same_command(module, invocation);
+  EXPECT_TRUE(PausedCommand(read_test_file(module), invocation).is_unchanged_by_pauses());
 }
 
 TEST(Runtimes, CPythonAgreesWithTheOracle) {
@@ -32,7 +35,9 @@ print(depth(0))
 )";
   const char* module = std::getenv("VCP_PYTHON_WASM");
   ASSERT_NE(module, nullptr) << "VCP_PYTHON_WASM names no build of the interpreter";
-  expect_same_command(module, {.argv = {"-c", kScript}});
+  const Invocation invocation{.argv = {"-c", kScript}};
+  expect_same_command(module, invocation);
+  EXPECT_TRUE(PausedCommand(read_test_file(module), invocation).is_unchanged_by_pauses());
 }
 
 }  // namespace

@@ -21,6 +21,7 @@
 #include "oracle/adapter.hpp"
 #include "oracle/commands.hpp"
 #include "oracle/comparison.hpp"
+#include "oracle/pausing.hpp"
 #include "vcp/wasm/decoder.hpp"
 
 namespace vcp::wasm {
@@ -93,8 +94,10 @@ std::vector<ScriptModule> modules_of(const std::vector<Expression>& commands) {
   return modules;
 }
 
+using Check = testing::AssertionResult (*)(const std::string& binary, std::span<const Step> steps);
+
 /// Returns the number of calls compared, or nullopt if the module has imports or other features.
-std::optional<std::size_t> compare_module(const ScriptModule& script) {
+std::optional<std::size_t> compare_module(const ScriptModule& script, Check check) {
   const auto binary = try_to_assemble(script.text);
   if (!binary || !oracle_accepts(*binary)) return std::nullopt;
   const auto module = decode(*binary);
@@ -106,12 +109,11 @@ std::optional<std::size_t> compare_module(const ScriptModule& script) {
     steps.push_back(read_invocation(*invoke, *module));
   }
   steps.push_back({std::string(kStateFunction), std::vector(kAdapterWords, 0)});
-  EXPECT_TRUE(Comparison(with_adapters(*binary)).agrees_on_script(steps))
-      << script.text.substr(0, 300);
+  EXPECT_TRUE(check(with_adapters(*binary), steps)) << script.text.substr(0, 300);
   return script.invocations.size();
 }
 
-TEST(SpecificationSuite, AgreesWithTheOracle) {
+void compare_suite(Check check) {
   const char* suite = std::getenv("VCP_WASM_SUITE");
   ASSERT_NE(suite, nullptr) << "VCP_WASM_SUITE names no checkout of the suite";
   std::set<std::filesystem::path> files;
@@ -128,7 +130,7 @@ TEST(SpecificationSuite, AgreesWithTheOracle) {
     const std::string text = read_test_file(file);
     const std::vector<Expression> commands = wasm2r1cs::read_expressions(text);
     for (const ScriptModule& script : modules_of(commands)) {
-      const auto compared = compare_module(script);
+      const auto compared = compare_module(script, check);
       ++(compared ? modules : refused);
       calls += compared.value_or(0);
     }
@@ -136,6 +138,18 @@ TEST(SpecificationSuite, AgreesWithTheOracle) {
   std::cout << fmt::format("{} calls of {} modules compared; {} modules refused\n", calls, modules,
                            refused);
   EXPECT_GT(calls, 40'000U);
+}
+
+TEST(SpecificationSuite, AgreesWithTheOracle) {
+  compare_suite([](const std::string& binary, std::span<const Step> steps) {
+    return Comparison(binary).agrees_on_script(steps);
+  });
+}
+
+TEST(SpecificationSuite, IsUnchangedByPauses) {
+  compare_suite([](const std::string& binary, std::span<const Step> steps) {
+    return is_unchanged_by_pauses(binary, steps, 100'000'000);
+  });
 }
 
 }  // namespace
