@@ -85,7 +85,7 @@ void confine(const ChildOptions& options) {
 }
 
 /// Reads exactly `size` bytes, so that truncated input is not mistaken for an invalid module.
-std::string read_exactly(std::size_t size) {
+std::string read_input(std::size_t size) {
   std::string bytes(size, '\0');
   for (std::size_t done = 0; done < size;) {
     const ssize_t count = read(STDIN_FILENO, bytes.data() + done, size - done);
@@ -223,7 +223,7 @@ void run_compiler_child(int argc, char** argv) {
                              .parent = static_cast<pid_t>(number(argv[7]))};
   confine(options);
   set_thread_stacks();
-  const auto work = [&options] { run(options, read_exactly(options.input_bytes)); };
+  const auto work = [&options] { run(options, read_input(options.input_bytes)); };
   // A new thread is used only if `ulimit -s` requires it, because its stack counts as memory.
   constexpr std::size_t kEnoughStackBytes = std::size_t{2} << 20;
   const bool has_room = limit_on(Resource::stack).value_or(kEnoughStackBytes) >= kEnoughStackBytes;
