@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Provides modules and inputs by their hash: from memory, the cache or a download. Whatever
+// Provides modules, inputs and states by their hash: from memory, the cache or a download. Whatever
 // comes from the last two is used only if it has that hash.
 import { hex, sha256 } from "../hashes.js";
 import { addToCache, findCached } from "./cache.js";
@@ -21,10 +21,12 @@ export class Contents {
   #rememberedBytes = 0;
   /** @type {Map<string, Promise<Bytes>>} */
   #loading = new Map();
+  /** @type {Map<string, {hash: string, file: Bytes}>} By their tasks. The oldest comes first. */
+  #states = new Map();
 
   /**
    * @param {import("./coordinator.js").Coordinator} coordinator
-   * @param {number} mostBytes the size of the largest content that is downloaded
+   * @param {number} mostBytes limits each download, and all kept states together
    * @param {AbortSignal} signal ends all downloads
    */
   constructor(coordinator, mostBytes, signal) {
@@ -48,10 +50,46 @@ export class Contents {
     return bytes;
   }
 
+  /**
+   * Returns a state's file in an array of the caller's own, or throws a Problem. A state is needed
+   * only once, so it never enters the cache.
+   * @param {string} taskId
+   * @param {LeasedState} state
+   */
+  async takeState(taskId, { hash, blob_id }) {
+    const kept = this.#states.get(taskId);
+    this.#states.delete(taskId);
+    return kept?.hash === hash ? kept.file : this.#download(blob_id);
+  }
+
+  /**
+   * Keeps the state with which a task has paused, so that its next stretch needs no download.
+   * @param {string} taskId
+   * @param {string} hash
+   * @param {Bytes} file
+   */
+  keepState(taskId, hash, file) {
+    this.#states.delete(taskId);
+    this.#states.set(taskId, { hash, file });
+    let bytes = [...this.#states.values()].reduce((sum, each) => sum + each.file.length, 0);
+    for (const [oldest, each] of this.#states) {
+      if (bytes <= this.#mostBytes) break;
+      this.#states.delete(oldest);
+      bytes -= each.file.length;
+    }
+  }
+
   /** @param {string} id */
   async #load(id) {
     const cached = await findCached(id);
     if (cached && (await hasHash(cached, id))) return cached;
+    const bytes = await this.#download(id);
+    await addToCache(id, bytes);
+    return bytes;
+  }
+
+  /** @param {string} id */
+  #download(id) {
     const download = new Download(this.#coordinator, id, this.#mostBytes, this.#signal);
     let attempts = 0;
     let furthest = 0;
@@ -60,9 +98,7 @@ export class Contents {
       furthest = Math.max(furthest, download.size);
       if (++attempts === DOWNLOAD_ATTEMPTS) throw problem;
     };
-    const bytes = await retry(() => checked(download, id), this.#signal, giveUpInTime);
-    await addToCache(id, bytes);
-    return bytes;
+    return retry(() => checked(download, id), this.#signal, giveUpInTime);
   }
 
   /**

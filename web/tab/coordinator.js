@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of the node protocol, with a node's token. Each makes one attempt.
 import { parseLeases } from "./lease.js";
+import { reportText } from "./report.js";
 import { readJson, request, stream } from "./requests.js";
 
 const POLL_SEC = 25;
@@ -99,11 +100,11 @@ export class Coordinator {
    * @param {LeaseResult} result
    * @param {AbortSignal} signal
    */
-  async report({ task_id, epoch, rank }, { report, fileParts = [] }, signal) {
-    const line = `${JSON.stringify({ node_id: this.#name, epoch, rank, ...report })}\n`;
-    const type = report.files ? "application/octet-stream" : "application/json";
-    const body = new Blob([line, ...fileParts], { type });
-    const path = `tasks/${task_id}/result${report.files ? "/files" : ""}`;
+  async report({ task_id, epoch, rank }, { report, fileParts }, signal) {
+    const line = `${reportText({ node_id: this.#name, epoch, rank, ...report })}\n`;
+    const type = fileParts ? "application/octet-stream" : "application/json";
+    const body = new Blob([line, ...(fileParts ?? [])], { type });
+    const path = `tasks/${task_id}/result${fileParts ? "/files" : ""}`;
     const silenceMs = UPLOAD_SILENCE_MS + body.size / UPLOAD_BYTES_PER_MS;
     readJson(await this.#transfer(() => this.#send("POST", path, { body, silenceMs, signal })));
   }

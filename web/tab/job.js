@@ -61,7 +61,8 @@ export class Job {
     const refusal = refusalOf(lease);
     if (refusal) return unfit(refusal);
 
-    const invocation = await invocationOf(lease, (id) => this.#load(id), roomBytes);
+    const loadState = (/** @type {LeasedState} */ state) => contents.takeState(lease.task_id, state);
+    const invocation = await invocationOf(lease, (id) => this.#load(id), loadState, roomBytes);
     const module = { id: lease.module_id, load: () => contents.get(lease.module_id) };
     let wasSuspended = () => false;
     const onStart = () => {
@@ -76,7 +77,10 @@ export class Job {
     if (outcome.status === "output_too_large" && (lease.limits.files_bytes ?? 0) > roomBytes) {
       return unfit("it writes more output than this tab has room for");
     }
-    return resultOf(lease, outcome);
+    const result = resultOf(lease, outcome);
+    const last = result.report.checkpoints?.at(-1);
+    if (last && outcome.state) contents.keepState(lease.task_id, last.hash, outcome.state);
+    return result;
   }
 
   /** @param {string} id */
@@ -110,6 +114,6 @@ export class Job {
  */
 function resultOfError(error) {
   if (!(error instanceof Problem)) return unfit(messageOf(error));
-  const detail = `cannot fetch its module or input: ${error.message}`;
+  const detail = `cannot fetch its module, input or state: ${error.message}`;
   return error.status === 413 ? unfit(detail) : interrupted(detail);
 }

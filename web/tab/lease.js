@@ -5,13 +5,18 @@ import { decode, encode, hex, sha256 } from "../hashes.js";
 /** The member `args`, whose elements are numbers and strings. No string can contain its start. */
 const ARGS = /"args":(\[(?:[^\]["]|"(?:[^"\\]|\\.)*")*\])/g;
 
+/** The counts of gas that may exceed 2^53. */
+const GAS = /"(gas|until_gas)":(\d+)/g;
+
 /**
- * Parses the response to a poll. `args` stays text, because JSON.parse would round 64-bit numbers.
+ * Parses the response to a poll. `args` and counts of gas stay text, because JSON.parse would round
+ * 64-bit numbers.
  * @param {string} text
  * @returns {Lease[]}
  */
 export function parseLeases(text) {
-  return JSON.parse(text.replace(ARGS, (_, args) => `"args":${JSON.stringify(args)}`)).leases;
+  const quoted = text.replace(ARGS, (_, args) => `"args":${JSON.stringify(args)}`);
+  return JSON.parse(quoted.replace(GAS, '"$1":"$2"')).leases;
 }
 
 /**
@@ -30,11 +35,12 @@ export function refusalOf(lease) {
 /**
  * @param {Lease} lease
  * @param {(id: string) => Promise<Bytes>} load returns a blob
- * @param {number} roomBytes the most that the program may keep in `/out`, and in scratch space
+ * @param {(state: LeasedState) => Promise<Bytes>} loadState
+ * @param {number} roomBytes the most that `/out`, the scratch space and a state may each hold
  * @returns {Promise<Invocation>}
  */
-export async function invocationOf(lease, load, roomBytes) {
-  const { limits, clock_ns } = lease;
+export async function invocationOf(lease, load, loadState, roomBytes) {
+  const { limits, clock_ns, stretch } = lease;
   /** @type {(id: string | undefined, base64: string | undefined) => Promise<Bytes>} */
   const bytesOf = async (id, base64) => (id ? load(id) : decode(base64 ?? ""));
   const [input, ...contents] = await Promise.all([
@@ -71,7 +77,22 @@ export async function invocationOf(lease, load, roomBytes) {
   if (limits.scratch_bytes !== undefined) {
     invocation.scratch = { bytes: limits.scratch_bytes, availableBytes: roomBytes };
   }
+  if (stretch) {
+    const { until_gas, from } = stretch;
+    invocation.stretch = {
+      intervalGas: BigInt(limits.checkpoint_interval ?? 0),
+      untilGas: BigInt(until_gas),
+      from: from && { hash: bytesOfHash(from.hash), file: await loadState(from) },
+      roomBytes,
+    };
+  }
   return invocation;
+}
+
+/** @param {string} hash "sha256:" and hexadecimal digits */
+function bytesOfHash(hash) {
+  const pairs = hash.slice("sha256:".length).match(/../g) ?? [];
+  return Uint8Array.from(pairs, (pair) => Number.parseInt(pair, 16));
 }
 
 /**

@@ -20,7 +20,7 @@ const REASONS_FOR_NO_WORK = {
 export const MEMORY_BYTES =
   (Math.min(Reflect.get(navigator, "deviceMemory") ?? 4, 8) / 2) * 2 ** 30;
 
-/** A task's inputs, its output files and its scratch space are in memory, each up to this size. */
+/** A task's inputs, output files, scratch space and state are in memory, each up to this size. */
 const ROOM_BYTES = MEMORY_BYTES / 4;
 
 /**

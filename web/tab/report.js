@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns the outcome of a run into the report of include/vcp/model/protocol/report.hpp.
-import { encode } from "../hashes.js";
+import { encode, hex } from "../hashes.js";
 
 /** A multiple of three, so that the parts of an encoding have no padding between them. */
 const BASE64_PART_BYTES = 3 << 12;
@@ -20,12 +20,23 @@ export function resultOf(lease, outcome) {
     detail: outcome.detail,
     output: base64(outcome.output),
     exit_code: outcome.exitCode,
-    gas_used: Number(outcome.gasUsed),
+    gas_used: String(outcome.gasUsed),
     execution_time_ms: Math.ceil(outcome.executionMs),
     ...logOf(outcome),
   };
   if (lease.clock_ns !== undefined) {
     report.clock_ns = Math.min(Number(outcome.clockNs), Number.MAX_SAFE_INTEGER);
+  }
+  if (lease.stretch) {
+    report.checkpoints = outcome.checkpoints.map(({ gas, hash }) => ({
+      gas: String(gas),
+      hash: `sha256:${hex(hash)}`,
+    }));
+  }
+  if (outcome.state) {
+    report.state_size = outcome.state.length;
+    // The next stretch may take the array before this report has been acknowledged.
+    return { report, fileParts: [new Blob([outcome.state])] };
   }
   if (!outcome.files?.length) return { report };
   report.files = outcome.files.map(({ path, parts }) => ({
@@ -33,6 +44,14 @@ export function resultOf(lease, outcome) {
     size: parts.reduce((sum, part) => sum + part.length, 0),
   }));
   return { report, fileParts: outcome.files.flatMap((file) => file.parts) };
+}
+
+/**
+ * Returns a report as JSON. Counts of gas become numbers only here, because they may exceed 2^53.
+ * @param {LeaseReport & {node_id: string, epoch: number, rank: number}} report
+ */
+export function reportText(report) {
+  return JSON.stringify(report).replace(/"(gas|gas_used)":"(\d+)"/g, '"$1":$2');
 }
 
 /**

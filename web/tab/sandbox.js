@@ -14,6 +14,7 @@ const FEATURES = [
   "matrix_product",
   "scratch",
   "dev_null",
+  "checkpoints",
 ];
 
 /** Prepared modules are forgotten once their binaries are larger than this together. */
@@ -79,7 +80,8 @@ export class Sandbox {
 
   /**
    * Runs one call in a new instance. Rejects only if `module.load` does; every other failure is in
-   * the outcome. The time limit does not count loading and preparing the module.
+   * the outcome. The time limit does not count loading and preparing the module. The state that a
+   * stretch continues from is moved to the worker, which leaves the caller's array empty.
    * @param {TabModule} module
    * @param {Invocation} invocation
    * @param {{signal?: AbortSignal, onStart?: () => void, onLog?: (bytes: Bytes) => void}} options
@@ -88,7 +90,8 @@ export class Sandbox {
    * @returns {Promise<Outcome>}
    */
   async run(module, invocation, { signal, onStart, onLog } = {}) {
-    const preparation = await unlessAborted(this.#prepare(module), signal);
+    const { stretch } = invocation;
+    const preparation = await unlessAborted(this.#prepare(module, stretch !== undefined), signal);
     if ("failure" in preparation) return outcomeOf(preparation.failure, 0);
     const { timeMs } = invocation.limits;
     /** @type {Failure} */
@@ -96,7 +99,8 @@ export class Sandbox {
     onStart?.();
     const start = performance.now();
     const request = { prepared: preparation.answer, invocation };
-    const reply = await this.#ask("run", request, { timeMs, onTimeout, signal, onLog });
+    const transfer = stretch?.from ? [stretch.from.file.buffer] : [];
+    const reply = await this.#ask("run", request, { timeMs, onTimeout, signal, onLog, transfer });
     return "failure" in reply ? outcomeOf(reply.failure, performance.now() - start) : reply.answer;
   }
 
@@ -110,27 +114,33 @@ export class Sandbox {
   /**
    * Returns the module ready to run. Tasks that need it at the same time share the work.
    * @param {TabModule} module
+   * @param {boolean} isPausable
    * @returns {Promise<Reply<"prepare">>}
    */
-  async #prepare(module) {
-    const known = this.#prepared.get(module.id);
+  async #prepare(module, isPausable) {
+    const id = isPausable ? `${module.id} pausable` : module.id;
+    const known = this.#prepared.get(id);
     if (known) {
-      this.#remember(module.id, known);
+      this.#remember(id, known);
       return { answer: known };
     }
-    let work = this.#preparing.get(module.id);
+    let work = this.#preparing.get(id);
     if (!work) {
-      work = this.#loadAndPrepare(module).finally(() => this.#preparing.delete(module.id));
-      this.#preparing.set(module.id, work);
+      work = this.#loadAndPrepare(id, module, isPausable).finally(() => this.#preparing.delete(id));
+      this.#preparing.set(id, work);
     }
     return work;
   }
 
-  /** @param {TabModule} module */
-  async #loadAndPrepare(module) {
+  /**
+   * @param {string} id
+   * @param {TabModule} module
+   * @param {boolean} isPausable
+   */
+  async #loadAndPrepare(id, module, isPausable) {
     const binary = await module.load();
-    const reply = await this.#ask("prepare", { binary, abilities: this.abilities });
-    if ("answer" in reply) this.#remember(module.id, reply.answer);
+    const reply = await this.#ask("prepare", { binary, abilities: this.abilities, isPausable });
+    if ("answer" in reply) this.#remember(id, reply.answer);
     return reply;
   }
 
@@ -155,7 +165,7 @@ export class Sandbox {
    * @param {Kind} kind
    * @param {Requests[Kind]["request"]} request
    * @param {{timeMs?: number, onTimeout?: Failure, signal?: AbortSignal,
-   *   onLog?: (bytes: Bytes) => void}} options
+   *   onLog?: (bytes: Bytes) => void, transfer?: ArrayBuffer[]}} options
    * @returns {Promise<Reply<Kind>>}
    */
   #ask(kind, request, options = {}) {
@@ -187,7 +197,8 @@ export class Sandbox {
         untilEnded,
       );
       try {
-        worker.postMessage({ kind, core: used ? undefined : this.#core, ...request });
+        const core = used ? undefined : this.#core;
+        worker.postMessage({ kind, core, ...request }, options.transfer ?? []);
       } catch (error) {
         end({ failure: handBack(`the task cannot be copied to a worker: ${error}`) });
       }
@@ -232,5 +243,6 @@ function unlessAborted(preparation, signal) {
  */
 function outcomeOf(failure, executionMs) {
   const empty = { output: new Uint8Array(), log: new Uint8Array(), logCutAt: 0, logOmitted: 0 };
-  return { ...failure, ...empty, exitCode: 0, gasUsed: 0n, clockNs: 0n, executionMs };
+  const unused = { exitCode: 0, gasUsed: 0n, clockNs: 0n, checkpoints: [] };
+  return { ...failure, ...empty, ...unused, executionMs };
 }

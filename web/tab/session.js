@@ -133,7 +133,7 @@ export class Session {
    */
   #count({ task_id, epoch, owner }, { status, execution_time_ms: ms = 0 }) {
     const { record } = this.membership;
-    if (status !== "handed_back") record.tasks += 1;
+    if (status !== "handed_back" && status !== "paused") record.tasks += 1;
     record.busyMs += ms;
     const task = { id: task_id, epoch, owner, status, ms };
     this.#update({ recent: [task, ...this.state.recent].slice(0, RECENT_TASKS) });

@@ -29,6 +29,19 @@ interface Invocation {
   /** A call that needs more than `availableBytes` is handed back. */
   scratch?: { bytes: number; availableBytes: number };
   devNull?: boolean;
+  /** It corresponds to `Stretch` in include/vcp/wasm/checkpoints.hpp. */
+  stretch?: {
+    intervalGas: bigint;
+    untilGas: bigint;
+    from?: { hash: Bytes; file: Bytes };
+    /** A larger state ends the call at the checkpoint before, or else hands it back. */
+    roomBytes: number;
+  };
+}
+
+interface Checkpoint {
+  gas: bigint;
+  hash: Bytes;
 }
 
 /** `handed_back` means that this browser cannot tell the result, and that another node may. */
@@ -43,7 +56,8 @@ type RunStatus =
   | "output_too_large"
   | "module_invalid"
   | "handed_back"
-  | "cancelled";
+  | "cancelled"
+  | "paused";
 
 /** It corresponds to `Outcome` in include/vcp/wasm/invocation.hpp. */
 interface Outcome {
@@ -60,6 +74,9 @@ interface Outcome {
   gasUsed: bigint;
   clockNs: bigint;
   executionMs: number;
+  checkpoints: Checkpoint[];
+  /** With the status `paused`: the state file of the last checkpoint. */
+  state?: Bytes;
 }
 
 /** The optional parts of WebAssembly. A module that needs a missing one is handed back. */
@@ -76,7 +93,9 @@ interface Prepared {
   outline: Bytes;
   instantiationGas: bigint;
   instantiationTraps: boolean;
-  /** The size of the rewritten binary. */
+  /** The original binary of a pausable module, and otherwise empty. */
+  original: Bytes;
+  /** The size of that and of the rewritten binary. */
   size: number;
 }
 
@@ -89,7 +108,7 @@ interface Failure {
 /** For each kind of request, its members apart from the core, and its answer. */
 interface Requests {
   probe: { request: object; answer: { rules: number; abilities: Abilities } };
-  prepare: { request: { binary: Bytes; abilities: Abilities }; answer: Prepared };
+  prepare: { request: { binary: Bytes; abilities: Abilities; isPausable: boolean }; answer: Prepared };
   run: { request: { prepared: Prepared; invocation: Invocation }; answer: Outcome };
 }
 
@@ -109,7 +128,7 @@ interface CoreExports {
   areCanonicalNans(single: number, wide: number): number;
   allocate(size: number): number;
   addressOf(bytes: number): number;
-  prepare(binary: number, isValid: boolean, hasFusedMultiplyAdd: boolean): void;
+  prepare(binary: number, isValid: boolean, hasFusedMultiplyAdd: boolean, isPausable: boolean): void;
   setCall(name: number, args: number, input: number, seed: number, clockNs: bigint): void;
   addArgument(text: number): void;
   addVariable(name: number, value: number): void;
@@ -118,8 +137,9 @@ interface CoreExports {
   setOutputDirectory(path: number, bytes: bigint, inputsWritable: boolean): void;
   setScratch(bytes: bigint, availableBytes: bigint): void;
   addDevNull(): void;
+  setStretch(interval: bigint, until: bigint, hash: number, size: number, room: number): void;
   findImport(module: number, name: number): number;
-  run(outline: number, instantiationGas: bigint, instantiationTraps: boolean): void;
+  run(outline: number, instantiationGas: bigint, instantiationTraps: boolean, binary: number): void;
 }
 
 // --- The node, and the members that it uses of the messages in include/vcp/model/protocol.
@@ -146,7 +166,7 @@ interface LeaseRef {
   epoch: number;
 }
 
-/** The coordinator keeps all its numbers below 2^53, apart from those in `args`. */
+/** The coordinator keeps all its numbers below 2^53, apart from those that are text here. */
 interface Lease extends LeaseRef {
   owner: string;
   expires_in_ms: number;
@@ -160,12 +180,13 @@ interface Lease extends LeaseRef {
   input?: string;
   input_blob?: string;
   limits: {
-    gas: number;
+    gas: string;
     memory_mb: number;
     output_bytes: number;
     files_bytes?: number;
     scratch_bytes?: number;
     dev_null?: number;
+    checkpoint_interval?: number;
   };
   max_execution_time_sec: number;
   rank: number;
@@ -176,6 +197,12 @@ interface Lease extends LeaseRef {
   file_contents?: { blob_id?: string; bytes?: string }[];
   seed?: number;
   clock_ns?: number;
+  stretch?: { until_gas: string; from?: LeasedState };
+}
+
+interface LeasedState {
+  hash: string;
+  blob_id: string;
 }
 
 interface Renewal extends LeaseRef {
@@ -213,16 +240,18 @@ interface LeaseReport {
   log_truncated?: boolean;
   log_cut?: { offset: number; omitted_bytes: number };
   exit_code?: number;
-  gas_used?: number;
+  gas_used?: string;
   execution_time_ms?: number;
   clock_ns?: number;
   files?: { path: string; size: number }[];
+  checkpoints?: { gas: string; hash: string }[];
+  state_size?: number;
 }
 
 interface LeaseResult {
   report: LeaseReport;
-  /** The bytes of the report's files, one after another. */
-  fileParts?: Bytes[];
+  /** The bytes of the report's files, one after another, or of its state. */
+  fileParts?: BlobPart[];
 }
 
 interface RequestOptions {

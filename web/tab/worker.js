@@ -19,8 +19,14 @@ class Core {
   reported = new Map();
   /** @type {NonNullable<Outcome["files"]>} */
   files = [];
+  /** @type {Checkpoint[]} */
+  checkpoints = [];
+  /** The state file that a stretch continues from, and later the one that it ends with. */
+  state = new Uint8Array();
   /** @type {WebAssembly.Module | undefined} */
   program;
+  start = performance.now();
+  timeMs = Infinity;
 
   /** @type {WebAssembly.Exports} */
   #programExports = {};
@@ -35,7 +41,8 @@ class Core {
       throw new Error("the sandbox aborted");
     };
     const wasi = new Proxy({}, { get: () => abort });
-    const imports = { env: this.#imports(), wasi_snapshot_preview1: wasi };
+    const env = { ...this.#imports(), ...this.#stretchImports() };
+    const imports = { env, wasi_snapshot_preview1: wasi };
     const { exports } = new WebAssembly.Instance(module, imports);
     this.exports = /** @type {CoreExports} */ (/** @type {unknown} */ (exports));
     this.exports._initialize();
@@ -81,9 +88,7 @@ class Core {
       describeEnding: (address, room) =>
         encoder.encodeInto(this.#lastError, this.#own(address, room)).written,
       getGlobal: (index) => BigInt(this.#globals[index].value),
-      setGlobal: (index, value) => {
-        this.#globals[index].value = value;
-      },
+      setGlobal: (index, value) => setInteger(this.#globals[index], value),
       stackPointer: () => {
         const pointer = this.#programExports["vcp stack pointer"];
         return pointer instanceof WebAssembly.Global ? pointer.value : 2 ** 31 - 1;
@@ -96,6 +101,44 @@ class Core {
     };
   }
 
+  /** @returns {Record<string, (...values: any[]) => unknown>} the functions for checkpoints */
+  #stretchImports() {
+    /** @type {any[]} The results of `findExport`. The first place stands for the core's table. */
+    const found = [undefined];
+    /** @type {Map<unknown, number>} */
+    const identities = new Map([[null, 0]]);
+    return {
+      findExport: (name, size) =>
+        found.push(this.#programExports[decoder.decode(this.#own(name, size))]) - 1,
+      getSlot: (global) => {
+        const { value } = found[global];
+        return typeof value === "bigint" ? value : BigInt(value >>> 0);
+      },
+      setSlot: (global, value) => setInteger(found[global], value),
+      tableSize: (table) => found[table].length,
+      growTable: (table, added) => this.#endingOf(() => found[table].grow(added >>> 0)),
+      identify: (table, index) => {
+        const element = found[table].get(index);
+        if (!identities.has(element)) identities.set(element, identities.size);
+        return identities.get(element);
+      },
+      copyElement: (table, index, source, from) =>
+        found[table].set(index, (found[source] ?? this.exports.__indirect_function_table).get(from)),
+      link: (address, size) =>
+        this.#endingOf(() => {
+          const imports = new Proxy({}, { get: () => this.#programExports });
+          new WebAssembly.Instance(new WebAssembly.Module(this.#own(address, size)), imports);
+        }),
+      readState: (offset, address, size) =>
+        this.#own(address, size).set(this.state.subarray(offset, offset + size)),
+      replaceState: (size) => {
+        this.state = new Uint8Array(size);
+      },
+      writeState: (offset, address, size) => this.state.set(this.#own(address, size), offset),
+      timeUsed: () => (performance.now() - this.start) / this.timeMs,
+    };
+  }
+
   /**
    * @param {string} name
    * @param {Bytes} bytes
@@ -104,6 +147,7 @@ class Core {
     if (name === "logged") postMessage({ logged: bytes });
     else if (name === "path") this.files.push({ path: decoder.decode(bytes), parts: [] });
     else if (name === "part") this.files[this.files.length - 1].parts.push(bytes);
+    else if (name === "checkpoint") this.checkpoints.push(checkpointOf(bytes));
     else if (!this.reported.has(name)) this.reported.set(name, bytes); // The first failure counts.
   }
 
@@ -181,6 +225,23 @@ class Core {
  */
 function viewOf(memory, address, size) {
   return new Uint8Array(memory.buffer, address >>> 0, size >>> 0);
+}
+
+/**
+ * Sets a global of type i32 or i64.
+ * @param {WebAssembly.Global} global
+ * @param {bigint} value
+ */
+function setInteger(global, value) {
+  global.value = typeof global.value === "bigint" ? value : Number(BigInt.asIntN(32, value));
+}
+
+/**
+ * @param {Bytes} bytes the gas count in eight bytes, and then the hash
+ * @returns {Checkpoint}
+ */
+function checkpointOf(bytes) {
+  return { gas: new DataView(bytes.buffer).getBigUint64(0), hash: bytes.slice(8) };
 }
 
 /** @param {unknown} error */
@@ -271,15 +332,18 @@ function probe(core) {
  * @param {Requests["prepare"]["request"]} request
  * @returns {Prepared}
  */
-function prepare(core, { binary, abilities }) {
-  core.exports.prepare(core.put(binary), WebAssembly.validate(binary), abilities.fusedMultiplyAdd);
+function prepare(core, { binary, abilities, isPausable }) {
+  const isValid = WebAssembly.validate(binary);
+  core.exports.prepare(core.put(binary), isValid, abilities.fusedMultiplyAdd, isPausable);
   const rewritten = core.bytes("rewritten");
+  const original = isPausable ? binary : new Uint8Array();
   return {
     module: new WebAssembly.Module(rewritten),
     outline: core.bytes("outline"),
     instantiationGas: BigInt(core.text("instantiationGas")),
     instantiationTraps: core.reported.has("instantiationTraps"),
-    size: rewritten.length,
+    original,
+    size: rewritten.length + original.length,
   };
 }
 
@@ -299,6 +363,11 @@ function describeCall(core, call) {
   if (out) exports.setOutputDirectory(core.put(out.path), BigInt(out.bytes), !!out.inputsWritable);
   if (scratch) exports.setScratch(BigInt(scratch.bytes), BigInt(scratch.availableBytes));
   if (call.devNull) exports.addDevNull();
+  if (!call.stretch) return;
+  const { intervalGas, untilGas, from, roomBytes } = call.stretch;
+  exports.setStretch(intervalGas, untilGas, core.put(from?.hash), from?.file.length ?? 0, roomBytes);
+  if (from) core.state = from.file;
+  call.stretch.from = undefined; // The core can now let go of the file.
 }
 
 /**
@@ -307,16 +376,18 @@ function describeCall(core, call) {
  * @returns {Outcome}
  */
 function run(core, { prepared, invocation }) {
-  const start = performance.now();
   describeCall(core, invocation);
   core.program = prepared.module;
+  core.timeMs = invocation.limits.timeMs;
   core.exports.run(
     core.put(prepared.outline),
     prepared.instantiationGas,
     prepared.instantiationTraps,
+    core.put(prepared.original),
   );
+  const status = /** @type {RunStatus} */ (core.text("status"));
   return {
-    status: /** @type {RunStatus} */ (core.text("status")),
+    status,
     detail: core.text("detail"),
     output: core.bytes("output"),
     files: core.reported.has("files") ? core.files : undefined,
@@ -326,7 +397,9 @@ function run(core, { prepared, invocation }) {
     exitCode: Number(core.text("exitCode")),
     gasUsed: BigInt(core.text("gasUsed")),
     clockNs: BigInt(core.text("clockNs")),
-    executionMs: performance.now() - start,
+    executionMs: performance.now() - core.start,
+    checkpoints: core.checkpoints,
+    state: status === "paused" ? core.state : undefined,
   };
 }
 
@@ -345,9 +418,14 @@ addEventListener("message", (/** @type {MessageEvent<WorkerRequest>} */ { data: 
     core = new Core(coreModule);
     if (request.kind === "probe") postMessage({ answer: probe(core) });
     else if (request.kind === "prepare") postMessage({ answer: prepare(core, request) });
-    else postMessage({ answer: run(core, request) });
+    else {
+      const answer = run(core, request);
+      postMessage({ answer }, { transfer: answer.state ? [answer.state.buffer] : [] });
+    }
   } catch (error) {
-    const status = core?.reported.has("invalid") ? "module_invalid" : "handed_back";
+    // In a run, the core may also have refused a state, which says nothing about the module.
+    const isInvalid = request.kind === "prepare" && core?.reported.has("invalid");
+    const status = isInvalid ? "module_invalid" : "handed_back";
     const detail = core?.reported.has("failure")
       ? core.text("failure")
       : `the sandbox failed, which usually means that memory is short: ${messageOf(error)}`;

@@ -32,10 +32,9 @@ bool BrowserCall::instantiate() {
   if (!charge(instantiation_.gas)) return false;
   if (instantiation_.traps) {
     stop_on_trap(TrapKind::other, false, "a data or element segment is out of bounds");
-  } else if (worker::instantiate() != Ending::returned) {
-    hand_back("this browser cannot instantiate the module: " + browser_message());
+    return false;
   }
-  if (stopped()) return false;
+  if (!browser_can("instantiate the module", worker::instantiate())) return false;
   worker::set_global(AddedGlobal::memory_pages,
                      static_cast<std::int64_t>(invocation.limits.memory_bytes / kPageBytes));
   const Ending started = invoke(kStartExport, {}, nullptr);
@@ -45,7 +44,18 @@ bool BrowserCall::instantiate() {
 }
 
 bool BrowserCall::call(std::string_view name, std::span<ScalarBits> values) {
-  return succeeds(invoke(function_export(name), *info_.function(name), values.data()));
+  return call_export(function_export(name), *info_.function(name), values);
+}
+
+bool BrowserCall::call_export(std::string_view name, const FunctionType& type,
+                              std::span<ScalarBits> values) {
+  return succeeds(invoke(name, type, values.data()));
+}
+
+bool BrowserCall::browser_can(std::string_view action, Ending ending) {
+  if (ending == Ending::returned) return true;
+  hand_back(fmt::format("this browser cannot {}: {}", action, browser_message()));
+  return false;
 }
 
 Ending BrowserCall::invoke(std::string_view name, const FunctionType& type, ScalarBits* values) {

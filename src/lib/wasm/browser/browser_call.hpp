@@ -25,6 +25,14 @@ class BrowserCall final : public Call, public ProgramInstance {
   bool instantiate() override;
   bool call(std::string_view name, std::span<ScalarBits> values) override;
 
+  /// Calls an export by its name in the rewritten module. Returns false if the call has ended.
+  bool call_export(std::string_view name, const FunctionType& type, std::span<ScalarBits> values);
+
+  /// Returns true if the worker has done something, and otherwise hands the task back.
+  bool browser_can(std::string_view action, worker::Ending ending);
+
+  std::uint64_t& gas_used() override { return gas_used_; }
+
   /// Does nothing, because the page keeps the time and ends the worker.
   void check_time() override {}
 
@@ -41,7 +49,6 @@ class BrowserCall final : public Call, public ProgramInstance {
   void leave_host();
 
  private:
-  std::uint64_t& gas_used() override { return gas_used_; }
   void load_gas();
   void save_gas() const;
   worker::Ending invoke(std::string_view name, const FunctionType& type, ScalarBits* values);

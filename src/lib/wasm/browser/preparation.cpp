@@ -45,11 +45,13 @@ std::string outline_of(std::string_view binary) {
 /// `is_valid` is the browser's verdict on the binary, without which the program could name what the
 /// pass adds.
 [[clang::export_name("prepare")]] void prepare_module(const std::string* binary, bool is_valid,
-                                                      bool has_fused_multiply_add) {
+                                                      bool has_fused_multiply_add,
+                                                      bool is_pausable) {
   if (const auto info = inspect(*binary); !info) refuse(info.error().code, info.error().message);
   if (!is_valid)
     worker::give_up("the module is invalid, or uses a feature that this browser lacks");
-  const Result<BrowserModule> module = rewrite_for_browsers(*binary);
+  const Result<BrowserModule> module =
+      rewrite_for_browsers(*binary, is_pausable ? Variant::pausable : Variant::ordinary);
   if (!module) worker::give_up(module.error().message);
   if (module->needs_fused_multiply_add && !has_fused_multiply_add) {
     worker::give_up("the module needs a fused multiply-add, which this browser lacks");

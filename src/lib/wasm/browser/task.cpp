@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "browser_call.hpp"
+#include "browser_stretch.hpp"
 #include "call/assembly_script.hpp"
 #include "copied_product.hpp"
 #include "matrix/import.hpp"
@@ -139,6 +140,26 @@ void report_outcome(const Outcome& outcome) {
 
 [[clang::export_name("addDevNull")]] void add_dev_null() { task.dev_null = true; }
 
+/// Makes the task a stretch, whose states may have `room_bytes`. Unless `from_hash` is empty, it
+/// continues from the worker's state file, which has `from_size` bytes.
+[[clang::export_name("setStretch")]] void set_stretch(std::uint64_t interval_gas,
+                                                      std::uint64_t until_gas, Bytes from_hash,
+                                                      std::size_t from_size,
+                                                      std::size_t room_bytes) {
+  Stretch& stretch = task.stretch.emplace();
+  stretch.interval_gas = interval_gas;
+  stretch.until_gas = until_gas;
+  stretch.make_room = [room_bytes](std::uint64_t bytes) {
+    worker::replace_state(0);  // The state that the stretch began with is no longer needed.
+    return bytes <= room_bytes;
+  };
+  if (from_hash->empty()) return;
+  Digest hash;
+  if (from_hash->size() != hash.bytes.size()) worker::give_up("a hash must have 32 bytes");
+  std::ranges::copy(*from_hash, hash.bytes.begin());
+  stretch.from = StartingState{.file = state_in_worker(from_size), .hash = hash};
+}
+
 /// Returns the index in the core's table of a function that `inspect` lets programs import.
 [[clang::export_name("findImport")]] std::uintptr_t find_import(Bytes module, Bytes name) {
   if (*module == abort_import().module) return Imported<abort_program>::index();
@@ -150,14 +171,16 @@ void report_outcome(const Outcome& outcome) {
   return index;
 }
 
-/// Runs the task and reports its outcome. The arguments are results of `prepare`.
+/// Runs the task and reports its outcome. The first arguments are results of `prepare`. Only a
+/// stretch needs the module's original `binary`.
 [[clang::export_name("run")]] void run_task(Bytes outline, std::uint64_t instantiation_gas,
-                                            bool instantiation_traps) {
+                                            bool instantiation_traps, Bytes binary) {
   const ModuleInfo info = inspect(*outline).value();
   task.files = task_files;
   task.on_log = [](std::string_view bytes) { worker::report("logged", bytes); };
   if (const auto refused = check_preconditions(info, task)) return report_outcome(*refused);
   running = new BrowserCall(info, {.gas = instantiation_gas, .traps = instantiation_traps}, task);
+  if (task.stretch) return report_outcome(run_in_browser(*running, *task.stretch, *binary));
   execute_call(*running, info, *running);
   report_outcome(running->finish());
 }

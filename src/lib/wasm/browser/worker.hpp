@@ -35,7 +35,6 @@ inline void report(std::string_view name, std::string_view bytes) {
 
 [[clang::import_name("getGlobal")]] std::int64_t get_global(AddedGlobal global);
 
-/// Sets a global of type i64.
 [[clang::import_name("setGlobal")]] void set_global(AddedGlobal global, std::int64_t value);
 
 /// Returns the value of kStackPointerExport, or the largest number if there is no such export.
@@ -47,6 +46,40 @@ inline void report(std::string_view name, std::string_view bytes) {
                                                       std::size_t size);
 [[clang::import_name("writeMemory")]] void write_memory(std::uint32_t pointer, const void* bytes,
                                                         std::size_t size);
+
+// The following serve only tasks with checkpoints.
+
+/// Returns the number by which the next six functions take an export of the program.
+[[clang::import_name("findExport")]] std::uint32_t find_export(const char* name,
+                                                               std::size_t name_size);
+
+[[clang::import_name("getSlot")]] std::uint64_t get_slot(std::uint32_t global);
+[[clang::import_name("setSlot")]] void set_slot(std::uint32_t global, std::uint64_t value);
+[[clang::import_name("tableSize")]] std::uint32_t table_size(std::uint32_t table);
+[[clang::import_name("growTable")]] Ending grow_table(std::uint32_t table, std::uint32_t added);
+
+/// Returns 0 for a null element, and otherwise a number that stands for its function.
+[[clang::import_name("identify")]] std::uint32_t identify(std::uint32_t table, std::uint32_t index);
+
+/// Copies an element from the table `source`, which may be kCoreTable.
+[[clang::import_name("copyElement")]] void copy_element(std::uint32_t table, std::uint32_t index,
+                                                        std::uint32_t source, std::uint32_t from);
+
+/// Stands for the table of the core's own functions.
+inline constexpr std::uint32_t kCoreTable = 0;
+
+/// Compiles and instantiates a module that imports the program's exports.
+[[clang::import_name("link")]] Ending link(const char* binary, std::size_t size);
+
+// The worker holds one state file: first the one to continue from, and then the one to report.
+[[clang::import_name("readState")]] void read_state(std::size_t offset, void* out,
+                                                    std::size_t size);
+[[clang::import_name("replaceState")]] void replace_state(std::size_t size);
+[[clang::import_name("writeState")]] void write_state(std::size_t offset, const void* bytes,
+                                                      std::size_t size);
+
+/// Returns the share of the call's time limit that has passed.
+[[clang::import_name("timeUsed")]] double time_used();
 
 /// Reports the reason, and traps. The worker then discards the core and hands the task back.
 [[noreturn]] inline void give_up(std::string_view reason) {
