@@ -195,10 +195,10 @@ step_browsers() {
   local tests=$root/tests/e2e/web programs=(--bin-dir "$root/build/release/bin")
   find_wasi_suite
   build release
-  # The step `slow` runs test_tab.py and test_tab_node.py in Chromium.
+  # The step `slow` runs test_tab*.py in Chromium.
   "$python" -B -m pytest -q "$tests/tab_suite.py" "${programs[@]}"
   VCP_TEST_BROWSER=firefox "$python" -B -m pytest -q \
-    "$tests"/{test_tab,test_tab_node,tab_suite}.py "${programs[@]}"
+    "$tests"/{test_tab*,tab_suite}.py "${programs[@]}"
 }
 
 step_peers() {

@@ -7,7 +7,7 @@
 set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
          page_history page_operator page_submitter page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
-         snapshot startup_matrix tab tab_node timeouts wheel witnesses_takeover
+         snapshot startup_matrix tab tab_node tab_stretches timeouts wheel witnesses_takeover
          direct s3_client surviving
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover webhooks)

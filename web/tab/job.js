@@ -61,7 +61,8 @@ export class Job {
     const refusal = refusalOf(lease);
     if (refusal) return unfit(refusal);
 
-    const loadState = (/** @type {LeasedState} */ state) => contents.takeState(lease.task_id, state);
+    const loadState = (/** @type {LeasedState} */ state) =>
+      contents.takeState(lease.task_id, state);
     const invocation = await invocationOf(lease, (id) => this.#load(id), loadState, roomBytes);
     const module = { id: lease.module_id, load: () => contents.get(lease.module_id) };
     let wasSuspended = () => false;

@@ -108,7 +108,10 @@ interface Failure {
 /** For each kind of request, its members apart from the core, and its answer. */
 interface Requests {
   probe: { request: object; answer: { rules: number; abilities: Abilities } };
-  prepare: { request: { binary: Bytes; abilities: Abilities; isPausable: boolean }; answer: Prepared };
+  prepare: {
+    request: { binary: Bytes; abilities: Abilities; isPausable: boolean };
+    answer: Prepared;
+  };
   run: { request: { prepared: Prepared; invocation: Invocation }; answer: Outcome };
 }
 
@@ -128,7 +131,12 @@ interface CoreExports {
   areCanonicalNans(single: number, wide: number): number;
   allocate(size: number): number;
   addressOf(bytes: number): number;
-  prepare(binary: number, isValid: boolean, hasFusedMultiplyAdd: boolean, isPausable: boolean): void;
+  prepare(
+    binary: number,
+    isValid: boolean,
+    hasFusedMultiplyAdd: boolean,
+    isPausable: boolean,
+  ): void;
   setCall(name: number, args: number, input: number, seed: number, clockNs: bigint): void;
   addArgument(text: number): void;
   addVariable(name: number, value: number): void;

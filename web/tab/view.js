@@ -13,7 +13,12 @@ export const fields = {
 };
 
 /** @type {Partial<Record<RunStatus, string>>} */
-const OUTCOMES = { ok: "done", paused: "part done", handed_back: "given back", exit_code: "program failed" };
+const OUTCOMES = {
+  ok: "done",
+  paused: "part done",
+  handed_back: "given back",
+  exit_code: "program failed",
+};
 
 /** @type {Column<FinishedTask>[]} */
 const COLUMNS = [

@@ -123,7 +123,10 @@ class Core {
         return identities.get(element);
       },
       copyElement: (table, index, source, from) =>
-        found[table].set(index, (found[source] ?? this.exports.__indirect_function_table).get(from)),
+        found[table].set(
+          index,
+          (found[source] ?? this.exports.__indirect_function_table).get(from),
+        ),
       link: (address, size) =>
         this.#endingOf(() => {
           const imports = new Proxy({}, { get: () => this.#programExports });
@@ -365,7 +368,13 @@ function describeCall(core, call) {
   if (call.devNull) exports.addDevNull();
   if (!call.stretch) return;
   const { intervalGas, untilGas, from, roomBytes } = call.stretch;
-  exports.setStretch(intervalGas, untilGas, core.put(from?.hash), from?.file.length ?? 0, roomBytes);
+  exports.setStretch(
+    intervalGas,
+    untilGas,
+    core.put(from?.hash),
+    from?.file.length ?? 0,
+    roomBytes,
+  );
   if (from) core.state = from.file;
   call.stretch.from = undefined; // The core can now let go of the file.
 }

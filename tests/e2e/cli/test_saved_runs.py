@@ -11,42 +11,10 @@ import pytest
 
 from harness import modules
 from harness.programs import Process
-from harness.tools.packages import succeed
+from harness.stretches.travellers import THROWING, build_busy_files
 from harness.tools.pauses import LocalRun
 from harness.wait import eventually
 
-# Sums what it catches from the bottom of recursions. Every other exception passes through a handler
-# that loops while it holds the exception, where there can be no checkpoint.
-THROWING = modules.command(
-    """
-    (loop $again
-      (block $caught (result i32)
-        (try_table (catch $error $caught) (call $outer (local.get $round)))
-        (i32.const 0))
-      (local.set $sum (i32.add (i32.mul (local.get $sum) (i32.const 31))))
-      (local.set $round (i32.add (local.get $round) (i32.const 1)))
-      (br_if $again (i32.lt_u (local.get $round) (i32.const 300))))
-    (i32.store (i32.const 64) (local.get $sum))"""
-    + modules.write(1, 64, 4),
-    ["fd_write"],
-    locals_="(local $round i32) (local $sum i32)",
-    functions="""
-    (tag $error (param i32))
-    (func $descend (param $depth i32) (param $value i32)
-      (if (i32.eqz (local.get $depth)) (then (throw $error (local.get $value))))
-      (call $descend (i32.sub (local.get $depth) (i32.const 1))
-                     (i32.add (local.get $value) (local.get $depth))))
-    (func $outer (param $round i32) (local $held exnref) (local $i i32)
-      (if (i32.and (local.get $round) (i32.const 1))
-        (then (call $descend (i32.const 40) (local.get $round))))
-      (local.set $held (block $all (result exnref)
-        (try_table (catch_all_ref $all) (call $descend (i32.const 20) (local.get $round)))
-        (unreachable)))
-      (loop $wait
-        (local.set $i (i32.add (local.get $i) (i32.const 1)))
-        (br_if $wait (i32.lt_u (local.get $i) (i32.const 9))))
-      (throw_ref (local.get $held)))""",
-)
 SPIN = """
     (loop $spin
       (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
@@ -99,8 +67,7 @@ def saver(programs: Any, tmp_path: Path) -> Iterator[Saver]:
 
 
 def test_a_c_program_keeps_its_files_clock_and_randomness(programs: Any, tmp_path: Path) -> None:
-    source = Path(__file__).with_name("busy_files.c")
-    succeed("clang-19", "--target=wasm32-wasi", "-O1", source, "-o", tmp_path / "a.wasm")
+    build_busy_files(tmp_path / "a.wasm")
     (tmp_path / "given").write_bytes(bytes(range(256)) * 800)
     flags = ["--file", "given", "--scratch-mb", 1, "--dev-null", "--seed", 7, "--input", "-"]
     run = LocalRun(programs, tmp_path, ["a.wasm", *flags], stdin=bytes(range(256)))

@@ -19,7 +19,9 @@ from harness.expect import ok
 from harness.machines import roots
 from harness.machines.machine import skip_unless_permitted
 from harness.postgresql.shared import Database
-from harness.programs import Daemon, NodeAgent, Programs
+from harness.programs import HEARTBEAT_INTERVAL, Daemon, NodeAgent, Programs
+from harness.stretches import travellers
+from harness.stretches.turns import Turns
 from harness.tools.packages import CACHE, installed, succeed
 
 DIST = Path(__file__).resolve().parents[3] / "build" / "dist"
@@ -252,6 +254,25 @@ def test_arm64_agrees_with_amd64(use: Use, programs: Programs, tmp_path: Path) -
         assert task["status"] == "completed"
         assert sorted(answer["node_id"] for answer in task["answers"]) == ["amd64", "arm64"]
         assert len({answer["gas_used"] for answer in task["answers"]}) == 1
+
+
+def test_a_state_moves_between_amd64_and_arm64(
+    use: Use, programs: Programs, tmp_path: Path
+) -> None:
+    skip_unless_permitted()
+    arm64 = use(roots.emulated(DIST, tmp_path))
+    options = {"args": ["--audit-percent", 0], "env": {HEARTBEAT_INTERVAL: "300"}}
+    daemon = Daemon(use(programs), tmp_path / "vcpd", **options).start(TIMEOUT_SEC)
+    with Turns(daemon, "amd64", "arm64") as turns:
+        for name, found in zip(turns.names, [programs, arm64], strict=True):
+            NodeAgent(found, tmp_path / name, daemon, node_id=name, url=turns.url).start(
+                TIMEOUT_SEC
+            )
+        assert "aarch64" in json.dumps(ok(daemon.admin.get("nodes/arm64")))
+
+        turns.check_busy_files(tmp_path)
+        for source in [travellers.NANS, travellers.THROWING, travellers.TABLES]:
+            turns.check(source)
 
 
 def test_the_wheel_gives_a_mesh_that_runs_functions(use: Use, tmp_path: Path) -> None:

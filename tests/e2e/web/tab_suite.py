@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the preview 1 programs of WebAssembly/wasi-testsuite in a browser and on a node.
+"""Runs the preview 1 programs of WebAssembly/wasi-testsuite in a browser and on a node, and
+moves Python between the two.
 
 The step `browsers` runs this file, with a checkout of the suite in VCP_WASI_SUITE.
 """
@@ -12,6 +13,8 @@ from typing import Any
 
 import pytest
 
+from harness.stretches.beside_tab import node_beside_tab
+from harness.tools.interpreters import python_interpreter
 from harness.tools.pair import Pair, file
 from harness.tools.tab import Tab, open_tab
 
@@ -47,3 +50,18 @@ def test_the_program_passes_with_a_nodes_gas(tab: Tab, client: Any, program: Pat
     assert outcome["exitCode"] == exit_code
     if "stdout" in expected:
         assert outcome["output"].decode() == expected["stdout"]
+
+
+SCRIPT = """
+import json, random, time
+with open("/out/values", "w") as values:
+    for step in range(300):
+        json.dump(sorted(random.gauss(0, step) for _ in range(50)), values)
+print(time.time_ns(), random.random())
+"""
+
+
+def test_python_moves_between_a_node_and_a_tab(programs: Any, tmp_path: Path) -> None:
+    with node_beside_tab(programs, tmp_path) as (turns, _):
+        result = turns.check(python_interpreter().read_bytes(), stretches=6, argv=["-c", SCRIPT])
+    assert [each["path"] for each in result["files"]] == ["values"]

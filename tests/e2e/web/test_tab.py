@@ -13,6 +13,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import ok
 from harness.modules import command, write
+from harness.stretches import travellers
 from harness.tools import products
 from harness.tools.interpreters import python_interpreter
 from harness.tools.pair import Pair, file
@@ -60,11 +61,12 @@ def test_its_engine_has_the_rules_of_a_node(pair: Pair, server: Any, make_node: 
 def test_its_features_get_it_the_tasks_that_it_can_run(
     tab: Tab, client: Any, make_node: Any
 ) -> None:
-    played = make_node(features=tab.about["features"], slots=2)
+    played = make_node(features=tab.about["features"], slots=3)
     multiplying = tasks.upload(client, product(32, "1 1 1", "0 1 1", "0 1 1", "4 1 1"))
     limits = {"files_bytes": 1024, "scratch_bytes": 1 << 20}
     played.leased(client, module_id=multiplying, files=[file("a", b"")], seed=1, limits=limits)
     played.leased(client, segments=2)
+    played.leased(client, checkpoints=True)
     assert "proved_calls" not in tab.about["features"]
 
 
@@ -429,6 +431,70 @@ def test_exceptions_that_a_tab_accepts_fit_a_node(pair: Pair) -> None:
     pair.agree(chain(3_276))
     assert pair.tab.run(pair.binary(chain(3_277)))["status"] == "handed_back"
     assert pair.on_node(chain(100_000))["failure"]["reason"] == "out_of_memory"
+
+
+# --- Stretches. test_tab_stretches.py compares their states with those of a node.
+
+
+def run_stretch(
+    pair: Pair, source: str, seconds: float = 900, interval: int = 1_000, **changes: Any
+) -> dict[str, Any]:
+    submission = {"limits": {"gas": 2**62}, "requirements": {"max_execution_time_sec": seconds}}
+    stretch = {"intervalGas": interval, "untilGas": 2**62, "roomBytes": 1 << 20} | changes
+    stretch |= {name: {"bigint": str(stretch[name])} for name in ("intervalGas", "untilGas")}
+    invocation = invocation_of(submission) | {"stretch": stretch}
+    return pair.tab.run_copies(pair.binary(source), invocation, 1)[0]
+
+
+@pytest.mark.clock
+def test_a_stretch_pauses_before_its_time_is_up(pair: Pair) -> None:
+    outcome = run_stretch(pair, modules.endless(), seconds=2, interval=300_000_000)
+    assert outcome["status"] == "paused"
+    assert outcome["gasUsed"] == outcome["checkpoints"][-1]["gas"]
+
+
+def test_a_state_that_outgrows_the_room_ends_the_stretch_and_then_the_tabs_part(pair: Pair) -> None:
+    filling = command(
+        """(loop $again
+          (i32.store8 (local.tee 0 (i32.add (local.get 0) (i32.const 64))) (i32.const 1))
+          (br $again))""",
+        locals_="(local i32)",
+    )
+    paused = run_stretch(pair, filling, roomBytes=40_000)
+    assert paused["status"] == "paused" and 20_000 < len(paused["state"]) < 40_000
+    start = {"from": {"hash": paused["checkpoints"][-1]["hash"], "file": paused["state"]}}
+    assert run_stretch(pair, filling, roomBytes=40_000, **start)["status"] == "handed_back"
+
+
+def test_a_damaged_or_foreign_state_is_handed_back(pair: Pair) -> None:
+    paused = run_stretch(pair, travellers.NANS, untilGas=5_000)
+    state, right = paused["state"], paused["checkpoints"][-1]["hash"]
+
+    def continued(source: str, content: bytes, expected: bytes) -> tuple[str, str]:
+        outcome = run_stretch(pair, source, **{"from": {"hash": expected, "file": content}})
+        return outcome["status"], outcome["detail"]
+
+    assert continued(travellers.NANS, state, right) == ("ok", "")
+    for source, content, expected, reason in [
+        (travellers.NANS, state, bytes(32), "the expected hash"),
+        (travellers.NANS, state[:-1] + bytes([state[-1] ^ 0x80]), right, "damaged"),
+        (travellers.TABLES, state, right, "another module"),
+    ]:
+        status, detail = continued(source, content, expected)
+        assert status == "handed_back" and reason in detail
+
+
+def test_exceptions_are_counted_from_the_last_checkpoint(pair: Pair) -> None:
+    throwing = command(
+        """(loop $again
+          (drop (block (result exnref) (try_table (catch_all_ref 0) (throw $e)) (unreachable)))
+          (br_if $again (i32.ne (local.tee 0 (i32.add (local.get 0) (i32.const 1)))
+                                (i32.const 5000))))""",
+        functions=TAG,
+        locals_="(local i32)",
+    )
+    assert run_stretch(pair, throwing, interval=10_000)["status"] == "ok"
+    assert run_stretch(pair, throwing, interval=2**40)["status"] == "handed_back"
 
 
 # --- The interface
