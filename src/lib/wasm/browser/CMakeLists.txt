@@ -22,10 +22,10 @@ endif()
 set(lib "${PROJECT_SOURCE_DIR}/src/lib")
 set(base_patterns file_list.cpp json/*.cpp kept_log.cpp result.cpp run_status.cpp
                   text/encoding.cpp text/text.cpp text/utf8_text.cpp)
-set(wasm_patterns browser/*.cpp call/*.cpp decode/*.cpp files/*.cpp matrix/*.cpp
+set(wasm_patterns browser/*.cpp call/*.cpp decode/*.cpp files/*.cpp machine/*.cpp matrix/*.cpp
                   matrix/kernels/integer_fma.cpp matrix/kernels/portable.cpp rewrite/*.cpp
                   rewrite/browser/*.cpp rewrite/pause/*.cpp rewrite/placement/value_types.cpp
-                  wasi/*.cpp)
+                  state/*.cpp wasi/*.cpp)
 
 # fmt and Boost are used as headers. Their folders come last, after the C library for WASI.
 find_path(FMT_HEADERS fmt/format.h REQUIRED)
