@@ -129,6 +129,8 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
 bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
   if (!task.recheck && !task.stretches) return false;
   if (scheduler::purpose_of_rerun(task) == scheduler::RerunPurpose::audit) return true;
+  // The state from a node may be forged, and the task can fall back to its verified one.
+  if (task.stretches && task.stretches->inquiry->first > 0) return true;
   const bool timed_out = failure.code == Code::timed_out;
   return failure.code == Code::too_large ||
          failures >= (timed_out ? max_timed_out_reruns(task) : kMaxFailedReruns);
@@ -234,6 +236,13 @@ void TaskVerifier::verify(Attempt attempt) {
 
 /// Schedules another attempt after a failure. Returns false if it is time to give up instead.
 bool TaskVerifier::retry(Attempt attempt, const Error& failure) {
+  if (attempt.task->stretches && failure.code == Code::no_space) {
+    // An operator can make room, and giving up would throw away all the task's work.
+    spdlog::warn("cannot store a state of task {}; will retry: {}", attempt.task->id.to_string(),
+                 failure.message);
+    retry_.after(kMaxFailedReruns, [this, attempt] { post(attempt); });
+    return true;
+  }
   const bool is_first = attempt.failures == 0;
   // An outage of the database or the bucket says nothing about the task, so it uses up no attempts.
   const bool is_outage = failure.code == Code::unavailable &&
