@@ -69,7 +69,8 @@ struct Scheduler::Parts {
   Segments segments{sets, tasks, backlog};
   Audits audits{settings, tasks, draws, backlog, auditor};
   Relay relay{clock, nodes, tasks, judge, draws, backlog, refusals};
-  Inquiries inquiries{clock, tasks, leases, planner, judge, backlog, audits, lifecycle, relay};
+  Inquiries inquiries{clock, nodes, tasks, leases, planner, judge, backlog, audits, lifecycle,
+                      relay};
   Results results{nodes, tasks, leases, planner, judge, credits, backlog, refusals, files, audits,
                   lifecycle, segments, inquiries};
   Copies copies{clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery,

@@ -63,7 +63,9 @@ void describe(Visitor& visit, Is<Claim> auto& r) {
 /// A node that has held a lease of the task.
 struct Seat {
   NodeId node;
-  Time held_at;  ///< A node that registered later merely has the same name.
+  /// Tells the node from others of its name: when it got its first lease for a voucher, and
+  /// otherwise when it registered.
+  Time held_at;
 };
 
 template <class Visitor>

@@ -115,13 +115,14 @@ bool Backlog::is_worth_waiting_for(const TaskEntry& entry, const Seat& seat) con
   const std::optional<Handle> handle = nodes_.find(seat.node);
   if (!handle) return false;
   const Node& node = nodes_[*handle];
-  if (node.registered_at > seat.held_at || node.offline || node.draining ||
+  if (node.registered_at != seat.held_at || node.offline || node.draining ||
       !has_memory(node, *task.spec) || !meets(node, task.spec->requirements.constraints)) {
     return false;
   }
   const Duration waited = clock_.now() - entry.not_before;
   if (!replication_of(task).is_verified()) return waited < kNextPollGrace;
-  return waited < (presence_.is_present(*handle) ? kBusySeatWait : kAbsentSeatWait);
+  const bool is_there = node.leases > 0 || presence_.is_present(*handle);
+  return waited < (is_there ? kBusySeatWait : kAbsentSeatWait);
 }
 
 bool Backlog::awaits_seat(const TaskEntry& entry) const {

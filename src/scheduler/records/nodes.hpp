@@ -41,6 +41,12 @@ class Nodes {
   /// a stand-in with the standing of its family, and for any other removed node null.
   [[nodiscard]] NodePtr holder_of(const Lease& lease) const;
 
+  /// Returns the seat of the node that held a lease. No later node with its name can take it.
+  [[nodiscard]] Seat seat_of(const Lease& lease) const {
+    const NodePtr node = holder_of(lease);
+    return {.node = lease.node, .held_at = node ? node->registered_at : Time()};
+  }
+
   /// Returns a number that is greater than every handle.
   [[nodiscard]] Handle handle_limit() const { return static_cast<Handle>(by_handle_.size()); }
   [[nodiscard]] bool is_in_use(Handle node) const { return by_handle_[node] != nullptr; }

@@ -70,7 +70,8 @@ Plan Planner::plan_for_stretches(const Task& task, const TrackRecord& record) co
   const PlanTerms terms{.recheck_cost = settings_.recheck_cost,
                         .coalition = settings_.coalition,
                         .trusted_after = UINT32_MAX,
-                        .sampling_cost = kSamplingCost};
+                        .sampling_cost = kSamplingCost,
+                        .team = teams};
   const NodePool others{.nodes = nodes - 1, .error_rate = mean_error_rate()};
   Plan made = choose_plan(record, others, terms, std::max(left, 0.0)).value();
   made.verification.distinct_owners = asked.distinct_owners;

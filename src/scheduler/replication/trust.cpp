@@ -33,22 +33,31 @@ QuorumOdds odds_from(std::uint32_t agree, std::uint32_t left, std::uint32_t wron
           .runs = 1 + mean(if_wrong.runs, if_right.runs)};
 }
 
+/// Returns how much more likely a coalition is to complete a task's later team than its first.
+/// Colluders stay in their seats, whereas honest nodes come and go.
+double gathering(const PlanTerms& terms, std::uint32_t agree) {
+  return std::pow(terms.team, agree - 1);
+}
+
 /// Returns a quorum's odds including a coalition of nodes that cheat only when they have the
 /// majority, and therefore keep clean track records.
 QuorumOdds odds_with_coalition(const Verification& quorum, double first, double other,
-                               double coalition) {
+                               const PlanTerms& terms) {
   QuorumOdds odds = quorum_odds(quorum.agree, quorum.max_replicas, first, other);
-  odds.wrong += quorum_odds(quorum.agree, quorum.max_replicas, coalition, coalition).wrong;
+  odds.wrong +=
+      quorum_odds(quorum.agree, quorum.max_replicas, terms.coalition, terms.coalition).wrong *
+      gathering(terms, quorum.agree);
   return odds;
 }
 
-Plan quorum_plan(std::uint32_t agree, double first, const NodePool& others, double coalition) {
+Plan quorum_plan(std::uint32_t agree, double first, const NodePool& others,
+                 const PlanTerms& terms) {
   const auto nodes = static_cast<std::uint32_t>(std::min<std::size_t>(others.nodes + 1, 1000));
   const Verification quorum{.mode = VerificationMode::quorum,
                             .agree = agree,
                             .max_replicas = std::min(replicas(agree), nodes),
                             .adaptive = false};
-  const QuorumOdds odds = odds_with_coalition(quorum, first, others.error_rate, coalition);
+  const QuorumOdds odds = odds_with_coalition(quorum, first, others.error_rate, terms);
   return {.verification = quorum, .wrong = odds.wrong / (1 - odds.undecided), .cost = odds.runs};
 }
 
@@ -68,7 +77,8 @@ Plan refereed_plan(const Plan& voting, double first, double other, const PlanTer
   const double all_wrong = first * std::pow(other, agree - 1);
   const double all_right = (1 - first) * std::pow(1 - other, agree - 1);
   Plan plan{.verification = voting.verification,
-            .wrong = all_wrong + std::pow(terms.coalition, agree),
+            .wrong = all_wrong + (std::pow(terms.coalition, agree) *
+                                  gathering(terms, voting.verification.agree)),
             .cost = agree + (1 - all_right - all_wrong) * terms.recheck_cost.value_or(0)};
   plan.verification.referee = true;
   return plan;
@@ -128,7 +138,7 @@ std::optional<Plan> choose_plan(const TrackRecord& first, const NodePool& others
     consider(recheck_plan(error, *terms.recheck_cost, terms.sampling_cost, max_wrong));
   }
   for (std::uint32_t agree = 2; agree <= kMaxAgree && agree <= others.nodes + 1; ++agree) {
-    const Plan full = quorum_plan(agree, error, others, terms.coalition);
+    const Plan full = quorum_plan(agree, error, others, terms);
     if (terms.recheck_cost) consider(refereed_plan(full, error, others.error_rate, terms));
     consider(full);
     if (first.confirmed >= terms.trusted_after) {

@@ -57,6 +57,7 @@ struct PlanTerms {
   double coalition = 0.01;             ///< Fraction of nodes that cheat only as a majority.
   std::uint32_t trusted_after = 10;    ///< Consecutive confirmations for adaptive quorums.
   double sampling_cost = 0;            ///< What a recheck of at most half of a run costs nodes.
+  double team = 1;  ///< For a task with checkpoints: which of its teams is planned, from 1.
 };
 
 /// Returns the cheapest plan that accepts a wrong result with probability at most `max_wrong`, or

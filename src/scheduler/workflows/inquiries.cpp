@@ -157,7 +157,7 @@ NextStep Inquiries::open(TaskEntry& entry, const Window& window) {
         .until_gas = next_multiple(last_begins_at, task.spec->checkpoint_interval())};
     stretches.seats.clear();
     for (const NodeResult& claim : open_claims(task)) {
-      stretches.seats.push_back({.node = claim.lease.node, .held_at = claim.lease.granted_at});
+      stretches.seats.push_back(nodes_.seat_of(claim.lease));
     }
   });
   if (skipped.empty()) return NextStep::verify;

@@ -11,6 +11,7 @@
 #include "lifecycle.hpp"
 #include "placement/backlog.hpp"
 #include "records/leases.hpp"
+#include "records/nodes.hpp"
 #include "records/tasks.hpp"
 #include "relay.hpp"
 #include "replication/judge.hpp"
@@ -32,9 +33,11 @@ enum class NextStep : std::uint8_t {
 /// intervals that are disputed or sampled. docs/internals/checkpoints.md has the reasons.
 class Inquiries {
  public:
-  Inquiries(const StepClock& clock, Tasks& tasks, Leases& leases, Planner& planner, Judge& judge,
-            Backlog& backlog, Audits& audits, Lifecycle& lifecycle, Relay& relay)
+  Inquiries(const StepClock& clock, const Nodes& nodes, Tasks& tasks, Leases& leases,
+            Planner& planner, Judge& judge, Backlog& backlog, Audits& audits, Lifecycle& lifecycle,
+            Relay& relay)
       : clock_(clock),
+        nodes_(nodes),
         tasks_(tasks),
         leases_(leases),
         planner_(planner),
@@ -79,6 +82,7 @@ class Inquiries {
   std::vector<Attempt> convict(Task& task, RunView truth, bool by_votes);
 
   const StepClock& clock_;
+  const Nodes& nodes_;
   Tasks& tasks_;
   Leases& leases_;
   Planner& planner_;

@@ -32,6 +32,11 @@ void keep_disagreements(Task& task) {
   }
 }
 
+/// Returns whether a node may have failed because the state that it got was forged.
+bool may_be_due_to_state(const Task& task, RunStatus outcome) {
+  return outcome == RunStatus::node_error && task.stretches && task.stretches->verified.state;
+}
+
 }  // namespace
 
 // --- Ending tasks
@@ -98,7 +103,8 @@ void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus out
   leases_.note_end(entry, lease, outcome, detail);
   Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
   // A full stack may be the program's fault, so it counts only if the task completes.
-  if (!is_deterministic(attempt.outcome) && !is_full_stack(attempt.outcome, attempt.detail)) {
+  if (!is_deterministic(attempt.outcome) && !is_full_stack(attempt.outcome, attempt.detail) &&
+      !may_be_due_to_state(*entry.record, outcome)) {
     nodes_.note_error(attempt.node);
     // The time limit may be too short for any node, so a timeout counts only if the task completes.
     if (attempt.outcome != RunStatus::timeout) nodes_.note_failure(attempt.node);

@@ -24,14 +24,14 @@ void add_voucher(std::vector<Seat>& vouchers, const Lease& lease) {
 
 /// Returns the nodes that keep the task when it has reached `gas`. Without verification, that only
 /// saves a download, so the task does not wait for a node that has paused early.
-std::vector<Seat> seats_at(const Task& task, std::uint64_t gas) {
+std::vector<Seat> seats_at(const Task& task, std::uint64_t gas, const Nodes& nodes) {
   const Replication policy = replication_of(task);
   std::vector<Seat> seats;
   if (!policy.is_verified() && gas < task.stretches->until_gas) return seats;
   for (const NodeResult& claim : task.node_results) {
     const bool counts = claim.is_viable() && !(claim.on_probation && policy.is_verified());
     if (!counts || seats.size() == policy.replicas) continue;
-    seats.push_back({.node = claim.lease.node, .held_at = claim.lease.granted_at});
+    seats.push_back(nodes.seat_of(claim.lease));
   }
   return seats;
 }
@@ -120,7 +120,7 @@ void Relay::advance(TaskEntry& entry, const TaskResult& paused, const Passage& p
   verified.state = {.checkpoint = reached.checkpoints.back(), .file = reached.state};
   verified.log = joined(std::move(verified.log), kept_log_of(paused));
   stretches.started_before = task.started;
-  stretches.seats = seats_at(task, verified.gas());
+  stretches.seats = seats_at(task, verified.gas(), nodes_);
   consume_claims(task, paused);
   // A claim that is still open must be met by one that ends at the same place.
   if (std::ranges::none_of(task.node_results, &NodeResult::is_viable)) {

@@ -128,6 +128,8 @@ void Results::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
   }
   if (has_result && (task.stretches || report.outcome == RunStatus::paused)) {
     if (const auto flaw = find_flaw(task, report)) {
+      // A node that was stopped has paused before the state that it was asked for.
+      if (is_fetching_state(task)) return lifecycle_.hand_back(entry, lease, report);
       return lifecycle_.fail_attempt(entry, lease, RunStatus::node_error, std::string(*flaw));
     }
   }

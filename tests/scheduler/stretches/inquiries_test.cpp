@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "long_mesh.hpp"
+#include "replication/trust.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -129,6 +130,14 @@ TEST(Dispute, GetsTheAgreedStateFromTheOtherNodeIfOneRefuses) {
     EXPECT_EQ(mesh.leases_of["a-liar"], 2);
     EXPECT_EQ(mesh.rerun, 1U);
   }
+}
+
+TEST(Dispute, DoesNotBlameANodeThatStopsWhileItComputesTheAgreedState) {
+  LongMesh mesh(20);
+  begin_with_liar(mesh, {.lies_from = 6});
+  mesh.conducts["a-liar"].pauses_after = mesh.conducts["honest"].pauses_after = 2;
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.node("honest")->failed, 0U);
 }
 
 TEST(Dispute, RunsFromTheVerifiedStateIfNobodySuppliesTheAgreedOne) {
@@ -302,6 +311,14 @@ TEST(LongAuto, KeepsTheRiskOfAllItsTeamsWithinMaxWrong) {
   EXPECT_GE(mesh.current()->stretches->planned_teams, 31U);
   EXPECT_GT(mesh.current()->stretches->wrong, 0);
   EXPECT_LE(mesh.current()->stretches->wrong, 0.01);
+}
+
+TEST(LongAuto, ExpectsColludersToGatherInTheSeats) {
+  const auto risk_of_team = [](double team) {
+    const PlanTerms terms{.recheck_cost = 100, .trusted_after = UINT32_MAX, .team = team};
+    return choose_plan({.confirmed = 10'000'000}, {.nodes = 1}, terms, 0.01).value().wrong;
+  };
+  EXPECT_NEAR(risk_of_team(20) / risk_of_team(1), 20, 0.1);
 }
 
 TEST(LongTask, SurvivesARestartAfterEveryStep) {

@@ -288,6 +288,27 @@ TEST(Seats, AreNotInheritedWithAName) {
   EXPECT_EQ(mesh.wait_status(mesh.current()).drawn, NodeId{"b"});
 }
 
+TEST(Seats, OutlastAClockThatIsSetBack) {
+  LongMesh mesh(200);
+  for (int i = 0; i < 12; ++i) mesh.join("n" + std::to_string(i));
+  mesh.set_clock(-std::chrono::minutes(600));
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.leases_of.size(), 2U);
+}
+
+TEST(Stretches, BlameNoNodeForAStateThatCannotBeResumed) {
+  LongMesh mesh(100);
+  mesh.join("forger");
+  mesh.begin(LongMesh::spec_of());
+  mesh.round();
+  mesh.leave("forger");
+  mesh.join("honest", {.alters = [](Report& report) { report.outcome = RunStatus::node_error; }});
+  EXPECT_EQ(mesh.play()->reason, RunStatus::node_error);
+  EXPECT_EQ(mesh.node("honest")->failed, 0U);
+  EXPECT_EQ(mesh.node("honest")->consecutive_errors, 0U);
+}
+
 TEST(HandOver, IsConfirmedByTheBeginningOfAClaimWhoseRestStands) {
   LongMesh mesh(20);
   mesh.join("drained", {.pauses_after = 3});
