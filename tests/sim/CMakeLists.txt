@@ -21,6 +21,9 @@ add_executable(
   site/sharer.cpp
   sim.cpp
   site/single_site.cpp
+  stretches/claims.cpp
+  stretches/keepers.cpp
+  stretches/stretch_promises.cpp
   submitter.cpp
   webhooks/receivers.cpp
   webhooks/webhook_promises.cpp
@@ -39,5 +42,5 @@ add_dependencies(unit_tests sim)
 vcp_bench(sim_copies copies.cpp LINKS vcp::scheduler CLI11::CLI11)
 target_include_directories(sim_copies PRIVATE "${CMAKE_SOURCE_DIR}/tests")
 
-vcp_bench(sim_cheats cheats.cpp LINKS vcp::scheduler CLI11::CLI11)
+vcp_bench(sim_cheats cheats.cpp stretches/day_mesh.cpp LINKS vcp::scheduler CLI11::CLI11)
 target_include_directories(sim_cheats PRIVATE "${CMAKE_SOURCE_DIR}/tests")

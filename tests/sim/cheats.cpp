@@ -3,15 +3,18 @@
 // mesh, as Markdown tables. docs/internals/performance.md has the figures.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <cstdio>
 #include <string>
 
 #include "scheduler/draws/cheating_mesh.hpp"
+#include "stretches/day_mesh.hpp"
 
 namespace {
 
 using namespace vcp::scheduler::cheating_mesh;
+namespace day_mesh = vcp::sim::day_mesh;
 using vcp::Duration;
 using vcp::model::Verification;
 using vcp::model::VerificationMode;
@@ -110,12 +113,57 @@ void print_costs(std::uint64_t seeds, std::uint32_t many) {
   }
 }
 
+void print_refereed_days(std::uint32_t tasks) {
+  std::puts(
+      "| tasks of a day, 10 of 100 nodes | an honest node stays | nodes per task | days | wrong "
+      "| the guide's bound | failed |\n|---|---|---|---|---|---|---|");
+  for (const int hours : {24 * 30, 24}) {
+    for (const day_mesh::Cheats& cheats : day_mesh::kStrategies) {
+      const day_mesh::Scenario scenario{.cheats = cheats,
+                                        .stay = std::chrono::hours(hours),
+                                        .tasks = tasks,
+                                        .verification = kRefereed};
+      const day_mesh::Figures all = day_mesh::simulate(scenario);
+      const auto completed = static_cast<double>(all.completed);
+      const double nodes = static_cast<double>(all.nodes) / completed;
+      const double share = static_cast<double>(scenario.colluders) / scenario.nodes;
+      std::printf("| %s | %d h | %.1f | %.1f | %.1f %% | %.1f %% | %u |\n",
+                  std::string(cheats.name).c_str(), hours, nodes, all.days / completed,
+                  percent(all.wrong, all.completed), 100 * std::pow(nodes / 2 * share, 2),
+                  tasks - static_cast<std::uint32_t>(all.completed));
+    }
+  }
+}
+
+void print_automatic_days(std::uint32_t tasks) {
+  std::puts(
+      "| tasks of a day, 2 of 200 nodes | `max_wrong` | nodes per task | days | wrong "
+      "| the risk that `auto` stated | failed |\n|---|---|---|---|---|---|---|");
+  for (const double max_wrong : {1e-2, 1e-3}) {
+    for (const day_mesh::Cheats& cheats : day_mesh::kStrategies) {
+      const day_mesh::Figures all = day_mesh::simulate(
+          {.nodes = 200,
+           .colluders = 2,
+           .cheats = cheats,
+           .tasks = tasks,
+           .verification = {.mode = VerificationMode::automatic, .max_wrong = max_wrong}});
+      const auto completed = static_cast<double>(all.completed);
+      std::printf("| %s | %g %% | %.1f | %.1f | %.2f %% | %.2f %% | %u |\n",
+                  std::string(cheats.name).c_str(), 100 * max_wrong,
+                  static_cast<double>(all.nodes) / completed, all.days / completed,
+                  percent(all.wrong, all.completed), percent(all.estimated_wrong, all.completed),
+                  tasks - static_cast<std::uint32_t>(all.completed));
+    }
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   CLI::App app("Plays colluding nodes against the scheduler.");
   std::uint64_t seeds = 10;
   std::uint32_t many = 100'000;
+  std::uint32_t days = 1'000;
   std::string only;
   app.add_option("--seeds", seeds, "runs for each figure of a short job")
       ->check(CLI::PositiveNumber)
@@ -123,8 +171,11 @@ int main(int argc, char** argv) {
   app.add_option("--tasks", many, "the tasks of a long job")
       ->check(CLI::Range(1'000, 10'000'000))
       ->capture_default_str();
+  app.add_option("--day-tasks", days, "tasks of a day for each figure")
+      ->check(CLI::Range(20, 1'000'000))
+      ->capture_default_str();
   app.add_option("--only", only, "print one table")
-      ->check(CLI::IsMember({"refereed", "auto", "costs"}));
+      ->check(CLI::IsMember({"refereed", "auto", "costs", "days", "auto-days"}));
   CLI11_PARSE(app, argc, argv);
 
   if (only.empty() || only == "refereed") print_refereed(seeds, many);
@@ -132,5 +183,9 @@ int main(int argc, char** argv) {
   if (only.empty() || only == "auto") print_automatic(many);
   if (only.empty()) std::puts("");
   if (only.empty() || only == "costs") print_costs(seeds, many);
+  if (only.empty()) std::puts("");
+  if (only.empty() || only == "days") print_refereed_days(days);
+  if (only.empty()) std::puts("");
+  if (only.empty() || only == "auto-days") print_automatic_days(days);
   return 0;
 }

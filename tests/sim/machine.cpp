@@ -5,6 +5,7 @@
 #include <array>
 
 #include "nodes/commands.hpp"
+#include "stretches/claims.hpp"
 
 namespace vcp::sim {
 
@@ -160,7 +161,7 @@ void Machine::begin(const Offer& offer) {
   const Epoch epoch = offer.lease.epoch;
   const bool told = !stage_.chance(character_.silent);
   runs_.insert_or_assign(epoch, Run{.offer = offer, .told = told});
-  if (character_.forges) forge(offer);
+  if (character_.forges && !offer.task->stretches) forge(offer);
   const std::uint64_t limit = offer.task->spec->requirements.max_execution_time_sec * 1'000;
   Duration takes = stage_.up_to(stage_.chance(0.1) ? limit : 2'000);
   if (!told) takes = stage_.up_to(2 * limit);
@@ -171,7 +172,8 @@ void Machine::begin(const Offer& offer) {
 void Machine::finish(Epoch epoch) {
   const auto run = runs_.find(epoch);
   if (run == runs_.end()) return;
-  tell(answer(run->second.offer), kTries);
+  const Offer& offer = run->second.offer;
+  tell(answer(offer), offer.task->stretches.has_value(), kTries);
 }
 
 scheduler::Report Machine::answer(const Offer& offer) {
@@ -180,6 +182,8 @@ scheduler::Report Machine::answer(const Offer& offer) {
     constexpr std::array kFaults{RunStatus::node_error, RunStatus::handed_back, RunStatus::timeout};
     report = with_output(std::move(report), "");
     report.outcome = kFaults[stage_.random.below(kFaults.size())];
+  } else if (offer.task->stretches) {
+    report = run_stretch(stage_, character_, id(), *offer.task);
   } else if (stage_.chance(character_.how_often)) {
     const scheduler::Report honest = report;
     report = successful_run(*offer.task, offer.lease.rank);
@@ -225,13 +229,14 @@ void Machine::forge(const Offer& offer) {
   const std::uint64_t epoch = std::to_underlying(offer.lease.epoch);
   report.epoch = Epoch{epoch + 3 - stage_.random.below(6)};
   if (report.epoch == offer.lease.epoch) report.rank = offer.lease.rank + 1;
-  tell(report, 1);
+  tell(report, /*is_claim=*/false, 1);
 }
 
-void Machine::tell(const scheduler::Report& report, int tries) {
+void Machine::tell(const scheduler::Report& report, bool is_claim, int tries) {
   const Network::Request<TaskPtr> request{
       .operation =
-          [report](Assembly& server) {
+          [report, is_claim](Assembly& server) {
+            if (is_claim) return send_claim(server, report);
             return server.coordinator.send(server::ReportResult{.report = report});
           },
       .answered =
@@ -241,9 +246,11 @@ void Machine::tell(const scheduler::Report& report, int tries) {
             stage_.promises.showed(**taken);
           }};
   const std::function<void(Result<TaskPtr>)> then = [=, this](const Result<TaskPtr>& taken) {
-    const bool unheard =
-        !taken && (taken.error().code == Code::timed_out || taken.error().code == Code::io);
-    if (unheard && tries > 1) return later(Duration(500), [=, this] { tell(report, tries - 1); });
+    const auto is = [&taken](Code code) { return !taken && taken.error().code == code; };
+    const bool is_unstored = is_claim && (is(Code::unavailable) || is(Code::no_space));
+    if ((is(Code::timed_out) || is(Code::io) || is_unstored) && tries > 1) {
+      return later(Duration(500), [=, this] { tell(report, is_claim, tries - 1); });
+    }
     runs_.erase(report.epoch);
     ask();
   };

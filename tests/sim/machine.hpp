@@ -10,12 +10,15 @@
 
 namespace vcp::sim {
 
+class StretchPromises;
+
 /// What everybody in the simulation works with.
 struct Stage {
   Schedule& schedule;
   Random& random;
   Network& network;
   Promises& promises;
+  StretchPromises& stretches;
 
   [[nodiscard]] bool chance(double probability) const { return random.uniform() < probability; }
   [[nodiscard]] Duration up_to(std::uint64_t milliseconds) const {
@@ -77,7 +80,7 @@ class Machine {
   void begin(const scheduler::Offer& offer);
   void finish(Epoch epoch);
   void forge(const scheduler::Offer& offer);
-  void tell(const scheduler::Report& report, int tries);
+  void tell(const scheduler::Report& report, bool is_claim, int tries);
   [[nodiscard]] scheduler::Report answer(const scheduler::Offer& offer);
   [[nodiscard]] model::Telemetry measure() const;
 

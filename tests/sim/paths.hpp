@@ -43,6 +43,19 @@ enum class Path : std::uint8_t {
   call_repeated_after_failure,
   call_repeated_after_crash,
   delivery_recovered,
+  long_task_ended,
+  lie_passed,
+  state_handed_over,
+  replica_kept,
+  replica_replaced,
+  claim_outvoted,
+  dispute_in_one_interval,
+  state_withheld,
+  state_poisoned,
+  interval_sampled,
+  interval_audited,
+  task_went_back,
+  inquiry_recovered,
 };
 
 inline constexpr auto kPathNames = std::to_array<std::string_view>({
@@ -77,8 +90,21 @@ inline constexpr auto kPathNames = std::to_array<std::string_view>({
     "webhook calls repeated after a failure",
     "webhook calls repeated after a crash",
     "pending deliveries recovered",
+    "tasks with checkpoints that ended truly",
+    "those that ended after a lie had passed",
+    "states verified before the end of a stretch",
+    "replicas kept for the next stretch",
+    "replicas replaced",
+    "claims outvoted",
+    "disputes settled in one interval",
+    "disputes whose state nobody supplied",
+    "states that the coordinator could not resume",
+    "intervals sampled for a recheck",
+    "intervals audited",
+    "tasks that went back to an earlier state",
+    "checks of intervals recovered",
 });
-static_assert(kPathNames.size() == std::to_underlying(Path::delivery_recovered) + 1U);
+static_assert(kPathNames.size() == std::to_underlying(Path::inquiry_recovered) + 1U);
 
 using PathCounts = std::array<std::size_t, kPathNames.size()>;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server.hpp"
 
+#include <boost/asio/post.hpp>
+
 namespace vcp::sim {
 
 Server::Server(Schedule& schedule, Random& random, store::ContentStore& files,
@@ -15,6 +17,9 @@ Server::Server(Schedule& schedule, Random& random, store::ContentStore& files,
 
 Result<> Server::boot(store::Backend& store) {
   server::Options options = options_;
+  options.retry_timer = [this](Duration delay, const std::function<void()>& work) {
+    schedule_.after(delay, in_this_life([this, work] { asio::post(parts_->io, work); }));
+  };
   if (bucket_ != nullptr) {
     bucket_contents_.emplace(*bucket_, store, std::string(ObjectStore::kMesh), random_);
     // The cache keeps nothing, so that nearly every read depends on the bucket.

@@ -5,6 +5,7 @@
 
 #include "modules/commands.hpp"
 #include "sets/commands.hpp"
+#include "stretches/claims.hpp"
 #include "tasks/commands.hpp"
 
 namespace vcp::sim {
@@ -122,6 +123,10 @@ TaskSpec Submitter::make_spec(std::string key) const {
     spec.segments = 3;
     spec.keep_state = random.below(2) == 0;
     spec.limits.files_bytes = 1'000;
+  }
+  if (tastes_.checkpoints > 0 && !spec.segments && spec.requirements.min_nodes == 1 &&
+      stage_.chance(tastes_.checkpoints)) {
+    spec.checkpoint_gas = kIntervalsPerStretch * spec.checkpoint_interval();
   }
   if (tastes_.copies) spec.copy_group = std::string("all");
   return spec;

@@ -16,15 +16,16 @@ struct Tastes {
   double quorums = 0;
   double rechecks = 0;
   double automatic = 0;
-  double picky = 0;       ///< wants a region, or a GPU
-  double varied = 0;      ///< another priority, memory or strategy
-  double cancels = 0;     ///< of its tasks
-  double sets = 0;        ///< tasks that belong to one
-  double successors = 0;  ///< tasks that come after an earlier task or set
-  double runs = 0;        ///< tasks of several segments
-  double repeats = 0;     ///< tasks with one of a few inputs, which accept an earlier result
-  bool copies = false;    ///< its sets, and its other tasks as one group, get copies
-  Duration pause{2'000};  ///< between two tasks, at most
+  double picky = 0;        ///< wants a region, or a GPU
+  double varied = 0;       ///< another priority, memory or strategy
+  double cancels = 0;      ///< of its tasks
+  double sets = 0;         ///< tasks that belong to one
+  double successors = 0;   ///< tasks that come after an earlier task or set
+  double runs = 0;         ///< tasks of several segments
+  double checkpoints = 0;  ///< tasks that run in stretches
+  double repeats = 0;      ///< tasks with one of a few inputs, which accept an earlier result
+  bool copies = false;     ///< its sets, and its other tasks as one group, get copies
+  Duration pause{2'000};   ///< between two tasks, at most
 };
 
 /// An owner's program: submits tasks, each under a key of its own, again if there is no answer;

@@ -6,6 +6,7 @@
 #include "jobs/model.hpp"
 #include "nodes/commands.hpp"
 #include "program.hpp"
+#include "stretches/stretch_promises.hpp"
 #include "vcp/model/protocol/node.hpp"
 #include "webhooks/receivers.hpp"
 
@@ -42,7 +43,7 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   // Only some runs have these, so that they add little to the time that all runs take.
   made.jobs = seed % 7 < 2;
   made.webhooks = seed % 7 == 1;
-  made.bucket = made.jobs && seed % 2 == 0;  // Only jobs have content.
+  made.bucket = made.jobs && seed % 2 == 0;
   if (made.fair) {
     made.tastes.pause = Duration(200);
     return made;
@@ -61,6 +62,11 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.ephemeral = seed % 5 < 2;
   made.tastes.copies = seed % 4 == 3;
   if (made.tastes.copies) made.machines += 8;  // Copies need idle nodes.
+  if (seed % 3 == 1 && !made.tastes.copies) {
+    made.tastes.checkpoints = 0.4;
+    made.machines += 3;  // Quorums must find their nodes while there are still faults.
+    made.bucket = seed % 2 == 0;
+  }
   return made;
 }
 
@@ -79,19 +85,22 @@ scheduler::Settings make_settings(bool fair) {
   return settings;
 }
 
-server::Options make_options(const scheduler::Settings& settings, Random& random) {
+server::Options make_options(const scheduler::Settings& settings, Random& random,
+                             StretchPromises& stretches) {
   server::Options options;
   options.receipts.keys = {log::SignerKey::generate("log.example", random).value()};
   options.mesh = settings;
   options.keep_ended_in_memory = 10;  // most of those that ended are read from the disk
   options.training = {.keep_models = 2, .threads = 1};
   options.webhooks.retry_delay = Duration(50);  // The longest delay must fit into the calm.
+  options.retry_delay = Duration(50);
   options.stepped = true;
-  options.rerun = [](const model::Task& task, std::uint32_t rank,
-                     const std::stop_token& /*stop*/) -> Result<scheduler::Report> {
+  options.rerun = [&stretches](const model::Task& task, std::uint32_t rank,
+                               const std::stop_token& /*stop*/) -> Result<server::OwnRun> {
+    if (task.stretches) return stretches.referee(task);
     scheduler::Report report = run_program(task, rank);
     report.result.execution_time_ms = 100;
-    return report;
+    return server::OwnRun(std::move(report));
   };
   return options;
 }
@@ -111,18 +120,18 @@ class World {
         promises_(schedule_, settings_),
         bucket_(scenario_.bucket ? std::make_unique<ObjectStore>(schedule_, random_, promises_)
                                  : nullptr),
-        site_((shared ? make_shared_site
-                      : make_single_site)({.schedule = schedule_,
-                                           .random = random_,
-                                           .server_random = server_chance_,
-                                           .promises = promises_,
-                                           .directory = directory,
-                                           .bucket = bucket_.get(),
-                                           .options = make_options(settings_, server_chance_),
-                                           .booted =
-                                               [this](Server& server) {
-                                                 if (receivers_) receivers_->attach(server);
-                                               }})),
+        site_((shared ? make_shared_site : make_single_site)(
+            {.schedule = schedule_,
+             .random = random_,
+             .server_random = server_chance_,
+             .promises = promises_,
+             .directory = directory,
+             .bucket = bucket_.get(),
+             .options = make_options(settings_, server_chance_, stretch_promises_),
+             .booted =
+                 [this](Server& server) {
+                   if (receivers_) receivers_->attach(server);
+                 }})),
         network_(schedule_, random_, *site_) {
     if (scenario_.fair) promises_.expect_fairness();
     network_.set(scenario_.weather);
@@ -130,6 +139,7 @@ class World {
 
   Verdict run() {
     if (bucket_) promises_.add(*bucket_);  // first, because the others read content from it
+    if (scenario_.tastes.checkpoints > 0) promises_.add(stretch_promises_);
     if (scenario_.jobs) add_jobs();
     if (scenario_.webhooks) add_webhooks();
     site_->start();
@@ -321,7 +331,8 @@ class World {
     }
     promises_.check_records();
     if (std::exchange(looked_twice_, true)) {
-      job_promises_.check_files(server->parts());
+      job_promises_.check_files(server->parts());  // This also finds states that were not removed.
+      stretch_promises_.check_receipts(server->parts());
       over_ = true;
       return;
     }
@@ -339,10 +350,11 @@ class World {
   Promises promises_;
   JobPromises job_promises_{schedule_, promises_};
   WebhookPromises webhook_promises_{promises_};
+  StretchPromises stretch_promises_{schedule_, promises_};
   const std::unique_ptr<ObjectStore> bucket_;
   std::unique_ptr<Site> site_;
   Network network_;
-  const Stage stage_{schedule_, random_, network_, promises_};
+  const Stage stage_{schedule_, random_, network_, promises_, stretch_promises_};
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Submitter>> submitters_;
   std::optional<JobClients> job_clients_;

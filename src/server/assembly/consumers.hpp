@@ -48,8 +48,10 @@ struct Consumers {
         polls(writer.queue()),
         silent_nodes(writer.queue()),
         watches(services.clock, writer.queue()),
-        verifier(services, writer.queue(), {io, writer.gate(), options.retry_delay}, options.rerun),
-        dependents(services, writer.queue(), {io, writer.gate(), options.retry_delay}),
+        verifier(services, writer.queue(),
+                 {io, writer.gate(), options.retry_delay, options.retry_timer}, options.rerun),
+        dependents(services, writer.queue(),
+                   {io, writer.gate(), options.retry_delay, options.retry_timer}),
         retention(services, writer.queue(), writer.gate(), statistics.ended(), options.keep),
         bucket(services, writer.queue(), writer.gate(), options.bucket),
         content(services, backend, writer.gate()) {}

@@ -43,6 +43,7 @@ struct Options {
   std::shared_ptr<const zk::ReceiptVerifiers> receipt_verifiers =
       zk::ReceiptVerifiers::make().value();
   bool stepped = false;  ///< for simulations: `Assembly::step_*` replace threads and timers
+  SimulatedTimer retry_timer = {};  ///< for simulations
 };
 
 /// Callbacks that receive measurements. They may be called on any thread.

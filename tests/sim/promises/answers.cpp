@@ -58,6 +58,7 @@ void Promises::took_report(const scheduler::Report& report) {
           "a report was acknowledged before it was durable");
   // What a gang answered goes when it is placed again.
   if (!on_disk || is_gang(*on_disk) || report.outcome == RunStatus::handed_back) return;
+  if (on_disk->stretches) return;  // A claim leaves the record once it has passed.
   // A copy that fails leaves no record.
   if (on_disk->copies->started > 0 && !is_deterministic(report.outcome)) return;
   require(has_answer(*on_disk, report.epoch) || has_attempt(*on_disk, report.epoch), *on_disk,

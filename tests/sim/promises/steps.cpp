@@ -55,7 +55,7 @@ void Promises::check_quotas() {
   std::map<std::string, std::uint64_t> stepped_in;
   for (const auto& [id, task] : now_.tasks) {
     if (task->status != TaskStatus::pending) ++running_[task->spec->owner];
-    if (task->status == TaskStatus::verifying && task->referee_called) {
+    if (task->status == TaskStatus::verifying && (task->referee_called || task->stretches)) {
       ++stepped_in[task->spec->owner];
     }
   }
@@ -165,7 +165,9 @@ void Promises::check_end(const Task& task) {
   require(task.leases.empty(), task, " ended with live leases");
   require((task.status == TaskStatus::completed) != task.reason.has_value(), task,
           " ended without a reason, or completed with one");
-  if (const auto broken = broken_trust(task, liars_)) require(false, task, ": ", *broken);
+  // StretchPromises knows the truth about a task with checkpoints.
+  const auto broken = task.stretches ? std::nullopt : broken_trust(task, liars_);
+  if (broken) require(false, task, ": ", *broken);
   check_copies(task);
   if (task.status != TaskStatus::completed) return;
   for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "day_mesh.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "long_program.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/scheduler/scheduler.hpp"
+
+namespace vcp::sim::day_mesh {
+namespace {
+
+using namespace scheduler;
+using std::chrono::minutes;
+
+/// Time passes in steps, and heartbeats are rare, so that thousands of days take only seconds.
+constexpr Duration kTick = minutes(1);
+constexpr std::uint64_t kTicksPerHeartbeat = 5;
+
+constexpr Duration kInterval = minutes(1);
+constexpr std::uint64_t kIntervalsPerDay = 24ULL * 60;
+constexpr Duration kAway = minutes(30);
+constexpr Duration kLongestLease = minutes(14);
+constexpr std::uint32_t kNodesPerOpenTask = 5;
+
+/// The nodes first earn a track record with about this many short tasks each.
+constexpr std::uint32_t kShortTasksPerNode = 100;
+
+Settings day_settings() {
+  Settings settings;
+  settings.heartbeat_interval = kTick * kTicksPerHeartbeat;
+  settings.lease_ttl = 2 * settings.heartbeat_interval;
+  return settings;
+}
+
+LongProgram day_program() {
+  return {.start = {.gas = 0, .hash = sha256("day")},
+          .interval = TaskSpec().checkpoint_interval(),
+          .length = kIntervalsPerDay};
+}
+
+Duration time_of(const Report& run) {
+  return kInterval * std::max<std::int64_t>(std::ssize(run.result.claim->checkpoints), 1);
+}
+
+class Mesh {
+ public:
+  explicit Mesh(const Scenario& scenario) : scenario_(scenario), peers_(scenario.nodes) {}
+
+  Figures run() {
+    for (std::size_t peer = 0; peer < peers_.size(); ++peer) join(peer, /*again=*/false);
+    TaskSpec spec;
+    spec.verification = {.mode = VerificationMode::quorum, .adaptive = false};
+    work_through(spec, scenario_.nodes * kShortTasksPerNode / 2, scenario_.nodes);
+    spec.verification = scenario_.verification;
+    spec.checkpoints = true;
+    spec.requirements.max_execution_time_sec = kMaxRunSeconds;
+    work_through(spec, scenario_.tasks, scenario_.nodes / kNodesPerOpenTask);
+    return figures_;
+  }
+
+ private:
+  struct Peer {
+    bool is_on = true;
+    bool is_polling = false;
+    Time changes_at;  ///< When it leaves or returns.
+    std::optional<Offer> offer;
+    Report report;
+    Time done_at;
+  };
+
+  static NodeId name(std::size_t peer) { return {std::to_string(peer)}; }
+  [[nodiscard]] bool colludes(std::size_t peer) const { return peer < scenario_.colluders; }
+  [[nodiscard]] bool colludes(const NodeId& node) const { return colludes(std::stoul(node.value)); }
+
+  void work_through(const TaskSpec& spec, std::uint32_t tasks, std::uint32_t at_once) {
+    const Time limit = now_ + (std::chrono::seconds(kMaxRunSeconds) * (1 + (tasks / at_once)));
+    for (ended_ = submitted_ = 0; ended_ < tasks && now_ < limit; step()) {
+      for (; submitted_ < std::min(tasks, ended_ + at_once); ++submitted_) {
+        static_cast<void>(scheduler_.submit(now_, TaskSpec(spec)).value());
+      }
+    }
+  }
+
+  // --- The coordinator
+
+  void step() {
+    now_ += kTick;
+    ++ticks_;
+    scheduler_.advance(now_);
+    for (std::size_t peer = 0; peer < peers_.size(); ++peer) act(peer);
+    while (!verdicts_.empty() && verdicts_.begin()->first <= now_) {
+      const auto [task, verdict] = verdicts_.extract(verdicts_.begin()).mapped();
+      scheduler_.verified(now_, task, verdict);
+    }
+    scheduler_.place(now_);
+    const Changes changes = scheduler_.take_changes(ticks_);
+    for (const PollResponse& response : changes.polls) {
+      const std::size_t peer = pollers_.extract(response.poll).mapped();
+      peers_[peer].is_polling = false;
+      for (const Offer& offer : response.offers) begin(peer, offer);
+    }
+    for (const TaskPtr& task : changes.to_verify) rerun(*task);
+    for (const TaskChange& change : changes.tasks) {
+      if (is_final(change.record->status)) count(*change.record);
+    }
+  }
+
+  void rerun(const Task& task) {
+    const StretchToRun stretch = stretch_to_rerun(task);
+    Report found = program_.run(stretch.from, stretch.until_gas);
+    const Duration takes = time_of(found);
+    found.result.execution_time_ms = static_cast<std::uint64_t>(takes.count());
+    Verdict verdict;
+    verdict.runs.push_back(
+        {.outcome = found.outcome, .result = std::make_shared<const TaskResult>(found.result)});
+    verdicts_.emplace(now_ + takes, std::pair(task.id, std::move(verdict)));
+  }
+
+  void count(const Task& task) {
+    ++ended_;
+    lied_from_.erase(task.id);
+    if (!task.stretches || task.status != TaskStatus::completed) return;
+    ++figures_.completed;
+    if (task.result()->output_sha256 != truth_) ++figures_.wrong;
+    figures_.nodes += task.stretches->verified.checks.nodes.size();
+    figures_.estimated_wrong += task.stretches->wrong;
+    figures_.days += std::chrono::duration<double>(now_ - task.created_at) / std::chrono::days(1);
+  }
+
+  // --- All nodes
+
+  static Registration registration_of(std::size_t peer) {
+    Registration node;
+    node.id = name(peer);
+    node.owner = node.id.value;
+    node.capabilities = {.bandwidth_mbps = 100, .cpu_cores = 1, .memory_gb = 16};
+    node.engine = "sim/x86_64/rules-1";
+    node.features.assign(kFeatures.begin(), kFeatures.end());
+    return node;
+  }
+
+  void join(std::size_t peer, bool again) {
+    static_cast<void>(scheduler_.register_node(now_, registration_of(peer), again).value());
+    const auto stay = scenario_.stay * -std::log(1 - chance_.uniform());
+    peers_[peer].is_on = true;
+    peers_[peer].changes_at =
+        colludes(peer) ? Time::max() : now_ + std::chrono::round<Duration>(stay);
+  }
+
+  /// Half of the nodes that leave are stopped and hand over, and the others are killed.
+  void leave(std::size_t index) {
+    Peer& peer = peers_[index];
+    if (chance_.below(2) == 0) {
+      if (peer.offer && peer.offer->task->stretches) {
+        const auto passed = (now_ - peer.offer->lease.granted_at) / kInterval;
+        prepare(peer, {.most_checkpoints = static_cast<std::uint64_t>(passed)});
+        report(peer);
+      }
+      static_cast<void>(scheduler_.register_node(now_, registration_of(index), true, true).value());
+      static_cast<void>(scheduler_.set_offline(now_, name(index)).value());
+    }
+    scheduler_.end_polls(name(index));
+    peer.offer.reset();
+    peer.is_on = false;
+    peer.changes_at = now_ + kAway;
+  }
+
+  void act(std::size_t index) {
+    Peer& peer = peers_[index];
+    if (now_ >= peer.changes_at) {
+      if (peer.is_on) return leave(index);
+      join(index, /*again=*/true);
+    }
+    if (!peer.is_on) return;
+    if (peer.offer && now_ >= peer.done_at) report(peer);
+    if (ticks_ % kTicksPerHeartbeat == 0) {
+      std::vector<LeaseRef> held;
+      if (peer.offer) held.push_back({peer.offer->task->id, peer.offer->lease.epoch});
+      const HeartbeatReply reply = scheduler_.heartbeat(now_, name(index), {}, held).value();
+      if (!reply.cancelled.empty()) peer.offer.reset();
+    }
+    if (peer.offer || std::exchange(peer.is_polling, true)) return;
+    const PollId poll{++polls_};
+    pollers_[poll] = index;
+    scheduler_.poll(poll, name(index), 1, now_ + std::chrono::days(1)).value();
+  }
+
+  void begin(std::size_t index, const Offer& offer) {
+    Peer& peer = peers_[index];
+    peer.offer = offer;
+    peer.report = {};
+    peer.done_at = now_;
+    if (!offer.task->stretches) return;
+    if (colludes(index)) return scheme(peer);
+    prepare(peer, {});
+  }
+
+  /// Works out how the node's lease is going to end, and when.
+  void prepare(Peer& peer, const Conduct& conduct) {
+    const Offer& offer = peer.offer.value();
+    const StretchToRun stretch = leased_stretch(*offer.task);
+    peer.report = program_.run(stretch.from, stretch.until_gas, conduct);
+    peer.done_at = offer.lease.granted_at + time_of(peer.report);
+  }
+
+  void report(Peer& peer) {
+    const Offer offer = std::exchange(peer.offer, std::nullopt).value();
+    peer.report.task = offer.task->id;
+    peer.report.node = offer.lease.node;
+    peer.report.epoch = offer.lease.epoch;
+    peer.report.result.execution_time_ms =
+        static_cast<std::uint64_t>((now_ - offer.lease.granted_at).count());
+    static_cast<void>(scheduler_.report(now_, peer.report));  // The lease may have ended.
+  }
+
+  // --- Colluders
+
+  void scheme(Peer& peer) {
+    const Offer offer = peer.offer.value();
+    const Task& task = *offer.task;
+    const Cheats& cheats = scenario_.cheats;
+    const std::uint64_t from = task.stretches->verified.gas();
+    const auto lie = lied_from_.find(task.id);
+    // A task that has gone back to before the lie needs another.
+    const bool has_passed = lie != lied_from_.end() && lie->second < from;
+    const bool is_under_way = lie != lied_from_.end() && lie->second == from;
+    const bool may_lie = cheats.alone == Alone::lies || holds_all_replicas(task);
+    const bool begins = may_lie && (!has_passed || cheats.lies_throughout);
+    if (is_under_way || (begins && !task.stretches->inquiry)) {
+      lied_from_[task.id] = from;
+      return prepare(peer, {.lie = Lie::forged_state});
+    }
+    if (has_passed || task.stretches->inquiry || cheats.alone == Alone::computes) {
+      return prepare(peer, {});
+    }
+    prepare(peer, {.most_checkpoints = 1});
+    if (cheats.alone == Alone::dawdles) peer.done_at = now_ + kLongestLease;
+    const bool has_paused = std::ranges::count(task.stretches->team, offer.lease.node) > 0;
+    if (cheats.alone == Alone::hands_over && has_paused) {
+      peer.report = {};
+      peer.report.outcome = RunStatus::handed_back;
+    }
+  }
+
+  [[nodiscard]] bool holds_all_replicas(const Task& task) const {
+    const auto is_ours = [this](const auto& each) { return colludes(each.node); };
+    const auto held = std::ranges::count_if(task.leases, is_ours) +
+                      std::ranges::count_if(task.stretches->seats, is_ours);
+    return std::cmp_greater_equal(held, replication_of(task).replicas) &&
+           std::ranges::none_of(task.node_results, &NodeResult::is_viable);
+  }
+
+  const Scenario scenario_;
+  const LongProgram program_ = day_program();
+  const Digest truth_ = program_.run(nullptr, UINT64_MAX).result.output_sha256;
+  SeededRandom random_{1};
+  SeededRandom chance_{2};
+  Scheduler scheduler_{day_settings(), random_};
+  std::vector<Peer> peers_;  // Indexed by name. The colluders come first.
+  std::map<PollId, std::size_t> pollers_;
+  std::multimap<Time, std::pair<TaskId, Verdict>> verdicts_;
+  std::map<TaskId, std::uint64_t> lied_from_;  // The gas at which the last false stretch began.
+  Time now_{Duration(1'700'000'000'000)};
+  std::uint64_t ticks_ = 0;
+  std::uint64_t polls_ = 0;
+  std::uint32_t submitted_ = 0;
+  std::uint32_t ended_ = 0;
+  Figures figures_;
+};
+
+}  // namespace
+
+Figures simulate(const Scenario& scenario) { return Mesh(scenario).run(); }
+
+}  // namespace vcp::sim::day_mesh

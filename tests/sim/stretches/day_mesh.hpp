@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string_view>
+
+#include "vcp/model/verification.hpp"
+
+/// Runs tasks of a day with checkpoints through the real scheduler. Honest nodes come and go, and
+/// colluders stay. These see each other's leases, and forge one state of a task, which is the least
+/// that makes its result wrong.
+namespace vcp::sim::day_mesh {
+
+/// What a colluder does with a stretch while its coalition does not hold all replicas.
+enum class Alone : std::uint8_t {
+  computes,
+  lies,
+  hands_over,  ///< It pauses after one interval, and gives the next lease back to force a draw.
+  dawdles,     ///< It takes a whole lease for each interval, so that more partners come and go.
+};
+
+struct Cheats {
+  std::string_view name;
+  Alone alone = Alone::computes;
+  bool lies_throughout = false;  ///< They forge a state in each stretch.
+};
+
+inline constexpr Cheats kStrategies[] = {
+    {.name = "lie at once, in one interval", .alone = Alone::lies},
+    {.name = "wait for a partner, then lie in one interval"},
+    {.name = "wait for a partner, then lie in each stretch", .lies_throughout = true},
+    {.name = "hand over to force draws", .alone = Alone::hands_over},
+    {.name = "dawdle until a partner comes", .alone = Alone::dawdles},
+};
+
+struct Scenario {
+  std::uint32_t nodes = 100;
+  std::uint32_t colluders = 10;
+  Cheats cheats = {};
+  std::chrono::hours stay{24};  ///< How long an honest node works on average before it leaves.
+  std::uint32_t tasks = 1'000;
+  model::Verification verification = {};
+};
+
+struct Figures {
+  std::uint64_t completed = 0;
+  std::uint64_t wrong = 0;
+  std::uint64_t nodes = 0;     ///< The sum, over those tasks, of the nodes that worked on each.
+  double estimated_wrong = 0;  ///< The sum of the risks that `auto` stated.
+  double days = 0;             ///< The sum of the times from submission to completion.
+};
+
+[[nodiscard]] Figures simulate(const Scenario& scenario);
+
+}  // namespace vcp::sim::day_mesh
