@@ -27,7 +27,8 @@ Result<> check_claim(const model::Task& task, const protocol::Report& report) {
   return {};
 }
 
-Result<> check_room_for_stretch(const Views& views, const model::Task& task, std::uint64_t size) {
+Result<> check_room_for_stretch(const Views& views, const model::Task& task, std::uint64_t size,
+                                std::uint64_t unjudged) {
   std::unordered_set<Digest> seen;
   std::uint64_t own = 0;
   for (const auto& payloads : {kept_states(task), payloads_of(task)}) {
@@ -36,7 +37,7 @@ Result<> check_room_for_stretch(const Views& views, const model::Task& task, std
     }
   }
   const std::uint64_t stored = views.usage.of(task.spec->owner);
-  const std::uint64_t others = stored - std::min(stored, own);
+  const std::uint64_t others = stored - std::min(stored, own + unjudged);
   const std::uint64_t quota = views.policy(task.spec->owner).max_stored_bytes;
   if (others <= quota && quota - others >= size) return {};
   return fail(Code::no_space, "the storage quota of " + std::to_string(quota) +

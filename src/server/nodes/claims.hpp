@@ -17,8 +17,8 @@ namespace vcp::server {
 
 /// Fails with `no_space` unless the owner's quota has room for a state, or the final files, of this
 /// size. They count in place of the task's earlier states, which they are about to supersede or
-/// refute.
+/// refute. `unjudged` further bytes are left out; see `fits_if_refuted`.
 [[nodiscard]] Result<> check_room_for_stretch(const Views& views, const model::Task& task,
-                                              std::uint64_t size);
+                                              std::uint64_t size, std::uint64_t unjudged);
 
 }  // namespace vcp::server

@@ -117,21 +117,6 @@ ReceivedFiles refused_for_quota(const Error& error) {
   return {.files = {}, .pin = {}, .refusal = error.message, .over_quota = true};
 }
 
-/// Returns whether `size` more bytes fit into the owner's quota, if the results that one other node
-/// has returned turn out to be wrong. Otherwise a faulty node could fill the quota, and keep out
-/// the results that would refute it. This can exceed the quota by at most the room that was left in
-/// it.
-Async<bool> fits_if_refuted(const Core& core, const model::Task& task, const NodeId& node,
-                            std::uint64_t size) {
-  if (task.stretches) co_return check_room_for_stretch(core.views, task, size).has_value();
-  const std::string& owner = task.spec->owner;
-  CountUnjudgedBytes count{.owner = owner, .except = node};
-  const Result<std::uint64_t> unjudged = co_await core.coordinator.send(std::move(count));
-  const std::uint64_t stored = core.views.usage.of(owner);
-  const std::uint64_t certain = stored - std::min(stored, unjudged.value_or(0));
-  co_return certain + size <= core.views.policy(owner).max_stored_bytes;
-}
-
 /// Discards files of `size` bytes that exceed the task's limit. Honest nodes up to release 0.2.0
 /// send such files, because they count a file with several hard links only once.
 Async<Result<ReceivedFiles>> refuse_over_limit(IncomingBytes& bytes, std::uint64_t size,
@@ -143,6 +128,19 @@ Async<Result<ReceivedFiles>> refuse_over_limit(IncomingBytes& bytes, std::uint64
 }
 
 }  // namespace
+
+Async<bool> fits_if_refuted(const Core& core, const model::Task& task, const NodeId& node,
+                            std::uint64_t size) {
+  const std::string& owner = task.spec->owner;
+  CountUnjudgedBytes count{.owner = owner, .except = node};
+  const Result<std::uint64_t> counted = co_await core.coordinator.send(std::move(count));
+  const std::uint64_t unjudged = counted.value_or(0);
+  if (task.stretches)
+    co_return check_room_for_stretch(core.views, task, size, unjudged).has_value();
+  const std::uint64_t stored = core.views.usage.of(owner);
+  const std::uint64_t certain = stored - std::min(stored, unjudged);
+  co_return certain + size <= core.views.policy(owner).max_stored_bytes;
+}
 
 Result<model::TaskPtr> find_reported_task(const Core& core, const NodeId& node,
                                           const protocol::Report& report) {

@@ -36,6 +36,13 @@ class IncomingBytes {
 [[nodiscard]] Result<model::TaskPtr> find_reported_task(const Core& core, const NodeId& node,
                                                         const protocol::Report& report);
 
+/// Returns whether `size` more bytes fit into the owner's quota, if the results that one other node
+/// has returned turn out to be wrong. Otherwise a faulty node could fill the quota, and keep out
+/// the results that would refute it. This can exceed the quota by at most the room that was left in
+/// it.
+[[nodiscard]] Async<bool> fits_if_refuted(const Core& core, const model::Task& task,
+                                          const NodeId& node, std::uint64_t size);
+
 /// Discards the remaining bytes, because the owner's quota has no room for them.
 [[nodiscard]] Async<Result<ReceivedFiles>> refuse_over_quota(IncomingBytes& bytes, Error error);
 

@@ -57,8 +57,10 @@ Async<Result<server::ReceivedFiles>> receive_state(const server::Core& core, con
     co_return fail_field("/state_size",
                          "must be at most " + std::to_string(most) + " for this task");
   }
-  const Result<> room = server::check_room_for_stretch(core.views, *task, size);
-  if (!room) co_return co_await server::refuse_over_quota(bytes, room.error());
+  const Result<> room = server::check_room_for_stretch(core.views, *task, size, 0);
+  bool is_excused = false;
+  if (!room) is_excused = co_await server::fits_if_refuted(core, *task, node, size);
+  if (!room && !is_excused) co_return co_await server::refuse_over_quota(bytes, room.error());
 
   VCP_CO_TRY_ASSIGN(auto pin, co_await store_state(core, size, bytes));
   const auto check = [&] { return check_stored_state(core.contents.files(), pin.digest()); };
