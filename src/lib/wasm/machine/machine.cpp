@@ -61,6 +61,7 @@ bool Machine::step() {
     const Frame frame = std::move(frames_.back());
     frames_.pop_back();
     frame_words_ -= frame.values.size();
+    if (frame.shape->has_handlers) --catching_frames_;
     return resume(frame);
   }
   if (std::exchange(has_entered_phase_, true)) return end_phase();
@@ -97,6 +98,8 @@ bool Machine::enter(std::uint32_t link, std::uint32_t function) {
   engine_.set_depth(static_cast<std::uint32_t>(frames_.size()));
   engine_.set_slot(kNextParkedSlot,
                    frames_.empty() ? kFirstParkedPlace : frames_.back().next_parked);
+  // An exception that no frame can catch is left to the engine, which knows where it was thrown.
+  engine_.set_slot(kCatchesSlot, catching_frames_ > 0 || phase_ == Phase::start_function ? 1 : 0);
   const std::optional<std::uint32_t> has_thrown =
       engine_.call_helper(plan_.entry_link(function), link);
   if (!unwound_.empty()) {
@@ -111,10 +114,7 @@ bool Machine::enter(std::uint32_t link, std::uint32_t function) {
 
 /// Continues after the outermost frame has ended.
 bool Machine::end_phase() {
-  if (phase_ == Phase::main) {
-    if (has_thrown_) (void)engine_.call_helper(plan_.link_of(Helper::rethrow), 0);
-    return false;
-  }
+  if (phase_ == Phase::main) return false;
   if (has_thrown_) call_.stop(RunStatus::trap, "uncaught exception in the start function");
   phase_ = Phase::main;
   has_entered_phase_ = false;
@@ -130,12 +130,17 @@ void Machine::take_frame(std::uint32_t offset) {
   if (unwound_.size() == 1) {
     paused_gas_ = std::exchange(call_.gas_used(), static_cast<std::uint64_t>(kUnwindingGas));
   }
-  frame_words_ += shape->saved.size();
+  count_frame(*shape);
   if (frame_words_ > kMaxMachineStateBytes / sizeof(std::uint64_t)) {
     call_.stop(RunStatus::node_error,
                fmt::format("the program cannot pause: its active functions hold more than {} bytes",
                            kMaxMachineStateBytes));
   }
+}
+
+void Machine::count_frame(const FrameShape& shape) {
+  frame_words_ += shape.saved.size();
+  if (shape.has_handlers) ++catching_frames_;
 }
 
 void Machine::keep_unwound_frames() {
@@ -178,7 +183,7 @@ Result<> Machine::restore(std::string_view bytes) {
   phase_ = state.phase;
   has_entered_phase_ = true;
   frames_ = std::move(state.frames);
-  for (const Frame& frame : frames_) frame_words_ += frame.values.size();
+  for (const Frame& frame : frames_) count_frame(*frame.shape);
   return {};
 }
 

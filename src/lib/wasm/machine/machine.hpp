@@ -63,6 +63,7 @@ class Machine {
   bool resume(const Frame& frame);
   bool end_phase();
   void take_frame(std::uint32_t offset);
+  void count_frame(const FrameShape& shape);
   void keep_unwound_frames();
 
   Call& call_;
@@ -73,9 +74,10 @@ class Machine {
 
   Phase phase_;
   bool has_entered_phase_ = false;
-  std::vector<Frame> frames_;    ///< outermost first
-  std::vector<Frame> unwound_;   ///< those of the pause in progress, innermost first
-  std::size_t frame_words_ = 0;  ///< the values of both
+  std::vector<Frame> frames_;        ///< outermost first
+  std::vector<Frame> unwound_;       ///< those of the pause in progress, innermost first
+  std::size_t frame_words_ = 0;      ///< the values of both
+  std::size_t catching_frames_ = 0;  ///< those of both that have handlers
   std::uint64_t paused_gas_ = 0;
   Words results_;  ///< of the frame that has just returned
   bool has_thrown_ = false;

@@ -28,7 +28,8 @@ std::vector<FrameShape> frame_shapes(const PausePlan& plan, std::uint32_t index)
                       .function = index,
                       .number = number,
                       .saved = word_types(values),
-                      .results = site.results});
+                      .results = site.results,
+                      .has_handlers = site.has_handlers});
   }
   return shapes;
 }

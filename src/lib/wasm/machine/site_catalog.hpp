@@ -23,6 +23,7 @@ struct FrameShape {
   std::uint32_t number = 0;  ///< the site's place among those of its function
   WordTypes saved = {};
   std::vector<ValueType> results = {};  ///< those that a call still has to deliver
+  bool has_handlers = false;
 };
 
 /// Finds sites by their offsets. A function is analysed when it is first needed. Not thread-safe.

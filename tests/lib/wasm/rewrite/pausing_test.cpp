@@ -253,7 +253,8 @@ TEST(Pausing, StatesKeepTheirBytes) {
   ASSERT_TRUE(command.is_unchanged_by_pauses());
   std::string states;
   for (const Snapshot& pause : command.pauses()) states += pause.state.value();
-  EXPECT_EQ(sha256(states).hex(), "GOLDEN");
+  EXPECT_EQ(sha256(states).hex(),
+            "36934bb13198f6e1cd90074b47ccd98e6a6b06218b6749f721be548e31e41d48");
 }
 
 TEST(Pausing, AForgedStateIsRefusedOrRunsWithinItsLimits) {

@@ -128,12 +128,6 @@ class HelperWriter {
     return finish();
   }
 
-  HelperFunction rethrow() {
-    code_.begin();
-    slots_.rethrow();
-    return finish();
-  }
-
   /// Returns a helper that executes one instruction on its parameters.
   HelperFunction execute(std::string_view encoding) {
     code_.begin();
@@ -148,15 +142,26 @@ class HelperWriter {
     results.reserve(entered.results.size());
     for (const ValueType result : entered.results) results.push_back(code_.add_local(result));
     code_.begin();
-    if (plan_.module.throws) open_handler();
-    for (const ValueType param : entered.params) slots_.load(param);
-    code_.get(0);
-    slots_.call_link(op::call_indirect, type);
-    for (const std::uint32_t local : std::views::reverse(results)) code_.set(local);
-    slots_.rewind();
-    for (const std::uint32_t local : results) slots_.store(local);
-    slots_.push_number(0);
-    if (plan_.module.throws) close_handler();
+    const auto call = [&] {
+      slots_.rewind();
+      for (const ValueType param : entered.params) slots_.load(param);
+      code_.get(0);
+      slots_.call_link(op::call_indirect, type);
+      for (const std::uint32_t local : std::views::reverse(results)) code_.set(local);
+      slots_.rewind();
+      for (const std::uint32_t local : results) slots_.store(local);
+      slots_.push_number(0);
+    };
+    if (plan_.module.throws) {
+      slots_.get_slot(kCatchesSlot);
+      slots_.push_number(0);
+      open_if(op::i32_ne);
+      open_handler();
+      call();
+      close_handler();
+      return_and_end();
+    }
+    call();
     return finish();
   }
 
@@ -240,7 +245,6 @@ std::vector<HelperFunction> write_helpers(PauseLayout& layout) {
   if (plan.module.throws) {
     helper(Helper::park) = writer(park).park();
     helper(Helper::unpark) = writer(unpark).unpark();
-    helper(Helper::rethrow) = writer(for_host).rethrow();
   }
   for (const auto& [encoding, number] : plan.segment_inits) {
     helpers[plan.segment_link(encoding) - first] = writer(init).execute(encoding);

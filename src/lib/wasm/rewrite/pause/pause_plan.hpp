@@ -36,7 +36,8 @@ inline constexpr std::uint32_t kTargetSlot = 0;         ///< the number of the s
 inline constexpr std::uint32_t kGasCorrectionSlot = 1;  ///< added to the gas count at that site
 inline constexpr std::uint32_t kHasThrownSlot = 2;      ///< whether its call has thrown
 inline constexpr std::uint32_t kNextParkedSlot = 4;     ///< the next free place for an exception
-inline constexpr std::uint32_t kFirstValueSlot = 6;
+inline constexpr std::uint32_t kCatchesSlot = 6;  ///< whether the host wants an exception back
+inline constexpr std::uint32_t kFirstValueSlot = 8;
 
 /// The value of kTargetSlot while the program runs as usual.
 inline constexpr std::uint32_t kNoTarget = UINT32_MAX;
@@ -61,7 +62,6 @@ enum class Helper : std::uint8_t {
   save_globals,  ///< This and the following are for the host to call.
   load_globals,  ///< also drops the segments that the state has dropped
   grow_memory,   ///< grows it to the size that is given, and returns the resulting size
-  rethrow,       ///< throws the exception at kThrownPlace
   count,
 };
 
@@ -81,7 +81,8 @@ struct PausePlan {
   [[nodiscard]] std::uint32_t segment_link(std::string_view encoding) const;
 
   /// Returns the helper that calls the link which it is given, as if it were `function`. It takes
-  /// the arguments from the slots, puts the results there, and returns whether the call has thrown.
+  /// the arguments from the slots, puts the results there, and returns whether it has caught an
+  /// exception.
   [[nodiscard]] std::uint32_t entry_link(std::uint32_t function) const;
 
   /// Returns the first link after the helpers, which the host must fill.

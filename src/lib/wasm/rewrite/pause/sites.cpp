@@ -33,6 +33,7 @@ class SiteFinder {
     FunctionType type = {};
     std::size_t height = 0;
     bool is_loop = false;
+    bool has_handlers = false;   ///< its own, or those of a block around it
     bool has_open_else = false;  ///< whether it is an `if` whose condition can skip to its end
     bool is_target = false;      ///< whether any path has led to its label
   };
@@ -70,6 +71,7 @@ class SiteFinder {
     if (opcode == op::try_table) add_site(SiteKind::handlers, {});
     Block block{.type = block_type(plan_.module, function_.encoding_of(index_)),
                 .is_loop = opcode == op::loop,
+                .has_handlers = opcode == op::try_table || blocks_.back().has_handlers,
                 .has_open_else = opcode == op::if_then};
     block.height = stack_.size() - block.type.params.size();
     found_.heights[index_] = static_cast<std::uint32_t>(block.height);
@@ -118,7 +120,8 @@ class SiteFinder {
                             .instruction = index_,
                             .offset = offset,
                             .operands = stack_,
-                            .results = std::move(results)});
+                            .results = std::move(results),
+                            .has_handlers = blocks_.back().has_handlers});
   }
 
   void reach(std::uint64_t label) { blocks_[blocks_.size() - 1 - label].is_target = true; }

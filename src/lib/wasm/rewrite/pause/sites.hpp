@@ -32,6 +32,7 @@ struct Site {
   std::vector<LiveLocal> locals = {};  ///< for the entry, all parameters
   std::vector<ValueType> operands = {};  ///< the whole stack, without a call's arguments
   std::vector<ValueType> results = {};   ///< those of a call, which a saved frame still lacks
+  bool has_handlers = false;             ///< whether it is inside a `try_table`
 };
 
 struct FunctionSites {

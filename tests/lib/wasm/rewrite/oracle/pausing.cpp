@@ -58,11 +58,13 @@ Snapshot ending_of(Run& run) {
 std::string describe_snapshot(const Snapshot& snapshot) {
   if (!snapshot.outcome) return fmt::format("a pause at gas {}", snapshot.gas);
   const Outcome& outcome = *snapshot.outcome;
-  // Cranelift may merge a load into a later instruction, so its byte is not always the same.
-  const bool is_access = outcome.detail.starts_with("memory access");
-  return fmt::format(
-      "{}, gas {}, \"{}\", output \"{}\"", to_string(outcome.status), outcome.gas_used,
-      outcome.detail.substr(0, is_access ? outcome.detail.find(" in ") : SIZE_MAX), outcome.output);
+  // Cranelift may merge a load into a later instruction, and a second copy uses segments through
+  // helpers. Such traps may name another place.
+  const std::string& detail = outcome.detail;
+  const bool may_move = detail.starts_with("memory access") || detail.starts_with("table access");
+  return fmt::format("{}, gas {}, \"{}\", output \"{}\"", to_string(outcome.status),
+                     outcome.gas_used, detail.substr(0, may_move ? detail.find(" in ") : SIZE_MAX),
+                     outcome.output);
 }
 
 testing::AssertionResult are_equal(const Snapshot& expected, const Snapshot& actual) {
