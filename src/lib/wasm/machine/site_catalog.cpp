@@ -18,7 +18,7 @@ std::vector<FrameShape> frame_shapes(const PausePlan& plan, std::uint32_t index)
   std::vector<FrameShape> shapes;
   for (std::uint32_t number = 0; number < sites.size(); ++number) {
     const Site& site = sites[number];
-    if (site.kind == SiteKind::handlers) continue;
+    if (site.kind == SiteKind::passage) continue;
     std::vector<ValueType> values;
     values.reserve(site.locals.size() + site.operands.size());
     for (const LiveLocal& local : site.locals) values.push_back(code.local_type(local.index));

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "lib/wasm/sandbox.hpp"
+#include "rewrite/pause/sites.hpp"
 #include "rewrite/rewrite.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/wasm/decoder.hpp"
@@ -233,6 +234,19 @@ TEST(Pausing, SavesOnlyThePayloadsOfNansThatCanBeSeen) {
   using testing::_;
   EXPECT_THAT(words, testing::ElementsAre(_, _, _, kNan, 64U, _, 0xfff0'0000'0000'0123, kNan, kNan,
                                           kNan, kNan));
+}
+
+TEST(Pausing, HasOneSiteInARowOfLoops) {
+  constexpr std::string_view kFields = R"((func (export "_start") (local $i i32)
+    (loop $outer (loop) (loop) (loop $inner
+      (call $out (call $spin (local.tee $i (i32.add (local.get $i) (i32.const 1)))))
+      (br_if $inner (i32.and (local.get $i) (i32.const 1)))
+      (br_if $outer (i32.lt_u (local.get $i) (i32.const 4)))))))";
+  expect_unchanged(kFields);
+  const std::string binary = command_with(kFields);
+  const DecodedModule module = decode(binary).value();
+  const auto sites = find_sites(PausePlan(module), 0, decode_function(module, 0)).sites;
+  EXPECT_EQ(std::ranges::count(sites, SiteKind::loop, &Site::kind), 1);
 }
 
 TEST(Pausing, EndsTheAnalysisOfALongChainOfCopies) {

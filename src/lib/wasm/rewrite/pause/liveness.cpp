@@ -183,7 +183,7 @@ class Liveness {
     std::vector<LiveLocal> locals = live_.list();
     values_ += locals.size() + site->operands.size();
     check_pause_values(function_index_, values_);
-    if (site->kind == SiteKind::loop && locals != site->locals) has_changed_ = true;
+    if (function_.code[index].opcode == op::loop && locals != site->locals) has_changed_ = true;
     site->locals = std::move(locals);
   }
 

@@ -135,7 +135,7 @@ void PausingCode::after_body() {
 void PausingCode::write_head(std::uint32_t number) {
   const Site& site = found_.sites[number];
   const Routes& routes = routes_.of_site[number];
-  if (site.kind == SiteKind::handlers && routes.inner.empty()) return;
+  if (site.kind == SiteKind::passage && routes.inner.empty()) return;
   const std::size_t height = blocks_.back().below.size();
   spill(site.operands, height);
   for (const std::uint32_t name : std::views::reverse(routes.blocks)) {
@@ -145,7 +145,7 @@ void PausingCode::write_head(std::uint32_t number) {
     depths_[name] = depth_++;
   }
   const std::uint64_t pending = site.kind == SiteKind::entry ? 1 : 0;
-  if (site.kind == SiteKind::handlers) {
+  if (site.kind == SiteKind::passage) {
     slots_.get_slot(kTargetSlot);
     slots_.push_number(kNoTarget);
     code_.byte(op::i32_ne);
@@ -157,7 +157,7 @@ void PausingCode::write_head(std::uint32_t number) {
     open_cold_path();
   }
   write_routes(routes);
-  if (site.kind != SiteKind::handlers) {
+  if (site.kind != SiteKind::passage) {
     engine_.save_gas(pending);
     save_frame(site);
   }

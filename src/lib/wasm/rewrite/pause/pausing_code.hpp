@@ -19,7 +19,7 @@ namespace vcp::wasm {
 
 /// Adds pausing and resuming to one function, or to its second copy.
 ///
-/// The entry and each loop compare the gas count with the limit for pausing, and each call is
+/// The entry and loops compare the gas count with the limit for pausing, and each call is
 /// followed by a test for kUnwindingGas. Their cold paths put the live values into the slots and
 /// return. To resume, the host calls the function with a count so high that every check fails.
 /// Each cold path then branches on towards the target, so the hot paths need no test for that.

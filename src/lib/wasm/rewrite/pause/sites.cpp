@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <cstddef>
+#include <span>
 #include <utility>
 
 #include "rewrite/opcodes.hpp"
@@ -67,8 +68,8 @@ class SiteFinder {
 
   void open(std::uint16_t opcode) {
     if (opcode == op::if_then) pop(1);
-    if (opcode == op::loop) add_site(SiteKind::loop, {});
-    if (opcode == op::try_table) add_site(SiteKind::handlers, {});
+    if (opcode == op::loop) add_site(leads_to_loop() ? SiteKind::passage : SiteKind::loop, {});
+    if (opcode == op::try_table) add_site(SiteKind::passage, {});
     Block block{.type = block_type(plan_.module, function_.encoding_of(index_)),
                 .is_loop = opcode == op::loop,
                 .has_handlers = opcode == op::try_table || blocks_.back().has_handlers,
@@ -76,6 +77,16 @@ class SiteFinder {
     block.height = stack_.size() - block.type.params.size();
     found_.heights[index_] = static_cast<std::uint32_t>(block.height);
     blocks_.push_back(std::move(block));
+  }
+
+  [[nodiscard]] bool leads_to_loop() const {
+    for (const Instruction& next : std::span(function_.code).subspan(index_ + 1)) {
+      const std::uint16_t opcode = next.opcode;
+      const bool is_free =
+          opcode == op::block || opcode == op::end || opcode == op::nop || opcode == op::drop;
+      if (!is_free) return opcode == op::loop;
+    }
+    return false;
   }
 
   void begin_else() {

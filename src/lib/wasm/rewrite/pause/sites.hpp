@@ -12,8 +12,11 @@ namespace vcp::wasm {
 enum class SiteKind : std::uint8_t {
   entry,  ///< A program pauses at an entry or a loop, whose frame is then the innermost.
   loop,
-  call,      ///< All other frames wait for a call.
-  handlers,  ///< No frame stops at a `try_table`, but one that resumes has to enter it.
+  call,  ///< All other frames wait for a call.
+  /// No frame stops here, but one that resumes may have to enter: a `try_table`, or a loop that
+  /// leads to another without using gas. Checks in a row of those would be work that nobody pays
+  /// for.
+  passage,
 };
 
 struct LiveLocal {
