@@ -45,7 +45,7 @@ void load_variant(Program& program, const std::string& binary, const std::string
 
 Snapshot snapshot_of(WasmtimeCall& call) {
   return {.gas = static_cast<Call&>(call).gas_used(),
-          .memory = std::string(call.memory.base, call.memory.base + call.memory.size),
+          .memory = std::string(call.read(0, static_cast<std::uint32_t>(call.memory.size))),
           .was_refused_memory = call.memory.over_limit};
 }
 
@@ -170,7 +170,7 @@ class PausedCommand::Instance {
   Result<> restore(const Snapshot& from) {
     VCP_TRY(machine_.restore(from.state.value()));
     EXPECT_TRUE(machine_.grow_memory(static_cast<std::uint32_t>(from.memory.size() / kPageBytes)));
-    std::ranges::copy(from.memory, run_.state().memory.base);
+    run_.state().write(0, from.memory);
     run_.state().memory.over_limit = from.was_refused_memory;
     return {};
   }
