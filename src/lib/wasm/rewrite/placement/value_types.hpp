@@ -9,6 +9,9 @@
 
 namespace vcp::wasm {
 
+/// Returns the type of the value that a constant, a load or a numeric instruction produces.
+[[nodiscard]] ValueType result_type(const Instruction& instruction);
+
 /// The values that an instruction takes from the operand stack, and the one that it leaves there.
 struct StackEffect {
   std::size_t operands = 0;
