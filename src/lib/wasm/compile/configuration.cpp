@@ -60,7 +60,7 @@ constexpr std::array kSettings{
 };
 
 /// Increment this when the machine code or the artifact changes without a change in the rules.
-constexpr int kArtifactRevision = 6;
+constexpr int kArtifactRevision = 7;
 
 struct CpuFeature {
   std::string_view name;

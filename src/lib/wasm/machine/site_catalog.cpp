@@ -2,26 +2,22 @@
 #include "site_catalog.hpp"
 
 #include <algorithm>
-#include <string>
 
-#include "rewrite/pause/liveness.hpp"
+#include "rewrite/placement/value_types.hpp"
 
 namespace vcp::wasm {
 namespace {
 
 std::vector<FrameShape> frame_shapes(const PausePlan& plan, std::uint32_t index) {
   const DecodedFunction function = decode_function(plan.module, index);
-  std::string unused;
-  CodeWriter code(unused, function);
-  std::vector<Site> sites = find_sites(plan, index, function).sites;
-  find_live_locals(index, function, CanonicalNans(function, code), sites);
+  const std::vector<Site> sites = find_sites(plan, index, function).sites;
   std::vector<FrameShape> shapes;
   for (std::uint32_t number = 0; number < sites.size(); ++number) {
     const Site& site = sites[number];
     if (site.kind == SiteKind::passage) continue;
     std::vector<ValueType> values;
     values.reserve(site.locals.size() + site.operands.size());
-    for (const LiveLocal& local : site.locals) values.push_back(code.local_type(local.index));
+    for (const LiveLocal& local : site.locals) values.push_back(local_type(function, local.index));
     values.insert(values.end(), site.operands.begin(), site.operands.end());
     shapes.push_back({.kind = site.kind,
                       .offset = site.offset,

@@ -21,7 +21,10 @@ inline constexpr std::uint8_t kEmptyBlock = 0x40;
 /// Appends a function body to a binary. Locals can be added until `begin` is called.
 class CodeWriter {
  public:
-  CodeWriter(std::string& out, const DecodedFunction& function);
+  /// A *tuned* function gets additions that only make Cranelift's code faster.
+  CodeWriter(std::string& out, const DecodedFunction& function, bool is_tuned = false);
+
+  [[nodiscard]] bool is_tuned() const { return is_tuned_; }
 
   /// Adds a local after those of the program, which therefore cannot name it. Returns its index.
   std::uint32_t add_local(ValueType type);
@@ -32,8 +35,14 @@ class CodeWriter {
   /// Writes the declarations of the locals, which precede the instructions.
   void begin();
 
-  /// Returns the number of bytes of the body that have been written.
-  [[nodiscard]] std::size_t size() const { return out_.size() - begin_; }
+  /// Tells the engine which way the `if` or `br_if` that is written next nearly always goes.
+  void hint(bool is_true);
+
+  /// Returns the function's hints as the section of branch hints lists them, or nothing.
+  [[nodiscard]] std::string hints() const;
+
+  /// In a tuned function, makes Cranelift compute an integer local here and forget its origin.
+  void pin(std::uint32_t local);
 
   void copy(std::string_view encoding) { out_.append(encoding); }
   void byte(unsigned value) { out_.push_back(static_cast<char>(value)); }
@@ -65,6 +74,9 @@ class CodeWriter {
   std::size_t begin_ = out_.size();
   std::size_t parameters_;
   std::vector<ValueType> locals_;  ///< includes the parameters
+  bool is_tuned_;
+  std::uint32_t hint_count_ = 0;
+  std::string hints_;
 };
 
 }  // namespace vcp::wasm

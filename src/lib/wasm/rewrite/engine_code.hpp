@@ -28,6 +28,8 @@ class EngineCode {
     code_.set(gas_);
   }
 
+  void pin_gas() { code_.pin(gas_); }
+
   /// Adds the i32 at the top of the stack to the gas count, and leaves it there.
   void add_length_to_gas() {
     code_.tee(length_);
@@ -44,8 +46,11 @@ class EngineCode {
   /// Does the same, but saves the count in either case.
   virtual void save_and_check_gas(std::uint64_t pending) = 0;
 
+  /// Comes before each loop whose head tests the limit for pausing.
+  virtual void prepare_pause_test() {}
+
   /// Pushes whether the gas count is above the limit for pausing.
-  virtual void test_pause_limit(std::uint64_t pending, bool is_in_loop) = 0;
+  virtual void test_pause_limit(std::uint64_t pending) = 0;
 
   /// Pushes whether the count that has just been loaded is kUnwindingGas.
   virtual void test_unwinding() = 0;

@@ -93,7 +93,7 @@ void Metering::before(std::size_t index) {
       return;
     case op::br:
     case op::br_if:
-      return arrive_at(labels_[labels_.size() - 1 - instruction.immediate]);
+      return branch(instruction);
     case op::br_table:
       return settle(0);
     case op::call:
@@ -159,15 +159,26 @@ void Metering::open(std::size_t index) {
   const bool is_if_without_else = opener.opcode == op::if_then && opener.else_index == opener.end;
   if (is_loop || is_if_without_else) arrive_at(label);
   label.pending_at_if = pending_;
+  if (!is_loop) return;
+  ++open_loops_;
+  if (has_pause_sites_ && !leads_to_loop_[index + 1]) counters_.prepare_pause_test();
 }
 
 void Metering::close() {
   const Label label = labels_.back();
   labels_.pop_back();
+  if (label.opcode == op::loop) --open_loops_;
   if (label.opcode == op::loop || !label.pending) return;
   pending_ = *label.pending;
   is_reachable_ = true;
   if (label.catches) counters_.recover_from_exception();
+}
+
+void Metering::branch(const Instruction& instruction) {
+  const std::uint64_t before = pending_;
+  arrive_at(labels_[labels_.size() - 1 - instruction.immediate]);
+  // Both paths go on from the sum. A pin costs time to compile, which pays only in a loop.
+  if (instruction.opcode == op::br_if && pending_ != before && open_loops_ > 0) counters_.pin_gas();
 }
 
 /// Makes the pending amount that of the label. The first path to arrive chooses it.

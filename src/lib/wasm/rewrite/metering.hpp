@@ -52,6 +52,7 @@ class Metering {
   void find_free_paths_to_loops();
   void open(std::size_t index);
   void close();
+  void branch(const Instruction& instruction);
   void arrive_at(Label& label);
   void settle(std::uint64_t pending);
   void charge_length(std::size_t index);
@@ -69,6 +70,7 @@ class Metering {
   std::vector<bool> leads_to_loop_;
   bool is_leaf_ = true;  ///< A function that neither calls nor catches need not raise the depth.
   std::vector<Label> labels_;
+  std::size_t open_loops_ = 0;
   std::uint64_t pending_ = 0;
   bool is_reachable_ = true;  ///< May also be true for code that cannot be reached.
 };

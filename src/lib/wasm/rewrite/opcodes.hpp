@@ -96,8 +96,6 @@ enum : std::uint8_t {
   v128_const = 0x0c,
   i8x16_shuffle = 0x0d,
   i64x2_splat = 0x12,
-  f32x4_splat = 0x13,
-  f64x2_splat = 0x14,
   i64x2_extract_lane = 0x1d,
   i64x2_replace_lane = 0x1e,
   f32x4_eq = 0x41,
@@ -119,6 +117,10 @@ constexpr bool opens_block(std::uint16_t opcode) {
 
 /// Returns true for a call that returns to its caller.
 constexpr bool is_call(std::uint16_t opcode) { return opcode == call || opcode == call_indirect; }
+
+constexpr bool is_assignment(std::uint16_t opcode) {
+  return opcode == local_set || opcode == local_tee;
+}
 
 constexpr bool never_continues(std::uint16_t opcode) {
   return opcode == br || opcode == br_table || opcode == unreachable || opcode == return_now ||

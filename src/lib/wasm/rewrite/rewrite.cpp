@@ -2,10 +2,12 @@
 #include "rewrite.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "counters.hpp"
 #include "placement/delayed_work.hpp"
+#include "placement/loop_counters.hpp"
 #include "placement/loop_invariants.hpp"
 #include "rewriter.hpp"
 #include "stack_pointer.hpp"
@@ -27,6 +29,23 @@ std::string counters_type() {
   append_unsigned(type, sizeof(Counters));
   append_unsigned(type, 0);
   return type;
+}
+
+/// Tuning adds blocks, and the time and memory to compile grow with their number times the locals.
+bool is_small_enough_to_tune(const DecodedFunction& function) {
+  constexpr std::size_t kLocalsPerBlock = 256;  // A block by itself costs about this many.
+  constexpr std::size_t kBudget = std::size_t{1} << 25;
+  const std::size_t locals = function.type->params.size() + function.locals.size();
+  return (function.code.size() + function.labels.size()) * (locals + kLocalsPerBlock) <= kBudget;
+}
+
+/// Pins the local of a `local.tee` that has just been written, and the copy on the stack.
+void pin_counter(const Instruction& tee, CodeWriter& code) {
+  if (!code.is_tuned()) return;
+  const auto local = static_cast<std::uint32_t>(tee.immediate);
+  code.byte(op::drop);
+  code.pin(local);
+  code.get(local);
 }
 
 class WasmtimeRewriter final : Rewriter {
@@ -101,7 +120,7 @@ class WasmtimeRewriter final : Rewriter {
   }
 
   void write_function(const DecodedFunction& function) override {
-    CodeWriter code(out_, function);
+    CodeWriter code(out_, function, adds_anchors_ && is_small_enough_to_tune(function));
     WasmtimeCode counters(code, module_.memory ? 1 : 0);
     const std::vector<LoopInvariants> loops = find_loop_invariants(function);
     auto next_loop = loops.begin();
@@ -110,7 +129,9 @@ class WasmtimeRewriter final : Rewriter {
     for (const Anchor& anchor : anchors) {
       if (!anchor.local) counters.add_temporary(anchor.type);
     }
+    const std::vector<bool> is_counter = find_loop_counters(function);
     const auto add_anchors = [&](std::size_t index, const CanonicalNans& nans) {
+      if (index > 0 && is_counter[index - 1]) pin_counter(function.code[index - 1], code);
       for (; next_anchor != anchors.end() && next_anchor->before == index; ++next_anchor) {
         if (next_anchor->local) {
           counters.anchor_local(nans.read_by_arithmetic(*next_anchor->local));
@@ -127,8 +148,15 @@ class WasmtimeRewriter final : Rewriter {
 
   void use_invariants(const LoopInvariants& invariants, CodeWriter& code, WasmtimeCode& counters,
                       const CanonicalNans& nans) const {
-    for (std::size_t i = 0; i < std::min(invariants.locals.size(), kMaxLoopInvariants); ++i) {
-      counters.use(nans.read_by_arithmetic(invariants.locals[i]), i);
+    std::size_t slot = 0;
+    for (; slot < std::min(invariants.locals.size(), kMaxLoopInvariants); ++slot) {
+      counters.use(nans.read_by_arithmetic(invariants.locals[slot]), slot);
+    }
+    std::set<std::string_view> used;
+    for (const std::uint32_t index : invariants.vector_instructions) {
+      if (slot == kMaxLoopInvariants || !code.is_tuned()) break;
+      const std::string_view constant = nans.vector_constant(index);
+      if (!constant.empty() && used.insert(constant).second) counters.use_vector(constant, slot++);
     }
     // This makes the engine fetch the address of the memory. It cannot trap, as memories only grow.
     constexpr std::string_view kLoadAndDropFirstByte{"\x41\0\x2d\0\0\x1a", 6};

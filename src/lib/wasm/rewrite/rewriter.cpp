@@ -68,7 +68,15 @@ void Rewriter::write_section(Section id, Reader content, std::string_view encodi
 }
 
 std::string Rewriter::finish() {
-  return pauses_ == nullptr ? std::move(out_) : complete_pausable_module(out_, *pauses_, offsets_);
+  constexpr std::string_view kName = "metadata.code.branch_hint";
+  std::string hints;
+  append_unsigned(hints, kName.size());
+  append_unsigned(hints.append(kName), hinted_functions_);
+  hints += hints_;
+  if (pauses_ != nullptr) return complete_pausable_module(out_, hints, *pauses_, offsets_);
+  // The section belongs ahead of the code, but Wasmtime also reads it here, where it moves nothing.
+  if (hinted_functions_ > 0) append_section(out_, Section::custom, hints);
+  return std::move(out_);
 }
 
 std::string Rewriter::write_second_copy() {
@@ -138,6 +146,11 @@ void Rewriter::write_body(const DecodedFunction& function, CodeWriter& code, Eng
   metering.at_exit();
   if (pausing) pausing->after_body();
   code.byte(op::end);
+  if (const std::string hints = code.hints(); !hints.empty()) {
+    ++hinted_functions_;
+    append_unsigned(hints_, function_);
+    hints_ += hints;
+  }
 }
 
 void Rewriter::open_block(CodeWriter& code, const std::vector<ValueType>& results) const {

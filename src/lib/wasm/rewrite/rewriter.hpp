@@ -33,7 +33,7 @@ class Rewriter {
     std::function<void(const CanonicalNans&)> before_loop = {};
   };
 
-  /// Returns the module that has been written, after adding what a pausable one needs.
+  /// Returns the module that has been written, after adding the hints and what pausing needs.
   [[nodiscard]] std::string finish();
 
   /// Returns the module that holds the second copy which the layout names. No section may have been
@@ -63,6 +63,8 @@ class Rewriter {
   std::uint32_t function_ = 0;     ///< the index of the one that is being written
   std::size_t offset_origin_ = 0;  ///< the place in `out_` from which `offsets_` counts
   std::map<std::vector<ValueType>, std::uint32_t> block_types_;
+  std::uint32_t hinted_functions_ = 0;
+  std::string hints_;
 };
 
 /// Returns the number of pages to which the type of the module's memory lets it grow.

@@ -56,8 +56,11 @@ void WasmtimeCode::save_and_check_gas(std::uint64_t pending) {
   trap_if(op::i64_gt_u);
 }
 
-void WasmtimeCode::test_pause_limit(std::uint64_t pending, bool is_in_loop) {
-  if (is_in_loop) save_gas(pending);  // for the same reason as in check_gas
+// Cranelift moves no load out of a loop, but reuses an earlier one unless a store lies between
+// them. A pause saves the count itself, so one store ahead of the loop is enough.
+void WasmtimeCode::prepare_pause_test() { save_gas(0); }
+
+void WasmtimeCode::test_pause_limit(std::uint64_t pending) {
   push_gas(pending);
   load(op::i64_load, kPauseLimit);
   code_.byte(op::i64_gt_u);
@@ -127,6 +130,13 @@ void WasmtimeCode::write(const Instruction&, std::string_view encoding) { code_.
 
 void WasmtimeCode::use(std::uint32_t local, std::size_t slot) {
   if (!is_reference(code_.local_type(local))) store_discarded(local, slot);
+}
+
+void WasmtimeCode::use_vector(std::string_view constant, std::size_t slot) {
+  push_address();
+  code_.copy(constant);
+  code_.vector(op::v128_store);
+  name_member(kDiscarded + slot * sizeof(Counters::discarded[0]));
 }
 
 // Cranelift drops a store that is overwritten before anything reads it. It decides that before it

@@ -21,7 +21,8 @@ class WasmtimeCode final : public EngineCode {
   void save_gas(std::uint64_t pending) override;
   void check_gas(std::uint64_t pending) override;
   void save_and_check_gas(std::uint64_t pending) override;
-  void test_pause_limit(std::uint64_t pending, bool is_in_loop) override;
+  void prepare_pause_test() override;
+  void test_pause_limit(std::uint64_t pending) override;
   void test_unwinding() override;
   void check_stop() override;
   void check_depth() override;
@@ -34,6 +35,9 @@ class WasmtimeCode final : public EngineCode {
   /// Makes the engine compute the value of a local here instead of later. Locals that are used
   /// together need different slots, below kMaxLoopInvariants.
   void use(std::uint32_t local, std::size_t slot);
+
+  /// Does the same for the vector that some code pushes.
+  void use_vector(std::string_view constant, std::size_t slot);
 
   /// Makes the engine compute the value of a local here. Unlike `use`, this holds whatever follows.
   void anchor_local(std::uint32_t local);

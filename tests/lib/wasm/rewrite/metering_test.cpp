@@ -51,6 +51,27 @@ TEST(Metering, AgreesOnRowsOfLoopsThatShareACheck) {
           (if (i32.gt_s (local.get 0) (i32.const 0)) (then (throw $e)))))))))");
 }
 
+TEST(Metering, AgreesOnLoopsWhoseCountersArePinned) {
+  expect_agreement(R"((module (type $f (func (param i32) (result i32)))
+    (func (export "up") (type $f) (local $i i32)
+      (loop (br_if 0 (i32.gt_u (local.get 0) (local.tee $i (i32.add (local.get $i) (i32.const 2))))))
+      (local.get $i))
+    (func (export "down, in 64 bits") (type $f) (local $i i64)
+      (local.set $i (i64.extend_i32_u (local.get 0)))
+      (loop (br_if 0 (i64.gt_s (local.tee $i (i64.add (local.get $i) (i64.const -1))) (i64.const 0))))
+      (i32.wrap_i64 (local.get $i)))
+    (func (export "into another local, with a value") (type $f) (local $next i32) (local $i i32)
+      (local.get 0)
+      (loop (type $f)
+        (i32.mul (i32.const 3))
+        (local.set $i (local.get $next))
+        (block (br_if 0 (i32.and (local.get $i) (i32.const 1))) (br_if 0 (local.get 0)))
+        (br_if 0 (i32.ne (local.tee $next (i32.add (local.get $i) (i32.const 1))) (i32.const 4))))
+      (i32.add (local.get $i)))
+    (func (export "unreachable") (type $f)
+      (loop (return (local.get 0)) i32.const 1 i32.add local.tee 0 br_if 0) (i32.const 0))))");
+}
+
 TEST(Metering, AgreesOnBlocksAndBranches) {
   expect_agreement(R"((module
     (type $f (func (param i32) (result i32)))

@@ -69,6 +69,30 @@ void expect_paid(const std::string& binary) {
 
 void expect_body_paid(const std::string& body) { expect_paid(assemble(looping_module(body))); }
 
+// This rests on what Cranelift makes of the tuning, which a new version may change. The sum needs
+// no NaN check, the scalar store a comparison and a jump, and the vector store no load of a
+// constant. The counter and the gas count need no moves.
+TEST(CountedWork, ATunedLoopHasNoNeedlessInstructions) {
+  constexpr std::int64_t kRounds = 500;
+  const auto module = load_binary(assemble(R"((module (memory 1 1)
+    (func (export "f") (param $n i32) (local $x f64) (local $y f64)
+      (loop
+        (local.set $y (f64.neg (f64.add (local.get $x) (local.get $y))))
+        (local.set $x (local.get $y))
+        (f64.store (i32.const 0) (f64.add (f64.load (i32.const 0)) (local.get $x)))
+        (v128.store (i32.const 16) (f64x2.sqrt (v128.load (i32.const 16))))
+        (br_if 0 (i32.ne (local.tee $n (i32.add (local.get $n) (i32.const -1)))
+                         (i32.const 1)))))))"));
+  const auto run_from = [&module](std::int64_t first) {
+    const std::string args = fmt::format("[{}]", first);
+    EXPECT_EQ(engine().execute(*module, {.function = "f", .args = args}).status, RunStatus::ok);
+  };
+  run_from(2);
+  const std::int64_t added =
+      count_instructions([&] { run_from(2 + kRounds); }) - count_instructions([&] { run_from(2); });
+  EXPECT_LE((added + kRounds / 2) / kRounds, 26);
+}
+
 TEST(CountedWork, IsPaidInALoopWithManyInvariants) {
   expect_body_paid(
       copies(40, "(local $v{0} i64)") +

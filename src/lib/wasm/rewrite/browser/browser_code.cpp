@@ -51,7 +51,7 @@ void BrowserCode::save_and_check_gas(std::uint64_t pending) {
   save_gas(pending);
 }
 
-void BrowserCode::test_pause_limit(std::uint64_t pending, bool) {
+void BrowserCode::test_pause_limit(std::uint64_t pending) {
   push_gas(pending);
   get(AddedGlobal::pause_limit);
   code_.byte(op::i64_gt_s);

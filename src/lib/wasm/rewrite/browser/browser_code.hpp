@@ -23,7 +23,7 @@ class BrowserCode final : public EngineCode {
   void save_gas(std::uint64_t pending) override;
   void check_gas(std::uint64_t pending) override;
   void save_and_check_gas(std::uint64_t pending) override;
-  void test_pause_limit(std::uint64_t pending, bool is_in_loop) override;
+  void test_pause_limit(std::uint64_t pending) override;
   void test_unwinding() override;
   void check_stop() override {}
   void check_depth() override;

@@ -158,8 +158,8 @@ void import_globals(ModuleParts& parts, const PauseLayout& layout) {
 
 }  // namespace
 
-std::string complete_pausable_module(std::string_view written, PauseLayout& layout,
-                                     OffsetMap& offsets) {
+std::string complete_pausable_module(std::string_view written, std::string_view hints,
+                                     PauseLayout& layout, OffsetMap& offsets) {
   const PausePlan& plan = layout.plan;
   ModuleParts parts(written);
   parts.add_helper_types(plan.module);
@@ -185,9 +185,7 @@ std::string complete_pausable_module(std::string_view written, PauseLayout& layo
   add_pause_globals(parts, layout);
   if (plan.module.throws)
     parts.add(Section::tables, table_type(ValueType::exnref, kFirstParkedPlace));
-  return parts.join(with_size("metadata.code.branch_hint") +
-                        encoded_number(layout.hinted_functions) + layout.branch_hints,
-                    offsets);
+  return parts.join(hints, offsets);
 }
 
 std::string complete_second_copy(std::string_view written, const PauseLayout& layout,

@@ -13,8 +13,9 @@ namespace vcp::wasm {
 
 /// Adds the helpers, the links and the slots to an engine's module, and exports all that a second
 /// copy imports. Removes the start function and the exports of functions, which a Machine calls.
-[[nodiscard]] std::string complete_pausable_module(std::string_view written, PauseLayout& layout,
-                                                   OffsetMap& offsets);
+/// `hints` is the content of the section of branch hints.
+[[nodiscard]] std::string complete_pausable_module(std::string_view written, std::string_view hints,
+                                                   PauseLayout& layout, OffsetMap& offsets);
 
 /// Makes a module of the types and the one function in `written`. It imports everything else under
 /// its usual index, and puts the function into the links when it is instantiated.

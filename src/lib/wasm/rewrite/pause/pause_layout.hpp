@@ -25,8 +25,6 @@ struct PauseLayout {
   /// These are filled in while the module is written.
   std::uint32_t first_type = 0;
   std::uint32_t words = 0;  ///< the most that any code passes through the slots
-  std::uint32_t hinted_functions = 0;
-  std::string branch_hints = {};
 
   [[nodiscard]] std::uint32_t type_of(HelperType type) const {
     return first_type + std::to_underlying(type);

@@ -3,7 +3,6 @@
 
 #include <ranges>
 
-#include "liveness.hpp"
 #include "rewrite/placement/value_types.hpp"
 
 namespace vcp::wasm {
@@ -23,7 +22,6 @@ PausingCode::PausingCode(PauseLayout& layout, std::uint32_t index, const Decoded
                          CodeWriter& code, EngineCode& engine, CanonicalNans& nans,
                          BlockOpener open_block)
     : layout_(layout),
-      index_(index),
       function_(function),
       code_(code),
       engine_(engine),
@@ -33,7 +31,6 @@ PausingCode::PausingCode(PauseLayout& layout, std::uint32_t index, const Decoded
       targets_(layout.second_copy ? SiteKind::call : SiteKind::loop),
       found_(find_sites(layout.plan, index, function)),
       routes_(find_routes(function, found_.sites, targets_)) {
-  find_live_locals(index, function, nans, found_.sites);
   std::size_t first_unseen = 0;
   for (const Site& site : std::span(found_.sites).subspan(1)) {
     const Types stack = stacked(site.operands, site.results);
@@ -123,10 +120,6 @@ void PausingCode::after_body() {
   code_.byte(op::end);
   slots_.call_helper(layout_.plan.link_of(Helper::take_frame), HelperType::hook);
   for (const ValueType type : function_.type->results) slots_.push_zero(type);
-  ++layout_.hinted_functions;
-  append_unsigned(layout_.branch_hints, index_);
-  append_unsigned(layout_.branch_hints, hint_count_);
-  layout_.branch_hints += hints_;
 }
 
 // --- Sites
@@ -153,7 +146,7 @@ void PausingCode::write_head(std::uint32_t number) {
   } else if (layout_.second_copy) {
     open(op::block);
   } else {
-    engine_.test_pause_limit(pending, site.kind == SiteKind::loop);
+    engine_.test_pause_limit(pending);
     open_cold_path();
   }
   write_routes(routes);
@@ -357,10 +350,7 @@ void PausingCode::open(unsigned opcode) {
 }
 
 void PausingCode::open_cold_path() {
-  constexpr std::string_view kUnlikely{"\1\0", 2};
-  ++hint_count_;
-  append_unsigned(hints_, code_.size());
-  hints_ += kUnlikely;
+  code_.hint(false);
   open(op::if_then);
 }
 

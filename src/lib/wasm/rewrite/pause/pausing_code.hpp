@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <span>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -80,7 +79,6 @@ class PausingCode {
   [[nodiscard]] bool has_site_at(std::size_t index) const;
 
   PauseLayout& layout_;
-  std::uint32_t index_;
   const DecodedFunction& function_;
   CodeWriter& code_;
   EngineCode& engine_;
@@ -97,8 +95,6 @@ class PausingCode {
   std::vector<Block> blocks_;
   std::uint32_t depth_ = 0;                      ///< the number of open blocks in the written code
   std::map<std::size_t, std::uint32_t> depths_;  ///< for each of Routes::blocks
-  std::uint32_t hint_count_ = 0;
-  std::string hints_;
 };
 
 }  // namespace vcp::wasm

@@ -3,7 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <utility>
 
@@ -12,6 +14,16 @@
 
 namespace vcp::wasm {
 namespace {
+
+/// Throws a Refusal if the sites of a function hold too many values together.
+void check_pause_values(std::uint32_t function, std::size_t values) {
+  const std::size_t limit = ShapeLimits().pause_values;
+  if (values <= limit) return;
+  refuse(Code::too_large,
+         fmt::format("function {} is too large for checkpoints: its loops and calls would have to "
+                     "save more than {} values",
+                     function, limit));
+}
 
 /// Follows the types on the operand stack through the code that can be reached.
 class SiteFinder {
@@ -26,6 +38,7 @@ class SiteFinder {
     found_.heights.resize(function_.code.size());
     blocks_.emplace_back();
     for (index_ = 0; index_ + 1 < function_.code.size(); ++index_) visit(function_.code[index_]);
+    add_live_locals();
     return std::move(found_);
   }
 
@@ -125,14 +138,31 @@ class SiteFinder {
                          "at most {} are allowed",
                          function_index_, stack_.size(), offset, limit));
     }
-    operands_ += stack_.size();
-    check_pause_values(function_index_, operands_);
+    values_ += stack_.size();
+    check_pause_values(function_index_, values_);
     found_.sites.push_back({.kind = kind,
                             .instruction = index_,
                             .offset = offset,
                             .operands = stack_,
                             .results = std::move(results),
                             .has_handlers = blocks_.back().has_handlers});
+  }
+
+  void add_live_locals() {
+    // A frame that has paused at its entry is resumed by calling the function again.
+    for (std::uint32_t local = 0; local < function_.type->params.size(); ++local) {
+      found_.sites.front().locals.push_back({.index = local});
+    }
+    const std::span<Site> sites = std::span(found_.sites).subspan(1);
+    std::vector<std::size_t> places(sites.size());
+    std::ranges::transform(sites, places.begin(), &Site::instruction);
+    std::optional<ValueUses> uses = find_value_uses(function_, places);
+    if (!uses) return check_pause_values(function_index_, SIZE_MAX);
+    for (Site& site : sites) {
+      site.locals = std::move(uses->live_locals.at(site.instruction));
+      values_ += site.locals.size();
+    }
+    check_pause_values(function_index_, values_);
   }
 
   void reach(std::uint64_t label) { blocks_[blocks_.size() - 1 - label].is_target = true; }
@@ -149,7 +179,7 @@ class SiteFinder {
   bool is_reachable_ = true;
   std::vector<ValueType> stack_;
   std::vector<Block> blocks_;
-  std::size_t operands_ = 0;  ///< summed over the sites
+  std::size_t values_ = 0;  ///< summed over the sites
   FunctionSites found_;
 };
 
@@ -158,15 +188,6 @@ class SiteFinder {
 FunctionSites find_sites(const PausePlan& plan, std::uint32_t index,
                          const DecodedFunction& function) {
   return SiteFinder(plan, index, function).run();
-}
-
-void check_pause_values(std::uint32_t function, std::size_t values) {
-  const std::size_t limit = ShapeLimits().pause_values;
-  if (values <= limit) return;
-  refuse(Code::too_large,
-         fmt::format("function {} is too large for checkpoints: its loops and calls would have to "
-                     "save more than {} values",
-                     function, limit));
 }
 
 }  // namespace vcp::wasm

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "pause_plan.hpp"
-#include "rewrite/float_effects.hpp"
+#include "rewrite/value_uses.hpp"
 
 namespace vcp::wasm {
 
@@ -17,14 +17,6 @@ enum class SiteKind : std::uint8_t {
   /// leads to another without using gas. Checks in a row of those would be work that nobody pays
   /// for.
   passage,
-};
-
-struct LiveLocal {
-  std::uint32_t index = 0;
-  /// Set if every later use treats all NaNs of this precision alike.
-  Precision tolerated = no_precision;
-
-  friend bool operator==(const LiveLocal&, const LiveLocal&) = default;
 };
 
 /// A place at which a frame can be saved. Its values are the locals and then the operands.
@@ -44,13 +36,10 @@ struct FunctionSites {
   std::vector<std::uint32_t> heights;
 };
 
-/// Returns the sites of a function that may pause, without their live locals. Code that cannot be
-/// reached has none: it counts no gas, so a forged state must not lead there. Throws a Refusal if
-/// the function exceeds ShapeLimits.
+/// Returns the sites of a function that may pause. The analysis reads the original code, so that it
+/// is the same for all engines. Code that cannot be reached has no sites: it counts no gas, so a
+/// forged state must not lead there. Throws a Refusal if the function exceeds ShapeLimits.
 [[nodiscard]] FunctionSites find_sites(const PausePlan& plan, std::uint32_t index,
                                        const DecodedFunction& function);
-
-/// Throws a Refusal if the sites of a function hold too many values together.
-void check_pause_values(std::uint32_t function, std::size_t values);
 
 }  // namespace vcp::wasm

@@ -43,14 +43,23 @@ class InvariantFinder {
     if (instruction.opcode == op::loop) {
       open_.push_back(loops_.size());
       loops_.push_back({.loop = index});
+      vectors_.clear();
+      is_innermost_ = true;
     } else if (instruction.opcode == op::local_get) {
       note_read(static_cast<std::uint32_t>(instruction.immediate));
     } else if (instruction.opcode == op::local_set || instruction.opcode == op::local_tee) {
       note_assignment(locals_[instruction.immediate], index);
     } else if (!open_.empty()) {
       if (op::accesses_memory(instruction)) loops_[open_.front()].uses_memory = true;
-      if (end_of(open_.back()) == index) open_.pop_back();
+      if (instruction.opcode == op::vector) vectors_.push_back(index);
+      if (op::is_call(instruction.opcode)) is_innermost_ = false;
+      if (end_of(open_.back()) == index) close_loop();
     }
+  }
+
+  void close_loop() {
+    if (std::exchange(is_innermost_, false)) loops_.back().vector_instructions = vectors_;
+    open_.pop_back();
   }
 
   /// Lists the local for the outermost open loop that began after it was computed.
@@ -81,7 +90,9 @@ class InvariantFinder {
   const std::vector<Instruction>& code_;
   std::vector<Local> locals_;
   std::vector<LoopInvariants> loops_;
-  std::vector<std::size_t> open_;  ///< the entries of `loops_` that enclose the instruction
+  std::vector<std::size_t> open_;       ///< the entries of `loops_` that enclose the instruction
+  std::vector<std::uint32_t> vectors_;  ///< the vector instructions since the last loop began
+  bool is_innermost_ = false;           ///< whether that loop is open, and has made no call
 };
 
 }  // namespace

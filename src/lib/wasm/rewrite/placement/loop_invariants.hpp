@@ -17,6 +17,9 @@ namespace vcp::wasm {
 struct LoopInvariants {
   std::uint32_t loop = 0;  ///< the index of the loop instruction
   std::vector<std::uint32_t> locals = {};
+  /// The indices of its vector instructions, unless it holds a call or another loop. Their
+  /// constants are worth a register only then.
+  std::vector<std::uint32_t> vector_instructions = {};
   bool uses_memory = false;  ///< set only for an outermost loop
 };
 

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "liveness.hpp"
+#include "value_uses.hpp"
 
 #include <algorithm>
 #include <bit>
-#include <cstddef>
 #include <functional>
-#include <optional>
 #include <utility>
-#include <vector>
 
-#include "rewrite/opcodes.hpp"
+#include "opcodes.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -18,14 +15,47 @@ namespace {
 /// loop, which ends the analysis in two more.
 constexpr int kExactPasses = 16;
 
-/// The uses that a value has ahead of it: none, only those that tolerate any NaN of one Precision,
-/// or kExactUse. Uses combine with a bitwise or.
-using Uses = unsigned;
-constexpr Uses kExactUse = single_precision | double_precision;
-
 Uses use_tolerating(Precision precision) {
   return precision == no_precision ? kExactUse : Uses{precision};
 }
+
+/// The Uses of the values on the operand stack, for a pass that goes backwards. All values count as
+/// exact where straight-line code ends.
+class OperandUses {
+ public:
+  explicit OperandUses(const DecodedFunction& function) : function_(function) {}
+
+  /// Returns the uses of an instruction's result. For an assignment, `assigned` must be those of
+  /// its local.
+  Uses visit(std::size_t index, Uses assigned) {
+    const Instruction& instruction = function_.code[index];
+    const auto effect = float_effect(instruction, function_.encoding_of(index));
+    if (!effect) {
+      stack_.clear();
+      return kExactUse;
+    }
+    const Uses result = effect->has_result ? pop() : Uses{0};
+    Uses operands = use_tolerating(effect->reads);
+    if (op::is_assignment(instruction.opcode)) {
+      operands = static_cast<Uses>(assigned | result);
+    } else if (effect->passes != 0 && result != kExactUse && (result & ~effect->passes) == 0) {
+      operands = result;
+    }
+    stack_.insert(stack_.end(), effect->operands, operands);
+    return result;
+  }
+
+ private:
+  Uses pop() {
+    if (stack_.empty()) return kExactUse;
+    const Uses uses = stack_.back();
+    stack_.pop_back();
+    return uses;
+  }
+
+  const DecodedFunction& function_;
+  std::vector<Uses> stack_;
+};
 
 /// The Uses of all locals, in two bits each.
 class LocalUses {
@@ -43,7 +73,7 @@ class LocalUses {
   /// Removes the uses of a local, and returns them.
   Uses take(std::size_t local) {
     std::uint64_t& word = words_[local / kPerWord];
-    const auto uses = static_cast<Uses>(word >> shift_of(local)) & kExactUse;
+    const auto uses = static_cast<Uses>((word >> shift_of(local)) & kExactUse);
     word &= ~(std::uint64_t{kExactUse} << shift_of(local));
     return uses;
   }
@@ -55,10 +85,10 @@ class LocalUses {
     for (std::size_t i = 0; i < words_.size(); ++i) {
       for (std::uint64_t word = words_[i]; word != 0;) {
         const auto place = static_cast<std::size_t>(std::countr_zero(word)) / 2;
-        const auto uses = static_cast<Uses>(word >> shift_of(place)) & kExactUse;
+        const auto uses = static_cast<Uses>((word >> shift_of(place)) & kExactUse);
         word &= ~(std::uint64_t{kExactUse} << shift_of(place));
         locals.push_back({.index = static_cast<std::uint32_t>(i * kPerWord + place),
-                          .tolerated = static_cast<Precision>(uses == kExactUse ? 0 : uses)});
+                          .tolerated = tolerated_by(uses)});
       }
     }
     return locals;
@@ -75,29 +105,35 @@ class LocalUses {
 /// Goes backwards through a function, until the locals at the heads of its loops stay the same.
 class Liveness {
  public:
-  Liveness(std::uint32_t index, const DecodedFunction& function, const CanonicalNans& nans,
-           std::span<Site> sites)
-      : function_index_(index),
-        function_(function),
-        nans_(nans),
-        sites_(sites),
+  Liveness(const DecodedFunction& function, std::span<const std::size_t> places)
+      : function_(function),
         local_count_(function.type->params.size() + function.locals.size()),
         openers_(function.code.size()),
+        operands_(function),
         live_(local_count_) {
+    found_.of_result.resize(function.code.size());
+    for (const std::size_t place : places) found_.live_locals.try_emplace(place);
     for (std::uint32_t i = 0; i < function.code.size(); ++i) {
       if (op::opens_block(function.code[i].opcode)) openers_[function.code[i].end] = i;
+      if (function.code[i].opcode == op::loop) found_.live_locals.try_emplace(i);
     }
   }
 
-  void run() {
+  std::optional<ValueUses> run() {
+    const std::size_t max_values = ShapeLimits().pause_values;
     for (int pass = 0; std::exchange(has_changed_, false); ++pass) {
       gives_up_ = pass >= kExactPasses;
       values_ = 0;
       live_.clear();
       labels_.assign(1, Label{.target = live_});
       handlers_.assign(1, live_);
-      for (std::size_t i = function_.code.size() - 1; i-- > 0;) visit(i);
+      operands_.visit(function_.code.size() - 1, 0);
+      for (std::size_t i = function_.code.size() - 1; i-- > 0;) {
+        visit(i);
+        if (values_ > max_values) return std::nullopt;
+      }
     }
+    return std::move(found_);
   }
 
  private:
@@ -108,19 +144,12 @@ class Liveness {
 
   void visit(std::size_t index) {
     const Instruction& instruction = function_.code[index];
-    const std::optional<Uses> assigned = std::exchange(assigned_, std::nullopt);
-    const auto uses_of_result = [&] {
-      return assigned.value_or(use_tolerating(nans_.tolerated(index)));
-    };
+    const bool assigns = op::is_assignment(instruction.opcode);
+    found_.of_result[index] =
+        operands_.visit(index, assigns ? live_.take(instruction.immediate) : Uses{0});
     switch (instruction.opcode) {
       case op::local_get:
-        return live_.add(instruction.immediate, uses_of_result());
-      case op::local_set:
-        assigned_ = live_.take(instruction.immediate);
-        return;
-      case op::local_tee:
-        assigned_ = live_.take(instruction.immediate) | uses_of_result();
-        return;
+        return live_.add(instruction.immediate, found_.of_result[index]);
       case op::end:
         return enter_block(openers_[index]);
       case op::if_else:
@@ -152,16 +181,16 @@ class Liveness {
     const Instruction& instruction = function_.code[opener];
     if (instruction.opcode == op::try_table) {
       LocalUses caught = handlers_.back();
-      for (const std::uint32_t label : function_.labels_of(instruction))
+      for (const std::uint32_t label : function_.labels_of(instruction)) {
         caught.add(target_of(label));
+      }
       handlers_.push_back(std::move(caught));
     }
     LocalUses& target = labels_.emplace_back(Label{.target = live_}).target;
     if (instruction.opcode != op::loop) return;
     target.clear();
-    if (const Site* site = site_at(opener)) {
-      for (const auto& [local, tolerated] : site->locals)
-        target.add(local, use_tolerating(tolerated));
+    for (const auto& [local, tolerated] : found_.live_locals.at(opener)) {
+      target.add(local, use_tolerating(tolerated));
     }
   }
 
@@ -178,49 +207,44 @@ class Liveness {
   }
 
   void record(std::size_t index) {
-    Site* site = site_at(index);
-    if (site == nullptr) return;
+    const auto place = found_.live_locals.find(index);
+    if (place == found_.live_locals.end()) return;
     std::vector<LiveLocal> locals = live_.list();
-    values_ += locals.size() + site->operands.size();
-    check_pause_values(function_index_, values_);
-    if (function_.code[index].opcode == op::loop && locals != site->locals) has_changed_ = true;
-    site->locals = std::move(locals);
-  }
-
-  [[nodiscard]] Site* site_at(std::size_t index) const {
-    const auto found = std::ranges::lower_bound(sites_, index, {}, &Site::instruction);
-    return found != sites_.end() && found->instruction == index ? &*found : nullptr;
+    values_ += locals.size();
+    if (function_.code[index].opcode == op::loop && locals != place->second) has_changed_ = true;
+    place->second = std::move(locals);
   }
 
   [[nodiscard]] const LocalUses& target_of(std::uint64_t label) const {
     return labels_[labels_.size() - 1 - label].target;
   }
 
-  std::uint32_t function_index_;
   const DecodedFunction& function_;
-  const CanonicalNans& nans_;
-  std::span<Site> sites_;
   std::size_t local_count_;
   std::vector<std::uint32_t> openers_;  ///< by the index of their `end`
 
+  ValueUses found_;
   bool has_changed_ = true;
   bool gives_up_ = false;
   std::size_t values_ = 0;
+  OperandUses operands_;
   LocalUses live_;
-  std::optional<Uses> assigned_;  ///< set if the next instruction assigns a local
   std::vector<Label> labels_;
   std::vector<LocalUses> handlers_;  ///< for each open `try_table`, with those around it
 };
 
 }  // namespace
 
-void find_live_locals(std::uint32_t index, const DecodedFunction& function,
-                      const CanonicalNans& nans, std::span<Site> sites) {
-  // A frame that has paused at its entry is resumed by calling the function again.
-  for (std::uint32_t local = 0; local < function.type->params.size(); ++local) {
-    sites.front().locals.push_back({.index = local});
-  }
-  Liveness(index, function, nans, sites.subspan(1)).run();
+std::optional<ValueUses> find_value_uses(const DecodedFunction& function,
+                                         std::span<const std::size_t> places) {
+  return Liveness(function, places).run();
+}
+
+std::vector<Uses> find_operand_uses(const DecodedFunction& function) {
+  std::vector<Uses> uses(function.code.size());
+  OperandUses operands(function);
+  for (std::size_t i = uses.size(); i-- > 0;) uses[i] = operands.visit(i, kExactUse);
+  return uses;
 }
 
 }  // namespace vcp::wasm
