@@ -9,6 +9,9 @@ namespace {
 
 constexpr std::array kPrecisions{single_precision, double_precision};
 
+/// The time to compile a function grows with the square of its cold branches.
+constexpr std::size_t kMaxNanBranches = 500;
+
 /// Returns the code that pushes the canonical NaN: a constant, and for a vector also a splat.
 std::string_view nan_code(Precision precision, bool is_vector) {
   constexpr std::string_view kSingle{"\x43\0\0\xc0\x7f\xfd\x13", 7};
@@ -48,7 +51,12 @@ CanonicalNans::CanonicalNans(const DecodedFunction& function, CodeWriter& code)
 void CanonicalNans::find_uses() {
   auto found = code_.is_tuned() ? find_value_uses(function_) : std::nullopt;
   const std::vector<Uses> uses = found ? std::move(found->of_result) : find_operand_uses(function_);
-  for (std::size_t i = 0; i < steps_.size(); ++i) steps_[i].uses = uses[i];
+  std::size_t scalar_checks = 0;
+  for (std::size_t i = 0; i < steps_.size(); ++i) {
+    steps_[i].uses = uses[i];
+    if (shows_nan(i) && function_.code[i].opcode != op::vector) ++scalar_checks;
+  }
+  uses_branches_ = code_.is_tuned() && scalar_checks <= kMaxNanBranches;
 }
 
 /// Postponing saves work only if the exact value is seldom needed. Where a branch would be the
@@ -233,7 +241,7 @@ bool CanonicalNans::shows_nan(std::size_t index) const {
 }
 
 bool CanonicalNans::prefers_branch(std::size_t index) const {
-  return code_.is_tuned() && function_.code[index].opcode != op::vector;
+  return uses_branches_ && function_.code[index].opcode != op::vector;
 }
 
 /// Returns true if the instruction computes a value that goes directly into a shadowed local.

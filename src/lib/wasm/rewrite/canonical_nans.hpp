@@ -82,6 +82,7 @@ class CanonicalNans {
   std::vector<Step> steps_;
   std::uint8_t computed_ = no_precision;  ///< the set of precisions that the function computes in
   std::vector<ByPrecision> shadows_;      ///< for each local of the program
+  bool uses_branches_ = false;
   ByPrecision scalar_temporaries_{};
   std::uint32_t vector_temporary_ = 0;
 };
