@@ -7,6 +7,7 @@ import pytest
 
 from harness import modules, tasks
 from harness.expect import invalid, ok, problem
+from harness.node import FakeNode
 from harness.stretches.program import INTERVAL
 
 MONTH = 30 * 24 * 3600
@@ -109,8 +110,10 @@ def test_batches_and_sets_take_the_option_line_by_line(client: Any) -> None:
     assert second["problem"]["errors"][0]["pointer"] == "/checkpoints"
 
 
-def test_an_old_node_never_gets_the_task_which_says_so(client: Any, make_node: Any) -> None:
-    old = make_node(features=["files", "output_files", "seed", "segments"])
+def test_an_old_node_never_gets_the_task_which_says_so(start_daemon: Any) -> None:
+    daemon = start_daemon()
+    client = daemon.submitter()
+    old = FakeNode(daemon, "old", features=["files", "output_files", "seed", "segments"])
     task = old.submit(client, checkpoints=True)
     assert old.lease() == []
     told = ok(client.get(f"tasks/{task['task_id']}/explain"))

@@ -112,7 +112,10 @@ void add_lease_endpoints(Endpoints& endpoints) {
   endpoints.define("Leases", message_schema("", protocol::Leases{}));
   protocol::Lease lease{};
   lease.input_blob = Digest{};
-  endpoints.define("Lease", message_schema(kLease, lease));
+  // A run has limits that are derived from its task, and that no submission can give.
+  endpoints.define(
+      "Lease",
+      message_schema(kLease, lease).optional("limits", message_schema("", model::RunLimits{})));
   endpoints.define("ProofOrder", message_schema(kProofOrder, protocol::ProofOrder{}));
   endpoints.define("TrainingOrder", message_schema(kTrainingOrder, protocol::TrainingOrder{}));
   endpoints.define("LogParts", request_schema("", protocol::LogParts{}));

@@ -91,7 +91,7 @@ def outcome(task: Json) -> Json:
 
 
 def stored_bytes(client: Any) -> int:
-    return int(ok(client.get("usage"))["stored_bytes"])
+    return sum(int(each["stored_bytes"]) for each in client.items("usage"))
 
 
 def referee_gas(daemon: Any) -> int:
