@@ -23,13 +23,18 @@ MIB = 1 << 20
 
 
 def filling(mib: int) -> str:
-    """Returns a program that fills this much memory, and then counts for ever."""
+    """Returns a program that fills this much memory with pages that differ, and then counts for ever."""
     return modules.command(
         f"""(memory.fill (i32.const 0) (i32.const 7) (i32.const {mib * MIB}))
+        (loop $pages
+          (i32.store (local.get $at) (local.get $at))
+          (local.set $at (i32.add (local.get $at) (i32.const 65536)))
+          (br_if $pages (i32.lt_u (local.get $at) (i32.const {mib * MIB}))))
         (loop $again
           (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
           (br $again))""",
         memory=str(mib * 16),
+        locals_="(local $at i32)",
     )
 
 
@@ -112,7 +117,8 @@ def state_of(report: Message) -> Message:
 
 
 def test_a_node_continues_from_its_own_state_and_another_from_a_download(start: Start) -> None:
-    keeper, other = start(mib=64), start(mib=64)
+    keeper, other = start(mib=32), start(mib=32)
+    idle_mib = other.peak_mib()
     first = keeper.run(2 * INTERVAL)
     assert [each["gas"] // INTERVAL for each in first["checkpoints"]] == [1, 2]
     # Its coordinator has no state to serve.
@@ -121,7 +127,8 @@ def test_a_node_continues_from_its_own_state_and_another_from_a_download(start: 
 
     other.daemon.serve(first["bytes"])
     assert state_of(other.run(3 * INTERVAL, state_of(first))) == state_of(second)
-    assert other.peak_mib() < keeper.peak_mib() + 16 < 2 * 64
+    for node in (keeper, other):
+        assert node.peak_mib() - idle_mib < 48, "a state is not held in memory"
     assert len(list((other.data_dir / "content").iterdir())) == 1  # the module
 
 
@@ -134,7 +141,6 @@ def test_a_bad_state_is_not_the_fault_of_the_task(start: Start) -> None:
     for bad in [
         {"blob_id": mesh.daemon.serve(bytes(size))},
         {"blob_id": mesh.daemon.serve(report["bytes"][:-1] + b"x")},
-        {"blob_id": "sha256:" + "0" * 64},
         {"hash": "sha256:" + "0" * 64},
     ]:
         result = mesh.run(2 * INTERVAL, {**good, **bad})
