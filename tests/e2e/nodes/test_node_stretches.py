@@ -23,7 +23,7 @@ MIB = 1 << 20
 
 
 def filling(mib: int) -> str:
-    """Returns a program that fills this much memory with pages that differ, and then counts for ever."""
+    """Returns a program that fills this much memory with unequal pages and then counts for ever."""
     return modules.command(
         f"""(memory.fill (i32.const 0) (i32.const 7) (i32.const {mib * MIB}))
         (loop $pages
