@@ -98,7 +98,7 @@ def test_a_signal_saves_and_the_same_command_continues(saver: Saver, number: int
     assert f"openvcp: saved in {state}" in saver.background.log()
     first = state.read_bytes()
 
-    later = saver.run("--checkpoints", "--max-time-sec", 0, stdin=b"")
+    later = saver.run("--checkpoints", "--max-time-sec", 1, stdin=b"")
     assert f"continuing from {state}\nvcp: timeout".encode() in later.stderr
     assert state.read_bytes() != first
 
