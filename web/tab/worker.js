@@ -387,7 +387,8 @@ function describeCall(core, call) {
 function run(core, { prepared, invocation }) {
   describeCall(core, invocation);
   core.program = prepared.module;
-  core.timeMs = invocation.limits.timeMs;
+  // The page's timer has a head start, and the last state must still be copied out.
+  core.timeMs = 0.9 * invocation.limits.timeMs;
   core.exports.run(
     core.put(prepared.outline),
     prepared.instantiationGas,

@@ -63,5 +63,5 @@ print(time.time_ns(), random.random())
 
 def test_python_moves_between_a_node_and_a_tab(programs: Any, tmp_path: Path) -> None:
     with node_beside_tab(programs, tmp_path) as (turns, _):
-        result = turns.check(python_interpreter().read_bytes(), stretches=6, argv=["-c", SCRIPT])
+        result = turns.check(python_interpreter().read_bytes(), argv=["-c", SCRIPT])
     assert [each["path"] for each in result["files"]] == ["values"]

@@ -61,7 +61,7 @@ def test_its_engine_has_the_rules_of_a_node(pair: Pair, server: Any, make_node: 
 def test_its_features_get_it_the_tasks_that_it_can_run(
     tab: Tab, client: Any, make_node: Any
 ) -> None:
-    played = make_node(features=tab.about["features"], slots=3)
+    played = make_node(features=tab.about["features"], engine=tab.about["engine"], slots=3)
     multiplying = tasks.upload(client, product(32, "1 1 1", "0 1 1", "0 1 1", "4 1 1"))
     limits = {"files_bytes": 1024, "scratch_bytes": 1 << 20}
     played.leased(client, module_id=multiplying, files=[file("a", b"")], seed=1, limits=limits)
@@ -448,7 +448,7 @@ def run_stretch(
 
 @pytest.mark.clock
 def test_a_stretch_pauses_before_its_time_is_up(pair: Pair) -> None:
-    outcome = run_stretch(pair, modules.endless(), seconds=2, interval=300_000_000)
+    outcome = run_stretch(pair, modules.endless(), seconds=3, interval=100_000_000)
     assert outcome["status"] == "paused"
     assert outcome["gasUsed"] == outcome["checkpoints"][-1]["gas"]
 

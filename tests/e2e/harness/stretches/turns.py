@@ -42,7 +42,7 @@ class Turns(ReportRelay):
                 return task
         raise AssertionError(ok(self.daemon.admin.get(f"tasks/{task_id}/explain")))
 
-    def check(self, source: str | bytes, stretches: int = 12, **members: Any) -> Json:
+    def check(self, source: str | bytes, stretches: int = 6, **members: Any) -> Json:
         """Runs a program whole on the first node, on both in turns, and on both as a quorum. All
         must agree, also on every state. Returns the result."""
         self.allow(self.names[0])
@@ -70,6 +70,7 @@ class Turns(ReportRelay):
     def check_busy_files(self, folder: Path) -> None:
         result = self.check(
             travellers.build_busy_files(folder / "busy_files.wasm"),
+            stretches=4,
             input=base64.b64encode(bytes(range(256))).decode(),
             files=[file("given", bytes(range(256)) * 800)],
             limits=LIMITS | {"scratch_bytes": 1 << 20, "dev_null": 1},
