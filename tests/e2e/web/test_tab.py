@@ -448,7 +448,7 @@ def run_stretch(
 
 @pytest.mark.clock
 def test_a_stretch_pauses_before_its_time_is_up(pair: Pair) -> None:
-    outcome = run_stretch(pair, modules.endless(), seconds=3, interval=100_000_000)
+    outcome = run_stretch(pair, modules.endless(), seconds=4, interval=10_000_000)
     assert outcome["status"] == "paused"
     assert outcome["gasUsed"] == outcome["checkpoints"][-1]["gas"]
 
