@@ -148,7 +148,8 @@ def test_states_count_towards_the_quota_until_they_are_not_needed(own: Mesh, end
 
 
 def fill_quota(mesh: Mesh) -> str:
-    content = b"x" * ((1 << 20) - stored_bytes(mesh.client))
+    """Leaves far less room than a state needs, and returns the blob that takes the rest."""
+    content = b"x" * ((1 << 20) - stored_bytes(mesh.client) - 10_000)
     answer = mesh.client.send("POST", "blobs", "application/octet-stream", content)
     return str(ok(answer, 201)["blob_id"])
 
