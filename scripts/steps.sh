@@ -8,7 +8,7 @@ plain_steps=(build quick)
 # The sanitizers come early, so that a slow machine reaches them within the time limit.
 all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package)
 long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
-  science buckets clusters release asan-api tsan-api pgo)
+  science buckets surviving clusters release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -32,6 +32,7 @@ declare -A titles=(
   [calls]='Python calls compared with Dask and Ray'
   [science]='numpy and pandas in the sandbox, beside the native ones'
   [buckets]='Content in the buckets of SeaweedFS and Garage'
+  [surviving]='Tasks with checkpoints on nodes that are killed, stopped and drained'
   [models]='Real models compared with onnxruntime and PyTorch'
   [learning]="Federated learning with PyTorch and Flower's quickstarts"
   [wheels]='Python packages from PyPI in the sandbox'
@@ -255,6 +256,12 @@ step_buckets() {
     "$python" -B -m pytest -q "$root/tests/e2e/buckets" --s3 "$server" \
       --bin-dir "$root/build/release/bin"
   done
+}
+
+step_surviving() {
+  build release
+  "$python" -B -m pytest -q "$root/tests/e2e/checkpoints/test_surviving.py" \
+    --bin-dir "$root/build/release/bin"
 }
 
 step_release() {

@@ -14,7 +14,8 @@ to the default of 256 MiB. That scales fixed costs too, and so errs on the high 
 `--memory-mb 256` needs no scaling, and `--intervals` makes the task as long as you like.
 
 `kills` runs a task of ten minutes with a state every 20 s, and kills its node whenever that has
-worked for two minutes. `--scale` multiplies these three times.
+worked for two minutes. `--scale` multiplies these three times. It cannot shorten the start of a
+node, so a small scale gives a higher figure.
 """
 
 import argparse
@@ -44,7 +45,7 @@ from harness.stretches.relay import ReportRelay  # noqa: E402
 DEFAULT_MEMORY_MB = 256
 REFEREE_GOAL_SECONDS = 120
 WORK_GOAL = 1.3
-GAS_PER_STEP = 27
+GAS_PER_STEP = 25
 
 
 def stirring(gas: int, memory_mb: int) -> str:
@@ -143,14 +144,16 @@ def measure_kills(daemon: Any, folder: Path, memory_mb: int, scale: float) -> bo
                          limits={"memory_mb": max(memory_mb, round(DEFAULT_MEMORY_MB * scale))})
         return work_for(daemon, folder, task_id, lifetime)
 
-    trial, seconds, _ = run(int(2e11 * scale), float("inf"))
-    rate = trial["result"]["gas_used"] / seconds
+    _, starting, _ = run(GAS_PER_STEP, float("inf"))
+    trial, seconds, _ = run(int(max(2e11 * scale, 1e10)), float("inf"))
+    rate = trial["result"]["gas_used"] / (seconds - starting)
     gas = int(600 * scale * rate)
     whole, alone, _ = run(gas, float("inf"))
     parts, killed, kills = run(gas, 120 * scale, checkpoint_gas=int(20 * scale * rate))
     assert all(parts["result"][name] == whole["result"][name] for name in ("output", "gas_used"))
     print(f"{alone:.1f} s without checkpoints; {killed:.1f} s with {kills} kills and "
-          f"{parts['checkpoints']['stretches']} stretches: {killed / alone:.2f} times the work")
+          f"{parts['checkpoints']['stretches']} stretches: {killed / alone:.2f} times the work, "
+          f"including {starting:.1f} s for each start of a node")
     return killed <= WORK_GOAL * alone
 
 

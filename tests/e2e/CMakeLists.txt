@@ -8,21 +8,21 @@ set(slow bucket_content client_failover clients cmake compiled_circuits database
          page_history page_operator page_submitter page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node tab_stretches timeouts wheel witnesses_takeover
-         direct s3_client surviving
+         direct s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover webhooks)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared bucket_content
                      client_failover database_faults database_settings lost_commits
-                     outages ownership secure_takeover service startup_matrix stopping surviving takeover
+                     outages ownership secure_takeover service startup_matrix stopping takeover
                      webhook_takeover witnesses_takeover)
 # These also run with AddressSanitizer and ThreadSanitizer.
 set(lifetimes abandoned_waits blobs modules stopping takeover webhook_delivery webhooks)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.
-set(long numpy pandas function_data real_models real_packages)
+set(long numpy pandas function_data real_models real_packages surviving)
 
 # api_test(NAME LABELS label... SUBJECTS subject... [OPTIONS option...])
 function(api_test name)

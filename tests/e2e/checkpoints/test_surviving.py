@@ -143,6 +143,8 @@ def test_a_real_liar_costs_the_referee_one_interval(
     def lie(report: Json, _: bytes) -> bool:
         for checkpoint in report["checkpoints"][:-1]:
             if checkpoint["gas"] // INTERVAL == 7:
+                # Without a further node, the coordinator would have to be the second replica.
+                start_node(daemon, node_id="replacement")
                 checkpoint["hash"] = recording.checkpoints[0]["hash"]
         return True
 
@@ -151,8 +153,6 @@ def test_a_real_liar_costs_the_referee_one_interval(
         start_node(daemon, node_id="honest")
         task_id = submit(daemon.admin, recording.source,
                          verification={"mode": "quorum", "referee": True})
-        reached(daemon.admin, task_id, 7)
-        start_node(daemon, node_id="replacement")
         assert outcome(completed(daemon.admin, task_id)) == outcome(recording.task)
     assert ok(daemon.admin.get("nodes/liar"))["disputed"] == 1
     assert 0.9 * INTERVAL < referee_gas(daemon) < 1.1 * INTERVAL
