@@ -184,7 +184,7 @@ scheduler::Report Machine::answer(const Offer& offer) {
     report.outcome = kFaults[stage_.random.below(kFaults.size())];
   } else if (offer.task->stretches) {
     report = run_stretch(stage_, character_, id(), *offer.task);
-  } else if (stage_.chance(character_.how_often)) {
+  } else if (!character_.lies_only_in_stretches && stage_.chance(character_.how_often)) {
     const scheduler::Report honest = report;
     report = successful_run(*offer.task, offer.lease.rank);
     const std::string of_task = offer.task->spec->input.bytes + std::to_string(offer.lease.rank);

@@ -45,7 +45,8 @@ struct Character {
   double silent = 0;       ///< of its runs it tells nothing until they are done, if it ever does
   bool overheats = false;  ///< now and then
   Engine engine = Engine::current;
-  bool forges = false;  ///< reports for leases that it does not have
+  bool forges = false;                  ///< reports for leases that it does not have
+  bool lies_only_in_stretches = false;  ///< so that other tasks do not put it on probation first
 };
 
 /// A node: registers, tells that it lives, asks for leases, runs tasks and reports, tries again

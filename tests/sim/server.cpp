@@ -73,7 +73,9 @@ void Server::plan_work() {
   if (std::exchange(work_planned_, true)) return;
   schedule_.after(Duration(random_.below(200)), in_this_life([this] {
                     work_planned_ = false;
-                    if (parts_->step_pools()) plan_work();
+                    const bool has_worked = parts_->step_pools();
+                    // Reruns that keep failing must not hold up the look at the bucket.
+                    if (parts_->services.pools.bucket.step() || has_worked) plan_work();
                   }));
 }
 

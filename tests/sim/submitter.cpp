@@ -127,6 +127,11 @@ TaskSpec Submitter::make_spec(std::string key) const {
   if (tastes_.checkpoints > 0 && !spec.segments && spec.requirements.min_nodes == 1 &&
       stage_.chance(tastes_.checkpoints)) {
     spec.checkpoint_gas = kIntervalsPerStretch * spec.checkpoint_interval();
+    // Disputes over intervals need a referee.
+    if (spec.verification.mode == VerificationMode::quorum && stage_.chance(0.5)) {
+      spec.verification.referee = true;
+      spec.verification.adaptive = false;
+    }
   }
   if (tastes_.copies) spec.copy_group = std::string("all");
   return spec;

@@ -62,10 +62,11 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.ephemeral = seed % 5 < 2;
   made.tastes.copies = seed % 4 == 3;
   if (made.tastes.copies) made.machines += 8;  // Copies need idle nodes.
-  if (seed % 3 == 1 && !made.tastes.copies) {
-    made.tastes.checkpoints = 0.4;
+  if (seed % 6 == 4) {
+    made.tastes.checkpoints = 0.6;
+    made.tastes.rechecks = 0.6;
     made.machines += 3;  // Quorums must find their nodes while there are still faults.
-    made.bucket = seed % 2 == 0;
+    made.bucket = made.bucket || seed % 4 == 0;
   }
   return made;
 }
@@ -224,6 +225,7 @@ class World {
       if (random_.below(2) == 0) character.engine = kEngines[random_.below(kEngines.size())];
       character.forges = random_.below(3) == 0;
       character.overheats = random_.below(4) == 0;
+      character.lies_only_in_stretches = scenario_.tastes.checkpoints > 0;
     } else {
       node.capabilities.memory_gb = 4;
     }

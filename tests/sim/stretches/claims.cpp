@@ -84,8 +84,8 @@ LongProgram program_of(const model::Task& task) {
 scheduler::Report run_stretch(const Stage& stage, const Character& character, const NodeId& node,
                               const model::Task& task) {
   const std::optional<model::Inquiry>& inquiry = task.stretches->inquiry;
+  if (inquiry && character.how_often > 0) return supply_falsely(stage, *inquiry);
   const bool lies = stage.chance(character.how_often);
-  if (inquiry && lies) return supply_falsely(stage, *inquiry);
   Conduct conduct = lies ? false_conduct(stage, character, node, task) : Conduct();
   if (stage.chance(kChanceOfHandOver)) {
     conduct.most_checkpoints = stage.random.below(kIntervalsPerStretch) + 1;
@@ -95,6 +95,7 @@ scheduler::Report run_stretch(const Stage& stage, const Character& character, co
   if (lies && character.lies == Character::Lies::of_gas && report.outcome != RunStatus::paused) {
     ++report.result.gas_used;
   }
+  if (report.outcome == RunStatus::node_error) stage.promises.reach(Path::state_poisoned);
   if (!inquiry) stage.stretches.claimed(task, node, report);
   return report;
 }

@@ -14,7 +14,7 @@ enum class Lie : std::uint8_t {
   none,
   forged_state,    ///< It changes the state, and continues faithfully from there.
   false_hash,      ///< One checkpoint is false, and those after it are true.
-  poisoned_state,  ///< It pauses at a state that is well-formed, but that nobody can resume.
+  poisoned_state,  ///< Its states are well-formed from here on, but nobody can resume them.
   early_result,
   early_failure,
 };
@@ -76,11 +76,9 @@ struct LongProgram {
       state = next(state);
       Checkpoint& claimed = claim.checkpoints.emplace_back(state);
       if (lie == Lie::false_hash) claimed.hash = sha256(conduct.salt);
-      if (lie == Lie::poisoned_state) claimed.hash = kPoison;
-      if (state.gas >= until_gas || number >= conduct.most_checkpoints ||
-          lie == Lie::poisoned_state) {
-        pause(claim, report);
-      }
+      if (conduct.lie == Lie::poisoned_state && number >= conduct.in_interval)
+        claimed.hash = kPoison;
+      if (state.gas >= until_gas || number >= conduct.most_checkpoints) pause(claim, report);
     }
     report.result.claim = std::move(claim);
     return report;

@@ -110,6 +110,7 @@ Result<server::OwnRun> StretchPromises::referee(const Task& task) {
   });
   const model::Inquiry& inquiry = task.stretches->inquiry.value();
   if (inquiry.purpose == RerunPurpose::dispute) check_dispute(task, intervals);
+  if (inquiry.first == 0 && !inquiry.asked.empty()) promises_.reach(Path::state_withheld);
   if (inquiry.purpose == RerunPurpose::audit) promises_.reach(Path::interval_audited);
   if (inquiry.purpose == RerunPurpose::check && inquiry.first > 0) {
     promises_.reach(Path::interval_sampled);
@@ -137,10 +138,7 @@ void StretchPromises::check_dispute(const Task& task, std::size_t intervals) {
   const model::Inquiry& inquiry = task.stretches->inquiry.value();
   promises_.require(agreed && inquiry.skipped.size() + intervals <= agreed->size() + 1, task,
                     ": the referee ran beyond the first difference");
-  if (inquiry.first == 0) {
-    if (!inquiry.asked.empty()) promises_.reach(Path::state_withheld);
-    return;
-  }
+  if (inquiry.first == 0) return;
   promises_.require(votes >= task.verification().agree, task,
                     ": the referee began at a state that no quorum had agreed on");
   promises_.require(intervals == 1, task, ": the referee ran ", intervals, " intervals for a lie");
