@@ -106,8 +106,14 @@ Result<ReceivedTask> receive(std::string text) {
 /// Waits for one task, or one segment of a run.
 Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLog* printed) {
   VCP_TRY_ASSIGN(ReceivedTask task, receive(std::move(known)));
-  if (has_ended(task.info)) return task;
   const std::string id = task.info.task_id;
+  if (has_ended(task.info)) {
+    // Servers up to release 0.3.0 answer a submission that reuses a result with an empty output.
+    if (!is_completed(task.info) || !task.info.result || task.info.result->output != "")
+      return task;
+    VCP_TRY_ASSIGN(auto whole, session.get("/tasks/" + id));
+    return receive(std::move(whole));
+  }
   const std::string detach_hint = detach_hint_for(task.info);
   const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
     (void)!::write(STDERR_FILENO, text.data(), text.size());

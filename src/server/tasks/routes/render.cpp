@@ -414,7 +414,9 @@ std::string render_task_settings(const TaskSpec& spec) {
 }
 
 server::StoredResponse render_new_task(const model::TaskPtr& task) {
-  const Outputs no_output;
+  Outputs no_output;
+  // A gang that reuses a result has its parts from the start.
+  if (task->assembled) no_output.parts.resize(task->spec->requirements.min_nodes);
   return {.status = 201,
           .body = render_visible({.task = *task, .outputs = &no_output}),
           .subject = task->id.to_string()};

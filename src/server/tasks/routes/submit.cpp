@@ -41,12 +41,14 @@ Async<Handled> post_task(WatchState& api, Request& request, Query query) {
   json::Document document;
   VCP_CO_TRY_ASSIGN(const auto body, document.parse(request.body));
   VCP_CO_TRY_ASSIGN(auto&& submission, parse_submission(body));
+  // A reused result is there at once, but the stored response cannot hold its output.
+  const bool may_have_ended = submission.spec.reuse;
   auto prepared = prepare_now(api, request.principal, submission);
   if (!prepared) prepared = co_await prepare(api, request.principal, std::move(submission));
   VCP_CO_TRY_ASSIGN(auto&& created,
                     co_await api.coordinator.create(*prepared, render_new_task,
                                                     token_of(request.principal), idempotency_key));
-  if (wait > Duration::zero()) {
+  if (wait > Duration::zero() || may_have_ended) {
     co_await await_end(api, request, wait, created.response);
   }
   co_return created_response(std::move(created), kTaskLocation);
