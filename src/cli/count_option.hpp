@@ -52,7 +52,14 @@ inline std::string to_decimal_digits(std::string& text, std::uint64_t most) {
 /// Adds an option for an amount of gas. A TOML file may write it like 1e13 too, which is a float.
 inline CLI::Option* add_gas(CLI::App& app, const std::string& name,
                             std::optional<std::uint64_t>& gas, const std::string& help) {
-  const auto rewrite = [](std::string& text) { return to_decimal_digits(text, UINT64_MAX); };
+  const auto rewrite = [](std::string& text) {
+    if (text.size() > 1 && is_digit(text[0]) &&
+        text.find_first_of("smhd") == text.find_first_not_of("0123456789") &&
+        !is_digit(text.back())) {
+      return "'" + text + "' is a time, but this takes gas: a number of instructions, such as 1e12";
+    }
+    return to_decimal_digits(text, UINT64_MAX);
+  };
   return app.add_option(name, gas, help)->type_name("GAS")->transform(CLI::Validator(rewrite, ""));
 }
 

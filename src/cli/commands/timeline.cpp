@@ -76,12 +76,14 @@ std::string log_excerpt(const TimelineAttempt& attempt) {
   return text;
 }
 
-std::string timeline_text(const TaskTimeline& timeline) {
+std::string timeline_text(const TaskTimeline& timeline, bool has_stretches) {
   if (timeline.anonymous) return "This training is anonymous, so its attempts are not shown.\n";
   std::string text =
       timeline.attempts.empty() ? "There are no attempts.\n" : attempts_table(timeline.attempts);
   if (timeline.attempts_omitted > 0) {
-    text += "Attempts that are not on record: " + std::to_string(timeline.attempts_omitted) + '\n';
+    text += has_stretches ? "Completed stretches and other attempts that are not listed: "
+                          : "Attempts that are not on record: ";
+    text += std::to_string(timeline.attempts_omitted) + '\n';
   }
   if (!timeline.coordinator_run.empty()) {
     text += timeline.coordinator_run == "audit" ? "The coordinator ran it too, as an audit.\n"
@@ -97,7 +99,8 @@ Result<Exit> print_timeline(Session& session, const std::string& task, bool as_j
   VCP_TRY_ASSIGN(const std::string response, session.get(timeline_path(task)));
   if (as_json) return print(response + '\n');
   VCP_TRY_ASSIGN(const auto timeline, parse_response<TaskTimeline>(response));
-  return print(timeline_text(timeline));
+  return print(
+      timeline_text(timeline, timeline.attempts_omitted > 0 && has_saved_work(session, task)));
 }
 
 Result<Exit> print_attempt_log(Session& session, const std::string& task, std::uint32_t number) {

@@ -251,6 +251,10 @@ std::vector<std::string> ResultFolder::leftovers() const {
     if (path == kResultRecordName || written_.contains(path) || has_path_below(written_, path)) {
       continue;
     }
+    std::error_code ignored;
+    if (path.ends_with(kStateLockSuffix) ||
+        fs::exists(at->path().native() + kStateLockSuffix, ignored))
+      continue;
     others.push_back(path);
     at.disable_recursion_pending();
   }

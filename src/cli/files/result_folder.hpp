@@ -19,6 +19,9 @@
 
 namespace vcp::cli {
 
+/// Ends the name of the lock beside a saved state. Neither counts as a leftover among results.
+inline constexpr const char* kStateLockSuffix = ".vcp-lock";
+
 /// Whether to remove results of earlier runs that this run has not replaced. A failed run keeps
 /// them, so that the results of the last successful run are not lost.
 enum class EarlierResults : std::uint8_t { keep, remove };

@@ -62,6 +62,10 @@ Result<std::vector<Checkpoint>> fetch_checkpoints(Session& session, const json::
 Result<ListedState> open_listed_state(const std::string& path,
                                       std::span<const Checkpoint> earlier) {
   VCP_TRY_ASSIGN(auto file, wasm::open_state(path));
+  std::string start(Digest().text().size(), '\0');
+  if (file.size > start.size() && file.read(0, start) && Digest::parse(start)) {
+    return fail(Code::invalid, "`vcp run` saved it, but a replay needs a file from --save-state");
+  }
   VCP_TRY_ASSIGN(const Checkpoint checkpoint, wasm::check_state(file));
   const auto listed = std::ranges::find(earlier, checkpoint);
   if (listed == earlier.end()) {

@@ -3,10 +3,11 @@
 
 namespace vcp::cli {
 
-std::string_view advice_for(std::string_view reason, std::string_view detail,
-                            std::string_view log) {
+std::string_view advice_for(std::string_view reason, std::string_view detail, std::string_view log,
+                            bool has_checkpoints) {
   if (reason == "out_of_gas") return "; to allow more, use --gas";
   if (reason == "timeout") {
+    if (has_checkpoints) return "; to allow more, use --max-time-sec";
     return "; to allow more, use --max-time-sec, with --checkpoints for more than an hour";
   }
   if (reason == "out_of_memory") return "; to allow more, use --memory-mb";

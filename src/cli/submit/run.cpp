@@ -106,13 +106,13 @@ Result<std::string> read_input(const RunArguments& arguments, const wasm::Module
   return reads && has_standard_input() ? read_standard_input(kMaxInputBytes) : std::string();
 }
 
-/// Writes the output to standard output, the files to `folder`, and the rest to standard error.
-Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& folder,
+/// Writes the output to standard output, the files to their folder, and a failure to standard
+/// error.
+Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const RunArguments& arguments,
                              const std::set<std::string>& inputs) {
-  print_run_log(outcome);
   VCP_TRY(print(outcome.output));
-  if (!folder.empty()) {
-    ResultFolder results(folder, inputs);
+  if (!arguments.out.empty()) {
+    ResultFolder results(arguments.out, inputs);
     VCP_TRY(copy_files(outcome, results));
   }
   if (outcome.status == RunStatus::ok) return Exit::success;
@@ -120,8 +120,20 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const std::string& fo
   const bool is_host_failure = outcome.status == RunStatus::node_error;
   const std::string_view reason = is_host_failure ? "host_failure" : to_string(outcome.status);
   std::cerr << "vcp: " << reason << ": " << outcome.detail
-            << advice_for(reason, outcome.detail, outcome.log) << '\n';
+            << advice_for(reason, outcome.detail, outcome.log, arguments.is_saved()) << '\n';
   return Exit::failure;
+}
+
+/// Returns the value of `--file` that would take in the file at `path`, or null if there is none.
+const std::string* find_source_of(const std::string& path, const std::vector<std::string>& files) {
+  std::error_code error;
+  const fs::path file = fs::weakly_canonical(fs::absolute(path, error), error);
+  for (const std::string& argument : files) {
+    const std::size_t start = fs::exists(argument, error) ? 0 : argument.find('=') + 1;
+    const fs::path source = fs::canonical(argument.substr(start), error);
+    if (!error && (file / "").string().starts_with((source / "").string())) return &argument;
+  }
+  return nullptr;
 }
 
 Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& program) {
@@ -163,10 +175,21 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.scratch = {.storage = fs::temp_directory_path(),
                           .bytes = *arguments.scratch_mb << 20};
   }
+  const std::set<std::string> sources = sources_of(files, arguments.input);
+  if (!arguments.is_saved()) {
+    const wasm::Outcome outcome = engine.execute(*loaded.module, invocation);
+    print_run_log(outcome);
+    return deliver_outcome(outcome, arguments, sources);
+  }
+  if (!arguments.state.empty()) {
+    if (const std::string* source = find_source_of(arguments.state, arguments.files)) {
+      return usage_error("--state " + arguments.state + " would become an input through --file " +
+                         *source + ", so the run could not continue; choose another place");
+    }
+  }
   const auto deliver = [&](const wasm::Outcome& outcome) {
-    return deliver_outcome(outcome, arguments.out, sources_of(files, arguments.input));
+    return deliver_outcome(outcome, arguments, sources);
   };
-  if (!arguments.is_saved()) return deliver(engine.execute(*loaded.module, invocation));
   return run_saved({.engine = engine,
                     .module = *loaded.module,
                     .module_hash = loaded.hash,

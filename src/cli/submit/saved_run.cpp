@@ -34,16 +34,36 @@ Digest hash_of_contents(std::span<const wasm::InputFile> files) {
   return all.finish();
 }
 
+/// Returns the start of the names of a program's states in the default folder.
+std::string state_name_prefix(const SavedRun& run) {
+  return std::string(run.module_hash.hex().substr(0, 12)) + '-';
+}
+
 Result<fs::path> saved_state_path(const SavedRun& run) {
   if (!run.file.empty()) return fs::absolute(run.file);
   VCP_TRY_ASSIGN(const fs::path base, state_directory());
   VCP_TRY(make_directory(base / "runs"));
   const Digest name =
       sha256(run.module_hash.to_string() + wasm::inputs_hash(run.invocation).to_string());
-  return base / "runs" / (name.hex().substr(0, 32) + ".state");
+  return base / "runs" / (state_name_prefix(run) + name.hex().substr(0, 32) + ".state");
 }
 
-/// Runs the invocation, and asks it to pause at `due` or when a signal has arrived.
+/// Names one saved run of the same program, since a changed flag may be a slip.
+void mention_other_run(const SavedRun& run, const fs::path& folder) {
+  const std::string prefix = state_name_prefix(run);
+  std::error_code error;
+  for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string name = entry->path().filename().string();
+    if (!name.starts_with(prefix) || !name.ends_with(".state")) continue;
+    std::cerr
+        << "vcp: starting afresh; a run of this program with other arguments or inputs is saved in "
+        << entry->path().string() << '\n';
+    return;
+  }
+}
+
+/// Runs the invocation, prints its log, and asks it to pause at `due` or when a signal has arrived.
 wasm::Outcome execute_until(SavedRun& run, wasm::Stretch& stretch, RunClock::time_point due,
                             const SignalHold& hold) {
   std::stop_source hand_over;
@@ -58,7 +78,15 @@ wasm::Outcome execute_until(SavedRun& run, wasm::Stretch& stretch, RunClock::tim
     }
     if (!done.stop_requested()) hand_over.request_stop();
   });
-  return run.engine.execute(run.module, run.invocation);
+  std::size_t printed = 0;
+  run.invocation.on_log = [&printed](std::string_view text) {
+    std::cerr << text << std::flush;
+    printed += text.size();
+  };
+  wasm::Outcome outcome = run.engine.execute(run.module, run.invocation);
+  run.invocation.on_log = nullptr;
+  print_run_log(outcome, printed);
+  return outcome;
 }
 
 /// Runs one stretch after another, and saves each. Returns `paused` only after a signal.
@@ -74,6 +102,11 @@ Result<wasm::Outcome> run_stretches(SavedRun& run, wasm::Stretch& stretch, const
     const RunClock::time_point due =
         run.stretch_gas ? deadline : std::min(deadline, now + kLocalStretch);
     wasm::Outcome outcome = execute_until(run, stretch, due, hold);
+    // The sandbox blames the machine, because a node is only ever given the right state.
+    if (outcome.status == RunStatus::node_error &&
+        outcome.detail.starts_with("cannot continue from the state: it ")) {
+      return fail(Code::invalid, saved.path().string() + ": " + outcome.detail);
+    }
     if (outcome.state) {
       VCP_TRY(saved.save({.file = *outcome.state, .hash = outcome.checkpoints.back().hash}));
     }
@@ -85,7 +118,6 @@ Result<wasm::Outcome> run_stretches(SavedRun& run, wasm::Stretch& stretch, const
       return outcome;
     }
     if (!is_paused || hold.signal_received()) return outcome;
-    print_run_log(outcome);
   }
 }
 
@@ -97,10 +129,11 @@ bool may_continue_after(RunStatus status) {
 
 }  // namespace
 
-void print_run_log(const wasm::Outcome& outcome) {
+void print_run_log(const wasm::Outcome& outcome, std::size_t printed) {
   const KeptLog log{
       .text = outcome.log, .cut_at = outcome.log_cut_at, .omitted = outcome.log_omitted};
-  std::cerr << with_cut_shown(log) << std::flush;
+  const std::size_t start_bytes = log.omitted > 0 ? log.cut_at : log.text.size();
+  std::cerr << with_cut_shown(log).substr(std::min(printed, start_bytes)) << std::flush;
 }
 
 Result<Exit> run_saved(SavedRun run,
@@ -115,13 +148,17 @@ Result<Exit> run_saved(SavedRun run,
   VCP_TRY_ASSIGN(const fs::path path, saved_state_path(run));
   stretch.storage = path.parent_path();
   VCP_TRY_ASSIGN(SavedState saved, SavedState::take(path));
-  if (saved.exists()) std::cerr << "vcp: continuing from " << path.string() << '\n';
+  VCP_TRY_ASSIGN(stretch.from, saved.load());
+  if (stretch.from) {
+    std::cerr << "vcp: continuing from " << path.string() << '\n';
+  } else if (run.file.empty()) {
+    mention_other_run(run, path.parent_path());
+  }
 
   std::optional<SignalHold> hold(std::in_place, "vcp: saving; interrupt again to stop at once\n");
   const Result<wasm::Outcome> outcome = run_stretches(run, stretch, saved, *hold);
   if (hold->signal_received()) {
     if (outcome && outcome->status == RunStatus::paused) {
-      print_run_log(*outcome);
       std::cerr << "vcp: saved in " << path.string() << "; the same command continues from there\n";
     } else {
       std::cerr << "vcp: not saved: "

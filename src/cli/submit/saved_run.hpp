@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -21,12 +22,12 @@ struct SavedRun {
   std::string file;  ///< if empty, it is named by the hash of the module and all inputs
 };
 
-/// Runs the program to its end and passes the outcome to `deliver`. Removes the state only after
+/// Runs the program, prints its log, and passes the outcome to `deliver`. Removes the state after
 /// that has succeeded. On SIGINT, SIGTERM or SIGHUP it saves, and then the signal ends the process.
 [[nodiscard]] Result<Exit> run_saved(
     SavedRun run, const std::function<Result<Exit>(const wasm::Outcome&)>& deliver);
 
-/// Writes the outcome's log to standard error.
-void print_run_log(const wasm::Outcome& outcome);
+/// Writes the outcome's log to standard error, except for the first `printed` bytes.
+void print_run_log(const wasm::Outcome& outcome, std::size_t printed = 0);
 
 }  // namespace vcp::cli

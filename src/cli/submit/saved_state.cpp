@@ -6,6 +6,7 @@
 #include <string>
 #include <system_error>
 
+#include "files/result_folder.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {
@@ -14,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-fs::path state_lock_path(const fs::path& state) { return state.string() + ".vcp-lock"; }
+fs::path state_lock_path(const fs::path& state) { return state.string() + kStateLockSuffix; }
 fs::path partial_state_path(const fs::path& state) { return state.string() + ".vcp-partial"; }
 
 Result<> write_saved_state(const fs::path& path, const wasm::StartingState& state) {

@@ -57,6 +57,12 @@ std::string with_gaps_shown(const KeptLog& log, bool truncated) {
   return shown.append(kEndIsMissing).append("\n");
 }
 
+/// Returns the offset of the line that stands for a log's omitted middle, or 0 if there is none.
+std::size_t find_cut_line(std::string_view log) {
+  const std::size_t words = log.find(" bytes omitted ...]");
+  return words == std::string_view::npos ? 0 : log.rfind('\n', words) + 1;
+}
+
 /// Prints the log of an unfinished task's saved work. Unlike the stream, it keeps its newest lines.
 Result<Exit> print_saved_log(Session& session, const std::string& id) {
   VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(id)));
@@ -74,6 +80,11 @@ Result<Exit> print_saved_log(Session& session, const std::string& id) {
 
 std::string shown_log(const TaskInfo& task) {
   return with_gaps_shown(kept_log_of(task), is_log_truncated(task));
+}
+
+bool has_saved_work(Session& session, const std::string& task) {
+  const auto found = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
+  return found && found->checkpoints.count > 0;
 }
 
 std::string last_log_line(const TaskInfo& task) {
@@ -138,10 +149,21 @@ PrintedLog::PrintedLog(int descriptor) : is_terminal_(isatty(descriptor) != 0) {
 
 std::string PrintedLog::next(std::string_view log) {
   if (!log.starts_with(printed_)) {
+    // With checkpoints, more of a long log is streamed than the result keeps of its start.
+    const std::size_t cut = find_cut_line(log);
+    if (cut > 0 && printed_.starts_with(log.substr(0, cut - 1))) {
+      const std::string line_end = printed_.ends_with('\n') ? "" : "\n";
+      printed_ = log.substr(0, cut);
+      return line_end + take_rest(log);
+    }
     clear_line();
     std::cerr << "vcp: the log above is from a discarded run; the correct log follows:\n";
     printed_.clear();
   }
+  return take_rest(log);
+}
+
+std::string PrintedLog::take_rest(std::string_view log) {
   const std::string_view more = log.substr(printed_.size());
   printed_ += more;
   return is_terminal_ ? terminal::escape_controls(more) : std::string(more);
@@ -157,7 +179,7 @@ Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
                      all = text;
                      return {};
                    }));
-    if (log.was_cancelled()) {
+    if (log.was_cancelled() && !has_saved_work(session, task)) {
       std::cerr
           << "vcp: note: a cancelled run keeps only what arrived while its log was followed\n";
     }

@@ -21,6 +21,9 @@ namespace vcp::cli {
 /// is missing, returns a notice instead, since the last line is then not the program's last.
 [[nodiscard]] std::string last_log_line(const TaskInfo& task);
 
+/// Returns whether the server says that the task has reached a checkpoint.
+[[nodiscard]] bool has_saved_work(Session& session, const std::string& task);
+
 /// Reads a task's log while the program writes it.
 class TaskLog {
  public:
@@ -58,6 +61,8 @@ class PrintedLog {
   [[nodiscard]] std::string next(std::string_view log);
 
  private:
+  [[nodiscard]] std::string take_rest(std::string_view log);
+
   bool is_terminal_;
   std::string printed_;
 };

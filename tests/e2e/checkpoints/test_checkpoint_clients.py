@@ -101,6 +101,45 @@ def test_vcp_prints_what_an_uninterrupted_run_prints(vcp: Any, wat: Any) -> None
     assert ["checkpoints.interval_gas", str(INTERVAL)] in rows
 
 
+@pytest.mark.usefixtures("real_node")
+@pytest.mark.parametrize("flags", [[], ["--checkpoints"]])
+def test_a_reused_result_has_its_output(vcp: Any, wat: Any, flags: list[str]) -> None:
+    command = ["submit", wat(modules.printing("once")), "--reuse", *flags]
+    assert [vcp(*command).stdout for _ in range(2)] == [b"once", b"once"]
+    # With --no-wait, vcp prints the response to the submission as it is.
+    for more in ([], ["--no-wait"]):
+        task = json.loads(vcp(*command, "--json", *more).stdout)
+        assert task["reused_from"]
+        assert task["result"]["output_text"] == "once"
+
+
+@pytest.mark.usefixtures("real_node")
+def test_messages_know_that_a_task_has_checkpoints(vcp: Any, wat: Any, server: Any) -> None:
+    module = wat(modules.printing("open", 2, "(loop $again (br $again))"))
+    late = vcp("submit", module, "--checkpoints", "--max-time-sec", 1)
+    assert late.stderr.endswith(b"; to allow more, use --max-time-sec\n"), late
+
+    task = vcp("submit", module, "--checkpoint-gas", "1e6", "--no-wait").stdout.decode().strip()
+    eventually(
+        lambda: ok(server.admin.get(f"tasks/{task}/timeline")).get("attempts_omitted", 0) > 1,
+        "stretches are completed",
+    )
+    vcp("tasks", "cancel", task)
+    log = vcp("tasks", "log", task)
+    assert (log.stdout, log.stderr) == (b"open", b"")
+    assert b"Completed stretches and other attempts" in vcp("tasks", "show", task).stdout
+
+
+@pytest.mark.usefixtures("real_node")
+def test_the_streamed_start_of_a_long_log_is_not_called_discarded(vcp: Any, wat: Any) -> None:
+    module = wat(program(20, logged=10_000))
+    task = vcp("submit", module, *SMALL, "--checkpoint-gas", INTERVAL, "--no-wait")
+    followed = vcp("tasks", "log", task.stdout.decode().strip(), "--follow")
+    assert followed.stderr == b""
+    assert followed.stdout.count(b"a" * 10_000) == 1
+    assert followed.stdout.endswith(b"t" * 10_000)
+
+
 def sweep(vcp: Any, folder: Path, settings: str) -> Any:
     (folder / "echo.wat").write_text(modules.echo())
     (folder / "sweep.toml").write_text(

@@ -159,6 +159,8 @@ def test_one_interval_is_replayed_from_a_saved_state(
     says(replay(10, "--state", state), 1, "--state", "before interval 10")
     state.write_bytes(state.read_bytes()[:-1])
     says(replay(11, "--state", state), 1, "--state")
+    state.write_bytes(f"{recording.checkpoints[9]['hash']}\n".encode() + state.read_bytes())
+    says(replay(11, "--state", state), 1, "`vcp run` saved it", "--save-state")
     says(replay(12), 1, "intervals 1 to 11")
     says(replay(11, "--save-state", state), 1, "the last interval ends the program")
     says(receipts(mesh.daemon, "replay", task_id, "--state", state), 2, "--interval")

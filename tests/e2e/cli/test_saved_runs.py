@@ -95,11 +95,13 @@ def test_a_signal_saves_and_the_same_command_continues(saver: Saver, number: int
     saver.background.signal(number)
     assert saver.background.wait() == -number
     [state] = saver.kept("*")
-    assert f"openvcp: saved in {state}" in saver.background.log()
+    assert f"vcp: saved in {state}" in saver.background.log()
+    assert saver.background.log().count("open") == 1
     first = state.read_bytes()
 
     later = saver.run("--checkpoints", "--max-time-sec", 1, stdin=b"")
     assert f"continuing from {state}\nvcp: timeout".encode() in later.stderr
+    assert b"--checkpoints" not in later.stderr
     assert state.read_bytes() != first
 
 
@@ -123,14 +125,18 @@ def test_changed_inputs_never_continue_an_old_state(saver: Saver) -> None:
     flags = ["--checkpoint-gas", "3e5", "--file", "data"]
     saver.run(*flags, "--gas", "5e5")
     [state] = saver.kept()
-    assert saver.run(*flags, stdin=b"other").stderr == b"open"
+    afresh = saver.run(*flags, stdin=b"other").stderr
+    assert afresh.startswith(b"vcp: starting afresh")
+    assert afresh.endswith(f"is saved in {state}\nopen".encode())
     (saver.folder / "data").write_text("two")
     assert (
         b"other arguments, environment, input, files" in saver.run(*flags, "--state", state).stderr
     )
     (saver.folder / "data").write_text("one")
     saver.module.write_text(ECHO.replace("100000", "100001"))
-    assert b"another module" in saver.run(*flags, "--state", state).stderr
+    foreign = saver.run(*flags, "--state", state)
+    assert (foreign.returncode, b"another module" in foreign.stderr) == (1, True)
+    assert b"host_failure" not in foreign.stderr
     saver.module.write_text(ECHO)
     ran = saver.run(*flags)
     assert (ran.stdout, ran.stderr) == (b"text", f"vcp: continuing from {state}\n".encode())
@@ -151,6 +157,7 @@ def test_a_damaged_or_foreign_file_is_refused_and_left_alone(saver: Saver) -> No
         assert (refused.returncode, refused.stdout) == (1, b"")
         assert words in refused.stderr
         assert state.read_bytes() == content
+    assert b"continuing" not in refused.stderr
 
 
 def test_messages_name_the_option(saver: Saver) -> None:
@@ -158,5 +165,25 @@ def test_messages_name_the_option(saver: Saver) -> None:
     assert (long.returncode, long.stdout) == (0, b"text")
     assert b"--checkpoints" in long.stderr
     assert saver.run("--checkpoint-gas", 0).returncode == 2
+    assert b"'10m' is a time, but this takes gas" in saver.run("--checkpoint-gas", "10m").stderr
     saver.module.write_text(modules.reactor())
     assert b"--checkpoints needs a WASI command" in saver.run("--checkpoints").stderr
+
+
+def test_the_log_is_shown_as_it_is_written(saver: Saver) -> None:
+    saver.start_endless("--checkpoints")
+    eventually(lambda: "open" in saver.background.log(), "the log is shown")
+    assert saver.kept() == []
+    saver.background.kill()
+
+
+def test_a_state_may_be_among_the_results_but_not_the_inputs(saver: Saver) -> None:
+    (saver.folder / "ref").mkdir()
+    (saver.folder / "ref/data").write_text("one")
+    for given in ("ref", "./ref/", "other=ref"):
+        refused = saver.run("--file", given, "--state", "ref/saved")
+        assert refused.returncode == 2
+        assert f"ref/saved would become an input through --file {given}".encode() in refused.stderr
+    (saver.folder / "ref2").mkdir()
+    ran = saver.run("--file=ref", "--out=ref2", "--state=ref2/saved", "--checkpoint-gas=3e5")
+    assert (ran.returncode, ran.stdout, ran.stderr) == (0, b"text", b"open")
