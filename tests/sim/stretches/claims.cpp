@@ -85,7 +85,8 @@ scheduler::Report run_stretch(const Stage& stage, const Character& character, co
                               const model::Task& task) {
   const std::optional<model::Inquiry>& inquiry = task.stretches->inquiry;
   if (inquiry && character.how_often > 0) return supply_falsely(stage, *inquiry);
-  const bool lies = stage.chance(character.how_often);
+  // A liar mostly waits until some of the work has passed.
+  const bool lies = stage.chance(character.how_often * (task.stretches->verified.state ? 1 : 0.1));
   Conduct conduct = lies ? false_conduct(stage, character, node, task) : Conduct();
   if (stage.chance(kChanceOfHandOver)) {
     conduct.most_checkpoints = stage.random.below(kIntervalsPerStretch) + 1;
