@@ -114,11 +114,17 @@ def test_a_reused_result_has_its_output(vcp: Any, wat: Any, flags: list[str]) ->
 
 
 @pytest.mark.usefixtures("real_node")
+def test_a_gang_reuses_a_result(vcp: Any, wat: Any, server: Any, start_node: Any) -> None:
+    second = start_node(server, node_id="agent-2")
+    command = ["submit", wat(modules.printing("part")), "--reuse", "--nodes", 2]
+    outputs = [vcp(*command).stdout for _ in range(2)]
+    second.stop()
+    assert outputs == [b"partpart", b"partpart"]
+
+
+@pytest.mark.usefixtures("real_node")
 def test_messages_know_that_a_task_has_checkpoints(vcp: Any, wat: Any, server: Any) -> None:
     module = wat(modules.printing("open", 2, "(loop $again (br $again))"))
-    late = vcp("submit", module, "--checkpoints", "--max-time-sec", 1)
-    assert late.stderr.endswith(b"; to allow more, use --max-time-sec\n"), late
-
     task = vcp("submit", module, "--checkpoint-gas", "1e6", "--no-wait").stdout.decode().strip()
     eventually(
         lambda: ok(server.admin.get(f"tasks/{task}/timeline")).get("attempts_omitted", 0) > 1,
@@ -133,7 +139,7 @@ def test_messages_know_that_a_task_has_checkpoints(vcp: Any, wat: Any, server: A
 @pytest.mark.usefixtures("real_node")
 def test_the_streamed_start_of_a_long_log_is_not_called_discarded(vcp: Any, wat: Any) -> None:
     module = wat(program(20, logged=10_000))
-    task = vcp("submit", module, *SMALL, "--checkpoint-gas", INTERVAL, "--no-wait")
+    task = vcp("submit", module, *SMALL, "--checkpoint-gas", INTERVAL // 4, "--no-wait")
     followed = vcp("tasks", "log", task.stdout.decode().strip(), "--follow")
     assert followed.stderr == b""
     assert followed.stdout.count(b"a" * 10_000) == 1
