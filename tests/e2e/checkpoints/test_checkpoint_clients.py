@@ -118,7 +118,8 @@ def test_a_gang_reuses_a_result(vcp: Any, wat: Any, server: Any, start_node: Any
     second = start_node(server, node_id="agent-2")
     command = ["submit", wat(modules.printing("part")), "--reuse", "--nodes", 2]
     outputs = [vcp(*command).stdout for _ in range(2)]
-    second.stop()
+    second.kill()
+    server.admin.delete("nodes/agent-2")
     assert outputs == [b"partpart", b"partpart"]
 
 
