@@ -21,7 +21,7 @@
 
 namespace vcp::node {
 
-/// What the node knows in addition about a lease that has a stretch.
+/// The additional state of a lease that has a stretch.
 struct StretchEntry {
   ByteSource start;  ///< the state to continue from, until the program no longer needs it
   std::stop_source hand_over;

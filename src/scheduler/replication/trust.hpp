@@ -56,7 +56,7 @@ struct PlanTerms {
   std::optional<double> recheck_cost;  ///< The cost of a recheck, in runs. Unset if unavailable.
   double coalition = 0.01;             ///< Fraction of nodes that cheat only as a majority.
   std::uint32_t trusted_after = 10;    ///< Consecutive confirmations for adaptive quorums.
-  double sampling_cost = 0;            ///< What a recheck of at most half of a run costs nodes.
+  double sampling_cost = 0;            ///< The cost to nodes of rechecking up to half of a run.
   double team = 1;  ///< For a task with checkpoints: which of its teams is planned, from 1.
 };
 

@@ -253,7 +253,7 @@ NextStep Inquiries::follow_conviction(TaskEntry& entry, const CoordinatorRun& tr
   const bool has_others = !others.empty();
   if (passage.rerun_begin == 0) passage.vouchers = std::move(others);
   if (has_others && truth.outcome != RunStatus::paused) return pass(entry, passage);
-  // Whatever rests on the word of the convicted alone is given up.
+  // Work that rests on the word of the convicted alone is given up.
   if (!has_others && task.stretches->anchor) {
     relay_.return_to_anchor(entry);
   } else if (has_state(truth) && (has_others || passage.rerun_begin == 0)) {

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures what a lie costs the referee, and what killing its node costs a task with checkpoints.
 
-    bench/load/checkpoints.py lie [--memory-mb 8] [--intervals 4]
-    bench/load/checkpoints.py kills [--scale 0.1]
+    bench/load/stretches.py lie [--memory-mb 8] [--intervals 4]
+    bench/load/stretches.py kills [--scale 0.1]
 
 All figures are processor time. Exits with 1 if one is above its goal.
 
