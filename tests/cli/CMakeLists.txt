@@ -19,6 +19,6 @@ set(tested signal_callback.cpp
            sweep/sweep.cpp)
 list(TRANSFORM tested PREPEND "${CMAKE_SOURCE_DIR}/src/cli/")
 vcp_sources(tests)
-vcp_test_program(cli SOURCES ${tests} ${tested} LINKS vcp::client vcp::terminal CLI11::CLI11
-                  nlohmann_json::nlohmann_json)
+vcp_test_program(cli SOURCES ${tests} ${tested} LINKS vcp::client vcp::config vcp::model
+                  vcp::terminal CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_include_directories(test_cli PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")
