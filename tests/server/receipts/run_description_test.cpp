@@ -39,8 +39,10 @@ Members members_outside_the_run(const TaskSpec& r) {
 }
 
 /// Returns the members that honest nodes may disagree on, and `output`, for which its hash stands.
+/// The claim on a stretch is judged separately, and no final result has one.
 Members members_outside_the_run(const TaskResult& r) {
-  return {&r.output, &r.log, &r.log_truncated, &r.log_cut, &r.execution_time_ms, &r.proof};
+  return {&r.output, &r.log,  &r.log_truncated, &r.log_cut, &r.execution_time_ms,
+          &r.proof,  &r.claim};
 }
 
 void vary(bool& value) { value = !value; }
