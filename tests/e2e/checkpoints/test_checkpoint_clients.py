@@ -257,8 +257,10 @@ def test_a_long_log_shows_its_newest_saved_lines(mesh: Mesh, vcp: Any, server: A
     assert printed.returncode == 0 and b"up to checkpoint" in printed.stderr, printed
     for log in (printed.stdout.decode(), info.shown_log):
         assert log.startswith("aaa") and "bytes omitted" in log
-    assert info.checkpoints
-    assert info.shown_log[-1] == chr(ord("a") + (info.checkpoints["count"] - 1) % 26)
+    assert (saved := info.checkpoints)
+    rounds, rest = divmod(len(saved["log"]) + saved["log_cut"]["omitted_bytes"], 40_000)
+    assert rest == 0 and saved["count"] // 2 <= rounds <= saved["count"]
+    assert info.shown_log[-1] == chr(ord("a") + (rounds - 1) % 26)
 
 
 def test_an_executor_does_not_cancel_saved_work(start_daemon: Any, start_node: Any) -> None:
