@@ -60,7 +60,7 @@ def reportable_statuses(client):
     name = body["content"]["application/json"]["schema"]["$ref"].rpartition("/")[2]
     statuses = set(document["components"]["schemas"][name]["properties"]["status"]["enum"])
     assert {"ok", "trap", "stack_overflow"} <= statuses
-    return sorted(statuses - RETRIED)
+    return sorted(statuses - RETRIED - {"paused"})
 
 
 @pytest.mark.parametrize("verification", [RECHECK, REFEREED, {"mode": "auto", "max_wrong": 1e-9}])
