@@ -335,7 +335,8 @@ def test_one_slow_file_takes_one_thread_and_excuses_only_its_own_tasks(mesh, rel
     node = FakeNode(daemon, "node", slots=2)
     needy, served = (lease_reading(node, daemon, blob) for blob in (cold, upload(daemon)))
     copy.unlink()
-    daemon.restart()  # The cache learns that the copy is gone.
+    ready(daemon.restart())  # The cache learns that the copy is gone.
+    eventually(lambda: send(daemon, os.urandom(5_000)).status == 201, "the bucket is used again")
     with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor(25) as pool:
         relay.lead_to(silent.getsockname()[1])
         readers = [pool.submit(daemon.admin.get, f"{path_of(cold)}/content") for _ in range(24)]
