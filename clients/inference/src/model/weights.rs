@@ -13,7 +13,8 @@ use half::f16;
 use safetensors::tensor::{Dtype, Metadata};
 use zerocopy::IntoBytes;
 
-use crate::model::path_of;
+use super::Footprint;
+use super::files::{self, path_of};
 
 const FILE: &str = "model.safetensors";
 
@@ -26,7 +27,33 @@ pub const OVERFLOW: &str = "the model's result is not finite; model.safetensors 
 /// The number of 16-bit values that are converted together, while they are in the cache.
 const CHUNK: usize = 1 << 15;
 
-pub fn load() -> Result<VarBuilder<'static>> {
+/// A model's safetensors files.
+pub struct Weights;
+
+impl Weights {
+    pub fn exist() -> bool {
+        files::has(FILE)
+    }
+
+    pub fn inspect() -> Result<Self> {
+        Ok(Self)
+    }
+
+    pub fn footprint(&self) -> Footprint {
+        Footprint { files: vec![FILE.into()], loaded_mb: files::size_of(FILE).unwrap_or(0) >> 20 }
+    }
+
+    /// Returns a tensor's shape, or `None` if it is missing or a plan lacks the header.
+    pub fn shape_of(&self, _name: &str) -> Option<&[usize]> {
+        None
+    }
+
+    pub fn load(&self) -> Result<VarBuilder<'static>> {
+        load()
+    }
+}
+
+fn load() -> Result<VarBuilder<'static>> {
     let Ok(mut file) = File::open(path_of(FILE)) else {
         bail!("unsupported model: it has no {FILE}; other formats and split files cannot be read");
     };
