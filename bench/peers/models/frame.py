@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the comparisons of this folder share."""
+
+import os
+import resource
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+from huggingface_hub import snapshot_download
+
+from ambient_vcp import Mesh
+
+
+@dataclass(frozen=True)
+class Bench:
+    """A running mesh that has the inference program."""
+
+    mesh: Mesh
+    vcp: Callable[..., str]  # runs `vcp` with these arguments, and returns its output
+    work: Path  # a folder for inputs and outputs
+    scale: float
+    servers: list[int]  # the process ids of the coordinator and the node
+
+    def count(self, full: int) -> int:
+        """Returns how many of a job's items to use."""
+        return max(1, round(full * self.scale))
+
+    def processor_seconds(self) -> float:
+        """Returns the time used so far by this process, its finished children and the mesh."""
+        usages = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+        seconds = sum(usage.ru_utime + usage.ru_stime for usage in usages)
+        for pid in self.servers:
+            fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+            seconds += sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
+        return seconds
+
+
+@dataclass(frozen=True)
+class Comparison:
+    """One job, done by a peer on one thread and by the mesh. Each function does all of it: loading
+    the model, reading the inputs and computing the results, with equal batches on both sides."""
+
+    work: str
+    peer_name: str
+    peer: Callable[[], object]
+    ours: dict[str, Callable[[], object]]  # by client: "vcp", "Python"
+
+
+def download(name: str, *more: str) -> Path:
+    patterns = ["*.json", "*.txt", "*.jinja", "model.safetensors", *more]
+    return Path(snapshot_download(name, allow_patterns=patterns))
