@@ -35,6 +35,9 @@ std::string_view advice_for(std::string_view reason, std::string_view detail, st
   if (exception.contains("No module named 'pandas'")) {
     return "; for pandas, use the interpreter python-pandas";
   }
+  if (exception.starts_with("ModuleNotFoundError")) {
+    return "; send a module of your own with --file, and a package with --package";
+  }
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include "delivery.hpp"
 #include "files/files.hpp"
 #include "files/output_file.hpp"
+#include "files/script_modules.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
 #include "packages.hpp"
@@ -104,6 +105,9 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
 
   VCP_TRY_ASSIGN(auto files, map_files(arguments.submission.files));
   VCP_TRY(add_script(arguments.submission, files));
+  VCP_TRY_ASSIGN(const auto modules,
+                 add_script_modules(arguments.submission, arguments.packages, files));
+  announce_script_modules(modules);
   VCP_TRY(
       add_packages(session, arguments.packages, program.module_id, arguments.submission, files));
   const Result<> fine = arguments.submission.out_mb ? check_no_files_in_out(files) : Result<>();

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "files/script_modules.hpp"
 #include "submit/packages.hpp"
 #include "vcp/base/try.hpp"
 
@@ -40,6 +41,9 @@ Result<> SweepFiles::take_shared(Submission& pattern, const Parameters& paramete
     }
   }
   for (const LocalFile& file : shared_) shared_paths_.insert(file.path);
+  VCP_TRY_ASSIGN(const auto modules, add_script_modules(pattern, packages_, shared_));
+  announce_script_modules(modules);
+  script_modules_.insert(modules.begin(), modules.end());
   return {};
 }
 
@@ -52,15 +56,20 @@ Result<std::vector<LocalFile>> SweepFiles::map_own(Submission& task) {
   }
   if (script_varies_) {
     VCP_TRY(add_script(task, files, finder("argv")));
-    std::erase_if(files,
-                  [this](const LocalFile& file) { return shared_paths_.contains(file.path); });
   }
+  VCP_TRY_ASSIGN(auto modules, add_script_modules(task, packages_, files));
+  const auto is_shared = [this](const std::string& path) { return shared_paths_.contains(path); };
+  std::erase_if(files, [&](const LocalFile& file) { return is_shared(file.path); });
+  std::erase_if(modules, [&](const std::string& path) {
+    return is_shared(path) || !script_modules_.insert(path).second;
+  });
+  announce_script_modules(modules);
   return files;
 }
 
-Result<> SweepFiles::share_packages(std::vector<std::string> requirements,
-                                    const std::string& interpreter, Submission& pattern) {
-  if (requirements.empty()) return {};
+Result<> SweepFiles::share_packages(const std::string& interpreter, Submission& pattern) {
+  if (packages_.empty()) return {};
+  std::vector<std::string> requirements = packages_;
   for (std::string& requirement : requirements) {
     if (requirement.ends_with(".whl")) requirement = paths_.find("package", requirement);
   }
@@ -83,6 +92,10 @@ Result<SweepFiles::OfTask> SweepFiles::send(Submission& task) {
   OfTask files{.own = std::move(own), .sent = sent_shared_};
   std::size_t room = kMaxOwnInlineBytes;
   for (const LocalFile& file : files.own) {
+    // A file that the user gives to this task replaces the module beside the script.
+    if (script_modules_.contains(file.path)) {
+      std::erase_if(files.sent, [&file](const SentFile& each) { return each.path == file.path; });
+    }
     if (const auto known = blobs_.find(file.source.string()); known != blobs_.end()) {
       files.sent.push_back({.path = file.path, .blob_id = known->second});
       continue;

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "session.hpp"
@@ -24,7 +25,9 @@ class SweepFiles {
     std::vector<SentFile> sent;
   };
 
-  SweepFiles(Session& session, SweepPaths& paths) : session_(session), paths_(paths) {}
+  /// `packages` are the requirements for Python packages.
+  SweepFiles(Session& session, SweepPaths& paths, std::vector<std::string> packages)
+      : session_(session), paths_(paths), packages_(std::move(packages)) {}
 
   /// Takes the files without placeholders out of `pattern`, and finds its script unless that has
   /// placeholders. `parameters` may come from any task.
@@ -33,9 +36,8 @@ class SweepFiles {
   /// Returns the files that `task` has besides the shared ones, and updates the name of its script.
   [[nodiscard]] Result<std::vector<LocalFile>> map_own(Submission& task);
 
-  /// Adds Python packages to the shared files, and what the tasks need for them to `pattern`.
-  [[nodiscard]] Result<> share_packages(std::vector<std::string> requirements,
-                                        const std::string& interpreter, Submission& pattern);
+  /// Adds the packages to the shared files, and what the tasks need for them to `pattern`.
+  [[nodiscard]] Result<> share_packages(const std::string& interpreter, Submission& pattern);
 
   /// Uploads the shared files. Call it once, before `send`.
   [[nodiscard]] Result<> send_shared();
@@ -50,10 +52,12 @@ class SweepFiles {
 
   Session& session_;
   SweepPaths& paths_;
+  std::vector<std::string> packages_;
   bool script_varies_ = false;
   std::string loader_;  ///< the script that starts each task's own, if there are packages
   std::vector<LocalFile> shared_;
-  std::set<std::string> shared_paths_;
+  std::set<std::string> shared_paths_;    ///< without `script_modules_`
+  std::set<std::string> script_modules_;  ///< the files that are sent because a script imports them
   std::vector<SentFile> sent_shared_;
   std::map<std::string, std::string> blobs_;  ///< the tasks' own uploads, by local path
 };

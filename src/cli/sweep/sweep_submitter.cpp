@@ -105,7 +105,7 @@ class SweepSubmitter {
         count_(count),
         pattern_(arguments.pattern),
         inputs_(session),
-        files_(session, paths) {}
+        files_(session, paths, arguments.packages) {}
 
   /// Checks that every task can be built, before any is submitted.
   [[nodiscard]] Result<> check() {
@@ -151,7 +151,7 @@ class SweepSubmitter {
     sources_.merge(sources_of(files_.shared(), arguments_.table));
     sources_.insert({arguments_.file, arguments_.pattern.module});
     VCP_TRY(check_target());
-    VCP_TRY(files_.share_packages(arguments_.packages, module_id_, pattern_));
+    VCP_TRY(files_.share_packages(module_id_, pattern_));
     VCP_TRY(files_.send_shared());
     const SignalHold interruption(
         "\nvcp: cancelling the set, because not all of its tasks have been submitted\n");
