@@ -11,6 +11,7 @@
 #include "ids.hpp"
 #include "output/print.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/system/child_process.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -75,6 +76,30 @@ constexpr auto kModuleColumns = std::to_array<Column>({
     {"PUBLISHED", "/published"},
 });
 
+/// Looks up one of the interpreters that come with the Python package, which uploads them without
+/// a name. `missing` begins the message if this machine does not have it either.
+Result<std::string> get_interpreter(Session& session, const std::string& name,
+                                    const std::string& missing) {
+  // The current folder is taken off the path, because the user's files could hide modules.
+  const auto folder = output_of_program(
+      {"python3", "-c",
+       "import sys; sys.path[:] = filter(None, sys.path); import importlib.util; "
+       "found = importlib.util.find_spec('ambient_vcp'); "
+       "print(*found.submodule_search_locations[:1] if found and found.origin else (), end='')"});
+  const std::string file = folder.value_or("") + "/" + name + ".wasm";
+  std::error_code ignored;
+  if (!folder || folder->empty() || !std::filesystem::is_regular_file(file, ignored)) {
+    return fail(Code::not_found, missing + ", and python3 has no package ambient_vcp with this " +
+                                     "interpreter; build it with clients/python/interpreter/build" +
+                                     (name == "python" ? "" : " --" + name.substr(7)) +
+                                     ", then run `vcp modules add " + name + ".wasm --name " +
+                                     name + "`");
+  }
+  VCP_TRY_ASSIGN(const auto bytes, read_file(file, kMaxModuleBytes));
+  auto known = session.get("/modules/" + sha256(bytes).to_string() + "?own=true");
+  return known ? known : upload(session, file);
+}
+
 Result<std::string> get_module(Session& session, const std::string& module) {
   if (Digest::parse(module)) return session.get("/modules/" + module);
   std::error_code ignored;
@@ -84,7 +109,11 @@ Result<std::string> get_module(Session& session, const std::string& module) {
   const std::size_t prefix = module.starts_with("sha256:") ? 7 : 0;
   const bool is_hash = module.find_first_not_of("0123456789abcdef", prefix) == std::string::npos;
   if (!is_hash) {
-    return fail(Code::not_found, "there is neither a file nor a module called '" + module + "'");
+    const std::string missing = "there is neither a file nor a module called '" + module + "'";
+    if (module == "python" || module == "python-numpy" || module == "python-pandas") {
+      return get_interpreter(session, module, missing);
+    }
+    return fail(Code::not_found, missing);
   }
   const auto id = find_id(session, *id_kind("MODULE"), module);
   return id ? session.get("/modules/" + *id) : id;
