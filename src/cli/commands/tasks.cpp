@@ -11,6 +11,7 @@
 #include "json/exact.hpp"
 #include "json/responses.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
 #include "submit/delivery.hpp"
 #include "submit/run_segments.hpp"
 #include "submit/task_log.hpp"
@@ -156,6 +157,7 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
   VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, path_of(arguments)));
   ResultFolder folder(arguments.file);
   const Result<> fetched = fetch_files(session, task, folder);
+  if (fetched && may_have_lost_files(session, task)) print_warning(kNoFilesKept);
   // Keep earlier results, so that the files of several tasks can be collected in one folder.
   return to_exit(fetched ? folder.finish(EarlierResults::keep) : fetched);
 }

@@ -127,6 +127,14 @@ Result<> fetch_files(Session& session, const TaskInfo& task, ResultFolder& folde
                           : fail(Code::io, "the download ended before all files were received");
 }
 
+bool may_have_lost_files(Session& session, const TaskInfo& task) {
+  if (!is_completed(task) || !task.result || !task.result->files.empty()) return false;
+  const auto settings =
+      fetch<TaskSettings>(session, "/tasks/" + client::percent_encode(task.task_id) + "/settings");
+  // A server that is too old to answer gets the benefit of the doubt.
+  return settings && settings->limits.scratch_bytes > 0;
+}
+
 Result<> copy_files(const wasm::Outcome& outcome, ResultFolder& folder) {
   for (std::size_t i = 0; outcome.files && i < outcome.files->count(); ++i) {
     VCP_TRY(copy_output(*outcome.files, i, folder));

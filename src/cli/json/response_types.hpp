@@ -90,6 +90,16 @@ struct TaskInfo {
     "checkpoints", checkpoints); }
 };
 
+struct TaskLimits {
+  std::uint64_t scratch_bytes = 0;
+  void describe(auto visit) { visit("scratch_bytes", scratch_bytes); }
+};
+
+struct TaskSettings {
+  TaskLimits limits;
+  void describe(auto visit) { visit("limits", limits); }
+};
+
 struct TaskPage {
   std::optional<std::vector<TaskInfo>> items;
   std::string next_cursor;

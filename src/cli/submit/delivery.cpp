@@ -34,6 +34,7 @@ Result<> write_results(Session& session, const TaskInfo& task, ResultFolder& fol
     return folder.finish(EarlierResults::keep);
   }
   VCP_TRY(fetch_files(session, task, folder));
+  if (may_have_lost_files(session, task)) print_warning(kNoFilesKept);
   return folder.finish(completed ? EarlierResults::remove : EarlierResults::keep);
 }
 

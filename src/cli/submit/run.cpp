@@ -114,6 +114,10 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const RunArguments& a
   if (!arguments.out.empty()) {
     ResultFolder results(arguments.out, inputs);
     VCP_TRY(copy_files(outcome, results));
+    const bool is_empty = !outcome.files || outcome.files->count() == 0;
+    if (is_empty && arguments.scratch_mb && outcome.status == RunStatus::ok) {
+      print_warning(kNoFilesKept);
+    }
   }
   if (outcome.status == RunStatus::ok) return Exit::success;
   // No node is involved in a local run, so a fault of the machine has a different name here.

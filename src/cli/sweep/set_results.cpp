@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <iterator>
+#include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -161,17 +162,26 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
   const std::size_t digits = index_digits(info);
   ResultFolder folder(target.folder, target.inputs);
   TaskTable table("file", target.raw);
+  std::optional<TaskInfo> first_completed;
+  bool has_results = false;
   const auto write = [&](const TaskInfo& task) -> Result<> {
     std::string name = is_completed(task) ? file_name(task, digits) : "";
     table.add(task, name);
     if (!is_completed(task)) return {};
     VCP_TRY_ASSIGN(const std::string output, output_of(task));
+    if (!first_completed) first_completed = task;
+    // Without /out, the folder is meant for what the tasks print.
+    has_results |= keeps_files(task) ? !task.result->files.empty() : !output.empty();
     if (!keeps_files(task)) return folder.write_file(name, output);
     const Result<> fetched = fetch_files(session, task, folder, name + "/");
     if (!fetched || output.empty()) return fetched;
     return folder.write_file(name.append(kOutputExtension), output);
   };
   VCP_TRY(for_each_task(session, set, "", write));
+  if (!has_results && first_completed && may_have_lost_files(session, *first_completed)) {
+    print_warning(std::string(kNoFilesKept) +
+                  (keeps_files(*first_completed) ? "" : ", and set out_mb"));
+  }
   VCP_TRY_ASSIGN(const std::string index, table.take_text());
   VCP_TRY(folder.write_file(kIndexFile, index));
   return folder.finish(supersedes_earlier ? EarlierResults::remove : EarlierResults::keep);
