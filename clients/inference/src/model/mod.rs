@@ -2,7 +2,9 @@
 //! Reads a model in the layout of a Hugging Face repository, and chooses the engine for it.
 
 pub mod files;
+pub mod mapping;
 pub mod settings;
+mod tensors;
 pub mod weights;
 
 use anyhow::{Result, bail};

@@ -1,133 +1,198 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loads a model's weights as `f32`. candle's own loaders either map the file, which WASI cannot,
-//! or keep a second copy of it in memory.
+//! Finds a model's safetensors files and checks their headers, which is all that a plan can see.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{Read, Seek, SeekFrom};
+use std::io::Read;
+use std::ops::Range;
+use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
-use candle_core::{DType, Device, Tensor};
+use candle_core::{DType, Device};
 use candle_nn::VarBuilder;
-use half::f16;
 use safetensors::tensor::{Dtype, Metadata};
-use zerocopy::IntoBytes;
+use serde::Deserialize;
 
 use super::Footprint;
 use super::files::{self, path_of};
+use super::tensors::Tensors;
+#[allow(unused_imports)]
+pub use super::tensors::floats;
 
 const FILE: &str = "model.safetensors";
+const INDEX: &str = "model.safetensors.index.json";
 
 /// The message for weights that lack a tensor, or have one of the wrong shape.
 pub const MISMATCH: &str = "model.safetensors does not match config.json";
 
-/// The message for a result that is not finite although all weights are.
+/// The message for a result that is not finite.
 pub const OVERFLOW: &str = "the model's result is not finite; model.safetensors may be damaged";
 
-/// The number of 16-bit values that are converted together, while they are in the cache.
-const CHUNK: usize = 1 << 15;
+/// The limit of the safetensors library.
+const MAX_HEADER_BYTES: u64 = 100_000_000;
+
+/// A tensor as a header describes it.
+pub(super) struct Stored {
+    pub file: Arc<str>,
+    pub bytes: Range<u64>,
+    pub dtype: Dtype,
+    pub shape: Vec<usize>,
+}
+
+impl Stored {
+    pub fn count(&self) -> usize {
+        self.shape.iter().product()
+    }
+
+    fn is_supported(&self) -> bool {
+        matches!(self.dtype, Dtype::F32 | Dtype::F16 | Dtype::BF16)
+    }
+
+    pub fn refusal(&self, name: &str) -> String {
+        format!("unsupported model: {name} has the type {}, not F32, F16 or BF16", self.dtype)
+    }
+}
 
 /// A model's safetensors files.
-pub struct Weights;
+pub struct Weights {
+    files: Vec<String>,
+    tensors: Arc<BTreeMap<String, Stored>>,
+    /// The size of the files whose headers a plan lacks, which is the least that they need.
+    unseen_bytes: u64,
+}
 
 impl Weights {
     pub fn exist() -> bool {
-        files::has(FILE)
+        files::chosen_weights().is_some() || files::has(FILE) || files::has(INDEX)
     }
 
     pub fn inspect() -> Result<Self> {
-        Ok(Self)
+        let files = names_of_files()?;
+        let mut tensors = BTreeMap::new();
+        let mut unseen_bytes = 0u64;
+        for file in &files {
+            let Some(header) = tensors_in(file)? else {
+                unseen_bytes = unseen_bytes.saturating_add(files::size_of(file).unwrap_or(0));
+                continue;
+            };
+            for (name, tensor) in header {
+                if let Some(Stored { file: first, .. }) = tensors.get(&name) {
+                    bail!("the weights are damaged: {first} and {file} both contain {name}");
+                }
+                tensors.insert(name, tensor);
+            }
+        }
+        check_types(&tensors)?;
+        Ok(Self { files, tensors: Arc::new(tensors), unseen_bytes })
     }
 
     pub fn footprint(&self) -> Footprint {
-        Footprint { files: vec![FILE.into()], loaded_mb: files::size_of(FILE).unwrap_or(0) >> 20 }
+        let supported = self.tensors.values().filter(|tensor| tensor.is_supported());
+        let bytes: u64 = supported.map(|tensor| 4 * tensor.count() as u64).sum();
+        let loaded_mb = bytes.saturating_add(self.unseen_bytes).div_ceil(1 << 20);
+        Footprint { files: self.files.clone(), loaded_mb }
     }
 
     /// Returns a tensor's shape, or `None` if it is missing or a plan lacks the header.
-    pub fn shape_of(&self, _name: &str) -> Option<&[usize]> {
-        None
+    pub fn shape_of(&self, name: &str) -> Option<&[usize]> {
+        Some(&self.tensors.get(name)?.shape)
     }
 
+    /// Returns a source of `f32` tensors, which reads each when it is first asked for.
     pub fn load(&self) -> Result<VarBuilder<'static>> {
-        load()
+        let tensors = Tensors::new(self.tensors.clone(), self.footprint().loaded_mb);
+        Ok(VarBuilder::from_backend(Box::new(tensors), DType::F32, Device::Cpu))
     }
 }
 
-fn load() -> Result<VarBuilder<'static>> {
-    let Ok(mut file) = File::open(path_of(FILE)) else {
-        bail!("unsupported model: it has no {FILE}; other formats and split files cannot be read");
+/// Prefers a single file to an index, as transformers does.
+fn names_of_files() -> Result<Vec<String>> {
+    let is_split = !files::has(FILE) && files::has(INDEX);
+    let name = files::chosen_weights().unwrap_or(if is_split { INDEX } else { FILE });
+    if name.ends_with(".safetensors.index.json") {
+        return shards_of(name);
+    }
+    ensure!(name.ends_with(".safetensors"), "unsupported model: {name} is not a safetensors file");
+    ensure!(files::has(name), "unsupported model: it has no {name}");
+    Ok(vec![name.into()])
+}
+
+fn shards_of(index: &str) -> Result<Vec<String>> {
+    #[derive(Deserialize)]
+    struct Index {
+        weight_map: BTreeMap<String, String>,
+    }
+    let text = files::optional_text(index)?.with_context(|| format!("cannot read {index}"))?;
+    let Index { weight_map } =
+        serde_json::from_str(&text).with_context(|| format!("{index} is damaged"))?;
+    ensure!(!weight_map.is_empty(), "{index} is damaged: it lists no tensors");
+    let folder = index.trim_end_matches(|character| character != '/');
+    let shards: BTreeSet<_> = weight_map.into_values().collect();
+    let path_of_shard = |shard: String| {
+        ensure!(
+            shard.ends_with(".safetensors") && !shard.contains(['/', '\\']),
+            "{index} is damaged: {shard:?} is not the name of a safetensors file"
+        );
+        let path = format!("{folder}{shard}");
+        ensure!(
+            files::has(&path),
+            "the model is incomplete: it has no {path}, which {index} lists"
+        );
+        Ok(path)
     };
-    let header = read_header(&mut file).with_context(|| format!("{FILE} is damaged"))?;
-    let start = file.stream_position()?;
-    let mut infos: Vec<_> = header.tensors().into_iter().collect();
-    // Tensors of this type hold counters and positions, which inference does not need.
-    infos.retain(|(_, info)| info.dtype != Dtype::I64);
-    infos.sort_by_key(|(_, info)| info.data_offsets);
-    check_memory(infos.iter().map(|(_, info)| info.shape.iter().product::<usize>() as u64).sum());
-
-    let mut tensors = HashMap::new();
-    for (name, info) in infos {
-        file.seek(SeekFrom::Start(start + info.data_offsets.0 as u64))?;
-        let count = info.shape.iter().product();
-        let values = match info.dtype {
-            Dtype::F32 => read_floats(&mut file, count)?,
-            Dtype::BF16 => read_halves(&mut file, count, |x| f32::from_bits(u32::from(x) << 16))?,
-            Dtype::F16 => read_halves(&mut file, count, |x| f16::from_bits(x).to_f32())?,
-            other => bail!("unsupported model: {name} has the type {other}, not F32, F16 or BF16"),
-        };
-        ensure!(are_finite(&values), "{FILE} is damaged: {name} contains NaN or infinity");
-        tensors.insert(name, Tensor::from_vec(values, info.shape.as_slice(), &Device::Cpu)?);
-    }
-    Ok(VarBuilder::from_tensors(tensors, DType::F32, &Device::Cpu))
+    shards.into_iter().map(path_of_shard).collect()
 }
 
-/// Reads the list of tensors, and checks that they fill the rest of the file.
-fn read_header(file: &mut File) -> Result<Metadata> {
-    let size = file.metadata()?.len();
-    let mut length = 0u64;
-    file.read_exact(length.as_mut_bytes()).context("it has no header")?;
-    ensure!(&length.to_le_bytes() != b"version ", "it is a Git LFS pointer; run git lfs pull");
-    ensure!(length <= size - 8, "its header would be longer than the file");
+/// Returns the tensors of a file, or `None` if a plan lacks its header.
+fn tensors_in(name: &str) -> Result<Option<Vec<(String, Stored)>>> {
+    let size = files::size_of(name);
+    ensure!(
+        size <= Some(u32::MAX.into()),
+        "unsupported model: {name} is larger than the 4096 MiB that a task has at most"
+    );
+    let header = if files::is_planning() {
+        let Some(outline) = files::outline_of(name) else { return Ok(None) };
+        read_header(outline.as_slice(), size)
+    } else {
+        read_header(File::open(path_of(name)).with_context(|| format!("cannot open {name}"))?, size)
+    };
+    let (start, header) = header.with_context(|| format!("{name} is damaged"))?;
+    let file = Arc::<str>::from(name);
+    let tensors = header.tensors().into_iter().map(|(name, info)| {
+        let bytes = start + info.data_offsets.0 as u64..start + info.data_offsets.1 as u64;
+        (name, Stored { file: file.clone(), bytes, dtype: info.dtype, shape: info.shape.clone() })
+    });
+    Ok(Some(tensors.collect()))
+}
+
+/// Returns where the tensors begin and their list, and checks that they fill the rest of the file.
+fn read_header(mut file: impl Read, size: Option<u64>) -> Result<(u64, Metadata)> {
+    let mut first = [0; 8];
+    file.read_exact(&mut first).context("it has no header")?;
+    ensure!(&first != b"version ", "it is a Git LFS pointer; run git lfs pull");
+    let length = u64::from_le_bytes(first);
+    let start = length.saturating_add(8);
+    ensure!(size.is_none_or(|size| start <= size), "its header would be longer than the file");
+    ensure!(length <= MAX_HEADER_BYTES, "its header has more than {MAX_HEADER_BYTES} bytes");
     let mut text = Vec::new();
     file.take(length).read_to_end(&mut text)?;
     let header: Metadata = serde_json::from_slice(&text).context("its header is invalid")?;
-    let expected = 8 + length + header.data_len() as u64;
+    let expected = start + header.data_len() as u64;
+    let size = size.unwrap_or(expected);
     ensure!(size == expected, "it has {size} bytes, but its header describes {expected}");
-    Ok(header)
+    Ok((start, header))
 }
 
-/// Says how much memory the weights need if the task's limit is lower, and then aborts. After a
-/// failed allocation, the sandbox reports that as `out_of_memory`.
-fn check_memory(values: u64) {
-    // One allocation cannot exceed 2 GiB, so the trial takes pieces of 1 MiB.
-    let megabytes = (4 * values).div_ceil(1 << 20);
-    let mut pieces = vec![Vec::<u8>::new(); megabytes as usize];
-    if pieces.iter_mut().any(|piece| piece.try_reserve_exact(1 << 20).is_err()) {
-        eprintln!("infer: too little memory: the weights alone need {megabytes} MiB");
-        std::process::abort();
+/// Refuses a quantised model before it is uploaded. A few tensors of other types may be ones that
+/// the model never uses, so those are refused only when they are asked for.
+fn check_types(tensors: &BTreeMap<String, Stored>) -> Result<()> {
+    let matrices =
+        tensors.iter().filter(|(name, tensor)| name.ends_with("weight") && tensor.shape.len() > 1);
+    let (supported, others): (Vec<_>, Vec<_>) =
+        matrices.partition(|(_, tensor)| tensor.is_supported());
+    if others.len() > supported.len() {
+        let (name, tensor) = others[0];
+        bail!(tensor.refusal(name));
     }
-    std::hint::black_box(pieces);
-}
-
-fn read_floats(file: &mut File, count: usize) -> Result<Vec<f32>> {
-    let mut values = vec![0.0; count];
-    file.read_exact(values.as_mut_bytes())?;
-    Ok(values)
-}
-
-fn read_halves(file: &mut File, count: usize, widen: impl Fn(u16) -> f32) -> Result<Vec<f32>> {
-    let mut values = Vec::with_capacity(count);
-    let mut buffer = vec![0u16; count.min(CHUNK)];
-    while values.len() < count {
-        let chunk = &mut buffer[..CHUNK.min(count - values.len())];
-        file.read_exact(chunk.as_mut_bytes())?;
-        values.extend(chunk.iter().map(|&bits| widen(bits)));
-    }
-    Ok(values)
-}
-
-/// Returns whether no value is NaN or infinite. It has no early exit, so that it is vectorised.
-fn are_finite(values: &[f32]) -> bool {
-    let largest = values.iter().fold(0, |largest, value| value.abs().to_bits().max(largest));
-    largest < f32::INFINITY.to_bits()
+    Ok(())
 }
