@@ -4,6 +4,7 @@
 //! docs/internals/inference.md describes how the clients use it.
 
 mod batch;
+mod classes;
 mod generate;
 mod images;
 mod job;
