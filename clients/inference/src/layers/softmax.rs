@@ -3,38 +3,18 @@
 
 use std::f32::consts::LOG2_E;
 
-use candle_core::{CpuStorage, InplaceOp1, Layout, Result, bail};
-
-/// Replaces each row `x` of a contiguous `f32` tensor with `softmax(factor * x)`.
-pub struct ScaledSoftmax {
-    pub factor: f32,
-}
-
-impl InplaceOp1 for ScaledSoftmax {
-    fn name(&self) -> &'static str {
-        "scaled-softmax"
-    }
-
-    fn cpu_fwd(&self, storage: &mut CpuStorage, layout: &Layout) -> Result<()> {
-        let (CpuStorage::F32(values), Some((start, end)), &[.., columns @ (1..)]) =
-            (storage, layout.contiguous_offsets(), layout.dims())
-        else {
-            bail!("softmax needs contiguous rows of f32");
-        };
-        let factor = self.factor * LOG2_E;
-        for row in values[start..end].chunks_exact_mut(columns) {
-            let largest = reduce(row, f32::NEG_INFINITY, |a, b| if a < b { b } else { a });
-            row.iter_mut().for_each(|x| *x = power_of_two((*x - largest) * factor));
-            let share = reduce(row, 0.0, |a, b| a + b).recip();
-            row.iter_mut().for_each(|x| *x *= share);
-        }
-        Ok(())
-    }
+/// Replaces the values `x` with `softmax(factor * x)`.
+pub fn softmax(row: &mut [f32], factor: f32) {
+    let factor = factor * LOG2_E;
+    let largest = reduce(row, f32::NEG_INFINITY, |a, b| if a < b { b } else { a });
+    row.iter_mut().for_each(|x| *x = power_of_two((*x - largest) * factor));
+    let share = reduce(row, 0.0, |a, b| a + b).recip();
+    row.iter_mut().for_each(|x| *x *= share);
 }
 
 /// Combines all values, in eight independent lanes.
 #[inline(always)]
-fn reduce(values: &[f32], neutral: f32, combine: impl Fn(f32, f32) -> f32) -> f32 {
+pub fn reduce(values: &[f32], neutral: f32, combine: impl Fn(f32, f32) -> f32) -> f32 {
     let (chunks, rest) = values.as_chunks::<8>();
     let mut lanes = [neutral; 8];
     for chunk in chunks {
@@ -46,7 +26,7 @@ fn reduce(values: &[f32], neutral: f32, combine: impl Fn(f32, f32) -> f32) -> f3
 /// Returns 2^x for x <= 0, with a relative error below 3e-7. Returns 2^-100 for smaller results,
 /// which no sum with 1 can notice, and NaN for NaN.
 #[inline(always)]
-fn power_of_two(x: f32) -> f32 {
+pub fn power_of_two(x: f32) -> f32 {
     // Taylor's series of 2^f, from the sixth power down.
     const SERIES: [f32; 7] =
         [1.540353e-4, 1.3333558e-3, 9.618129e-3, 5.550411e-2, 2.402265e-1, 6.931472e-1, 1.0];
