@@ -11,6 +11,7 @@
 
 #include "vcp/base/random.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/wasm/immutable_file.hpp"
 
 namespace vcp::node {
 
@@ -67,7 +68,7 @@ std::shared_ptr<const MappedFile> DiskCache::find(const Digest& id) {
       drop(entry);
       return nullptr;
     }
-    entry->mapped = std::make_shared<const MappedFile>(*std::move(file));
+    entry->mapped = wasm::immutable_file(*std::move(file));
   }
   entries_.splice(entries_.begin(), entries_, entry);
   return entry->mapped;
@@ -98,7 +99,7 @@ Result<> DiskCache::admit(const Digest& id, Incoming& incoming) {
   if (index_.contains(id)) return {};
   evict_for(file.size());
   VCP_TRY(with_cache_error(files_.publish(file.path(), id)));
-  insert({id, file.size(), std::make_shared<const MappedFile>(std::move(mapped))});
+  insert({id, file.size(), wasm::immutable_file(std::move(mapped))});
   return {};
 }
 

@@ -68,6 +68,12 @@ class Call {
   [[nodiscard]] virtual std::span<char> buffer_for(std::uint32_t pointer,
                                                    std::uint32_t size) const = 0;
 
+  /// Offers the engine all bytes of an input file that a read is about to copy to `pointer`, where
+  /// they must fit. Returns true if it has put them there by cheaper means. May stop the call.
+  [[nodiscard]] virtual bool map_input(std::uint32_t /*pointer*/, std::string_view /*bytes*/) {
+    return false;
+  }
+
   /// Returns the outcome. Nothing may run afterwards.
   [[nodiscard]] virtual Outcome finish();
 

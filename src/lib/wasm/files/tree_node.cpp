@@ -94,6 +94,18 @@ Result<std::size_t> TreeNode::read(std::uint64_t offset, std::span<char> out) co
   return offset < given.size() ? given.copy(out.data(), out.size(), offset) : 0;
 }
 
+std::string_view TreeNode::input_at(std::uint64_t offset, std::size_t count) const {
+  const std::string_view input = stored ? stored->original() : given;
+  if (offset >= input.size()) return {};
+  const std::string_view bytes = input.substr(offset, count);
+  if (!stored) return bytes;
+  std::uint64_t end = offset;
+  while (end - offset < bytes.size() && stored->is_shared(end / kLeafBytes)) {
+    end += kLeafBytes - end % kLeafBytes;
+  }
+  return bytes.substr(0, end - offset);
+}
+
 std::uint64_t TreeNode::dotdot_inode() const {
   if (const TreeNodePtr above = parent.lock()) return above->inode;
   return parent_inode != 0 ? parent_inode : inode;

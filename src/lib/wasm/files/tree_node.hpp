@@ -71,6 +71,9 @@ struct TreeNode {
   /// Reads from `offset` into `out`. Returns the number of bytes read, which is short at EOF. Fails
   /// only on disk errors.
   [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<char> out) const;
+
+  /// Returns up to `count` bytes from `offset` on, as far as they are still those of an input file.
+  [[nodiscard]] std::string_view input_at(std::uint64_t offset, std::size_t count) const;
 };
 
 /// Creates a node that is not in any directory, with all its times set to `now`.

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "compile/configuration.hpp"
+#include "file_pages.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
@@ -24,6 +25,12 @@ constexpr std::size_t kKeptBytes = std::size_t{1} << 20;
 /// Memory left free for the rest of a memory-limited process, which could not survive a failed
 /// allocation.
 constexpr std::size_t kHeadroomBytes = std::size_t{32} << 20;
+
+/// A smaller read is copied, which costs about as much as the loss of its slot.
+constexpr std::size_t kMinLargeReadBytes = std::size_t{4} << 20;
+
+/// Each large read can add two mappings, and all calls share the 65,530 that a process may have.
+constexpr std::size_t kMaxLargeReads = 64;
 
 thread_local MemoryUse* current_use = nullptr;
 
@@ -75,7 +82,12 @@ struct LinearMemory {
 
   ~LinearMemory() {
     if (is_program_memory()) use->base = nullptr, use->size = 0;
-    pool->release(slot, image);
+    // Discarding a file's pages would bring back the file, and the next call must find zeros.
+    if (is_program_memory() && use->large_reads > 0) {
+      MemoryPool::destroy(slot);
+    } else {
+      pool->release(slot, image);
+    }
   }
 
   [[nodiscard]] bool is_program_memory() const { return use->program_memory == this; }
@@ -154,6 +166,19 @@ wasmtime_error_t* new_memory(void* env, const wasm_memorytype_t*, std::size_t mi
 
 }  // namespace
 
+bool MemoryUse::map_input(std::uint32_t pointer, std::string_view bytes) {
+  if (bytes.size() < kMinLargeReadBytes || large_reads == kMaxLargeReads) return false;
+  // A compact memory must stay a single mapping. Under a limit on memory, the new mapping would
+  // briefly take room from other calls.
+  const MemoryPool& pool = *static_cast<const LinearMemory*>(program_memory)->pool;
+  if (pool.layout() == MemoryLayout::compact || spare_memory_bytes()) return false;
+  ++large_reads;
+  const FilePlacement placement = map_file_pages(base + pointer, bytes);
+  if (placement == FilePlacement::unchanged) expect_dense_writes(base + pointer, bytes.size());
+  if (placement == FilePlacement::lost) host_failed = true;
+  return placement == FilePlacement::done;
+}
+
 MemoryUse::Scope::Scope(MemoryUse& use) {
   VCP_CHECK(current_use == nullptr);
   current_use = &use;
@@ -162,8 +187,10 @@ MemoryUse::Scope::Scope(MemoryUse& use) {
 MemoryUse::Scope::~Scope() { current_use = nullptr; }
 
 MemoryPool::~MemoryPool() {
-  for (const Slot& slot : free_) munmap(slot.base, kSlotBytes);
+  for (const Slot& slot : free_) destroy(slot);
 }
+
+void MemoryPool::destroy(Slot slot) { munmap(slot.base, kSlotBytes); }
 
 void MemoryPool::install(wasm_config_t& config) {
   wasmtime_memory_creator_t creator{this, new_memory, nullptr};
@@ -189,7 +216,7 @@ MemoryPool::Slot MemoryPool::acquire(std::size_t bytes, const MemoryImage* image
     slot.image_id = image_id;
     return slot;
   }
-  munmap(slot.base, kSlotBytes);
+  destroy(slot);
   return {};
 }
 
@@ -221,7 +248,7 @@ void MemoryPool::release(Slot slot, const MemoryImage* image) {
       return;
     }
   }
-  munmap(slot.base, kSlotBytes);
+  destroy(slot);
 }
 
 bool MemoryPool::grow(Slot& slot, std::size_t bytes) const {

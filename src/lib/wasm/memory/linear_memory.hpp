@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
+#include <string_view>
 #include <vector>
 
 #include "compile/configuration.hpp"
@@ -25,7 +26,11 @@ struct MemoryUse {
   bool host_failed = false;      ///< the system refused an allocation within the limit
   bool over_exceptions = false;  ///< the exception heap exceeded its limit
   const void* program_memory =
-      nullptr;  ///< identifies which of Wasmtime's memories is the program's
+      nullptr;                  ///< identifies which of Wasmtime's memories is the program's
+  std::size_t large_reads = 0;  ///< those for which the memory's mappings may have been changed
+
+  /// Does the work of Call::map_input. Sets `host_failed` if the memory is no longer usable.
+  [[nodiscard]] bool map_input(std::uint32_t pointer, std::string_view bytes);
 
   /// Attributes the memories that this thread creates to `use` until the end of the scope. This is
   /// needed because the C API does not tell a memory creator which store it is allocating for.
@@ -65,6 +70,9 @@ class MemoryPool {
 
   /// Takes a slot back. `image` is the one that was placed in it, if any.
   void release(Slot slot, const MemoryImage* image);
+
+  /// Frees a reserved slot that no other call may get.
+  static void destroy(Slot slot);
 
   /// Makes `bytes` accessible, which may move a compact slot. Returns false on failure.
   [[nodiscard]] bool grow(Slot& slot, std::size_t bytes) const;

@@ -19,8 +19,6 @@ constexpr std::uint64_t kPagePresent = std::uint64_t{1} << 63;
 constexpr std::uint64_t kPageSwapped = std::uint64_t{1} << 62;
 constexpr std::uint64_t kPageOfFile = std::uint64_t{1} << 61;
 
-std::size_t system_page_bytes() { return static_cast<std::size_t>(sysconf(_SC_PAGESIZE)); }
-
 /// Finds the pages that have their own copy, which the first write to a page creates.
 std::optional<PageRuns> read_page_map(std::span<std::uint8_t> range) {
   const std::size_t page = system_page_bytes();
@@ -65,6 +63,8 @@ bool page_map_is_reliable() {
 }
 
 }  // namespace
+
+std::size_t system_page_bytes() { return static_cast<std::size_t>(sysconf(_SC_PAGESIZE)); }
 
 std::optional<PageRuns> written_pages(std::span<std::uint8_t> range) {
   static const bool is_reliable = page_map_is_reliable();

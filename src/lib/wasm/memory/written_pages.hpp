@@ -9,6 +9,8 @@
 
 namespace vcp::wasm {
 
+[[nodiscard]] std::size_t system_page_bytes();
+
 /// Returns the runs of pages in a private mapping that may differ from the file or the zeros behind
 /// it. Returns nullopt if the kernel does not tell. The range must consist of whole pages.
 [[nodiscard]] std::optional<std::vector<std::span<std::uint8_t>>> written_pages(

@@ -72,6 +72,15 @@ std::span<char> WasmtimeCall::buffer_for(std::uint32_t pointer, std::uint32_t si
   return {reinterpret_cast<char*>(memory.base + pointer), size};
 }
 
+bool WasmtimeCall::map_input(std::uint32_t pointer, std::string_view bytes) {
+  const bool is_mapped = memory.map_input(pointer, bytes);
+  if (memory.host_failed) {
+    memory.size = 0;  // The host function that is running must not touch the memory again.
+    check_time();
+  }
+  return is_mapped;
+}
+
 // A shortage of memory overrides whatever happened before it was detected.
 Outcome WasmtimeCall::finish() {
   if (memory.over_exceptions) {

@@ -39,6 +39,7 @@ class WasmtimeCall final : public Call {
   void write(std::uint32_t pointer, std::string_view bytes) const override;
   [[nodiscard]] std::span<char> buffer_for(std::uint32_t pointer,
                                            std::uint32_t size) const override;
+  [[nodiscard]] bool map_input(std::uint32_t pointer, std::string_view bytes) override;
   [[nodiscard]] Outcome finish() override;
 
   MemoryUse memory;

@@ -32,10 +32,21 @@ std::expected<uint32_t, Errno> read_part(Call& call, const Location& file, uint6
   return shared_file(file).read(call, offset, out);
 }
 
+/// Lets the engine map the start of a read from an input file, for the gas that a copy costs.
+/// Returns the number of bytes that are done.
+uint32_t map_start(Call& call, const Location& file, uint64_t offset, const IoVector& vector) {
+  const auto* node = std::get_if<TreeNodePtr>(&file);
+  if (node == nullptr || call.stopped()) return 0;
+  const std::string_view bytes = (*node)->input_at(offset, vector.size);
+  if (!call.map_input(vector.pointer, bytes)) return 0;
+  if (call.charge(bytes.size())) call.check_time();
+  return static_cast<uint32_t>(bytes.size());
+}
+
 /// Reads from `offset` into the program's buffer, until it is full or the file ends.
 std::expected<uint32_t, Errno> fill(Call& call, const OpenFile& file, uint64_t offset,
                                     const IoVector& vector) {
-  uint32_t done = 0;
+  uint32_t done = map_start(call, file.location, offset, vector);
   while (done < vector.size && !call.stopped()) {
     const std::span<char> buffer =
         call.buffer_for(vector.pointer + done, std::min(vector.size - done, kChunkBytes));
