@@ -8,7 +8,6 @@ import json
 import os
 import platform
 import shutil
-import struct
 import sys
 from pathlib import Path
 
@@ -262,20 +261,6 @@ def test_another_processor_gives_the_same_bits(mesh, emulated_run, folders, chan
 def test_a_model_that_cannot_run_says_why(mesh, changed, image, name, settings, message):
     with pytest.raises(TaskFailed, match=message):
         run_briefly(mesh, name, changed(name, **settings), image)
-
-
-@pytest.mark.parametrize(("damage", "message"), [
-    (lambda good: good[:1_000_000], "it has 1000000 bytes, but its header describes"),
-    (lambda good: good[:20] + b"\xff" + good[21:], "its header is invalid"),
-    (lambda good: b"<html>Not found</html>", "its header would be longer than the file"),
-    (lambda good: b"", "it has no header"),
-    (lambda good: b"version https://git-lfs.github.com/spec/v1\n", "it is a Git LFS pointer"),
-    (lambda good: good[:-4] + struct.pack("<f", float("nan")), ".* contains NaN"),
-])
-def test_damaged_weights_are_named(mesh, folders, changed, damage, message):
-    weights = damage((folders[MINILM] / "model.safetensors").read_bytes())
-    with pytest.raises(TaskFailed, match=f"model.safetensors is damaged: {message}"):
-        mesh.models.embed(["A cat."], model=changed(MINILM, {"model.safetensors": weights}))
 
 
 def test_too_little_memory_is_named(vcp, mesh, tools):

@@ -115,13 +115,16 @@ class Infer:
         assert len(outcomes) == len(items)
         return outcomes
 
-    def plan(self, model: Path, *argv: object) -> subprocess.CompletedProcess[bytes]:
-        """Plans as a client does before it has downloaded the weights."""
+    def plan(
+        self, model: Path, *argv: object, outlines: dict[str, Path] | None = None
+    ) -> subprocess.CompletedProcess[bytes]:
+        """Plans as a client does, which has no outlines before it has downloaded the weights."""
         files = files_of(model)
         sizes = {name.removeprefix("model/"): path.stat().st_size for name, path in files.items()}
         small = {
             name: path for name, path in files.items() if path.suffix in (".json", ".txt", ".jinja")
         }
+        small |= {f"outline/{name}": path for name, path in (outlines or {}).items()}
         return self._run(small, ("--plan", *argv), json.dumps({"files": sizes}), 256)
 
     def refusal(self, model: Path, *argv: object) -> str:
