@@ -1,21 +1,89 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decodes an image file into the picture that a viewer would show.
+//! Decodes an image file into the picture that a viewer would show. A failed allocation would end
+//! the whole task, so each step first makes sure of its memory.
 
 use std::io::Cursor;
 
-use anyhow::{Result, ensure};
-use image::{DynamicImage, ImageDecoder, ImageFormat, ImageReader, Rgb, RgbImage, RgbaImage};
+use anyhow::{Context, Result, bail, ensure};
+use image::metadata::Orientation;
+use image::{DynamicImage, ImageDecoder, ImageFormat, ImageReader, Limits, RgbImage, RgbaImage};
+
+const UNREADABLE: &str = "the input is not a readable JPEG, PNG or WebP image";
+const CUT_OFF: &str = "it is cut off";
+
+/// The memory for a decoder's tables and colour profiles.
+const SMALL_PARTS: u64 = 16 << 20;
 
 /// Decodes an image, turns it upright if its Exif data says so, and puts it on a white ground.
 pub fn decode(file: &[u8]) -> Result<RgbImage> {
-    let reader = ImageReader::new(Cursor::new(file)).with_guessed_format()?;
+    let (decoder, orientation, working_bytes) = open(file).context(UNREADABLE)?;
+    let size = decoder.dimensions();
+    let pixels = u64::from(size.0) * u64::from(size.1);
+    ensure_memory(size, &[decoder.total_bytes(), working_bytes])?;
+    let mut image = DynamicImage::from(match DynamicImage::from_decoder(decoder) {
+        Ok(DynamicImage::ImageRgb8(image)) => image,
+        Ok(DynamicImage::ImageRgba8(image)) => on_white(image),
+        Ok(image) => {
+            ensure_memory(size, &[4 * pixels])?;
+            if image.has_alpha() { on_white(image.into_rgba8()) } else { image.into_rgb8() }
+        }
+        Err(error) => return Err(error).context(UNREADABLE),
+    });
+    if orientation != Orientation::NoTransforms {
+        ensure_memory(size, &[3 * pixels])?;
+        image.apply_orientation(orientation);
+    }
+    Ok(image.into_rgb8())
+}
+
+/// Fails unless blocks of these sizes can be allocated together, for an image of this size.
+pub fn ensure_memory((width, height): (u32, u32), blocks: &[u64]) -> Result<()> {
+    let mut trials = Vec::new();
+    for &bytes in blocks {
+        let Ok(bytes) = isize::try_from(bytes) else {
+            bail!("the image is too large: it has {width} x {height} pixels");
+        };
+        let mut trial = Vec::<u8>::new();
+        ensure!(
+            trial.try_reserve_exact(bytes.unsigned_abs()).is_ok(),
+            "too little memory for an image of {width} x {height} pixels; raise --memory-mb"
+        );
+        trials.push(trial);
+    }
+    std::hint::black_box(trials);
+    Ok(())
+}
+
+/// Reads the headers. Also returns the bytes that the decoder needs apart from its result.
+fn open(file: &[u8]) -> Result<(impl ImageDecoder, Orientation, u64)> {
+    let mut reader = ImageReader::new(Cursor::new(file)).with_guessed_format()?;
+    let format = reader.format();
     // The decoder would fill the missing part with grey.
-    ensure!(reader.format() != Some(ImageFormat::Jpeg) || is_whole_jpeg(file), "it is cut off");
+    ensure!(format != Some(ImageFormat::Jpeg) || is_whole_jpeg(file), CUT_OFF);
+    let frame_pixels = if format == Some(ImageFormat::WebP) { webp_frame_pixels(file)? } else { 0 };
+    // This bounds what the compressed parts of a PNG's header expand to.
+    let mut limits = Limits::no_limits();
+    limits.max_alloc = Some(SMALL_PARTS + 2 * file.len() as u64);
+    reader.limits(limits);
     let mut decoder = reader.into_decoder()?;
     let orientation = decoder.orientation()?;
-    let mut image = DynamicImage::from_decoder(decoder)?;
-    image.apply_orientation(orientation);
-    Ok(if image.has_alpha() { on_white(&image.into_rgba8()) } else { image.into_rgb8() })
+
+    let (width, height) = decoder.dimensions();
+    ensure!(width > 0 && height > 0, "it has no pixels");
+    let buffers = match format {
+        Some(ImageFormat::WebP) => {
+            let is_animated = file[12..].starts_with(b"VP8X") && file[20] & 2 != 0;
+            let bytes_per_pixel = match (is_animated, decoder.color_type().has_alpha()) {
+                (true, _) => 16,
+                (false, true) => 7,
+                (false, false) => 4,
+            };
+            bytes_per_pixel * frame_pixels.max(u64::from(width) * u64::from(height))
+        }
+        // The decoder for JPEG returns an error if it cannot have more than some rows.
+        _ => 16 * (decoder.total_bytes() / u64::from(height)),
+    };
+    Ok((decoder, orientation, buffers + SMALL_PARTS))
 }
 
 /// Returns whether the end marker follows the start of the first scan. Earlier segments are
@@ -38,9 +106,39 @@ fn is_whole_jpeg(mut rest: &[u8]) -> bool {
     }
 }
 
-fn on_white(image: &RgbaImage) -> RgbImage {
-    RgbImage::from_fn(image.width(), image.height(), |x, y| {
-        let [colour @ .., alpha] = image.get_pixel(x, y).0.map(u32::from);
-        Rgb(colour.map(|value| (255 - ((255 - value) * alpha + 127) / 255) as u8))
-    })
+/// Returns the area of the largest lossy frame, and fails if a chunk is longer than the file. The
+/// decoder allocates for both before it compares them with anything.
+fn webp_frame_pixels(file: &[u8]) -> Result<u64> {
+    let side = |low, high| u64::from(u16::from_le_bytes([low, high]) & 0x3fff);
+    let (mut rest, mut largest) = (file, 0);
+    while let Some((&[ref name @ .., a, b, c, d], after)) = rest.split_first_chunk::<8>() {
+        let content = after.get(..u32::from_le_bytes([a, b, c, d]) as usize).context(CUT_OFF)?;
+        if let (b"VP8 ", Some(&[a, b, c, d])) = (name, content.get(6..10)) {
+            largest = largest.max(side(a, b) * side(c, d));
+        }
+        // The file and each frame of an animation hold further chunks, after a header.
+        let next = match name {
+            b"RIFF" => content.get(4..),
+            b"ANMF" => after.get(16..),
+            _ => after.get(content.len().next_multiple_of(2)..),
+        };
+        rest = next.unwrap_or_default();
+    }
+    Ok(largest)
+}
+
+/// Blends the colours with white, in the image's own memory.
+fn on_white(image: RgbaImage) -> RgbImage {
+    let (width, height) = image.dimensions();
+    let mut values = image.into_raw();
+    let pixels = values.len() / 4;
+    for pixel in 0..pixels {
+        let alpha = u32::from(values[4 * pixel + 3]);
+        for channel in 0..3 {
+            let darkness = 255 - u32::from(values[4 * pixel + channel]);
+            values[3 * pixel + channel] = (255 - (darkness * alpha + 127) / 255) as u8;
+        }
+    }
+    values.truncate(3 * pixels);
+    RgbImage::from_raw(width, height, values).expect("each pixel has three values")
 }
