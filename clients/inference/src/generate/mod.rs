@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! PLACEHOLDER
 
+pub mod rules;
+
 use anyhow::{Result, bail};
 use lexopt::Parser;
 
