@@ -31,7 +31,7 @@ commands: embed [--lines] [--prefix TEXT] [--dimensions N]
           classify [--top N]
           entities
           transcribe [--language CODE] [--translate]
-          generate [--max-tokens N] [--temperature T] [--system TEXT] [--raw]
+          generate [--max-tokens N] [--temperature T] [--system TEXT] [--date DAY] [--raw]
           run";
 
 /// The most memory that a task can have.
