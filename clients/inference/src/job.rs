@@ -60,6 +60,12 @@ impl Item {
     pub fn options<T: DeserializeOwned>(&self) -> Result<T> {
         T::deserialize(&self.options).context("unsupported request")
     }
+
+    /// Fails if the item has any option.
+    pub fn refuse_options(&self) -> Result<()> {
+        let first = self.options.keys().next();
+        first.map_or(Ok(()), |name| Err(anyhow!("unsupported request: unknown field `{name}`")))
+    }
 }
 
 #[derive(Default)]

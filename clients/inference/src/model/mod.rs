@@ -53,8 +53,15 @@ impl Engine {
 
 pub fn export_advice(task: &str) -> String {
     let model = files::model_name();
+    // An export leaves out how sentence-transformers pools, and where it cuts a text.
+    let copying = if files::has("modules.json") {
+        "copy the model's modules.json, sentence_bert_config.json, \
+         config_sentence_transformers.json and numbered folders into FOLDER, "
+    } else {
+        ""
+    };
     format!(
         "export it with `optimum-cli export onnx --model {model} --task {task} FOLDER`, from the \
-         package optimum-onnx[onnxruntime], and name FOLDER as the model"
+         package optimum-onnx[onnxruntime], {copying}and name FOLDER as the model"
     )
 }

@@ -67,7 +67,10 @@ impl Weights {
     }
 
     pub fn inspect() -> Result<Self> {
-        let files = names_of_files()?;
+        Self::in_files(names_of_files()?)
+    }
+
+    pub fn in_files(files: Vec<String>) -> Result<Self> {
         let mut tensors = BTreeMap::new();
         let mut unseen_bytes = 0u64;
         for file in &files {

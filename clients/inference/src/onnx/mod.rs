@@ -35,6 +35,9 @@ impl Graph {
 pub struct Session;
 
 impl Session {
+    pub fn stacks(&self) -> bool {
+        false
+    }
     pub fn has_input(&self, _name: &str) -> bool {
         false
     }

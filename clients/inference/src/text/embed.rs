@@ -1,43 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `infer embed`: turns texts into vectors, as sentence-transformers does with a BERT model.
+//! `infer embed`: turns texts into vectors, as sentence-transformers does.
 
-use anyhow::{Context, Error, Result, bail, ensure};
-use candle_core::{IndexOp, Tensor};
+use std::borrow::Cow;
+use std::num::NonZeroUsize;
+
+use anyhow::{Context, Result, bail, ensure};
+use candle_core::Tensor;
 use lexopt::{Arg, Parser, ValueExt};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
-use tokenizers::{Tokenizer, TruncationParams};
 
-use crate::bert::{Bert, Config};
-use crate::model::{self, Settings};
-use crate::{read_text, weights};
+use super::network::{Blueprint, Head, Network};
+use super::pooling::{LoadedStep, Pooling, Step, length_of, normalized};
+use super::sentences::{MODEL_FILE, Purpose, Sentences};
+use super::tokenizer::{Encoded, Tokenizer};
+use crate::job::{Item, Job, Output, value_of};
+use crate::model::settings::Settings;
+use crate::model::weights::OVERFLOW;
 
-/// Prints a line of JSON for the input or, with `--lines`, for the JSON string on each of its lines.
-pub fn run(mut arguments: Parser) -> Result<()> {
-    let mut has_lines = false;
-    let mut prefix = String::new();
-    while let Some(argument) = arguments.next()? {
-        match argument {
-            Arg::Long("lines") => has_lines = true,
-            Arg::Long("prefix") => prefix = arguments.value()?.string()?,
-            _ => bail!(argument.unexpected()),
-        }
-    }
-    let input = read_text()?;
-    let texts = if has_lines { parse_lines(&input)? } else { vec![input] };
-    let embedder = Embedder::load()?;
-    // Texts are not padded into a batch, so a vector's bits do not depend on the other texts.
-    for text in texts {
-        println!("{}", serde_json::to_string(&embedder.embed(&format!("{prefix}{text}"))?)?);
-    }
-    Ok(())
+#[derive(Default)]
+struct Arguments {
+    /// Whether an item has a JSON string on each line, rather than one text.
+    has_lines: bool,
+    prefix: Option<String>,
+    dimensions: Option<NonZeroUsize>,
 }
 
-fn parse_lines(input: &str) -> Result<Vec<String>> {
-    let parse = |(line, number)| {
-        serde_json::from_str(line).with_context(|| format!("line {number} is not a JSON string"))
-    };
-    input.lines().zip(1..).map(parse).collect()
+impl Arguments {
+    fn parse(mut parser: Parser) -> Result<Self> {
+        let mut arguments = Self::default();
+        while let Some(argument) = parser.next()? {
+            match argument {
+                Arg::Long("lines") => arguments.has_lines = true,
+                Arg::Long("prefix") => arguments.prefix = Some(parser.value()?.string()?),
+                Arg::Long("dimensions") => {
+                    arguments.dimensions =
+                        Some(value_of("--dimensions", &mut parser, "1 or more")?);
+                }
+                _ => bail!(argument.unexpected()),
+            }
+        }
+        Ok(arguments)
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Options {
+    dimensions: Option<NonZeroUsize>,
 }
 
 #[derive(Serialize)]
@@ -47,112 +56,145 @@ struct Embedding {
     vector: Vec<f32>,
 }
 
+pub fn embed(parser: Parser) -> Result<Job> {
+    let mut arguments = Arguments::parse(parser)?;
+    let config = Settings::config()?;
+    let mut sentences = Sentences::read(Purpose::Embed)?;
+    let mut modules = sentences.modules.iter().peekable();
+    let listed = modules.next_if(|module| module.class() == "Pooling");
+    let class = config.peek("/architectures/0").as_str().unwrap_or_default();
+    ensure!(
+        listed.is_some() || !class.ends_with("ForSequenceClassification"),
+        "unsupported model: it scores texts or pairs of texts ({class}), and has no embeddings"
+    );
+    let is_causal = class.ends_with("ForCausalLM") && config.peek("/is_causal") != false;
+    let pooling = Pooling::read(listed, is_causal)?;
+    let steps: Vec<_> = modules.map(Step::read).collect::<Result<_>>()?;
+    let blueprint = Blueprint::read(&config, Head::None, sentences.modules.is_empty())?;
+    let tokenizer = Tokenizer::load(&config)?;
+    let limit = blueprint.max_length.min(sentences.max_length.unwrap_or(tokenizer.max_length));
+    tokenizer.room(limit, false)?;
+    let kept_size: Option<NonZeroUsize> = Settings::optional(MODEL_FILE)?.get("/truncate_dim")?;
+    // Until its sixth version, sentence-transformers did this for all models. BERT keeps its bits.
+    let trims = config.architecture() == "bert";
+    if let Some(prefix) = arguments.prefix.take() {
+        sentences.prompt = prefix;
+    }
+
+    let footprints: Vec<_> = steps.iter().filter_map(Step::footprint).collect();
+    let mut job = blueprint.job(limit, move |network| {
+        let steps = steps.iter().map(Step::load).collect::<Result<_>>()?;
+        let embedder = Embedder {
+            arguments,
+            sentences,
+            trims,
+            tokenizer,
+            limit,
+            network,
+            pooling,
+            steps,
+            kept_size,
+        };
+        let skipped = embedder.skipped_tokens()?;
+        Ok(Box::new(move |items| embedder.run(&items, skipped)))
+    });
+    for footprint in footprints {
+        job.weights.files.extend(footprint.files);
+        job.weights.loaded_mb += footprint.loaded_mb;
+    }
+    Ok(job)
+}
+
 struct Embedder {
-    network: Bert,
+    arguments: Arguments,
+    sentences: Sentences,
+    trims: bool,
     tokenizer: Tokenizer,
+    limit: usize,
+    network: Network,
     pooling: Pooling,
-    lowers_case: bool,
+    steps: Vec<LoadedStep>,
+    /// The model's `truncate_dim`.
+    kept_size: Option<NonZeroUsize>,
 }
 
 impl Embedder {
-    fn load() -> Result<Self> {
-        let settings = Settings::required("config.json")?;
-        if settings.architecture() != "bert" {
-            return Err(settings.unsupported("embed", "bert"));
-        }
-        settings.allow_only("/hidden_act", &[json!("gelu"), json!("relu")])?;
-        settings.allow_only("/position_embedding_type", &[json!("absolute")])?;
-        settings.allow_only("/is_decoder", &[json!(false)])?;
-        Settings::optional("config_sentence_transformers.json")?
-            .allow_only("/default_prompt_name", &[])?;
-        let config: Config = settings.get("")?;
-        let pooling = Pooling::read()?;
-        let head = settings.json["architectures"][0].as_str().unwrap_or_default();
-        ensure!(
-            pooling.is_listed || !head.ends_with("ForSequenceClassification"),
-            "unsupported model: it scores texts or pairs of texts ({head}), and has no embeddings"
-        );
-
-        let sentences = Settings::optional("sentence_bert_config.json")?.json;
-        let tokens = Settings::optional("tokenizer_config.json")?.json;
-        let length = sentences["max_seq_length"].as_f64().or(tokens["model_max_length"].as_f64());
-        let max_length = config.max_position_embeddings.min(length.unwrap_or(f64::MAX) as usize);
-        let mut tokenizer = model::tokenizer()?;
-        tokenizer
-            .with_truncation(Some(TruncationParams { max_length, ..Default::default() }))
-            .map_err(Error::from_boxed)?;
-
-        let network = Bert::load(weights::load()?, &config).context(weights::MISMATCH)?;
-        Ok(Self { network, tokenizer, pooling, lowers_case: sentences["do_lower_case"] == true })
+    fn encode(&self, text: &str) -> Result<Encoded> {
+        let text = self.sentences.prepare(&self.sentences.prompt, text);
+        self.tokenizer.encode(if self.trims { text.trim() } else { &text }, self.limit)
     }
 
-    fn embed(&self, text: &str) -> Result<Embedding> {
-        let text = if self.lowers_case { &text.to_lowercase() } else { text };
-        let encoding = self.tokenizer.encode_fast(text.trim(), true).map_err(Error::from_boxed)?;
-        let states = self.network.states(encoding.get_ids())?;
-        let vector: Vec<f32> = self.pooling.apply(&states)?.to_vec1()?;
-        ensure!(vector.iter().all(|value| value.is_finite()), weights::OVERFLOW);
-        let truncated = !encoding.get_overflowing().is_empty();
-        Ok(Embedding { tokens: encoding.len(), truncated, vector })
-    }
-}
-
-/// The steps that reduce the states of a text's tokens to one vector. A plain BERT model lists no
-/// steps, and gets the mean.
-#[derive(Default)]
-struct Pooling {
-    is_listed: bool,
-    takes_first_token: bool,
-    normalizes: bool,
-}
-
-impl Pooling {
-    fn read() -> Result<Self> {
-        #[derive(Deserialize)]
-        struct Module {
-            r#type: String,
-            path: String,
+    /// Returns the number of tokens at the start of each text that the pooling leaves out.
+    fn skipped_tokens(&self) -> Result<usize> {
+        if self.pooling.includes_prompt || self.sentences.prompt.is_empty() {
+            return Ok(0);
         }
-        let modules: Option<Vec<Module>> = Settings::optional("modules.json")?.get("")?;
-        let mut pooling = Self::default();
-        for module in modules.unwrap_or_default() {
-            match module.r#type.rsplit('.').next() {
-                Some("Transformer") => {}
-                Some("Pooling") => {
-                    pooling.is_listed = true;
-                    pooling.takes_first_token = takes_first_token(&module.path)?;
-                }
-                Some("Normalize") => pooling.normalizes = true,
-                _ => bail!("unsupported operator: modules.json lists {}", module.r#type),
+        let ids = self.encode("")?.ids;
+        let mut special =
+            self.tokenizer.named_tokens.values().filter_map(|it| self.tokenizer.token_to_id(it));
+        let is_closed = special.any(|id| ids.last() == Some(&id));
+        Ok(ids.len() - usize::from(is_closed))
+    }
+
+    fn run(&self, items: &[Item], skipped: usize) -> Vec<Result<Output>> {
+        let requests: Vec<_> = items.iter().map(|item| self.texts_of(item)).collect();
+        let texts = requests.iter().flatten().flatten().map(|text| self.encode(text)).collect();
+        let vectors = self.network.run(texts, |text, states| {
+            let pooled = if self.network.is_pooled() {
+                states.get(0)?
+            } else {
+                self.pooling.apply(&states, skipped)?
+            };
+            let vector = self.steps.iter().try_fold(pooled, |vector, step| step(&vector))?;
+            Ok(Embedding {
+                tokens: text.ids.len(),
+                truncated: text.truncated,
+                vector: vector.to_vec1()?,
+            })
+        });
+        let mut vectors = vectors.into_iter();
+        let answer = |(item, texts): (&Item, Result<Vec<_>>)| {
+            let embeddings: Vec<_> = vectors.by_ref().take(texts?.len()).collect();
+            self.output(embeddings, item.options()?)
+        };
+        items.iter().zip(requests).map(answer).collect()
+    }
+
+    fn texts_of<'a>(&self, item: &'a Item) -> Result<Vec<Cow<'a, str>>> {
+        if !self.arguments.has_lines {
+            return Ok(vec![item.text()?.into()]);
+        }
+        let parse = |(line, number)| {
+            serde_json::from_str(line)
+                .with_context(|| format!("line {number} is not a JSON string"))
+        };
+        item.text()?.lines().zip(1..).map(parse).collect()
+    }
+
+    fn output(&self, embeddings: Vec<Result<Embedding>>, options: Options) -> Result<Output> {
+        let (mut output, mut tokens) = (Output::default(), 0);
+        for embedding in embeddings {
+            let mut embedding = embedding?;
+            ensure!(embedding.vector.iter().all(|value| value.is_finite()), OVERFLOW);
+            if let Some(size) = options.dimensions.or(self.arguments.dimensions) {
+                embedding.vector = shortened(embedding.vector, size.get())?;
+            } else if let Some(size) = self.kept_size {
+                embedding.vector.truncate(size.get());
             }
+            tokens += embedding.tokens;
+            output.content.extend(Output::line_of_json(&embedding)?.content);
         }
-        Ok(pooling)
-    }
-
-    fn apply(&self, states: &Tensor) -> candle_core::Result<Tensor> {
-        let vector = if self.takes_first_token { states.i(0)? } else { states.mean(0)? };
-        if !self.normalizes {
-            return Ok(vector);
-        }
-        vector.broadcast_div(&vector.sqr()?.sum_all()?.sqrt()?)
+        output.details.insert("prompt_tokens".into(), tokens.into());
+        Ok(output)
     }
 }
 
-/// Returns whether the pooling module in `folder` takes the first token rather than the mean.
-fn takes_first_token(folder: &str) -> Result<bool> {
-    let name = format!("{folder}/config.json");
-    let settings: serde_json::Map<_, _> = Settings::required(&name)?.get("")?;
-    // Older models have a flag for each mode, and newer ones name the mode.
-    let modes: Vec<_> = settings
-        .iter()
-        .filter_map(|(key, value)| match key.strip_prefix("pooling_mode")? {
-            "" => value.as_str(),
-            flag => (value == true).then(|| flag.trim_start_matches('_')),
-        })
-        .collect();
-    match modes[..] {
-        ["cls" | "cls_token"] => Ok(true),
-        ["mean" | "mean_tokens"] => Ok(false),
-        _ => bail!("unsupported operator: {name} asks for pooling by {modes:?}"),
-    }
+/// Returns the first numbers of a vector. If it had length 1, so have they, as in OpenAI's API.
+fn shortened(vector: Vec<f32>, size: usize) -> Result<Vec<f32>> {
+    let full = vector.len();
+    ensure!(size <= full, "dimensions is {size}, but the model's vectors have only {full}");
+    let vector = Tensor::new(vector, &candle_core::Device::Cpu)?;
+    let is_unit = (length_of(&vector)?.to_scalar::<f32>()? - 1.0).abs() < 1e-5;
+    let start = vector.narrow(0, 0, size)?;
+    Ok(if is_unit && size < full { normalized(&start)? } else { start }.to_vec1()?)
 }

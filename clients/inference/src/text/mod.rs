@@ -1,25 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! PLACEHOLDER
+//! The commands that run an encoder on texts.
 
+mod classify;
+mod embed;
+mod encoder;
+mod entities;
+mod exported;
+mod network;
+mod pooling;
+mod rerank;
+mod sentences;
 pub mod tokenizer;
 
-use anyhow::{Result, bail};
-use lexopt::Parser;
-
-use crate::job::Job;
-
-pub fn embed(_: Parser) -> Result<Job> {
-    bail!("PLACEHOLDER")
-}
-
-pub fn rerank(_: Parser) -> Result<Job> {
-    bail!("PLACEHOLDER")
-}
-
-pub fn entities(_: Parser) -> Result<Job> {
-    bail!("PLACEHOLDER")
-}
-
-pub fn classify(_: Parser) -> Result<Job> {
-    bail!("PLACEHOLDER")
-}
+pub use self::classify::classify;
+pub use self::embed::embed;
+pub use self::entities::entities;
+pub use self::rerank::rerank;

@@ -15,6 +15,7 @@ pub enum Class {
     Roberta,
     XlmRoberta,
     Llama,
+    Whisper,
     /// Takes tokenizer.json as it is, whatever the settings say.
     Generic,
     /// Any other class. It keeps the steps of tokenizer.json, which must agree with the settings.
@@ -40,6 +41,7 @@ impl Class {
             "bart" | "longformer" | "roberta" => Self::Roberta,
             "camembert" | "xlmroberta" => Self::XlmRoberta,
             "llama" => Self::Llama,
+            "whisper" => Self::Whisper,
             "modernbert" | "pretrained" | "tokenizersbackend" => Self::Generic,
             _ => Self::Other,
         }
@@ -49,7 +51,7 @@ impl Class {
     pub fn suits(self, model: &ModelWrapper) -> bool {
         match (self, model) {
             (Self::Bert | Self::Mpnet, ModelWrapper::WordPiece(_))
-            | (Self::Roberta, ModelWrapper::BPE(_))
+            | (Self::Roberta | Self::Whisper, ModelWrapper::BPE(_))
             | (Self::XlmRoberta, ModelWrapper::Unigram(_))
             | (Self::Generic, _) => true,
             (Self::Llama, ModelWrapper::BPE(model)) => model.byte_fallback,
@@ -83,6 +85,7 @@ impl Class {
                 ("mask_token", "<mask>"),
             ],
             Self::Llama => &[("bos_token", "<s>"), ("eos_token", "</s>"), ("unk_token", "<unk>")],
+            Self::Whisper => &[("eos_token", "<|endoftext|>")],
             Self::Generic | Self::Other => &[],
         }
     }
@@ -102,7 +105,7 @@ impl Class {
                 steps.pre_tokenizer = json!({"type": "BertPreTokenizer"});
                 steps.decoder = json!({"type": "WordPiece", "prefix": "##", "cleanup": true});
             }
-            Self::Roberta => {
+            Self::Roberta | Self::Whisper => {
                 steps.normalizer = Value::Null;
                 steps.pre_tokenizer = json!({
                     "type": "ByteLevel",
@@ -151,7 +154,7 @@ impl Class {
             Self::Bert => ("BertProcessing", "cls_token", "sep_token"),
             Self::Mpnet | Self::Roberta => ("RobertaProcessing", "cls_token", "sep_token"),
             Self::XlmRoberta => ("RobertaProcessing", "bos_token", "eos_token"),
-            Self::Llama | Self::Generic | Self::Other => return Ok(None),
+            Self::Llama | Self::Whisper | Self::Generic | Self::Other => return Ok(None),
         };
         let token = |role| token(role).with_context(|| format!("the tokenizer has no {role}"));
         let mut step = json!({"type": kind, "cls": token(first)?, "sep": token(last)?});

@@ -20,51 +20,21 @@ use crate::model::settings::Settings;
 const DAMAGED: &str = "tokenizer.json is damaged";
 
 /// The members of tokenizer_config.json that do not change tokens.
+#[rustfmt::skip]
 const HARMLESS: &[&str] = &[
     // These say where the tokenizer came from.
-    "_*",
-    "*_file",
-    "backend",
-    "files_loaded",
-    "from_slow",
-    "is_local",
-    "local_files_only",
-    "model_type",
-    "name",
-    "name_or_path",
-    "processor_class",
-    "use_fast",
-    "verbose",
-    "vocab_size",
+    "_*", "*_file", "backend", "files_loaded", "from_slow", "init_inputs", "is_local",
+    "local_files_only", "model_type", "name", "name_or_path", "processor_class", "use_fast",
+    "verbose", "vocab_size",
     // Nothing is padded, and each call of transformers says anew how to truncate.
-    "max_length",
-    "pad_to_multiple_of",
-    "pad_token_type_id",
-    "padding",
-    "padding_side",
-    "return_attention_mask",
-    "stride",
-    "truncation",
-    "truncation_strategy",
-    // Only the tokenizers that transformers 4 had in Python followed these.
-    "add_bos_token",
-    "add_eos_token",
-    "do_basic_tokenize",
-    "errors",
-    "legacy",
-    "never_split",
-    "remove_space",
-    "sp_model_kwargs",
-    "spaces_between_special_tokens",
-    "trim_offsets",
-    "use_default_system_prompt",
-    "vocab_type",
+    "max_length", "pad_to_multiple_of", "pad_token_type_id", "padding", "padding_side",
+    "return_attention_mask", "stride", "truncation", "truncation_strategy",
+    // transformers 5 leaves these to tokenizer.json, or to the classes that `Class` follows.
+    "add_bos_token", "add_eos_token", "do_basic_tokenize", "errors", "legacy", "never_split",
+    "remove_space", "sp_model_kwargs", "spaces_between_special_tokens", "trim_offsets", "unk_id",
+    "use_default_system_prompt", "vocab_type",
     // The commands that need a prompt build it themselves.
-    "chat_template",
-    "language",
-    "predict_timestamps",
-    "response_schema",
-    "response_template",
+    "chat_template", "language", "predict_timestamps", "response_schema", "response_template",
     "task",
 ];
 
@@ -182,7 +152,9 @@ impl Parts {
                 let model = WordPiece::from_file(&path("vocab.txt")).build();
                 model.map_err(Error::from_boxed).context("vocab.txt is damaged")?.into()
             }
-            Class::Roberta if files::has("vocab.json") && files::has("merges.txt") => {
+            Class::Roberta | Class::Whisper
+                if files::has("vocab.json") && files::has("merges.txt") =>
+            {
                 let model = BPE::from_file(&path("vocab.json"), &path("merges.txt")).build();
                 model
                     .map_err(Error::from_boxed)

@@ -38,7 +38,7 @@ pub struct Token {
     pub id: u32,
     /// The bytes of the text that it stands for.
     pub place: Range<usize>,
-    pub begins_word: bool,
+    begins_word: bool,
 }
 
 /// The input of a network.
@@ -119,9 +119,17 @@ impl Tokenizer {
         self.inner.token_to_id(token)
     }
 
-    /// Returns whether the vocabulary marks the tokens that continue a word.
-    pub fn knows_words(&self) -> bool {
-        matches!(self.inner.get_model(), ModelWrapper::WordPiece(_))
+    /// Returns whether a token of `text` belongs to the same word as the one before it. Like the
+    /// pipelines of transformers, it goes by spaces unless the vocabulary marks such tokens.
+    pub fn continues_word(&self, text: &str, token: &Token) -> bool {
+        if matches!(self.inner.get_model(), ModelWrapper::WordPiece(_)) {
+            return !token.begins_word;
+        }
+        let (before, rest) = text.split_at(text.floor_char_boundary(token.place.start));
+        let unknown = self.named_tokens.get("unk_token").and_then(|it| self.token_to_id(it));
+        before.ends_with(|last: char| !last.is_whitespace())
+            && !rest.starts_with(char::is_whitespace)
+            && unknown != Some(token.id)
     }
 
     /// Returns the tokens at the end of a text that is kept: all of them, or more than fit.
