@@ -3,7 +3,9 @@
 set(bundler __init__.py archive.py bundle.py command.py loader.py resolver.py run_pip.py)
 list(TRANSFORM bundler PREPEND "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp/packages/")
 vcp_embed(bundler_files HEADER_IN submit NAMESPACE vcp::cli TYPE BundlerFile PREFIX packages/ FILES ${bundler})
+vcp_embed(layout_files HEADER_IN models/finding NAMESPACE vcp::cli TYPE LayoutFile PREFIX models/
+          FILES "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp/models/model_files.json")
 
 vcp_program(vcp FOLDERS . LINKS vcp::circom vcp::client vcp::config vcp::log vcp::node vcp::terminal vcp::wasm
                                 vcp::rounds vcp::wasm2r1cs vcp::zk CLI11::CLI11 nlohmann_json::nlohmann_json
-                                vcp_bundler_files)
+                                vcp_bundler_files vcp_layout_files)

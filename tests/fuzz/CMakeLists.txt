@@ -36,6 +36,8 @@ vcp_fuzz(placeholders placeholders.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cp
 vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/result_record.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(python_imports python_imports.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/python_imports.cpp" LINKS vcp::base)
+vcp_fuzz(model_outline cli/model_outline.cpp "${CMAKE_SOURCE_DIR}/src/cli/models/finding/outline.cpp" LINKS vcp::base)
+vcp_fuzz(frames cli/frames.cpp "${CMAKE_SOURCE_DIR}/src/cli/sets/frames.cpp" LINKS vcp::base)
 vcp_fuzz(squeue squeue.cpp "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_jobs.cpp" LINKS vcp::base)
 vcp_fuzz(mesh_identity mesh_identity.cpp "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp"
          LINKS vcp::log fmt::fmt)
@@ -46,7 +48,7 @@ vcp_fuzz(authority_keys authority_keys.cpp "${authority}/authority_keys.cpp"
          LINKS vcp::client vcp::http vcp::log fmt::fmt OpenSSL::Crypto)
 
 if(TARGET fuzz_http)
-  foreach(name csv placeholders python_imports result_record squeue)
+  foreach(name csv frames model_outline placeholders python_imports result_record squeue)
     target_include_directories(fuzz_${name} PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")
   endforeach()
   target_include_directories(fuzz_mesh_identity PRIVATE "${CMAKE_SOURCE_DIR}/src/server")

@@ -17,6 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const auto cells = vcp::cli::json_cells(bytes);
   if (cells && cells->size() > vcp::cli::kMaxJsonColumns) std::abort();
+  static_cast<void>(vcp::cli::read_csv(bytes, vcp::cli::CsvCells::texts));
   auto csv = vcp::cli::read_csv(bytes);
   if (!csv || !vcp::cli::read_numbers(*csv)) return 0;
   static_cast<void>(vcp::cli::find_odd_rows(*csv));

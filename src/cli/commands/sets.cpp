@@ -53,7 +53,8 @@ Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
 Result<Exit> write_outputs(Session& session, const SetArguments& arguments) {
   // The check comes first, so that it cannot miss a set that ends while its outputs are written.
   VCP_TRY(warn_of_missing_outputs(session, arguments.id));
-  return to_exit(collect(session, arguments.id, arguments.target));
+  VCP_TRY(collect(session, arguments.id, arguments.target));
+  return Exit::success;
 }
 
 }  // namespace

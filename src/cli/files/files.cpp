@@ -6,10 +6,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <iostream>
 #include <system_error>
 
+#include "output/warning.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -67,6 +71,30 @@ Result<std::string> read_json_file(const std::string& path, std::size_t max_byte
   VCP_TRY_ASSIGN(auto bytes, read_file(path, max_bytes));
   std::string converted;
   return std::string(as_utf8(bytes, converted));
+}
+
+Result<std::vector<std::string>> list_input_folder(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::vector<std::string> names;
+  std::vector<std::string> others;
+  std::error_code error;
+  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    if (name.starts_with('.')) continue;
+    if (!at->is_regular_file(error)) {
+      others.push_back(name);
+      continue;
+    }
+    if (!is_utf8(name)) return fail(Code::invalid, path + ": a file has a name that is not UTF-8");
+    names.push_back(name);
+  }
+  if (error) return fail(Code::io, path + ": " + error.message());
+  if (!others.empty()) {
+    print_warning(path + ": folders and broken links get no task: " + list_names(others));
+  }
+  if (names.empty()) return fail(Code::invalid, path + ": there are no files in it");
+  std::ranges::sort(names);
+  return names;
 }
 
 bool has_standard_input() {

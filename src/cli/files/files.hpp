@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "vcp/base/result.hpp"
 
@@ -25,6 +26,9 @@ inline constexpr std::size_t kMaxInlineInputBytes = std::size_t{64} << 10;
 
 /// Reads a JSON file like read_file(), and converts it to UTF-8 without a byte-order mark.
 [[nodiscard]] Result<std::string> read_json_file(const std::string& path, std::size_t max_bytes);
+
+/// Returns the sorted names of a folder's files, except the hidden ones. Fails if there are none.
+[[nodiscard]] Result<std::vector<std::string>> list_input_folder(const std::string& path);
 
 /// Returns whether standard input is a file, a pipe or a socket, and so can be read implicitly.
 [[nodiscard]] bool has_standard_input();

@@ -199,7 +199,9 @@ struct ModuleSummary {
   std::string module_id;
   std::string abi;
   std::optional<std::vector<std::string>> imports;
-  void describe(auto visit) { visit("module_id", module_id, "abi", abi, "imports", imports); }
+  std::vector<std::string> exports;
+  void describe(auto visit) { visit("module_id", module_id, "abi", abi, "imports", imports,
+    "exports", exports); }
 };
 
 struct CircuitFileInfo {

@@ -14,7 +14,7 @@
 #include "files.hpp"
 #include "files/temporary_folder.hpp"
 #include "json/exact.hpp"
-#include "models/model_files.hpp"
+#include "models/finding/replay_files.hpp"
 #include "output/print.hpp"
 #include "receipts.hpp"
 #include "rerun.hpp"
@@ -107,7 +107,8 @@ class Replayer {
     if (receipt_wants_next(checked.receipt())) after = find_next_segment(session_, checked.task());
     VCP_TRY(after);
     VCP_TRY_ASSIGN(const auto next, check_next(checked, *after));
-    VCP_TRY_ASSIGN(const auto rerun, rerun_up_to(checked, arguments_.files, *after, next.get()));
+    VCP_TRY_ASSIGN(const auto files, local_files(checked));
+    VCP_TRY_ASSIGN(const auto rerun, rerun_up_to(checked, files, *after, next.get()));
     return print_verdict("", rerun);
   }
 
@@ -128,7 +129,8 @@ class Replayer {
       Result<CheckedPtr> next = check_next(**own, after);
       VCP_TRY(next);
       // Only the first segment uses local files; later segments' files come from the server.
-      const auto files = number == 1 ? arguments_.files : std::vector<std::string>();
+      VCP_TRY_ASSIGN(const auto files,
+                     number == 1 ? local_files(**own) : std::vector<std::string>());
       const auto rerun = rerun_up_to(**own, files, after, next->get());
       const std::string name = "segment " + std::to_string(number) + ", task " + (*own)->task();
       if (rerun) {
@@ -150,6 +152,27 @@ class Replayer {
     return fail(Code::conflict, std::to_string(skipped) + " of the " +
                                     std::to_string(segments.size()) +
                                     " segments could not be replayed, so the run is not confirmed");
+  }
+
+  /// Returns the values of `--file`, and those files of `--model` that the task had.
+  [[nodiscard]] Result<std::vector<std::string>> local_files(const CheckedReceipt& own) const {
+    if (arguments_.model.empty()) return arguments_.files;
+    const auto with_given = [this](std::vector<std::string> files) {
+      files.insert(files.end(), arguments_.files.begin(), arguments_.files.end());
+      return files;
+    };
+    const HadFiles had = [&](const std::vector<std::string>& files) {
+      const auto mapped = map_files(with_given(files));
+      return mapped && files_match_receipt(own.receipt(), list_local_files(*mapped));
+    };
+    const auto listed = own.receipt().find("files");
+    std::uint64_t size = listed ? integer_at(*listed, "size") : 0;
+    VCP_TRY_ASSIGN(const auto given, map_files(arguments_.files));
+    for (const LocalFile& file : given) {
+      size -= std::min<std::uint64_t>(size, file.content.bytes().size());
+    }
+    VCP_TRY_ASSIGN(auto found, find_files_of_task(arguments_.model, size, had));
+    return with_given(std::move(found));
   }
 
   Result<CheckedPtr> check(const std::string& task, const log::FetchReceipt& links) {
@@ -215,12 +238,8 @@ class Replayer {
   const wasm::CompilerProgram& program_;
 };
 
-Result<Exit> replay_command(Session& session, ReplayArguments arguments,
+Result<Exit> replay_command(Session& session, const ReplayArguments& arguments,
                             const wasm::CompilerProgram& program) {
-  if (!arguments.model.empty()) {
-    VCP_TRY_ASSIGN(const ModelFiles model, find_model(arguments.model));
-    arguments.files.insert(arguments.files.end(), model.files.begin(), model.files.end());
-  }
   VCP_TRY_ASSIGN(auto policy, read_policy(session, arguments.trust));
   return with_temporary_folder("vcp-replay", [&](const std::string& directory) {
     return Replayer(session, arguments, std::move(policy), directory, program).replay();
@@ -259,9 +278,9 @@ void add_receipts_replay(CLI::App& group, Commands& commands,
       ->type_name("TASK_OR_RUN")
       ->required();
   declare_files(*verb, arguments->files);
-  verb->add_option(
-      "--model", arguments->model,
-      "the model of a task from `vcp models`: its name on huggingface.co, or its folder");
+  verb->add_option("--model", arguments->model,
+                   "the model of a task from `vcp models`: its name on huggingface.co, its folder "
+                   "or its .onnx file");
   declare_intervals(*verb, arguments->intervals);
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);

@@ -90,15 +90,6 @@ Result<> add_folder(const PathMapping& folder, std::span<const PathMapping> all,
   return {};
 }
 
-Result<std::string> upload_blob(Session& session, std::string_view bytes) {
-  // Repeated submissions have usually uploaded the file already. Renewing it keeps it from being
-  // deleted as orphaned before the submission arrives.
-  std::string id = sha256(bytes).to_string();
-  if (session.get("/blobs/" + id + "?renew=true")) return id;
-  VCP_TRY(session.post("/blobs", bytes, "application/octet-stream"));
-  return id;
-}
-
 }  // namespace
 
 void declare_files(CLI::App& app, std::vector<std::string>& files) {
@@ -170,10 +161,19 @@ Result<std::vector<SentFile>> send_files(Session& session, std::span<const Local
       room -= bytes.size();
       continue;
     }
-    VCP_TRY_ASSIGN(auto blob, upload_blob(session, bytes));
+    VCP_TRY_ASSIGN(auto blob, upload_blob(session, bytes, sha256(bytes)));
     entry.blob_id = std::move(blob);
   }
   return sent;
+}
+
+Result<std::string> upload_blob(Session& session, std::string_view bytes, const Digest& digest) {
+  // Repeated submissions have usually uploaded the file already. Renewing it keeps it from being
+  // deleted as orphaned before the submission arrives.
+  std::string id = digest.to_string();
+  if (session.get("/blobs/" + id + "?renew=true")) return id;
+  VCP_TRY(session.post("/blobs", bytes, "application/octet-stream"));
+  return id;
 }
 
 Result<Input> upload_input(Session& session, std::string_view bytes) {

@@ -11,6 +11,7 @@
 
 #include "session.hpp"
 #include "submission.hpp"
+#include "vcp/base/hash.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/wasm/files.hpp"
@@ -58,6 +59,10 @@ inline constexpr std::size_t kMaxInlineFilesBytes = std::size_t{8} << 20;
 [[nodiscard]] Result<std::vector<SentFile>> send_files(Session& session,
                                                        std::span<const LocalFile> files,
                                                        std::size_t room = kMaxInlineFilesBytes);
+
+/// Uploads bytes with this SHA-256 unless the server has them, and returns the blob's id.
+[[nodiscard]] Result<std::string> upload_blob(Session& session, std::string_view bytes,
+                                              const Digest& digest);
 
 /// Uploads a task's input as a blob.
 [[nodiscard]] Result<Input> upload_input(Session& session, std::string_view bytes);

@@ -99,11 +99,11 @@ class RowReader {
   [[nodiscard]] bool at_quote() const { return text_.starts_with('"'); }
   [[nodiscard]] std::size_t line() const { return line_; }  ///< where the last row read began
 
-  Result<Cells> next() {
+  Result<Cells> next(bool keeps_spaces) {
     line_ = next_line_;
     Cells cells;
     do {
-      VCP_TRY_ASSIGN(std::string cell, at_quote() ? quoted() : plain());
+      VCP_TRY_ASSIGN(std::string cell, at_quote() ? quoted() : plain(keeps_spaces));
       cells.push_back(std::move(cell));
     } while (take(separator_));
     take('\r');
@@ -118,13 +118,13 @@ class RowReader {
     return true;
   }
 
-  Result<std::string> plain() {
+  Result<std::string> plain(bool keeps_spaces) {
     std::size_t end = 0;
     while (end < text_.size() && text_[end] != separator_ && text_[end] != '\n') ++end;
     std::string_view cell = text_.substr(0, end);
     text_.remove_prefix(end);
     if (cell.ends_with('\r') && (text_.empty() || text_.front() == '\n')) cell.remove_suffix(1);
-    return std::string(trim(cell));
+    return std::string(keeps_spaces ? cell : trim(cell));
   }
 
   Result<std::string> quoted() {
@@ -216,7 +216,7 @@ bool is_non_finite_number(std::string_view text) {
 
 }  // namespace
 
-Result<Csv> read_csv(std::string_view bytes) {
+Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
   std::string converted;
   std::string_view text = as_utf8(bytes, converted);
   if (!is_utf8(text)) {
@@ -236,14 +236,17 @@ Result<Csv> read_csv(std::string_view bytes) {
   }
   const std::optional<char> declared = take_directive(text);
   Csv csv;
-  csv.separator = declared ? *declared : separator_of(text);
+  const bool has_texts = kind == CsvCells::texts;
+  csv.separator =
+      declared ? *declared : separator_of(has_texts ? text.substr(0, text.find('\n')) : text);
   for (RowReader rows(text, csv.separator, declared ? 2 : 1); !rows.done();) {
     // In a single column, pandas and others write a missing value as "", unlike a blank line.
     const bool is_quoted_value = csv.names.size() == 1 && rows.at_quote();
-    VCP_TRY_ASSIGN(Cells cells, rows.next());
-    if (is_empty(cells) && !is_quoted_value) continue;
-    const bool below_title =
-        csv.names.size() == 1 && are_names(cells) && std::ranges::all_of(csv.rows, is_empty);
+    const bool is_literal = has_texts && !csv.names.empty();
+    VCP_TRY_ASSIGN(Cells cells, rows.next(is_literal));
+    if (is_empty(cells) && !is_quoted_value && !(is_literal && cells.size() > 1)) continue;
+    const bool below_title = !has_texts && csv.names.size() == 1 && are_names(cells) &&
+                             std::ranges::all_of(csv.rows, is_empty);
     if (csv.names.empty() || below_title) {
       csv.rows.clear();
       csv.lines.clear();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,10 +23,14 @@ struct Csv {
   bool has_row_names = false;  ///< whether the first column had no heading
 };
 
+/// A table of texts is read literally, because texts have all kinds of punctuation: its first row
+/// is the header, cells keep their spaces, and only blank lines are skipped.
+enum class CsvCells : std::uint8_t { values, texts };
+
 /// Parses a table written by hand or saved by a spreadsheet. The separator is a comma, semicolon or
 /// tab, whichever is most frequent in the first row. Skips empty rows and a title above the header.
 /// Ambiguous input fails with `invalid` and its line number. read_numbers() interprets the cells.
-[[nodiscard]] Result<Csv> read_csv(std::string_view bytes);
+[[nodiscard]] Result<Csv> read_csv(std::string_view bytes, CsvCells kind = CsvCells::values);
 
 /// Appends a cell without a separator, in quotes if it needs them.
 void append_csv_cell(std::string& out, std::string_view cell);

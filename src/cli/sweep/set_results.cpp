@@ -25,7 +25,6 @@ namespace vcp::cli {
 
 namespace {
 
-constexpr std::size_t kPage = 200;
 constexpr std::size_t kMaxFileName = 100;
 constexpr mode_t kFileMode = 0666;
 
@@ -150,25 +149,27 @@ Result<SetInfo> fetch_set_info(Session& session, const std::string& set) {
   return fetch<SetInfo>(session, "/sets/" + client::percent_encode(set));
 }
 
-/// Returns how many digits the last index of a set has.
-std::size_t index_digits(const SetInfo& set) {
-  return std::to_string(std::max<std::uint64_t>(set.tasks, 1) - 1).size();
+/// Returns how many digits the last of this many indexes has.
+std::size_t index_digits(std::uint64_t count) {
+  return std::to_string(std::max<std::uint64_t>(count, 1) - 1).size();
 }
 
-Result<> write_folder(Session& session, const std::string& set, const SetTarget& target) {
-  // The state is read first, because a set that ends during the listing is not written in full.
-  VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
-  const bool supersedes_earlier = info.status != "running" && info.completed > 0;
-  const std::size_t digits = index_digits(info);
+/// Visits the items of one set, and returns how many have not completed.
+using ReadItems = std::function<Result<std::uint64_t>(const VisitItem&)>;
+
+Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const SetTarget& target,
+                                   const ReadItems& read_items) {
   ResultFolder folder(target.folder, target.inputs);
   TaskTable table("file", target.raw);
   std::optional<TaskInfo> first_completed;
   bool has_results = false;
-  const auto write = [&](const TaskInfo& task) -> Result<> {
+  const auto write = [&](const SetItem& item) -> Result<> {
+    const TaskInfo& task = item.task;
+    const std::size_t digits = index_digits(item.total > 0 ? item.total : info.tasks);
     std::string name = is_completed(task) ? file_name(task, digits) : "";
     table.add(task, name);
     if (!is_completed(task)) return {};
-    VCP_TRY_ASSIGN(const std::string output, output_of(task));
+    const std::string_view output = item.output;
     if (!first_completed) first_completed = task;
     // Without /out, the folder is meant for what the tasks print.
     has_results |= keeps_files(task) ? !task.result->files.empty() : !output.empty();
@@ -177,20 +178,23 @@ Result<> write_folder(Session& session, const std::string& set, const SetTarget&
     if (!fetched || output.empty()) return fetched;
     return folder.write_file(name.append(kOutputExtension), output);
   };
-  VCP_TRY(for_each_task(session, set, "", write));
+  VCP_TRY_ASSIGN(const std::uint64_t missing, read_items(write));
   if (!has_results && first_completed && may_have_lost_files(session, *first_completed)) {
     print_warning(std::string(kNoFilesKept) +
                   (keeps_files(*first_completed) ? "" : ", and set out_mb"));
   }
   VCP_TRY_ASSIGN(const std::string index, table.take_text());
   VCP_TRY(folder.write_file(kIndexFile, index));
-  return folder.finish(supersedes_earlier ? EarlierResults::remove : EarlierResults::keep);
+  const bool supersedes_earlier = info.status != "running" && first_completed;
+  VCP_TRY(folder.finish(supersedes_earlier ? EarlierResults::remove : EarlierResults::keep));
+  return missing;
 }
 
-Result<> write_table(Session& session, const std::string& set, const SetTarget& target) {
+Result<std::uint64_t> write_table(const SetTarget& target, const ReadItems& read_items) {
   TaskTable table("output", target.raw);
-  const auto add = [&table](const TaskInfo& task) -> Result<> {
-    VCP_TRY_ASSIGN(std::string text, is_completed(task) ? output_of(task) : std::string());
+  const auto add = [&table](const SetItem& item) -> Result<> {
+    const TaskInfo& task = item.task;
+    std::string text(item.output);
     if (!is_utf8(text)) {
       return fail(Code::invalid, "the output of task " + std::to_string(task.set_index) +
                                      " is not text; write the outputs into a folder with --out");
@@ -199,9 +203,18 @@ Result<> write_table(Session& session, const std::string& set, const SetTarget& 
     table.add(task, std::move(text), /*is_output=*/is_completed(task));
     return {};
   };
-  VCP_TRY(for_each_task(session, set, "", add));
+  VCP_TRY_ASSIGN(const std::uint64_t missing, read_items(add));
   VCP_TRY_ASSIGN(const std::string text, table.take_text());
-  return write_file(target.csv, text, kFileMode);
+  VCP_TRY(write_file(target.csv, text, kFileMode));
+  return missing;
+}
+
+Result<> print_output(const SetItem& item) {
+  if (item.output.empty()) return {};
+  // The items of a batch end their own lines, and tensors can happen to be valid UTF-8.
+  VCP_TRY(item.total > 0 ? print(item.output)
+                         : print(with_final_newline(std::string(item.output))));
+  return {};
 }
 
 }  // namespace
@@ -220,20 +233,6 @@ void declare(CLI::App& app, SetTarget& target) {
                "do not put an apostrophe before cells that spreadsheets would treat as formulas");
 }
 
-Result<> for_each_task(Session& session, const std::string& set, const std::string& status,
-                       const std::function<Result<>(const TaskInfo&)>& visit) {
-  std::string target =
-      "/sets/" + client::percent_encode(set) + "/tasks?limit=" + std::to_string(kPage);
-  if (!status.empty()) target += "&status=" + client::percent_encode(status);
-  for (std::string cursor;;) {
-    VCP_TRY_ASSIGN(const auto page, fetch<TaskPage>(session, target + cursor));
-    if (!page.items) return fail(Code::malformed, "the server's response is not a list");
-    for (const TaskInfo& task : *page.items) VCP_TRY(visit(task));
-    if (page.next_cursor.empty()) return {};
-    cursor = "&cursor=" + client::percent_encode(page.next_cursor);
-  }
-}
-
 Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
   VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
   if (info.status == "completed") return {};
@@ -250,18 +249,24 @@ Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
   return {};
 }
 
-Result<> collect(Session& session, const std::string& set, const SetTarget& target) {
-  if (target.folder.empty() && target.csv.empty()) {
-    return for_each_task(session, set, "completed", [](const TaskInfo& task) -> Result<> {
-      VCP_TRY_ASSIGN(auto output, output_of(task));
-      const auto printed = print(with_final_newline(std::move(output)));
-      return printed ? Result<>() : std::unexpected(printed.error());
+Result<std::uint64_t> collect(Session& session, const std::string& set, const SetTarget& target,
+                              const VisitItem& observe) {
+  // The state is read first, because a set that ends during the listing is not written in full.
+  VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
+  const bool prints = target.folder.empty() && target.csv.empty();
+  // The items of a failed batch may have completed singly.
+  const std::string status = prints && info.failed == 0 ? "completed" : "";
+  const ReadItems read_items = [&](const VisitItem& write) {
+    return for_each_item(session, set, status, [&](const SetItem& item) -> Result<> {
+      if (observe) VCP_TRY(observe(item));
+      return write(item);
     });
-  }
+  };
+  if (prints) return read_items(print_output);
   // A sweep can have both targets: one from its file, and one from a flag.
-  Result<> written;
-  if (!target.folder.empty()) written = write_folder(session, set, target);
-  if (written && !target.csv.empty()) written = write_table(session, set, target);
+  Result<std::uint64_t> written = 0;
+  if (!target.folder.empty()) written = write_folder(session, info, target, read_items);
+  if (written && !target.csv.empty()) written = write_table(target, read_items);
   return written;
 }
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <functional>
+#include <cstdint>
 #include <set>
 #include <string>
 
 #include "command.hpp"
 #include "json/responses.hpp"
 #include "session.hpp"
+#include "sets/items.hpp"
 
 namespace vcp::cli {
 
@@ -25,16 +26,13 @@ struct SetTarget {
 
 void declare(CLI::App& app, SetTarget& target);
 
-/// Calls `visit` for each task of a set, in order. A non-empty `status` filters the tasks.
-[[nodiscard]] Result<> for_each_task(Session& session, const std::string& set,
-                                     const std::string& status,
-                                     const std::function<Result<>(const TaskInfo&)>& visit);
-
 /// Prints a warning with the counts of a set's tasks, unless all of them have completed.
 [[nodiscard]] Result<> warn_of_missing_outputs(Session& session, const std::string& set);
 
-/// Writes the outputs of a set's completed tasks to `target`. Removes the results of an earlier run
-/// from the folder only if the set has ended, and at least one task has completed.
-[[nodiscard]] Result<> collect(Session& session, const std::string& set, const SetTarget& target);
+/// Writes the outputs of a set's completed tasks, or of their items, to `target`. Removes the
+/// results of an earlier run from the folder only if the set has ended, and at least one has
+/// completed. `observe` sees each item too. Returns how many it has met that have not completed.
+[[nodiscard]] Result<std::uint64_t> collect(Session& session, const std::string& set,
+                                            const SetTarget& target, const VisitItem& observe = {});
 
 }  // namespace vcp::cli

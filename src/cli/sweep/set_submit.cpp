@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "set_submit.hpp"
-
 #include <algorithm>
-#include <filesystem>
 #include <iterator>
 #include <memory>
 #include <utility>
@@ -24,15 +21,12 @@
 #include "sweep_paths.hpp"
 #include "sweep_submitter.hpp"
 #include "text_option.hpp"
-#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/config/config.hpp"
 
 namespace vcp::cli {
 
 namespace {
-
-namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxTableBytes = std::size_t{1} << 30;
 
@@ -53,25 +47,7 @@ Result<> add_table(Combinations& all, const std::string& path) {
 
 /// Adds the parameter `file`, whose values are the sorted names of a folder's non-hidden files.
 Result<> add_folder(Combinations& all, const std::string& path) {
-  std::vector<std::string> names;
-  std::vector<std::string> others;
-  std::error_code error;
-  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    if (name.starts_with('.')) continue;
-    if (!at->is_regular_file(error)) {
-      others.push_back(name);
-      continue;
-    }
-    if (!is_utf8(name)) return fail(Code::invalid, path + ": a file has a name that is not UTF-8");
-    names.push_back(name);
-  }
-  if (error) return fail(Code::io, path + ": " + error.message());
-  if (!others.empty()) {
-    print_warning(path + ": folders and broken links get no task: " + list_names(others));
-  }
-  if (names.empty()) return fail(Code::invalid, path + ": there are no files in it");
-  std::ranges::sort(names);
+  VCP_TRY_ASSIGN(auto names, list_input_folder(path));
   std::vector<std::vector<std::string>> rows;
   for (std::string& name : names) rows.push_back({std::move(name)});
   return all.add({"file"}, std::move(rows));
@@ -142,7 +118,7 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
     print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
   }
   arguments.target.inputs = std::move(submitted.sources);
-  if (const Result<> collected = collect(session, set, arguments.target); !collected) {
+  if (const auto collected = collect(session, set, arguments.target); !collected) {
     return fail(collected.error().code,
                 collected.error().message + "; `vcp sets output " + set + "` writes the outputs");
   }
@@ -169,14 +145,6 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
 }
 
 }  // namespace
-
-Result<Exit> submit_folder(Session& session, const CLI::App& app, SweepArguments& arguments) {
-  SweepPaths paths(app, "");
-  find_paths(arguments, paths);
-  VCP_TRY_ASSIGN(const auto all, combine(arguments, {}, false));
-  VCP_TRY_ASSIGN(const auto count, all.count());
-  return submit_and_collect(session, arguments, paths, all, count);
-}
 
 void add_set_submit(CLI::App& sets, Commands& commands) {
   CLI::App* run_app =

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "output/progress.hpp"
-#include "set_results.hpp"
+#include "sets/items.hpp"
 #include "signal_callback.hpp"
 #include "submit/advice.hpp"
 #include "submit/task_log.hpp"
@@ -106,37 +106,38 @@ Result<> print_failures(Session& session, const std::string& id, const SetInfo& 
 
 }  // namespace
 
-Result<Exit> wait_for_set(Session& session, const std::string& id) {
+Result<SetInfo> wait_for_set_end(Session& session, const std::string& id) {
   const std::string detach_hint = "vcp: set " + id + " continues; see `vcp sets show " + id +
                                   "`, or cancel it with `vcp sets cancel " + id + "`";
-  SetInfo set;
-  {
-    const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
-      (void)!::write(STDERR_FILENO, text.data(), text.size());
-    });
-    Progress progress;
-    const seconds wait = progress.visible() ? kInteractiveWait : kUnattendedWait;
-    wait_when_unreachable(session, "set " + id + " continues, and vcp keeps waiting for it");
-    double done_before = 0;
-    while (true) {
-      auto got = session.get(
-          "/sets/" + client::percent_encode(id) + "?wait=" + std::to_string(wait.count()),
-          wait + kWaitMargin);
-      if (!got) return fail(got.error().code, got.error().message + "\n" + detach_hint);
-      VCP_TRY_ASSIGN(set, parse_response<SetInfo>(*got));
-      if (set.status != "running") break;
-      const double done = static_cast<double>(set.completed + set.failed + set.cancelled) /
-                          static_cast<double>(std::max<std::uint64_t>(set.tasks, 1));
-      const bool is_stuck = std::exchange(done_before, done) == done;
-      const std::string obstacle = is_stuck ? ask_for_obstacle(session, id, set) : "";
-      std::string state = state_of_set(set, done, progress.visible());
-      if (obstacle.empty()) {
-        progress.show(set.status, done, state);
-      } else {
-        progress.show_obstacle(set.status, done, state.append("; ").append(obstacle));
-      }
+  const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
+    (void)!::write(STDERR_FILENO, text.data(), text.size());
+  });
+  Progress progress;
+  const seconds wait = progress.visible() ? kInteractiveWait : kUnattendedWait;
+  wait_when_unreachable(session, "set " + id + " continues, and vcp keeps waiting for it");
+  double done_before = 0;
+  while (true) {
+    auto got =
+        session.get("/sets/" + client::percent_encode(id) + "?wait=" + std::to_string(wait.count()),
+                    wait + kWaitMargin);
+    if (!got) return fail(got.error().code, got.error().message + "\n" + detach_hint);
+    VCP_TRY_ASSIGN(SetInfo set, parse_response<SetInfo>(*got));
+    if (set.status != "running") return set;
+    const double done = static_cast<double>(set.completed + set.failed + set.cancelled) /
+                        static_cast<double>(std::max<std::uint64_t>(set.tasks, 1));
+    const bool is_stuck = std::exchange(done_before, done) == done;
+    const std::string obstacle = is_stuck ? ask_for_obstacle(session, id, set) : "";
+    std::string state = state_of_set(set, done, progress.visible());
+    if (obstacle.empty()) {
+      progress.show(set.status, done, state);
+    } else {
+      progress.show_obstacle(set.status, done, state.append("; ").append(obstacle));
     }
   }
+}
+
+Result<Exit> wait_for_set(Session& session, const std::string& id) {
+  VCP_TRY_ASSIGN(const SetInfo set, wait_for_set_end(session, id));
   if (set.copies_started == 0U) {
     std::cerr << "vcp: no copies were started; a task gets them if it is slow and two other nodes "
                  "are idle\n";

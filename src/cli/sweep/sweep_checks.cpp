@@ -16,6 +16,7 @@
 
 #include "csv_values.hpp"
 #include "output/warning.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::cli {
 
@@ -143,15 +144,27 @@ Result<> check_values(const Parameters& parameters) {
   return {};
 }
 
-Result<> check_not_an_input(const std::string& table, const std::set<std::string>& inputs) {
+Result<> check_result_file(const std::string& path, const std::set<std::string>& inputs) {
+  const std::filesystem::path parent = std::filesystem::path(path).parent_path();
   std::error_code ignored;
-  if (!std::filesystem::is_regular_file(table, ignored) || is_result_table(table)) return {};
+  if (!parent.empty() && !std::filesystem::is_directory(parent, ignored)) {
+    return fail(Code::io, path + " cannot be written: there is no folder " + parent.string());
+  }
+  if (!std::filesystem::is_regular_file(path, ignored) || is_result_table(path)) return {};
   for (const std::string& input : inputs) {
-    if (!std::filesystem::equivalent(table, input, ignored)) continue;
-    return fail(Code::invalid, table + ": the results would overwrite " + input +
+    if (!std::filesystem::equivalent(path, input, ignored)) continue;
+    return fail(Code::invalid, path + ": the results would overwrite " + input +
                                    ", which this sweep reads; write them elsewhere");
   }
   return {};
+}
+
+Result<> check_target(const SetTarget& target, const std::set<std::string>& inputs) {
+  if (!target.folder.empty()) {
+    VCP_TRY(
+        check_result_file((std::filesystem::path(target.folder) / kIndexFile).string(), inputs));
+  }
+  return check_result_file(target.csv, inputs);
 }
 
 RoundingCheck::RoundingCheck(const Submission& pattern, const Parameters& parameters) {

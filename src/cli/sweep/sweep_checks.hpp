@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "json/responses.hpp"
+#include "set_results.hpp"
 #include "submit/submission.hpp"
 #include "sweep.hpp"
 #include "vcp/base/result.hpp"
@@ -32,10 +33,13 @@ void warn_about_odd_numbers(const std::string& name, const std::vector<std::stri
 /// Fails with `invalid` if a value contains control characters, which the coordinator rejects.
 [[nodiscard]] Result<> check_values(const Parameters& parameters);
 
-/// Fails with `invalid` if writing the results to `table` would overwrite one of `inputs`. An
-/// earlier result table may be overwritten, since it counts as an input whenever its folder does.
-[[nodiscard]] Result<> check_not_an_input(const std::string& table,
-                                          const std::set<std::string>& inputs);
+/// Fails if a file for results has no folder, or would overwrite one of `inputs`. An earlier result
+/// table may be overwritten, since it counts as an input whenever its folder does.
+[[nodiscard]] Result<> check_result_file(const std::string& path,
+                                         const std::set<std::string>& inputs);
+
+/// Does the same for the tables of a target, whose folder must exist.
+[[nodiscard]] Result<> check_target(const SetTarget& target, const std::set<std::string>& inputs);
 
 /// Warns, once per placeholder, if its format rounds different values to the same text.
 class RoundingCheck {

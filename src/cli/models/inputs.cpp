@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "inputs.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "files/files.hpp"
+#include "output/warning.hpp"
+#include "sweep/csv.hpp"
+#include "vcp/base/system/mapped_file.hpp"
+#include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/encoding.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<ModelItems> items_of_folder(const std::string& folder) {
+  VCP_TRY_ASSIGN(const auto names, list_input_folder(folder));
+  ModelItems items{.kind = "file"};
+  for (const std::string& name : names) {
+    items.list.push_back({.name = name, .path = (fs::path(folder) / name).string()});
+  }
+  return items;
+}
+
+Result<ModelItems> items_of_table(const std::string& path, const std::string& column) {
+  VCP_TRY_ASSIGN(const std::string bytes, read_file(path, kMaxInputBytes));
+  auto csv = read_csv(bytes, CsvCells::texts);
+  if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
+  const bool is_evident = column.empty() && csv->names.size() == 1;
+  const auto found = is_evident ? csv->names.begin() : std::ranges::find(csv->names, column);
+  if (found == csv->names.end()) {
+    const std::string flaw = column.empty() ? "needs --column" : "has no column '" + column + "'";
+    return fail(Code::invalid,
+                path + " " + flaw + "; its columns are " + plain_text(list_names(csv->names)));
+  }
+  const auto index = static_cast<std::size_t>(found - csv->names.begin());
+  ModelItems items{.kind = "line"};
+  for (std::size_t row = 0; row < csv->rows.size(); ++row) {
+    items.list.push_back(
+        {.name = std::to_string(csv->lines[row]), .text = std::move(csv->rows[row][index])});
+  }
+  return items;
+}
+
+Result<std::string> text_of_line(const json::Value& line, const std::string& column,
+                                 bool takes_objects) {
+  const std::string member = column.empty() && !takes_objects ? "text" : column;
+  const bool is_whole = member.empty() || (column.empty() && line.is(json::Kind::string));
+  const std::optional<json::Value> value = is_whole ? line : line.find(member);
+  if (!value) return fail(Code::invalid, "it has no member '" + member + "'; see --column");
+  if (takes_objects) return std::string(value->source());
+  if (auto text = value->as_string()) return std::move(*text);
+  return fail(Code::invalid, "its member '" + member + "' is not a string");
+}
+
+Result<ModelItems> items_of_lines(const std::string& path, const std::string& column,
+                                  bool takes_objects) {
+  ModelItems items{.kind = "line"};
+  VCP_TRY(for_each_json_line(path, [&](std::size_t number, const Result<json::Value>& line) {
+    ModelItem& item = items.list.emplace_back(ModelItem{.name = std::to_string(number)});
+    Result<std::string> text =
+        line ? text_of_line(*line, column, takes_objects) : std::unexpected(line.error());
+    if (text) {
+      item.text = std::move(*text);
+    } else {
+      item.error = text.error().message;
+    }
+  }));
+  if (std::ranges::any_of(items.list, [](const ModelItem& item) { return item.error.empty(); })) {
+    return items;
+  }
+  const ModelItem& first = items.list.front();
+  return fail(Code::invalid, path + ": line " + first.name + ": " + first.error);
+}
+
+}  // namespace
+
+Result<ModelItems> read_items(const std::string& path, const std::string& column,
+                              bool takes_objects) {
+  std::error_code ignored;
+  if (fs::is_directory(path, ignored)) {
+    if (column.empty()) return items_of_folder(path);
+    return fail(Code::invalid, "--column: " + path + " is a folder, not a table");
+  }
+  const std::string extension = lower_case(fs::path(path).extension().string());
+  if (extension == ".jsonl" || extension == ".ndjson") {
+    return items_of_lines(path, column, takes_objects);
+  }
+  if (extension == ".csv" || extension == ".tsv" || !column.empty()) {
+    return items_of_table(path, column);
+  }
+  return ModelItems{.kind = "file",
+                    .list = {{.name = fs::path(path).filename().string(), .path = path}}};
+}
+
+void treat_as_paths(ModelItems& items, const std::string& table) {
+  for (ModelItem& item : items.list) {
+    if (!item.path.empty() || !item.error.empty()) continue;
+    if (item.text.empty() || item.text.contains('\0')) {
+      item.error = "it names no file";
+    } else {
+      item.path = (fs::path(table).parent_path() / std::exchange(item.text, {})).string();
+    }
+  }
+}
+
+std::uint64_t item_size(const ModelItems& items, const ModelItem& item) {
+  std::error_code error;
+  const std::uint64_t size = item.path.empty() ? item.text.size() : fs::file_size(item.path, error);
+  return error ? 0 : size + item.options.size() + (items.query ? items.query->size() : 0);
+}
+
+Result<std::string> item_content(const ModelItems& items, const ModelItem& item) {
+  if (!item.error.empty()) return fail(Code::invalid, item.error);
+  std::string content = item.text;
+  if (!item.path.empty()) {
+    VCP_TRY_ASSIGN(const auto file, MappedFile::open(item.path));
+    if (file.bytes().size() > kMaxInputBytes) {
+      return fail(Code::too_large,
+                  item.path + ": is over " + std::to_string(kMaxInputBytes) + " bytes");
+    }
+    content = file.bytes();
+  }
+  if (!items.query) return content;
+  if (!is_utf8(content)) return fail(Code::invalid, "the input is not UTF-8 text");
+  return R"({"query":)" + json::quote(*items.query) + R"(,"text":)" + json::quote(content) + "}";
+}
+
+Result<> for_each_json_line(
+    const std::string& path,
+    const std::function<void(std::size_t, const Result<json::Value>&)>& visit) {
+  VCP_TRY_ASSIGN(const std::string text, read_json_file(path, kMaxInputBytes));
+  if (trim<is_white_space>(text).empty()) return fail(Code::invalid, path + ": it has no lines");
+  json::Document document;
+  std::size_t number = 0;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    ++number;
+    if (trim<is_white_space>(line).empty()) continue;
+    Result<json::Value> value = document.parse(line);
+    if (!value) value.error().message.insert(0, "it is not JSON: ");
+    visit(number, value);
+  }
+  return {};
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "inputs.hpp"
+#include "preparation.hpp"
+#include "session.hpp"
+#include "vcp/base/result.hpp"
+
+namespace vcp::cli {
+
+/// Runs a model on items, as a set. The session, the model and the items must outlive it.
+class ItemSet {
+ public:
+  ItemSet(Session& session, const PreparedModel& model, ModelItems& items)
+      : session_(session), model_(model), items_(items) {}
+
+  /// Submits an ordinary task for each item, and returns the set's id.
+  [[nodiscard]] Result<std::string> submit_singly();
+
+  /// Submits batches of up to `per_task` items, or as many as suit the model and the mesh, and
+  /// returns the set's id. An item that cannot be read gets its `error`, and is left out.
+  [[nodiscard]] Result<std::string> submit_batches(std::optional<std::uint32_t> per_task);
+
+  /// Waits for a set of batches, and runs the items of those that fail singly, in further sets.
+  [[nodiscard]] Result<SetInfo> wait_for_batches(const std::string& set);
+
+ private:
+  /// The items of one task.
+  struct Span {
+    std::size_t first = 0;
+    std::size_t count = 0;
+  };
+
+  [[nodiscard]] std::size_t default_per_task();
+  [[nodiscard]] Result<std::string> submit_spans(const Submission& pattern,
+                                                 const std::vector<Span>& spans, bool as_batches);
+  [[nodiscard]] std::string batch_input(Span span, Submission& task);
+  [[nodiscard]] std::string name_of(Span span) const;
+
+  Session& session_;
+  const PreparedModel& model_;
+  ModelItems& items_;
+};
+
+}  // namespace vcp::cli

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "command.hpp"
+#include "preparation.hpp"
+
+namespace vcp::cli {
+
+/// Answers a file of requests in the format of OpenAI's batch API, with a line for each in
+/// `output`, or on standard output. `common.model`, if set, replaces the model that each request
+/// names.
+[[nodiscard]] Result<Exit> run_request_file(Session& session, ModelRequest common,
+                                            const std::string& requests, const std::string& output,
+                                            std::optional<std::uint32_t> per_task);
+
+}  // namespace vcp::cli

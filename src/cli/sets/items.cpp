@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "items.hpp"
+
+#include <iostream>
+#include <utility>
+#include <vector>
+
+#include "batch.hpp"
+#include "frames.hpp"
+#include "output/warning.hpp"
+#include "submit/advice.hpp"
+#include "submit/task_log.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/client/url.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kPage = 200;
+constexpr std::uint64_t kMaxListedItems = 10;
+
+/// Returns the task that an item of a batch would be on its own, without a result.
+TaskInfo task_of_item(const TaskInfo& task, const ItemBatch& batch, std::uint64_t offset) {
+  TaskInfo item;
+  item.task_id = task.task_id;
+  item.status = task.status;
+  item.failure = task.failure;
+  item.set_index = batch.first + offset;
+  if (!batch.names.empty()) item.parameters.emplace_back(batch.kind, batch.names[offset]);
+  return item;
+}
+
+std::string name_of_item(const TaskInfo& item) {
+  std::string text = "item " + std::to_string(item.set_index);
+  for (const auto& [kind, name] : item.parameters) text += " (" + kind + "=" + name + ")";
+  return text;
+}
+
+/// Says why a task has no result, with the program's last words.
+std::string why_no_result(const TaskInfo& task) {
+  const std::string words = last_log_line(task);
+  return outcome_of(task) + (words.empty() ? "" : ": " + words) +
+         std::string(advice_for(task.failure.reason, task.failure.detail, words,
+                                task.checkpoints.count > 0));
+}
+
+class ItemReader {
+ public:
+  ItemReader(Session& session, const VisitItem& visit) : session_(session), visit_(visit) {}
+
+  Result<> read(const TaskInfo& task, bool may_be_split) {
+    VCP_TRY_ASSIGN(const auto output, is_completed(task) ? output_of(task) : std::string());
+    const std::optional<ItemBatch> batch = batch_of(task);
+    if (!batch) return pass_on({.task = task, .output = output});
+    if (may_be_split && needs_splitting(task, *batch)) {
+      VCP_TRY_ASSIGN(const std::string singles, find_singles(task));
+      const auto read_single = [this](const TaskInfo& single) { return read(single, false); };
+      if (!singles.empty()) return for_each_task(session_, singles, "", read_single);
+    }
+    return expand(task, *batch, output);
+  }
+
+  /// Prints the counts, and returns the number of items that have not completed.
+  [[nodiscard]] std::uint64_t finish() const {
+    if (warnings_ > kMaxListedItems) {
+      print_warning(std::to_string(warnings_ - kMaxListedItems) + " more items have warnings");
+    }
+    if (failures_ > 0) std::cerr << "vcp: " << failures_ << " of " << total_ << " items failed\n";
+    return missing_;
+  }
+
+ private:
+  /// Returns the set in which the items of a failed batch ran singly, or "" if there is none.
+  Result<std::string> find_singles(const TaskInfo& task) {
+    const std::string tag = client::percent_encode(split_batch_tag(task));
+    VCP_TRY_ASSIGN(const auto found, session_.list("/tasks?tag=" + tag, 1));
+    return found.empty() ? std::string() : string_member(found.front(), "set_id");
+  }
+
+  Result<> expand(const TaskInfo& task, const ItemBatch& batch, std::string_view output) {
+    total_ = batch.total;
+    const auto frames = read_frames(output, batch.count - batch.unread.size());
+    const std::string no_result = is_completed(task) ? "" : why_no_result(task);
+    std::size_t next = 0;
+    for (std::uint64_t offset = 0; offset < batch.count; ++offset) {
+      TaskInfo own = task_of_item(task, batch, offset);
+      SetItem item{.task = own, .total = batch.total};
+      const auto refuse = [&](const char* reason, const std::string& why) {
+        own.status = "failed";
+        own.failure = {.reason = reason, .detail = why};
+        item.error = "failed: " + why;
+      };
+      if (batch.unread.contains(offset)) {
+        refuse("invalid_input", "it could not be read");
+      } else if (!is_completed(task)) {
+        item.error = no_result;
+      } else if (!frames) {
+        refuse("invalid_output", "task " + task.task_id + ": " + frames.error().message);
+      } else if (const ResultFrame& frame = (*frames)[next++]; !frame.error.empty()) {
+        refuse("exit_code", frame.error);  // as the task of this item alone would have failed
+      } else {
+        item.output = frame.content;
+        item.header = frame.header;
+        if (!frame.warning.empty() && ++warnings_ <= kMaxListedItems) {
+          print_warning(name_of_item(own) + ": " + frame.warning);
+        }
+      }
+      if (own.status == "failed" && ++failures_ <= kMaxListedItems) {
+        std::cerr << "vcp: " << plain_text(name_of_item(own) + " " + item.error) << '\n';
+      }
+      VCP_TRY(pass_on(item));
+    }
+    return {};
+  }
+
+  Result<> pass_on(const SetItem& item) {
+    if (!is_completed(item.task)) ++missing_;
+    return visit_(item);
+  }
+
+  Session& session_;
+  const VisitItem& visit_;
+  std::uint64_t missing_ = 0;
+
+  // These count only the items of batches.
+  std::uint64_t total_ = 0;
+  std::uint64_t failures_ = 0;
+  std::uint64_t warnings_ = 0;
+};
+
+}  // namespace
+
+Result<> for_each_task(Session& session, const std::string& set, const std::string& status,
+                       const std::function<Result<>(const TaskInfo&)>& visit) {
+  std::string target =
+      "/sets/" + client::percent_encode(set) + "/tasks?limit=" + std::to_string(kPage);
+  if (!status.empty()) target += "&status=" + client::percent_encode(status);
+  for (std::string cursor;;) {
+    VCP_TRY_ASSIGN(const auto page, fetch<TaskPage>(session, target + cursor));
+    if (!page.items) return fail(Code::malformed, "the server's response is not a list");
+    for (const TaskInfo& task : *page.items) VCP_TRY(visit(task));
+    if (page.next_cursor.empty()) return {};
+    cursor = "&cursor=" + client::percent_encode(page.next_cursor);
+  }
+}
+
+Result<std::uint64_t> for_each_item(Session& session, const std::string& set,
+                                    const std::string& status, const VisitItem& visit) {
+  ItemReader reader(session, visit);
+  const auto read_task = [&reader](const TaskInfo& task) { return reader.read(task, true); };
+  VCP_TRY(for_each_task(session, set, status, read_task));
+  return reader.finish();
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "json/responses.hpp"
+#include "session.hpp"
+#include "vcp/base/result.hpp"
+
+/// Reads the tasks of a set, and the items in them.
+namespace vcp::cli {
+
+/// Calls `visit` for each task of a set, in order. A non-empty `status` filters the tasks.
+[[nodiscard]] Result<> for_each_task(Session& session, const std::string& set,
+                                     const std::string& status,
+                                     const std::function<Result<>(const TaskInfo&)>& visit);
+
+/// An ordinary task, or one item of a batch. It is valid only while it is visited.
+struct SetItem {
+  /// For an item of a batch, the index, parameters, status and failure that its own task would
+  /// have.
+  const TaskInfo& task;
+  std::string_view output = {};  ///< empty unless it has completed
+
+  // Only for an item of a batch.
+  std::uint64_t total = 0;       ///< the number of items in the set
+  std::string_view header = {};  ///< see ResultFrame
+  std::string error = {};        ///< why it has not completed
+};
+
+using VisitItem = std::function<Result<>(const SetItem&)>;
+
+/// Like for_each_task(), but expands batches into their items. The set's status says nothing about
+/// those, so their first errors and warnings go to standard error. Returns how many of the visited
+/// items have not completed.
+[[nodiscard]] Result<std::uint64_t> for_each_item(Session& session, const std::string& set,
+                                                  const std::string& status,
+                                                  const VisitItem& visit);
+
+}  // namespace vcp::cli
