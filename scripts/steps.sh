@@ -6,7 +6,7 @@
 
 plain_steps=(build quick)
 # The sanitizers come early, so that a slow machine reaches them within the time limit.
-all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package)
+all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package inference)
 long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
   science buckets surviving clusters release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
@@ -23,6 +23,7 @@ declare -A titles=(
   [asan]='AddressSanitizer and UndefinedBehaviorSanitizer'
   [fuzz]='Fuzzing'
   [package]='Packages and systemd'
+  [inference]='The inference program, with a tiny model for each job'
   [tsan]='ThreadSanitizer'
   [repeats]='Black-box tests again, over TLS and on PostgreSQL'
   [cmake]='A plain CMake build without optional libraries'
@@ -271,10 +272,20 @@ step_release() {
     --bin-dir "$root/build/release/bin"
 }
 
-step_models() {
+# run_model_suites FILE...
+run_model_suites() {
+  local tools
+  tools=$(environment_with models "$root/tests/e2e/models/requirements.txt")
   build release
-  "$python" -B -m pytest -q "$root/tests/e2e/models/test_real_models.py" \
-    --bin-dir "$root/build/release/bin"
+  "$tools/bin/python" -B -m pytest -q "$@" --bin-dir "$root/build/release/bin"
+}
+
+step_inference() {
+  run_model_suites "$root/tests/e2e/models/tiny_suite.py"
+}
+
+step_models() {
+  run_model_suites "$root"/tests/e2e/models/{test_real_models,*_suite}.py
 }
 
 step_learning() {
