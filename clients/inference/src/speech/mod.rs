@@ -13,7 +13,6 @@ mod timestamps;
 
 use anyhow::{Context, Result, bail, ensure};
 use lexopt::{Arg, Parser, ValueExt};
-use serde::Deserialize;
 use serde_json::json;
 
 use self::config::Config;
@@ -27,12 +26,8 @@ use crate::model::settings::{Settings, Unknown};
 use crate::model::weights::{MISMATCH, Weights};
 use crate::text::tokenizer::Tokenizer;
 
-/// The memory for the tokenizer, and for an input as large as an hour of WAV at 16 kHz.
-const INPUT_MB: u64 = 300;
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NoOptions {}
+/// The memory for the tokenizer, a batch of files, and resampling.
+const BESIDE_NETWORK_MB: u64 = 200;
 
 struct Transcriber {
     extractor: Extractor,
@@ -58,7 +53,7 @@ pub fn transcribe(arguments: Parser) -> Result<Job> {
     };
     Ok(Job {
         weights: weights.footprint(),
-        working_mb: INPUT_MB + config.working_mb(),
+        working_mb: BESIDE_NETWORK_MB + config.working_mb(),
         items: Items::Files,
         per_task: 4,
         unknown_settings: Unknown::Refuse,
@@ -83,7 +78,7 @@ fn parse(mut arguments: Parser) -> Result<Request> {
 
 impl Transcriber {
     fn transcribe(&self, network: &Network, item: &Item) -> Result<Output> {
-        let NoOptions {} = item.options()?;
+        item.refuse_options()?;
         let mut features = self.extractor.open(&item.content)?;
         let found = self.search.run(network, &mut features)?;
 
