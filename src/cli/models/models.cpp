@@ -44,6 +44,7 @@ struct ModelArguments : ModelJob {
   std::uint32_t max_tokens = 256;
   std::string temperature = "0";
   std::optional<std::string> system = {};
+  std::string date = {};
   bool is_raw = false;
   bool json = false;
 
@@ -195,6 +196,7 @@ Result<Exit> generate_text(Session& session, ModelArguments& arguments) {
   pass_option(arguments, "--temperature", arguments.temperature);
   std::vector<std::string>& argv = arguments.request.task.argv;
   if (arguments.system) argv.push_back("--system=" + *arguments.system);
+  pass_option(arguments, "--date", arguments.date);
   if (arguments.is_raw) argv.emplace_back("--raw");
   if (!arguments.inputs.empty()) return run_model_job(session, arguments);
   if (!arguments.prompt) return usage_error("prompt is required, unless --prompts is given");
@@ -227,6 +229,9 @@ void add_generate(CLI::App& models, Commands& commands) {
       ->capture_default_str();
   auto* system =
       app.add_option("--system", arguments.system, "the chat's system message")->check(check_utf8);
+  app.add_option("--date", arguments.date, "the day for chat templates that mention today's date")
+      ->type_name("YYYY-MM-DD")
+      ->check(check_utf8);
   app.add_flag("--raw", arguments.is_raw, "continue the prompt, without the chat template")
       ->excludes(system);
   app.add_flag("--json", arguments.json, "print the task as JSON instead of its output")

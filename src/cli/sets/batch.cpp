@@ -100,9 +100,10 @@ std::optional<ItemBatch> batch_of(const TaskInfo& task) {
 }
 
 bool needs_splitting(const TaskInfo& task, const ItemBatch& batch) {
-  // The program reports a bad item in its frame, so its own exit code blames the model.
-  const bool blames_model =
-      task.failure.reason == "exit_code" && !task.failure.detail.contains("memory_mb");
+  // The program reports a bad item in its frame, so its own exit code usually blames the model.
+  const bool blames_input = task.result && task.result->log.contains("not a batch");
+  const bool blames_model = task.failure.reason == "exit_code" &&
+                            !task.failure.detail.contains("memory_mb") && !blames_input;
   return task.status == "failed" && batch.count > 1 && !blames_model;
 }
 

@@ -7,7 +7,17 @@ from .blocking.executor import Executor
 from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
 from .functions import AsyncFunction
 from .mesh import AsyncMesh
-from .models import AsyncModels, Classification, Embedding, ImageClass
+from .models import (
+    AsyncModels,
+    Classification,
+    Embedding,
+    Entity,
+    ImageClass,
+    Score,
+    Tensors,
+    TextEntities,
+    Transcript,
+)
 from .receipts import Receipt
 from .receipts.checks.check import ReceiptCheck
 from .sets import AsyncSets, SetInfo
@@ -28,6 +38,7 @@ __all__ = [
     "Blobs",
     "Classification",
     "Embedding",
+    "Entity",
     "Event",
     "Executor",
     "Function",
@@ -40,10 +51,14 @@ __all__ = [
     "Receipt",
     "ReceiptCheck",
     "ReceiptError",
+    "Score",
     "SetInfo",
     "Sets",
     "Task",
     "TaskFailed",
     "TaskInfo",
+    "Tensors",
+    "TextEntities",
+    "Transcript",
     "Unreachable",
 ]

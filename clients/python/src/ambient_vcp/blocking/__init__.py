@@ -100,8 +100,15 @@ class Models(_Blocking[AsyncModels]):
     __doc__ = AsyncModels.__doc__
 
     embed = _blocking(AsyncModels.embed)
+    rerank = _blocking(AsyncModels.rerank)
     classify = _blocking(AsyncModels.classify)
+    entities = _blocking(AsyncModels.entities)
+    transcribe = _blocking(AsyncModels.transcribe)
     generate = _blocking(AsyncModels.generate)
+    generate_many = _blocking(AsyncModels.generate_many)
+    run = _blocking(AsyncModels.run)
+    run_many = _blocking(AsyncModels.run_many)
+    batch = _blocking(AsyncModels.batch)
 
 
 class Mesh(_Blocking[AsyncMesh]):

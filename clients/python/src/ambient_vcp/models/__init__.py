@@ -3,114 +3,135 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import os
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from ..base.errors import MeshError, warn
-from ..receipts.claims import Request
-from ..sets import AsyncSets
-from ..tasks import waiting
-from ..tasks.answers import Answer, TaskFailed, TaskInfo
-from ..tasks.arguments import names_a_file
+from ..tasks.answers import Answer, TaskInfo
 from ..tasks.files import LocalPath
-from ..tasks.submission import TIME_LIMIT, Input, Program, read_input, submission
+from ..tasks.submission import Input, Program
 from ..tasks.work import Work
-from .model_files import find_model
+from .inputs import Item, Items, as_text, convert, read_items
+from .jobs import TEXTS_PER_TASK, Job, Jobs
+from .openai import ApiRequest, Requests, read_requests
+from .results import (
+    Classification,
+    Embedding,
+    Entity,
+    ImageClass,
+    Score,
+    Tensors,
+    TextEntities,
+    Transcript,
+    read_results,
+)
+from .running import Computed
+from .tensors import decode_arrays, encode_arrays, save_vectors
+
+__all__ = [
+    "AsyncModels",
+    "Classification",
+    "Embedding",
+    "Entity",
+    "ImageClass",
+    "Score",
+    "Tensors",
+    "TextEntities",
+    "Transcript",
+]
 
 PROGRAM = "infer"
+LANGUAGE_MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
 
-
-@dataclass(frozen=True)
-class Embedding:
-    """The vector of a text. `name` is its file's name, if it came from a file. `truncated` says
-    that only the first `tokens` tokens were used. `answer` is the result of the task that computed
-    the vector, and has the receipt."""
-
-    name: str | None
-    tokens: int
-    truncated: bool
-    vector: list[float] = field(repr=False)
-    answer: Answer = field(repr=False)
-
-
-@dataclass(frozen=True)
-class ImageClass:
-    """A class that an image may belong to. `label` is None if the classes have no names."""
-
-    index: int
-    label: str | None
-    probability: float
-
-
-@dataclass(frozen=True)
-class Classification:
-    """The most probable classes of an image, best first. `name` and `answer` are as in
-    Embedding."""
-
-    name: str | None
-    classes: list[ImageClass]
-    answer: Answer = field(repr=False)
+T = TypeVar("T")
 
 
 class AsyncModels:
     """The models that a mesh can run, as `mesh.models`.
 
-    `model` is a name on huggingface.co or a folder. `program` is the inference program, which
-    `clients/inference/publish` puts on the mesh. A receipt vouches for it only if it is given by
-    its id or as a file, because the server decides what a name stands for. `options` are as for
-    `Mesh.run`, such as `verify` and `seed`. The calls raise TaskFailed if a task fails, and
-    interrupting them cancels the tasks.
+    `model` is NAME or NAME@REVISION on huggingface.co, a folder or an .onnx file. `weights` chooses
+    one of its files, and `ignore_settings` names settings that the program need not know. `program`
+    is the inference program, which `clients/inference/publish` puts on the mesh. A receipt vouches
+    for it only if it is given by its id or as a file, because the server decides what a name stands
+    for. Other `options` are as for `Mesh.run`, such as `verify` and `seed`.
+
+    Many items are a list, a folder, one file, or a table in CSV or JSON Lines with its `column`.
+    They run as a set, with up to `per_task` in a task, which does not affect the results. If an
+    item fails, the call raises TaskFailed, whose `results` has those of all items. With
+    `return_exceptions=True`, errors stay in the list instead. An interrupted call cancels its set.
     """
 
     def __init__(
         self, work: Work, run: Callable[..., Awaitable[Answer]], read: Callable[[TaskInfo], Answer]
     ) -> None:
-        self._work = work
-        self._sets = AsyncSets(work)
+        self._jobs = Jobs(work, run, read)
         self._run = run
-        self._read = read
 
     async def embed(
         self,
         /,
-        texts: LocalPath | Iterable[Input],
+        texts: Items,
         *,
         model: LocalPath = "sentence-transformers/all-MiniLM-L6-v2",
         prefix: str = "",
-        per_task: int = 32,
+        per_task: int = TEXTS_PER_TASK,
+        dimensions: int | None = None,
+        npy: LocalPath | None = None,
         program: Program = PROGRAM,
         **options: Any,
     ) -> list[Embedding]:
-        """Turns texts into vectors, as a set. `texts` is a folder, or a list of texts and paths.
-        `prefix` is put before each text. Each task loads the model once for `per_task` texts, which
-        does not affect the vectors."""
-        if per_task < 1:
-            raise ValueError("per_task must be at least 1")
-        items = _items_of("texts", texts)
-        lines = [json.dumps(_text_of(item)) + "\n" for item in items]
-        inputs = ["".join(lines[i : i + per_task]) for i in range(0, len(lines), per_task)]
-        module, options = await self._prepare(program, model, options)
-        argv = ["embed", "--lines", *([f"--prefix={prefix}"] if prefix else [])]
-        answers = await self._run_set(module, argv, inputs, options)
-        outputs = [(line, answer) for answer in answers for line in answer.text.splitlines()]
-        embeddings = [
-            Embedding(_name_of(item), **json.loads(line), answer=answer)
-            for item, (line, answer) in zip(items, outputs, strict=True)
-        ]
-        if any(embedding.truncated for embedding in embeddings):
-            warn("the model read only the start of some long texts; see `truncated`")
+        """Turns texts into vectors. `prefix` is put before each text, and `dimensions` keeps only
+        the start of each vector. `npy` is a file in which to save them too, as one array.
+        Unless `per_task` is given, a program that can plan chooses it."""
+        argv = ["embed", *_options(prefix=prefix or None, dimensions=dimensions)]
+        job = Job.of(argv, model, program, {**options, "per_task": per_task})
+        if npy is not None and not Path(npy).parent.is_dir():
+            raise FileNotFoundError(f"{npy} cannot be written: there is no such folder")
+        items = read_items(texts, job.column)
+        convert(items, lambda item: as_text(item).encode(), job.return_exceptions)
+
+        def read(name: str | None, result: Computed) -> Embedding:
+            line = result.details.get("line") or result.answer.bytes
+            return Embedding(name, **json.loads(line), answer=result.answer)
+
+        outcomes = await self._jobs.outcomes(job, items)
+        embeddings = read_results(items, outcomes, read, job.return_exceptions)
+        _warn_if_truncated(embeddings)
+        if npy is not None:
+            save_vectors(npy, [getattr(each, "vector", None) for each in embeddings])
         return embeddings
+
+    async def rerank(
+        self,
+        /,
+        query: str,
+        texts: Items,
+        *,
+        model: LocalPath = "cross-encoder/ms-marco-MiniLM-L6-v2",
+        program: Program = PROGRAM,
+        **options: Any,
+    ) -> list[Score]:
+        """Scores how well each text answers a query. The scores are in the order of the texts."""
+        job = Job.of(["rerank"], model, program, options)
+        items = read_items(texts, job.column)
+
+        def as_pair(item: Item) -> bytes:
+            pair = {"query": query, "text": as_text(item)}
+            return json.dumps(pair, ensure_ascii=False, separators=(",", ":")).encode()
+
+        convert(items, as_pair, job.return_exceptions)
+        scores = await self._map(job, items, lambda name, it: Score(name, **it.json(), answer=it))
+        _warn_if_truncated(scores)
+        return scores
 
     async def classify(
         self,
         /,
-        images: LocalPath | Iterable[Input],
+        images: Items,
         *,
         model: LocalPath = "timm/resnet18.a1_in1k",
         top: int = 5,
@@ -118,122 +139,183 @@ class AsyncModels:
         program: Program = PROGRAM,
         **options: Any,
     ) -> list[Classification]:
-        """Finds the `top` classes of JPEG or PNG images, as a set. `images` is a folder, or a list
-        of paths and bytes. `labels` has a name for each of the model's classes."""
+        """Finds the `top` classes of JPEG, PNG or WebP images, or of texts. In a list, a string is
+        a path if the model takes images, and otherwise a text. `labels` names each class."""
         if isinstance(labels, (str, os.PathLike)):
             raise TypeError("labels is a list of names, not a file")
-        given = _items_of("images", images)
-        items = [Path(item) if isinstance(item, str) else item for item in given]
-        module, options = await self._prepare(program, model, options)
         if labels is not None:
             lines = (" ".join(str(label).splitlines()) + "\n" for label in labels)
-            options["files"]["model/labels.txt"] = "".join(lines)
-        answers = await self._run_set(module, ["classify", f"--top={top}"], items, options)
-        return [
-            Classification(_name_of(item), [ImageClass(**each) for each in answer.json()], answer)
-            for item, answer in zip(items, answers, strict=True)
-        ]
+            options["labels"] = "".join(lines).encode()
+        job = Job.of(["classify", f"--top={top}"], model, program, options)
+
+        def read(name: str | None, answer: Answer) -> Classification:
+            return Classification(name, [ImageClass(**each) for each in answer.json()], answer)
+
+        return await self._map(job, read_items(images, job.column), read)
+
+    async def entities(
+        self,
+        /,
+        texts: Items,
+        *,
+        model: LocalPath = "dslim/bert-base-NER",
+        program: Program = PROGRAM,
+        **options: Any,
+    ) -> list[TextEntities]:
+        """Finds the names of people, places and the like in texts."""
+        job = Job.of(["entities"], model, program, options)
+
+        def read(name: str | None, answer: Answer) -> TextEntities:
+            return TextEntities(name, [Entity(**each) for each in answer.json()], answer)
+
+        return await self._map(job, read_items(texts, job.column), read)
+
+    async def transcribe(
+        self,
+        /,
+        recordings: Items,
+        *,
+        model: LocalPath = "openai/whisper-tiny",
+        language: str | None = None,
+        translate: bool = False,
+        program: Program = PROGRAM,
+        **options: Any,
+    ) -> list[Transcript]:
+        """Turns WAV, FLAC or MP3 recordings into text. A list has their paths or bytes. `language`
+        is a code such as "en"; by default it is detected. `translate` gives English."""
+        argv = ["transcribe", *_options(language=language), *(["--translate"] if translate else [])]
+        job = Job.of(argv, model, program, options)
+        items = read_items(recordings, job.column)
+        return await self._map(
+            job, items, lambda name, it: Transcript(name, **it.json(), answer=it)
+        )
 
     async def generate(
         self,
         /,
         prompt: Input,
         *,
-        model: LocalPath = "HuggingFaceTB/SmolLM2-135M-Instruct",
+        model: LocalPath = LANGUAGE_MODEL,
         max_tokens: int = 256,
         temperature: float = 0,
         system: str | None = None,
         raw: bool = False,
+        date: str | None = None,
         program: Program = PROGRAM,
         **options: Any,
     ) -> Answer:
         """Answers a prompt with a language model. A `temperature` of 0 takes the most probable
         tokens; above 0, they are drawn using the task's `seed`. `raw` continues the prompt instead
-        of putting it into a chat."""
+        of putting it into a chat. `date`, such as "2025-01-31", is for templates that use it."""
         if isinstance(prompt, list):
-            raise TypeError("prompt is one text, not a list of messages; see also system=")
-        argv = ["generate", f"--max-tokens={max_tokens}", f"--temperature={temperature}"]
-        if system is not None:
-            argv.append(f"--system={system}")
-        if raw:
-            argv.append("--raw")
-        module, options = await self._prepare(program, model, options)
-        return await self._run(module, *argv, input=prompt, **options)
+            raise TypeError(
+                "prompt is one text, not a list of messages; see system=, generate_many and batch"
+            )
+        argv = _generating(max_tokens, temperature, system, date, raw)
+        job = Job.of(argv, model, program, options)
+        if job.column or job.per_task or job.return_exceptions:
+            raise TypeError("column, per_task and return_exceptions are for generate_many")
+        ready = await self._jobs.preparer.prepare(job.call)
+        return await self._run(ready.module, *ready.argv, input=prompt, **ready.options)
 
-    async def _prepare(
-        self, program: Program, model: LocalPath, options: dict[str, Any]
-    ) -> tuple[str, dict[str, Any]]:
-        """Returns the program's id, and the options with the model's files and memory."""
-        if "files" in options:
-            raise TypeError("the task's files are those of model=, so files= cannot be given")
-        # Look for the program first, because a download may take minutes.
-        try:
-            module = await self._work.upload(program)
-        except FileNotFoundError as error:
-            advice = "build and publish it with clients/inference/publish"
-            raise FileNotFoundError(f"{error}; {advice}") from None
-        found = await asyncio.to_thread(find_model, model)
-        limits = {"memory_mb": found.memory_mb, **(options.get("limits") or {})}
-        return module, {**options, "files": {**found.files}, "limits": limits}
-
-    async def _run_set(
-        self, module: str, argv: list[str], inputs: Sequence[Input], options: dict[str, Any]
+    async def generate_many(
+        self,
+        /,
+        prompts: Items,
+        *,
+        model: LocalPath = LANGUAGE_MODEL,
+        max_tokens: int = 256,
+        temperature: float = 0,
+        system: str | None = None,
+        raw: bool = False,
+        date: str | None = None,
+        program: Program = PROGRAM,
+        **options: Any,
     ) -> list[Answer]:
-        """Runs a task for each input, and stops at the first failure."""
-        if not inputs:
-            return []
-        # Nothing is random, so a fixed seed lets equal tasks use equal gas.
-        options = await self._work.with_files({"seed": 0, **options})
-        body = submission(module, None, argv, options.pop("time_limit", TIME_LIMIT), options)
-        terms = {"name": options.get("name", ""), "tasks": len(inputs), "on_failure": "cancel"}
-        requests: list[Request] = []
-        id = await self._sets._create(terms, ((body, input) for input in inputs), requests.append)
-        try:
-            await self._sets.wait(id)
-        except asyncio.CancelledError:
-            with suppress(asyncio.TimeoutError, MeshError):
-                await asyncio.wait_for(self._sets.cancel(id), waiting.CANCEL_SECONDS)
-            raise
-        tasks = [task async for task in self._sets.tasks(id)]
-        for status in ("failed", "cancelled"):  # A failure is the reason for the cancellations.
-            if task := next((task for task in tasks if task.status == status), None):
-                raise TaskFailed(task)
-        # With its request attached, a task's receipt is compared with the input and the model.
-        return [
-            self._read(replace(task, _request=request))
-            for task, request in zip(tasks, requests, strict=True)
-        ]
+        """Like `generate`, for many prompts. With a `seed`, each gets the answer that it would get
+        alone."""
+        argv = _generating(max_tokens, temperature, system, date, raw)
+        job = Job.of(argv, model, program, options)
+        return await self._map(job, read_items(prompts, job.column), lambda name, answer: answer)
+
+    async def run(
+        self, /, inputs: Any, *, model: LocalPath, program: Program = PROGRAM, **options: Any
+    ) -> Tensors:
+        """Runs any ONNX model on one array, on a mapping of arrays by name, or on the path of a
+        file with them. It needs NumPy."""
+        item = Path(inputs) if isinstance(inputs, str) else inputs
+        [outputs] = await self.run_many([item], model=model, program=program, **options)
+        return outputs
+
+    async def run_many(
+        self,
+        /,
+        inputs: LocalPath | Iterable[Any],
+        *,
+        model: LocalPath,
+        program: Program = PROGRAM,
+        **options: Any,
+    ) -> list[Tensors]:
+        """Like `run`, for many items."""
+        job = Job.of(["run"], model, program, options)
+        items = read_items(inputs, job.column, takes_objects=True)
+
+        def encoded(item: Item) -> Any:
+            return item.source.encode() if item.table else encode_arrays(item.source)
+
+        convert(items, encoded, job.return_exceptions)
+        return await self._map(job, items, decode_arrays)
+
+    async def batch(
+        self,
+        /,
+        requests: Requests,
+        output: LocalPath | None = None,
+        *,
+        model: LocalPath | None = None,
+        program: Program = PROGRAM,
+        **options: Any,
+    ) -> list[dict[str, Any]]:
+        """Answers requests for /v1/embeddings and /v1/chat/completions in the format of OpenAI's
+        batch API: a file of JSON Lines, or a list. Returns a response for each, and writes them to
+        `output`. A bad request gets an `error`. `model` replaces the model that each names."""
+        options["seed"] = options.get("seed") or 0
+        lines = read_requests(requests, model, options["seed"])
+        if output is not None and not Path(output).parent.is_dir():
+            raise FileNotFoundError(f"{output} cannot be written: there is no such folder")
+        if not (await self._jobs.preparer.find_program(program))[1]:
+            raise MeshError("this needs the inference program of release 0.4.0 or later")
+        groups: dict[tuple[str, str], list[ApiRequest]] = defaultdict(list)
+        for line in lines:
+            if not line.error:
+                groups[line.command, line.model].append(line)
+        for (command, name), group in groups.items():
+            await self._jobs.answer_requests(Job.of([command], name, program, options), group)
+        responses = [line.response() for line in lines]
+        if output is not None:
+            Path(output).write_text("".join(json.dumps(each) + "\n" for each in responses))
+        return responses
+
+    async def _map(
+        self, job: Job, items: list[Item], read: Callable[[str | None, Answer], T]
+    ) -> list[T]:
+        outcomes = await self._jobs.outcomes(job, items)
+        return read_results(
+            items, outcomes, lambda name, result: read(name, result.answer), job.return_exceptions
+        )
 
 
-def _items_of(what: str, given: LocalPath | Iterable[Input]) -> list[Input]:
-    """Returns the given items, or a folder's files except the hidden ones, sorted by name."""
-    if isinstance(given, bytes):
-        raise TypeError(f"{what} is a folder or a list; put a single item into a list")
-    if isinstance(given, Mapping) or hasattr(given, "columns"):  # These would give their keys.
-        raise TypeError(f"{what} is a folder or a list; pass one column, or a dictionary's values")
-    if not isinstance(given, (str, os.PathLike)):
-        return list(given)
-    if not os.path.isdir(given):
-        raise NotADirectoryError(f"there is no folder '{given}'; put a single item into a list")
-    paths = sorted(path for path in Path(given).iterdir() if not path.name.startswith("."))
-    if others := [path.name for path in paths if not path.is_file()]:
-        warn(f"{given}: folders and broken links are left out: {', '.join(others)}")
-    files: list[Input] = [path for path in paths if path.is_file()]
-    if not files:
-        raise ValueError(f"{given}: there are no files in it")
-    return files
+def _options(**values: object) -> list[str]:
+    return [f"--{name}={value}" for name, value in values.items() if value is not None]
 
 
-def _name_of(item: Input) -> str | None:
-    return Path(item).name if isinstance(item, os.PathLike) else None
+def _generating(
+    max_tokens: int, temperature: float, system: str | None, date: str | None, raw: bool
+) -> list[str]:
+    argv = ["generate", f"--max-tokens={max_tokens}", f"--temperature={temperature}"]
+    return [*argv, *_options(system=system, date=date), *(["--raw"] if raw else [])]
 
 
-def _text_of(item: Input) -> str:
-    if item is None:
-        raise TypeError("a text is None")
-    if names_a_file(item):
-        warn(f"the text {item!r} is embedded; use Path({item!r}) for that file")
-    try:
-        return read_input(item).decode()
-    except UnicodeDecodeError:
-        raise ValueError(f"{_name_of(item) or 'an item of texts'} is not UTF-8 text") from None
+def _warn_if_truncated(results: Sequence[object]) -> None:
+    if any(getattr(result, "truncated", False) for result in results):
+        warn("the model read only the start of some long texts; see `truncated`")

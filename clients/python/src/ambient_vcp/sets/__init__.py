@@ -23,6 +23,7 @@ from ..tasks.obstacles import CHECK_SECONDS, Obstacles
 from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from ..tasks.uploads.uploader import for_each
 from ..tasks.work import BATCH, NAME, Stream, Work
+from .batches import items_of_set
 from .parameters import Parameters
 from .results import result_rows
 from .stages import RETRY_SECONDS, retry_stages
@@ -223,9 +224,9 @@ class AsyncSets:
     async def table(self, /, id: str) -> Rows:
         """Waits for a set, and returns a row for each task, as `pandas.DataFrame` accepts them: the
         index, the parameters as text, the status, the failure, the output and, if that is a JSON
-        object, its members."""
+        object, its members. A model's batch has a row for each item."""
         info = await self.wait(id)
-        return result_rows([task async for task in self.tasks(info.id)])
+        return result_rows([item.as_task() async for item in items_of_set(self._api, info.id)])
 
     async def delete(self, /, id: str) -> None:
         """Deletes an ended set with its tasks. Their input files occupy space until

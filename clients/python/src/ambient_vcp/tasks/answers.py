@@ -7,7 +7,7 @@ import json
 import re
 from base64 import b64decode
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from functools import cached_property
 from typing import Any, ClassVar
@@ -135,8 +135,11 @@ class TaskFailed(MeshError):
 
     `reason` is one word, such as "trap". `nodes` are the nodes that ran the task, `log` is the
     program's standard error, and `task` is the task's final state. The message includes the log,
-    and shows where a long log was cut.
+    and shows where a long log was cut. After a call of `mesh.models` for many items, `results` has
+    the result or the error of each.
     """
+
+    results: list[Any] | None = None
 
     def __init__(self, task: TaskInfo) -> None:
         self.task = task
@@ -179,6 +182,8 @@ class Answer(Row):
     _fetch: Callable[[Answer], Receipt] | None = field(default=None, repr=False, compare=False)
     _file: Callable[[Answer, str], Content] | None = field(default=None, repr=False, compare=False)
     _files_read: dict[str, Any] = field(default_factory=dict, repr=False, compare=False)
+    # For one item of a batch: the task's whole output, and the place of `bytes` in it.
+    _whole: tuple[Content, slice] | None = field(default=None, repr=False, compare=False)
 
     @staticmethod
     def read(
@@ -230,6 +235,17 @@ class Answer(Row):
         if self._fetch is None:
             raise TypeError("with an AsyncMesh, use await mesh.receipt(answer)")
         return self._fetch(self)
+
+    def _part(self, place: slice) -> Answer:
+        """Returns the answer for one item of a batch."""
+        return replace(self, bytes=self.bytes[place], _whole=(self.bytes, place))
+
+    def _task_output(self) -> Content:
+        """Returns the output that the task's receipt must have, if `bytes` are right."""
+        if self._whole is None:
+            return self.bytes
+        whole, place = self._whole
+        return whole[: place.start] + self.bytes + whole[place.stop :]
 
     def _check_file(self, listed: dict[str, Any] | None, found: dict[str, Any]) -> None:
         """Raises WrongFile unless a fetched file matches its listing. Records the file for the

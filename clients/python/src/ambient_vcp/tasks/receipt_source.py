@@ -76,7 +76,7 @@ class ReceiptSource:
             self._key_from_server,
             module_from_server,
         )
-        return Receipt(evidence, task.id, answer.bytes, self._log_key, context)
+        return Receipt(evidence, task.id, answer._task_output(), self._log_key, context)
 
     async def logged(self, path: str, query: dict[str, str]) -> Json:
         """Returns the evidence at `path`, once it is proven that its receipt is in the log."""

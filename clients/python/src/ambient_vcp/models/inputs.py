@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The items that a model is run on."""
+
+from __future__ import annotations
+
+import csv
+import io
+import json
+import os
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ..base.errors import warn
+from ..tasks.arguments import names_a_file
+from ..tasks.files import LocalPath
+from ..tasks.submission import Input, read_input
+
+Items = LocalPath | Iterable[Input]
+
+
+@dataclass
+class Item:
+    """One input. A string may be a text or a path, until a plan says what the model takes."""
+
+    source: Any
+    name: str | None = None
+    table: Path | None = None  # the file whose line this is
+    options: dict[str, Any] = field(default_factory=dict)
+    error: Exception | None = None  # why it cannot be read, if it cannot
+
+    @property
+    def size(self) -> int:
+        return self.source.stat().st_size if isinstance(self.source, Path) else len(self.source)
+
+    def label(self, index: int) -> str:
+        return f"item {index}: {self.name}" if self.name else f"item {index}"
+
+
+def read_items(given: Items, column: str | None, takes_objects: bool = False) -> list[Item]:
+    """Returns the given items, a folder's files, a CSV column, the values of JSON Lines, or one
+    file. From a line with an object, it takes the member `column`; by default that is "text", or
+    with `takes_objects` the whole object."""
+    if isinstance(given, bytes):
+        raise TypeError("the items are a path or a list; put a single item into a list")
+    if isinstance(given, Mapping) or hasattr(given, "columns"):  # These would give their keys.
+        raise TypeError("the items are a path or a list; pass one column, or a dictionary's values")
+    is_file = isinstance(given, (str, os.PathLike)) and os.path.isfile(given)
+    if column is not None and not is_file:
+        raise ValueError("column= needs the path of a table in CSV or JSON Lines")
+    if not isinstance(given, (str, os.PathLike)):
+        return [_item_of(each) for each in given]
+    path = Path(given)
+    if not is_file:
+        return _items_of_folder(given)
+    if path.suffix.lower() in (".jsonl", ".ndjson"):
+        return _items_of_lines(path, column, takes_objects)
+    if path.suffix.lower() in (".csv", ".tsv") or column is not None:
+        return _items_of_table(path, column)
+    return [_item_of(path)]
+
+
+def convert(items: list[Item], change: Callable[[Item], Any], keeps_errors: bool) -> None:
+    """Replaces the source of each item. Raises the first error, unless the items keep theirs."""
+    for item in items:
+        try:
+            item.source = None if item.error else change(item)
+        except (OSError, ValueError) as error:
+            item.error = error
+        if item.error and not keeps_errors:
+            raise item.error
+
+
+def as_text(item: Item) -> str:
+    if item.source is None:
+        raise TypeError("a text is None")
+    if item.table is None and names_a_file(item.source):
+        warn(f"the text {item.source!r} is used; write Path({item.source!r}) for that file")
+    try:
+        return read_input(item.source).decode()
+    except UnicodeError:
+        raise ValueError(f"{item.name or 'an item of texts'} is not UTF-8 text") from None
+
+
+def as_content(item: Item, takes_files: bool) -> bytes | Path:
+    """Returns an item's bytes, or the path of a regular file that is read later."""
+    if isinstance(item.source, str) and not takes_files:
+        return as_text(item).encode()
+    if isinstance(item.source, str):
+        item.source = item.table.parent / item.source if item.table else Path(item.source)
+        item.name = item.name or item.source.name
+    if isinstance(item.source, Path) and item.source.is_file():
+        item.source.open("rb").close()  # An error now belongs to this item alone.
+        return item.source
+    return read_input(item.source)
+
+
+def json_lines(path: LocalPath) -> Iterator[tuple[int, Any]]:
+    """Yields the number and the value of each line that is not blank, or a ValueError."""
+    data = Path(path).read_bytes()
+    if not data.strip():
+        raise ValueError(f"{path}: it has no lines")
+    if _encoding_of(data) == "utf-16":
+        data = data.decode("utf-16").encode()
+    for number, line in enumerate(data.split(b"\n"), 1):
+        try:
+            if line.strip():
+                yield number, json.loads(line.decode("utf-8-sig"))
+        except (ValueError, RecursionError) as error:
+            yield number, ValueError(f"it is not JSON: {error}")
+
+
+def _encoding_of(data: bytes) -> str:
+    return "utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig"
+
+
+def _item_of(given: Any) -> Item:
+    return Item(Path(given), Path(given).name) if isinstance(given, os.PathLike) else Item(given)
+
+
+def _items_of_folder(folder: LocalPath) -> list[Item]:
+    """Returns a folder's files except the hidden ones, sorted by name."""
+    if not os.path.isdir(folder):
+        raise NotADirectoryError(
+            f"there is no folder '{folder}', and no such file; put a single item into a list"
+        )
+    paths = sorted(path for path in Path(folder).iterdir() if not path.name.startswith("."))
+    if others := [path.name for path in paths if not path.is_file()]:
+        warn(f"{folder}: folders and broken links are left out: {', '.join(others)}")
+    if len(others) == len(paths):
+        raise ValueError(f"{folder}: there are no files in it")
+    return [_item_of(path) for path in paths if path.is_file()]
+
+
+def _items_of_lines(path: Path, column: str | None, takes_objects: bool) -> list[Item]:
+    member = column or (None if takes_objects else "text")
+
+    def text_of(line: Any) -> str:
+        if isinstance(line, ValueError):
+            raise line
+        if member and (column or not isinstance(line, str)):
+            if not isinstance(line, dict) or member not in line:
+                raise ValueError(f"it has no member '{member}'; see column=")
+            line = line[member]
+        if not takes_objects and not isinstance(line, str):
+            raise ValueError(f"its member '{member}' is not a string")
+        return json.dumps(line) if takes_objects else str(line)
+
+    items = []
+    for number, line in json_lines(path):
+        items.append(Item(None, f"line {number}", path))
+        try:
+            items[-1].source = text_of(line)
+        except ValueError as error:
+            items[-1].error = ValueError(f"{path}: line {number}: {error}")
+    return items
+
+
+def _items_of_table(path: Path, column: str | None) -> list[Item]:
+    data = path.read_bytes()
+    try:
+        text = data.decode(_encoding_of(data))
+    except UnicodeError:
+        raise ValueError(f'{path} is not UTF-8; save the table as "CSV UTF-8"') from None
+    outside_quotes = "".join(text.partition("\n")[0].split('"')[::2])
+    separator = max(",;\t", key=outside_quotes.count)
+    csv.field_size_limit(max(csv.field_size_limit(), len(text)))
+    reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
+    rows, line = {}, 1
+    try:
+        for row in reader:
+            if row:
+                rows[line] = row
+            line = reader.line_num + 1
+    except csv.Error as error:
+        raise ValueError(f"{path}: line {line}: {error}") from None
+    if len(rows) < 2:
+        raise ValueError(f"{path}: has no rows below the header")
+    names = [name.strip() for name in rows.pop(min(rows))]
+    column = names[0] if column is None and len(names) == 1 else column
+    if column is None or names.count(column) != 1:
+        flaw = "needs column=" if column is None else f"has no column '{column}', or several"
+        raise ValueError(f"{path} {flaw}; its columns are {', '.join(map(repr, names))}")
+    for line, row in rows.items():
+        if len(row) < len(names) or any(row[len(names) :]):
+            counts = f"has {len(row)} cells, and the first row has {len(names)}"
+            raise ValueError(f"{path}: line {line}: {counts}")
+    return [Item(row[names.index(column)], f"line {line}", path) for line, row in rows.items()]

@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs a prepared model on items, as a set."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Any
+
+from ..base.errors import ApiError, MeshError, logger
+from ..receipts.claims import Request
+from ..sets import AsyncSets
+from ..sets.batches import (
+    SPLIT_TAG,
+    SetItem,
+    batch_parameters,
+    frame,
+    items_in,
+    items_of_set,
+    needs_splitting,
+    split_tag,
+)
+from ..tasks import waiting
+from ..tasks.answers import Answer, TaskFailed, TaskInfo
+from ..tasks.submission import TIME_LIMIT, Prepared, read_input, submission
+from ..tasks.work import Work
+from .inputs import Item
+from .layout import LAYOUT
+from .preparation import PreparedModel
+
+MAX_COUNTED_NODES = 100
+MAX_TAGS = 16
+
+
+@dataclass(frozen=True)
+class Computed:
+    """The result of an item. `details` are further facts from a batch, such as a `warning`."""
+
+    answer: Answer
+    details: dict[str, Any]
+
+
+@dataclass(frozen=True)
+class _Frames:
+    """The input of a batch. It is read only when it is sent, since all together can be huge."""
+
+    items: Sequence[Item]
+
+    def read(self) -> bytes:
+        return b"".join(frame(read_input(item.source), item.options) for item in self.items)
+
+
+class ItemSet:
+    """One run of a model. Items with an error are left out, and interrupting cancels the tasks."""
+
+    def __init__(
+        self,
+        work: Work,
+        read: Callable[[TaskInfo], Answer],
+        model: PreparedModel,
+        items: list[Item],
+    ) -> None:
+        self._work = work
+        self._sets = AsyncSets(work)
+        self._read = read
+        self._model = model
+        self._given = items
+        self._items = [item for item in items if item.error is None]
+        self._requests: dict[str, list[Request]] = {}  # of each set
+
+    async def singly(self, stops_at_failure: bool) -> list[Computed | Exception]:
+        """Runs an ordinary task for each item."""
+        spans = [range(index, index + 1) for index in range(len(self._items))]
+        return await self._run(spans, False, "cancel" if stops_at_failure else "continue")
+
+    async def in_batches(self, per_task: int | None) -> list[Computed | Exception]:
+        """Runs batches of up to `per_task` items, or as many as suit the model and the mesh."""
+        most = min(per_task or await self._default_per_task(), LAYOUT.max_batch_items)
+        spans: list[range] = []
+        size = 0
+        for index, item in enumerate(self._items):
+            own = item.size + len(str(item.options))
+            if not spans or len(spans[-1]) == most or size + own > LAYOUT.max_batch_bytes:
+                spans.append(range(index, index))
+                size = 0
+            spans[-1] = range(spans[-1].start, index + 1)
+            size += own
+        return await self._run(spans, True, "continue")
+
+    async def _default_per_task(self) -> int:
+        """Follows the plan, unless that would leave nodes idle."""
+        nodes = 0
+        with suppress(ApiError):
+            listed = self._work.api.items("/nodes", {"status": "online"}, MAX_COUNTED_NODES)
+            nodes = len([node async for node in listed])
+        return min(self._model.plan.per_task, -(-len(self._items) // max(nodes, 1)))
+
+    async def _run(
+        self, spans: list[range], as_batches: bool, on_failure: str
+    ) -> list[Computed | Exception]:
+        found: dict[int, Computed | Exception] = {}
+        if spans:
+            options = await self._work.with_files(self._model.options)
+            try:
+                id = await self._submit(spans, as_batches, options, on_failure)
+                if (await self._sets.wait(id)).failed and as_batches:
+                    await self._split_failed(id, options)
+            except asyncio.CancelledError:
+                with suppress(asyncio.TimeoutError, MeshError):
+                    cancelling = asyncio.gather(*map(self._sets.cancel, self._requests))
+                    await asyncio.wait_for(cancelling, waiting.CANCEL_SECONDS)
+                raise
+            found = await self._collect(id)
+        if found.keys() != set(range(len(self._items))):
+            raise MeshError("the set does not have a task for each item")
+        outcomes = (found[index] for index in range(len(found)))
+        return [item.error or next(outcomes) for item in self._given]
+
+    async def _submit(
+        self, spans: list[range], as_batches: bool, options: dict[str, Any], on_failure: str
+    ) -> str:
+        model, options = self._model, {**options}
+        argv = ["--batch", *model.argv] if as_batches else model.argv
+        body = submission(model.module, None, argv, options.pop("time_limit", TIME_LIMIT), options)
+
+        def task_of(span: range) -> Prepared:
+            items = self._items[span.start : span.stop]
+            own = {**body, "limits": self._limits_for(items[0].size, body["limits"])}
+            if not as_batches:
+                return own, items[0].source
+            own["parameters"] = batch_parameters(span, len(self._items))
+            frames: Any = _Frames(items)
+            return own, frames
+
+        terms = {"name": options.get("name", ""), "tasks": len(spans), "on_failure": on_failure}
+        requests: list[Request] = []
+        id = await self._sets._create(terms, map(task_of, spans), requests.append)
+        self._requests[id] = requests
+        return id
+
+    def _limits_for(self, size: int, limits: dict[str, Any]) -> dict[str, Any]:
+        """Adds to the plan's memory, which allows for a full batch but not for a larger item."""
+        model = self._model
+        if not model.can_batch or model.has_given_memory or size <= LAYOUT.max_batch_bytes:
+            return limits
+        memory_mb = model.plan.memory_mb + ((size * LAYOUT.large_item_memory_factor) >> 20)
+        return {**limits, "memory_mb": min(memory_mb, LAYOUT.max_memory_mb)}
+
+    async def _split_failed(self, id: str, options: dict[str, Any]) -> None:
+        """Runs the items of failed batches again singly, in further sets."""
+        tags = dict(list(options.get("tags", {}).items())[: MAX_TAGS - 1])
+        further = []
+        for task in [task async for task in self._sets.tasks(id, "failed")]:
+            if needs_splitting(task):
+                logger.warning("task %s failed: %s; its items run singly", task.id, task.reason)
+                spans = [range(index, index + 1) for index in items_in(task) or ()]
+                tagged = {**options, "tags": {**tags, SPLIT_TAG: split_tag(task)}}
+                further.append(await self._submit(spans, True, tagged, "continue"))
+        for singles in further:
+            await self._sets.wait(singles)
+
+    async def _collect(self, id: str) -> dict[int, Computed | Exception]:
+        found: dict[int, Computed | Exception] = {}
+        whole = None
+        async for item in items_of_set(self._work.api, id):
+            if not item.is_completed:
+                found[item.index] = TaskFailed(item.as_task())
+                continue
+            if whole is None or whole.task.id != item.task.id:
+                whole = self._answer_of(item)
+            answer = whole._part(item.place) if item.place else whole
+            found[item.index] = Computed(answer, item.details)
+        return found
+
+    def _answer_of(self, item: SetItem) -> Answer:
+        """Attaches a task's request, so that its receipt is compared with the input and model."""
+        task = item.task
+        if (requests := self._requests.get(task.data["set_id"])) is None:
+            raise MeshError(f"task {task.id} claims to have run items of this call")
+        return self._read(replace(task, _request=requests[task.data["set_index"]]))

@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Stands in for `huggingface_hub` and, as a program, for `hf`. The folder HUB_STAND_IN has a folder
+for each revision of one model, and the cache. It is out of reach if it has a file `offline`, and
+acts like an old client, which keeps no lists of files, if it has a file `old`."""
+
+import json
+import os
+import sys
+from fnmatch import fnmatchcase
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+
+def snapshot_download(
+    name: str, allow_patterns: Any = (), revision: str = "main", dry_run: bool = False
+) -> Any:
+    hub = Path(os.environ["HUB_STAND_IN"])
+    source, snapshot = hub / revision, hub / "cache/snapshots" / revision
+    if (hub / "offline").exists():
+        if dry_run or not snapshot.exists():
+            raise OSError("offline")
+        return str(snapshot)
+    files = {str(path.relative_to(source)): path for path in source.rglob("*") if path.is_file()}
+    if dry_run:
+        return [SimpleNamespace(filename=name, file_size=None) for name in files]
+    if not (hub / "old").exists():
+        tree = {name: {"size": path.stat().st_size} for name, path in files.items()}
+        (hub / "cache/trees").mkdir(parents=True, exist_ok=True)
+        (hub / f"cache/trees/{revision}.json").write_text(json.dumps({"files": tree}))
+    for name, path in files.items():
+        if any(fnmatchcase(name, pattern) for pattern in allow_patterns):
+            (snapshot / name).parent.mkdir(parents=True, exist_ok=True)
+            (snapshot / name).write_bytes(path.read_bytes())
+    return str(snapshot)
+
+
+if __name__ == "__main__":
+    flags = [word.partition("=")[::2] for word in sys.argv[3:]]
+    patterns = [value for flag, value in flags if flag == "--include"]
+    named = dict(flags)
+    got = snapshot_download(
+        sys.argv[2], patterns, named.get("--revision", "main"), "--dry-run" in named
+    )
+    print(got if isinstance(got, str) else "\n".join(f"{each.filename}  1K" for each in got))

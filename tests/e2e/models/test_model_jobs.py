@@ -1,0 +1,394 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Both clients plan, batch and download for a program that understands plans, here a stand-in."""
+
+import json
+import math
+import os
+import shutil
+import struct
+import sys
+from base64 import b64decode
+from hashlib import sha256
+from pathlib import Path
+
+import hub_stand_in
+import pytest
+
+import ambient_vcp
+from ambient_vcp import MeshError, MeshWarning, TaskFailed
+from harness.tools.packages import succeed
+
+pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+
+HERE = Path(__file__).parent
+HEADER = struct.pack("<Q", 2) + b"{}"
+WEIGHTS = HEADER + bytes(5000)
+
+
+@pytest.fixture(scope="module")
+def program(tmp_path_factory):
+    path = tmp_path_factory.mktemp("program") / "infer.wasm"
+    succeed("clang-19", "--target=wasm32-wasi", "-O1", "-s", HERE / "planning_stand_in.c",
+            "-o", path)
+    return path
+
+
+@pytest.fixture(scope="module")
+def mesh(server, real_node, vcp, program):
+    assert vcp("modules", "add", program, "--name", "infer").returncode == 0
+    with ambient_vcp.Mesh(server.url, server.admin_token, ca_file=server.ca_file) as mesh:
+        yield mesh
+
+
+def write(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content if isinstance(content, bytes) else content.encode())
+    return folder
+
+
+def plan(**changes):
+    return json.dumps({"weights": ["model.safetensors"], "memory_mb": 100, "items": "texts",
+                       "per_task": 3, "warnings": [], **changes})
+
+
+@pytest.fixture
+def model(tmp_path):
+    return write(tmp_path / "model", {
+        "config.json": plan(), "1_Pooling/config.json": "{}", "vocab.txt": "a", "secret.txt": "s",
+        "model.safetensors": WEIGHTS, "onnx/model.onnx": b"\x08\x07"})
+
+
+@pytest.fixture
+def texts(tmp_path):
+    return write(tmp_path / "texts", {"a": "one", "b": "", "c": "three", "d": "four"})
+
+
+@pytest.fixture
+def models(vcp, mesh, model):
+    """Runs `vcp models` with the model, checks its exit code, and returns both of its streams."""
+    def run(*arguments, code=0, model=model):
+        ran = vcp("models", *arguments, "--model", model)
+        assert ran.returncode == code, ran.stderr.decode()
+        return ran.stdout.decode(), ran.stderr.decode()
+    return run
+
+
+def lengths(output):
+    return [json.loads(line)["vector"][0] for line in output.splitlines()]
+
+
+def newest_set(mesh, skip=0):
+    return mesh.sets.list(skip + 1)[skip]
+
+
+def has_blob(mesh, content):
+    return f"sha256:{sha256(content).hexdigest()}" in [blob.id for blob in mesh.blobs.list(None)]
+
+
+def contents(folder):
+    return {path.name: path.read_bytes() for path in folder.iterdir()}
+
+
+# --- Plans
+
+def test_a_refusal_is_shown_once_before_the_weights_are_uploaded(models, mesh, model, texts):
+    write(model, {"config.json": "infer: unsupported", "model.safetensors": WEIGHTS + b"refused"})
+    assert models("embed", texts, code=1)[1].count("infer: unsupported") == 1
+    with pytest.raises(TaskFailed, match="infer: unsupported"):
+        mesh.models.embed(texts, model=model)
+    assert has_blob(mesh, HEADER) and not has_blob(mesh, WEIGHTS + b"refused")
+
+
+@pytest.mark.parametrize(("lie", "message"), [
+    ({"weights": ["secret.txt"]}, "not among the model's weights"),
+    ({"weights": ["../model/model.safetensors"]}, "not among the model's weights"),
+    ({"memory_mb": 5000}, "no task can have its memory_mb")])
+def test_a_lying_plan_gets_nothing(models, mesh, model, texts, lie, message):
+    write(model, {"config.json": plan(**lie)})
+    assert message in models("embed", texts, code=1)[1]
+    with pytest.raises(MeshError, match=message):
+        mesh.models.embed(texts, model=model)
+    assert not has_blob(mesh, b"s")
+
+
+def test_both_clients_submit_equal_plans_and_batches(models, mesh, model, texts):
+    write(model, {"config.json": plan(warnings=["odd setting"])})
+    flags = ["--weights", "model.safetensors", "--ignore-setting", "x", "--dimensions", 2]
+    assert models("embed", texts, *flags, "--name", "n", "--priority", 7)[1].count("odd set") == 1
+    with pytest.warns(MeshWarning, match="odd setting"):
+        mesh.models.embed(texts, model=model, weights="model.safetensors", ignore_settings=["x"],
+                          dimensions=2, name="n", priority=7)
+    tasks = mesh.tasks(6)
+    assert [(task.name or None, task.data["priority"]) for task in tasks[3:]] == [
+        ("n", 7), ("n", 7), (None, 7)]
+    records = [mesh.receipt(task.id).record for task in tasks]
+    for python, vcp in zip(records[:3], records[3:], strict=True):
+        assert all(python[name] == vcp[name] for name in ("argv", "files", "limits", "output"))
+    assert records[0]["argv"] == ["--batch", "--weights=model.safetensors", "--ignore-setting=x",
+                                  "embed", "--dimensions=2"]
+    sent = ["config.json", "1_Pooling/config.json", "vocab.txt", "model.safetensors"]
+    assert records[0]["files"]["size"] == sum((model / name).stat().st_size for name in sent)
+    assert records[0]["limits"]["memory_mb"] == 100
+
+
+def test_python_remembers_a_plan_until_the_model_changes(mesh, model):
+    def count_tasks():
+        before = len(mesh.tasks(None))
+        mesh.models.generate("Hi", model=model, system=str(model))
+        return len(mesh.tasks(None)) - before
+    assert [count_tasks(), count_tasks()] == [2, 1]
+    write(model, {"vocab.txt": "b"})
+    assert count_tasks() == 2
+
+
+def field(number, content):
+    size, length = len(content), b""
+    while size >= 0x80:
+        length, size = length + bytes([size & 0x7F | 0x80]), size >> 7
+    return bytes([number << 3 | 2]) + length + bytes([size]) + content
+
+
+@pytest.mark.parametrize("client", ["vcp", "python"])
+def test_a_lone_graph_is_outlined_and_sent_without_its_neighbours(models, mesh, model, client):
+    def graph(data):
+        tensor = b"\x08\x05" + field(8, client.encode()) + data
+        constant = field(1, field(5, field(6, field(5, tensor))))
+        small = field(5, field(9, bytes(1024)))
+        return b"\x08\x07" + field(7, field(5, tensor) + constant + small)
+    other = WEIGHTS[:8] + client[:2].encode()
+    write(model, {"own.onnx": graph(field(9, bytes(1025))), "other.safetensors": other,
+                  "config.json": plan(weights=["own.onnx"])})
+    if client == "vcp":
+        models("generate", "Hi", model=model / "own.onnx")
+    else:
+        mesh.models.generate("Hi", model=model / "own.onnx")
+    assert has_blob(mesh, graph(b"")) and not has_blob(mesh, other)
+    assert mesh.receipt(mesh.tasks(1)[0].id).record["argv"][0] == "--weights=own.onnx"
+
+
+def test_no_wait_returns_without_a_node(models, mesh, texts):
+    made, said = models("embed", texts, "--no-wait", "--region", "nowhere")
+    assert "unchecked" in said and "--per-task" in said
+    assert mesh.sets.cancel(made.strip()).tasks == 4
+    assert mesh.tasks(5)[4].status == "cancelled"
+
+
+# --- Batches
+
+def test_batches_look_like_single_tasks(vcp, models, mesh, texts, tmp_path):
+    write(texts, {f"e{i}": "x" * i for i in range(7)} | {"bad": "fail"})
+    seen = []
+    for name, flags, tasks in (("single", ["--per-task", 1], 12), ("batched", [], 4)):
+        printed, said = models("embed", texts, *flags, code=1)
+        assert "(file=bad) failed" in said and "told to fail" in said
+        made = newest_set(mesh)
+        assert made.tasks == tasks and vcp("sets", "output", made.id).stdout.decode() == printed
+        models("embed", texts, *flags, "--out", tmp_path / name, code=1)
+        vcp("sets", "output", made.id, "--csv", tmp_path / "table.csv")
+        seen.append((printed, contents(tmp_path / name), (tmp_path / "table.csv").read_text(),
+                     mesh.sets.table(made.id)))
+    assert seen[0] == seen[1] and "00-a" in seen[1][1]
+
+
+@pytest.mark.parametrize("flags", [["--reuse"], ["--gas", "1e9"], ["--memory-mb", 50]])
+def test_terms_per_item_keep_one_item_in_a_task(models, mesh, texts, flags):
+    assert "--per-task" in models("embed", texts, *flags)[1]
+    assert newest_set(mesh).tasks == 4
+    models("embed", texts, *flags, "--per-task", 2)
+    assert newest_set(mesh).tasks == 2
+
+
+def test_the_items_of_a_failed_batch_run_singly(vcp, models, mesh, model, texts):
+    printed, said = models("embed", write(texts, {"b": "trap"}), code=1)
+    assert lengths(printed) == [3, 5, 4] and "(file=b) failed: trap" in said
+    assert vcp("sets", "output", newest_set(mesh, skip=1).id).stdout.decode() == printed
+    found = mesh.models.embed(texts, model=model, return_exceptions=True)
+    assert found[1].reason == "trap" and [found[i].vector[0] for i in (0, 2, 3)] == [3, 5, 4]
+    assert "input" not in found[0].answer.receipt.check().not_compared
+
+
+def test_python_names_a_bad_item_and_keeps_the_others(mesh, model, texts):
+    with pytest.raises(TaskFailed, match=r"(?s)item 1: b.*told to fail") as raised:
+        mesh.models.classify(write(texts, {"b": "fail"}), model=model)
+    assert raised.value.index == 1 and raised.value.reason == "exit_code"
+    answer = raised.value.results[2].answer
+    assert answer.json()[0]["index"] == 5
+    assert {"input", "files", "argv", "output"}.isdisjoint(answer.receipt.check().not_compared)
+
+
+def test_long_names_and_a_large_item_fit(models, mesh, model, tmp_path):
+    names = [f"{i:03}" + "n" * 240 for i in range(40)]
+    folder = write(tmp_path / "long", dict.fromkeys(names, "x") | {names[20]: bytes(17 << 20)})
+    models("embed", folder, "--per-task", 100, "--csv", tmp_path / "t.csv")
+    rows = mesh.sets.table(newest_set(mesh).id)
+    assert [row["file"] for row in rows] == names and rows[20]["vector"][0] == 17 << 20
+    assert all(name in (tmp_path / "t.csv").read_text() for name in names)
+    large = mesh.models.embed(folder, model=model, per_task=100)[20]
+    assert newest_set(mesh).tasks == newest_set(mesh, skip=1).tasks == 3
+    assert large.answer.receipt.record["limits"]["memory_mb"] == 100 + 3 * 17
+
+
+def test_an_array_keeps_the_rows_of_failed_items(models, mesh, model, texts, tmp_path):
+    write(texts, {"b": "fail"})
+    assert "NaN" in models("embed", texts, "--npy", tmp_path / "1.npy", code=1)[1]
+    with pytest.warns(MeshWarning, match="NaN"):
+        mesh.models.embed(texts, model=model, npy=tmp_path / "2.npy", return_exceptions=True)
+    saved = (tmp_path / "1.npy").read_bytes()
+    assert saved == (tmp_path / "2.npy").read_bytes() and b"'shape': (4, 2)" in saved
+    first, missing, *others = struct.unpack("<8f", saved[128:])[::2]
+    assert math.isnan(missing) and [first, *others] == [3, 5, 4]
+
+
+# --- Inputs and jobs
+
+@pytest.mark.parametrize(("name", "content", "column", "expected"), [
+    ("t.csv", 'id,body\n1," a,\nb"\n,\n\n3, x\n', "body", [5, 0, 2]),
+    ("t.csv", "text\nHello; world\nx\ty\n", None, [12, 3]),
+    ("t.jsonl", '"abc"\n\n{"text": "\\u00e9"}\n', None, [3, 2]),
+    ("t.jsonl", '{"body": "a"}\n', "body", [1]),
+    ("t.txt", "a\nb\n", None, [4])])
+def test_tables_and_files_give_items(models, mesh, model, tmp_path, name, content, column,
+                                     expected):
+    path = write(tmp_path, {name: content}) / name
+    assert lengths(models("embed", path, *(["--column", column] if column else []))[0]) == expected
+    assert [it.vector[0] for it in mesh.models.embed(path, model=model, column=column)] == expected
+
+
+def test_a_bad_line_loses_nothing_else(models, mesh, model, tmp_path):
+    path = write(tmp_path, {"t.jsonl": '"a"\n{oops\n{"text": 1}\n"abc"\n'}) / "t.jsonl"
+    said = models("embed", path, "--csv", tmp_path / "t.csv", code=1)[1]
+    assert "line 2: it is not JSON" in said and "line 3: its member 'text'" in said
+    rows = [row.split(",")[:3] for row in (tmp_path / "t.csv").read_text().splitlines()]
+    assert [row[2] for row in rows] == ["status", "completed", "failed", "failed", "completed"]
+    found = mesh.models.embed(path, model=model, return_exceptions=True)
+    assert "line 2" in str(found[1]) and (found[3].name, found[3].vector[0]) == ("line 4", 3)
+    assert "its columns are 'a', 'b'" in models(
+        "embed", write(tmp_path, {"u.csv": "a,b\n1,2\n"}) / "u.csv", code=1)[1]
+
+
+def test_a_string_is_a_path_only_for_a_model_of_files(models, mesh, model, texts):
+    assert mesh.models.classify(["some text"], model=model)[0].classes[0].index == 9
+    write(model, {"config.json": plan(items="files")})
+    assert mesh.models.classify([str(texts / "c")], model=model)[0].classes[0].index == 5
+    table = write(texts.parent, {"t.csv": "path\ntexts/c\ntexts/gone\n"}) / "t.csv"
+    printed, said = models("transcribe", table, "--language", "en", code=1)
+    assert json.loads(printed)["seconds"] == 5 and "texts/gone" in said
+    assert mesh.models.transcribe(table, model=model, return_exceptions=True)[0].seconds == 5
+
+
+def test_each_job_returns_a_result_for_each_item(models, mesh, model, texts):
+    size = len('{"query":"q","text":"one"}')
+    assert json.loads(models("rerank", "q", texts)[0].splitlines()[0])["score"] == size
+    assert mesh.models.rerank("q", texts, model=model)[0].score == size
+    assert models("entities", texts)[0].count("PER") == 4
+    assert mesh.models.entities(["Ada"], model=model)[0].entities[0].end == 3
+    assert models("run", texts)[0] == "onethreefour"
+    printed, said = models("generate", "--prompts", write(texts, {"b": "warn"}))
+    assert printed == "one\nwarn\nthree\nfour\n" and "(file=b): told to warn" in said
+    with pytest.warns(MeshWarning, match="item 1: b: told to warn"):
+        answers = mesh.models.generate_many(texts, model=model)
+    assert "".join(answer.text for answer in answers) == printed
+
+
+def test_both_clients_answer_requests_of_the_batch_api(vcp, mesh, model, tmp_path):
+    refused = write(tmp_path / "refused", {"config.json": "infer: unsupported"})
+
+    def line(id, url="embeddings", **body):
+        return json.dumps({"custom_id": id, "method": "POST", "url": f"/v1/{url}",
+                           "body": {"model": str(model), **body}})
+    chat = {"url": "chat/completions", "messages": [{"role": "user", "content": "Hi"}]}
+    good = [line("list", input=["a", "bcd"], dimensions=2, user="u"),
+            line("base64", input="ab", encoding_format="base64"),
+            line("chat", **chat, seed=5, stop=None), line("drawn", **chat)]
+    bad = {"not JSON": "{", "same custom_id": good[0], "url must": line("1", url="other"),
+           "list of strings": line("2", input=[[1]]), "to fail": line("3", input=["a", "fail"]),
+           "told": line("4", input="a", unknown=1), "`bytes`": line("5", input="a", bytes=0),
+           "infer: unsupported": line("6", input="a", model=str(refused))}
+    path = write(tmp_path, {"in.jsonl": "\n".join([*good, *bad.values()])}) / "in.jsonl"
+    assert vcp("models", "batch", path, "-o", tmp_path / "1.jsonl").returncode == 1
+    with pytest.warns(MeshWarning, match="unsupported"):
+        mesh.models.batch(path, tmp_path / "2.jsonl")
+    drawn = []
+    for name in ("1.jsonl", "2.jsonl"):
+        lines = [json.loads(each) for each in (tmp_path / name).read_text().splitlines()]
+        ids = [each["custom_id"] for each in lines[:5]]
+        assert ids == ["list", "base64", "chat", "drawn", None]
+        assert [each["error"] for each in lines[:4]] == [None] * 4
+        many, packed, *chats = (each["response"]["body"] for each in lines[:4])
+        assert [(it["index"], it["embedding"]) for it in many["data"]] == [(0, [1, 0.1]),
+                                                                           (1, [3, 0.1])]
+        assert many["usage"] == {"prompt_tokens": 4, "total_tokens": 4}
+        assert b64decode(packed["data"][0]["embedding"]) == struct.pack("<2f", 2, 0.1)
+        first, second = (json.loads(it["choices"][0]["message"]["content"]) for it in chats)
+        assert first == {"bytes": 0, "messages": chat["messages"], "seed": 5}
+        assert chats[0]["usage"]["total_tokens"] == 5
+        drawn.append(second["seed"])
+        for words, each in zip(bad, lines[4:], strict=True):
+            assert words in each["error"]["message"] and each["response"]["status_code"] == 400
+    assert drawn[0] == drawn[1]
+
+
+# --- The hub
+
+@pytest.fixture
+def hub(model, tmp_path, monkeypatch):
+    folder = tmp_path / "hub"
+    shutil.copytree(model, folder / "main")
+    script = f'#!/bin/sh\nexec {sys.executable} -BS {HERE / "hub_stand_in.py"} "$@"\n'
+    (write(folder, {"hf": script}) / "hf").chmod(0o755)
+    monkeypatch.setenv("PATH", f"{folder}{os.pathsep}{os.environ['PATH']}")
+    monkeypatch.setenv("HUB_STAND_IN", str(folder))
+    monkeypatch.setitem(sys.modules, "huggingface_hub", hub_stand_in)
+    return folder
+
+
+@pytest.fixture(params=["vcp", "python"])
+def ask(request, vcp, mesh):
+    """Runs a prompt on a model with either client, and returns its warnings or its error."""
+    def run(name):
+        if request.param == "vcp":
+            ran = vcp("models", "generate", "Hi", "--model", name)
+            said = ran.stderr.decode()
+            return said if ran.returncode or "warning" in said else ""
+        try:
+            mesh.models.generate("Hi", model=name)
+        except (MeshError, MeshWarning) as error:
+            return str(error)
+        return ""
+    return run
+
+
+def test_only_the_planned_weights_of_a_revision_are_downloaded(hub, ask):
+    write(shutil.copytree(hub / "main", hub / "v2"), {"config.json": "infer: unsupported"})
+    assert ask("tiny") == "" and "infer: unsupported" in ask("owner/tiny@v2")
+    large = [str(path.relative_to(hub)) for path in (hub / "cache").rglob("model.*")]
+    assert large == ["cache/snapshots/main/model.safetensors"]
+
+
+@pytest.mark.parametrize("client_files", [{}, {"old": ""}], ids=["new", "old"])
+def test_a_cache_is_used_offline_only_if_it_is_complete(hub, ask, client_files):
+    write(hub, client_files)
+    assert ask("owner/tiny") == ""
+    write(hub, {"offline": ""})
+    assert ask("owner/tiny") == ""
+    for name in ("model.safetensors", "1_Pooling/config.json"):
+        (hub / "cache/snapshots/main" / name).unlink()
+        assert f"the cache lacks {name}" in ask("owner/tiny").replace("'", "")
+
+
+def test_a_cache_of_unknown_state_gets_a_warning(hub, ask):
+    shutil.copytree(hub / "main", hub / "cache/snapshots/main")
+    write(hub, {"offline": ""})
+    assert "may be incomplete" in ask("owner/tiny")
+
+
+def test_a_replay_finds_the_weights_that_a_task_had(vcp, mesh, server, model, hub, tmp_path):
+    changes = {"config.json": plan(weights=["onnx/b.onnx", "onnx/b.onnx_data"]),
+               "onnx/a.onnx": "aa", "onnx/b.onnx": "bb", "onnx/b.onnx_data": "data"}
+    write(hub / "main", changes)
+    [found, _] = mesh.models.classify(["a", "b"], model=write(model, changes), labels=["cat"])
+    write(tmp_path, {"log.pub": server.anonymous.get("/log/key").body, "labels": "cat\n"})
+    ran = vcp("receipts", "replay", found.answer.task.id, "--key", tmp_path / "log.pub",
+              "--model", "owner/tiny", "--file", f"model/labels.txt={tmp_path / 'labels'}")
+    assert b"the same" in ran.stdout, ran.stderr.decode()
