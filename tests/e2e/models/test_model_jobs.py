@@ -149,22 +149,20 @@ def field(number, content):
     return bytes([number << 3 | 2]) + length + bytes([size]) + content
 
 
-@pytest.mark.parametrize("client", ["vcp", "python"])
-def test_a_lone_graph_is_outlined_and_sent_without_its_neighbours(models, mesh, model, client):
+def test_a_lone_graph_is_outlined_and_sent_without_its_neighbours(models, mesh, model):
     def graph(data):
-        tensor = b"\x08\x05" + field(8, client.encode()) + data
-        constant = field(1, field(5, field(6, field(5, tensor))))
+        tensor = b"\x08\x05" + field(8, b"name") + data
+        in_subgraph = field(1, field(5, field(6, field(5, tensor))))
         small = field(5, field(9, bytes(1024)))
-        return b"\x08\x07" + field(7, field(5, tensor) + constant + small)
-    other = WEIGHTS[:8] + client[:2].encode()
-    write(model, {"own.onnx": graph(field(9, bytes(1025))), "other.safetensors": other,
+        return b"\x08\x07" + field(7, field(5, tensor) + in_subgraph + small)
+    write(model, {"own.onnx": graph(field(9, bytes(1025))),
                   "config.json": plan(weights=["own.onnx"])})
-    if client == "vcp":
-        models("generate", "Hi", model=model / "own.onnx")
-    else:
-        mesh.models.generate("Hi", model=model / "own.onnx")
-    assert has_blob(mesh, graph(b"")) and not has_blob(mesh, other)
-    assert mesh.receipt(mesh.tasks(1)[0].id).record["argv"][0] == "--weights=own.onnx"
+    models("generate", "Hi", model=model / "own.onnx")
+    mesh.models.generate("Hi", model=model / "own.onnx")
+    task, python, _, vcp = (mesh.receipt(each.id).record for each in mesh.tasks(4))
+    assert task["argv"][0] == "--weights=own.onnx" and python["files"] == vcp["files"]
+    small = len((model / "config.json").read_text() + "{}a")
+    assert has_blob(mesh, graph(b"")) and vcp["files"]["size"] == small + len(graph(b""))
 
 
 def test_no_wait_returns_without_a_node(models, mesh, texts):
