@@ -15,8 +15,8 @@ import struct
 import sys
 
 CALLS = {"pidfd_open": 434, "clone3": 435, "close_range": 436, "openat2": 437} | {
-    "x86_64": {"clone": 56, "memfd_create": 319, "socketpair": 53},
-    "aarch64": {"clone": 220, "memfd_create": 279, "socketpair": 199},
+    "x86_64": {"clone": 56, "memfd_create": 319, "mremap": 25, "socketpair": 53},
+    "aarch64": {"clone": 220, "memfd_create": 279, "mremap": 216, "socketpair": 199},
 }[platform.machine()]
 PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER = 22, 38, 2
 

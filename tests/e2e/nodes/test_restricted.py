@@ -51,6 +51,19 @@ GROWING = modules.command(
     locals_="(local $page i32)",
 )
 GROWING_OUTPUT = sum(range(501)).to_bytes(4, "little")
+# Reads enough of a file that a node would map it, grows its memory, and prints the last bytes.
+READING = modules.command(
+    f"""
+    (drop (call $path_open (i32.const 3) (i32.const 0) (i32.const 64) (i32.const 4) (i32.const 0)
+                           (i64.const 2) (i64.const 0) (i32.const 0) (i32.const 16)))
+    (i32.store (i32.const 0) (i32.const {MIB})) (i32.store (i32.const 4) (i32.const {4 * MIB}))
+    (drop (call $fd_read (i32.load (i32.const 16)) (i32.const 0) (i32.const 1) (i32.const 8)))
+    (drop (memory.grow (i32.const 100)))"""
+    + modules.write(1, 5 * MIB - 4, 4),
+    ["path_open", "fd_read", "fd_write"],
+    memory="80",
+    data='(data (i32.const 64) "data")',
+)
 OUT_OF_BOUNDS = modules.command("(drop (i32.load (i32.const 65533)))")
 SLOW_TO_COMPILE = modules.command(
     "",
@@ -115,6 +128,17 @@ def test_coordinator_and_node_work(
     tasks.failed(daemon.admin, modules.recursing(), "stack_overflow")
     assert node.terminate() == 0
     assert daemon.terminate() == 0
+
+
+@pytest.mark.parametrize("restrictions", ["mremap=EINVAL", SMALL_ADDRESS_SPACE])
+def test_a_node_copies_a_file_that_it_cannot_map(
+    restricted: Restricted, start_daemon: StartDaemon, tmp_path: Path, restrictions: str
+) -> None:
+    daemon = start_daemon()
+    NodeAgent(restricted(restrictions), tmp_path / "node", daemon).start()
+    blob = ok(daemon.admin.send("POST", "blobs", "application/octet-stream", b"data" * MIB), 201)
+    files = [{"path": "data", "blob_id": blob["blob_id"]}]
+    assert tasks.completed(daemon.admin, READING, files=files)["result"]["output_text"] == "data"
 
 
 @workable
