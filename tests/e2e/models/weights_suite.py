@@ -30,7 +30,9 @@ def file_of(tensors: Tensors, misalignment: int = 0) -> bytes:
         header[name] = {"dtype": kind, "shape": values.shape, "data_offsets": offsets}
     text = json.dumps(header).encode()
     text += b" " * (-len(text) % 8 + misalignment)
-    return b"".join([struct.pack("<Q", len(text)), text, *map(np.ndarray.tobytes, tensors.values())])
+    return b"".join(
+        [struct.pack("<Q", len(text)), text, *map(np.ndarray.tobytes, tensors.values())]
+    )
 
 
 def shards_of(tensors: Tensors) -> dict[str, Any]:
