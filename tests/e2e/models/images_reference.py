@@ -89,7 +89,7 @@ def make_images(folder: Path) -> None:
         ground.paste(small)
         ground.save(folder / f"{name}.png")
         ground.save(folder / f"{name}.webp")
-    large = flower.resize((6000, 4000), Image.Resampling.NEAREST)
+    large = flower.transpose(Image.Transpose.ROTATE_90).resize((4000, 6000))
     large.save(folder / "large.jpg", progressive=True, subsampling=0, exif=exif)
 
 
@@ -113,7 +113,7 @@ def export(model: Any, side: int, folder: Path) -> None:
     (folder / "model.safetensors").unlink()
 
 
-def scorer_of_transformers(folder: Path, backend: str = "pil") -> Scorer:
+def scorer_of_transformers(folder: Path, backend: str) -> Scorer:
     processor = hf.AutoImageProcessor.from_pretrained(folder, backend=backend)
     model = hf.AutoModelForImageClassification.from_pretrained(folder)
     pipeline = hf.pipeline("image-classification", model=model, image_processor=processor)
@@ -140,7 +140,9 @@ def make_models(folder: Path) -> dict[str, Scorer]:
         model = randomised(hf.AutoModelForImageClassification.from_config(config))
         model.save_pretrained(folder / name, save_original_format=name != "vit-new-names")
         getattr(hf, f"{kind}ImageProcessor")(**settings).save_pretrained(folder / name)
-        scorers[name] = scorer_of_transformers(folder / name)
+        # Where two pixels are equally near, Pillow's choice depends on its rounding errors.
+        backend = "torchvision" if settings.get("resample") == 0 else "pil"
+        scorers[name] = scorer_of_transformers(folder / name, backend)
         return model
 
     for name, (kind, settings) in PROCESSORS.items():

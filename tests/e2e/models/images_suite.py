@@ -18,9 +18,12 @@ PUBLISHED = [TIMM, "microsoft/resnet-50", "google/vit-base-patch16-224"]
 PROCESSOR = "preprocessor_config.json"
 ALL = ("classify", "--top", 1000)
 
-TINY_TOLERANCE = 1e-4
+UNSCALED_TOLERANCE = 1e-4
+# The newest Pillow scales the height of a tall image first, which rounds some pixels differently.
+TINY_TOLERANCE = 1e-3
 # Decoders of JPEG differ in the last bit of a pixel, and so do transformers' own ways of scaling.
-PUBLISHED_TOLERANCE = 0.02
+PUBLISHED_TOLERANCE = 0.005
+TIMM_TOLERANCE = 0.02  # Its scaling is that of release 0.3.0, not Pillow's.
 
 
 @pytest.fixture(scope="module")
@@ -54,6 +57,10 @@ def differences(infer: Infer, model: Path, images: dict[str, bytes], theirs: Any
     return largest
 
 
+def replaced(file: bytes, start: int, part: bytes) -> bytes:
+    return file[:start] + part + file[start + len(part) :]
+
+
 def labels_of(infer: Infer, model: Path) -> list[str | None]:
     classes = json.loads(infer.output(model, *ALL, input=png(8, 8)))
     return [each["label"] for each in sorted(classes, key=lambda each: each["index"])]
@@ -65,10 +72,9 @@ def labels_of(infer: Infer, model: Path) -> list[str | None]:
 @pytest.mark.parametrize("name", PUBLISHED)
 def test_a_published_model_agrees(infer: Infer, downloaded: Any, images: Any, expected: Any, name: str) -> None:
     found = differences(infer, downloaded(name), images, expected[name])
-    print(found)
-    assert max(found.values()) < PUBLISHED_TOLERANCE, found
+    assert max(found.values()) < (TIMM_TOLERANCE if name == TIMM else PUBLISHED_TOLERANCE), found
     if name == TIMM:  # This image has the size that the model scales to.
-        assert found["wide.png"] < TINY_TOLERANCE
+        assert found["wide.png"] < UNSCALED_TOLERANCE
 
 
 def test_newly_saved_models_agree(infer: Infer, models: Path, images: Any, expected: Any) -> None:
@@ -76,10 +82,8 @@ def test_newly_saved_models_agree(infer: Infer, models: Path, images: Any, expec
         model.name: max(differences(infer, model, images, expected[model.name]).values())
         for model in models.iterdir()
     }
-    print(found)
     assert len(found) == len(expected) - len(PUBLISHED)
-    # This one is scaled as in release 0.3.0, not as by Pillow.
-    assert found.pop("timm-resnet18") < PUBLISHED_TOLERANCE
+    assert found["processor-unscaled"] < UNSCALED_TOLERANCE
     assert max(found.values()) < TINY_TOLERANCE, found
 
 
@@ -139,17 +143,19 @@ def test_a_bad_image_gets_its_own_error(infer: Infer, models: Path, images: Any)
     jpeg, webp = images["flower.jpg"], images["lossy.webp"]
     # The canvas of this WebP is small, but its frame claims the largest size.
     side = images["transparent.webp"].index(b"\x9d\x01\x2a") + 3
-    boastful = bytearray(images["transparent.webp"])
-    boastful[side : side + 4] = struct.pack("<HH", 16383, 16383)
+    boastful = replaced(images["transparent.webp"], side, struct.pack("<HH", 16383, 16383))
+    frame = images["small.jpg"].index(b"\xff\xc2") + 5
+    huge = replaced(images["small.jpg"], frame, struct.pack(">HH", 65000, 65000))
     cases: list[tuple[Item, str]] = [
         (b"", "not a readable JPEG, PNG or WebP image"),
         (b"GIF89a", "not a readable JPEG, PNG or WebP image"),
         *((jpeg[:length], "it is cut off") for length in (100, 60_000, -2)),
         (webp[:-2], "it is cut off"),
         (images["wide.png"][:5000], "not a readable"),
-        (png(100_000, 100_000, b""), "too large: it has 100000 x 100000 pixels"),
+        (png(100_000, 100_000, b""), "too large"),
+        (huge, "too large: it has 65000 x 65000 pixels"),
         (png(20_000, 20_000, b""), "raise --memory-mb"),
-        (bytes(boastful), "raise --memory-mb"),
+        (boastful, "raise --memory-mb"),
         (png(1, 60_000), "too narrow"),
         ((png(8, 8), {"top": 1}), "unknown field `top`"),
     ]

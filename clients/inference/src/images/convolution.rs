@@ -82,10 +82,7 @@ impl Convolution {
                 }
                 &patches
             };
-            values.resize(end * outputs, 0.0);
-            let sums = &mut values[first * outputs..];
-            Matrix::new(patches, terms).times_into(kernels, sums, outputs);
-            self.finish(sums, then, first * outputs);
+            self.finish(&Matrix::new(patches, terms).times(kernels), then, &mut values);
         }
         Maps { values, width, height, channels: outputs }
     }
@@ -95,32 +92,46 @@ impl Convolution {
         let Shape { inputs, side, stride, .. } = self.shape;
         let (x, y, reach) = (x * stride, y * stride, side / 2);
         let (left, right) = (x.saturating_sub(reach), input.width.min(x + reach + 1));
-        let start = patches.len();
-        for row in y.saturating_sub(reach)..input.height.min(y + reach + 1) {
-            patches.resize(start + ((row + reach - y) * side + left + reach - x) * inputs, 0.0);
-            let first = (image * input.height + row) * input.width;
-            patches.extend(&input.values[(first + left) * inputs..(first + right) * inputs]);
+        let (top, bottom) = (y.saturating_sub(reach), input.height.min(y + reach + 1));
+        let (start, line) = (patches.len(), side * inputs);
+        let mut to = start + (top + reach - y) * line + (left + reach - x) * inputs;
+        let mut from = ((image * input.height + top) * input.width + left) * inputs;
+        for _ in top..bottom {
+            pad_to(to, patches);
+            patches.extend_from_slice(&input.values[from..from + (right - left) * inputs]);
+            (from, to) = (from + input.width * inputs, to + line);
         }
-        patches.resize(start + side * side * inputs, 0.0);
+        pad_to(start + side * line, patches);
     }
 
-    /// Normalises the sums, which begin at `offset` in the output.
-    fn finish(&self, sums: &mut [f32], then: Then, offset: usize) {
-        let n = self.shape.outputs;
-        let (mean, deviation) = (&self.mean[..n], &self.deviation[..n]);
-        let (scale, bias) = (&self.scale[..n], &self.bias[..n]);
-        // Folding these four steps into the weights would change the bits.
-        let normal = |i: usize, sum: f32| (sum - mean[i]) / deviation[i] * scale[i] + bias[i];
-        for (pixel, sums) in sums.chunks_exact_mut(n).enumerate() {
+    /// Normalises the sums, and appends them to `output`.
+    fn finish(&self, sums: &[f32], then: Then, output: &mut Vec<f32>) {
+        for sums in sums.chunks_exact(self.shape.outputs) {
+            // Folding these four steps into the weights would change the bits.
+            let standard = sums.iter().zip(&self.mean).zip(&self.deviation);
+            let normal = (standard.zip(&self.scale).zip(&self.bias)).map(
+                |((((x, mean), deviation), scale), bias)| (x - mean) / deviation * scale + bias,
+            );
             match then {
-                Then::Nothing => (0..n).for_each(|i| sums[i] = normal(i, sums[i])),
-                Then::Relu => (0..n).for_each(|i| sums[i] = larger(0.0, normal(i, sums[i]))),
+                Then::Nothing => output.extend(normal),
+                Then::Relu => output.extend(normal.map(|x| larger(0.0, x))),
                 Then::AddAndRelu(other) => {
-                    let other = &other.values[offset + pixel * n..][..n];
-                    (0..n).for_each(|i| sums[i] = larger(0.0, other[i] + normal(i, sums[i])));
+                    let pairs = normal.zip(&other.values[output.len()..]);
+                    output.extend(pairs.map(|(x, other)| larger(0.0, x + other)));
                 }
             }
         }
+    }
+}
+
+/// Appends zeros up to this length. Most patches need none, so that is kept out of their loop.
+fn pad_to(length: usize, values: &mut Vec<f32>) {
+    #[inline(never)]
+    fn pad(length: usize, values: &mut Vec<f32>) {
+        values.resize(length, 0.0);
+    }
+    if values.len() < length {
+        pad(length, values);
     }
 }
 

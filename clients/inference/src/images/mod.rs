@@ -13,7 +13,6 @@ mod vit;
 
 use anyhow::{Result, anyhow, ensure};
 use lexopt::Parser;
-use serde::Deserialize;
 
 use self::network::{Loaded, Network};
 use self::preparation::{Maps, Preparation};
@@ -25,6 +24,9 @@ use crate::model::settings::{Settings, Unknown};
 
 /// Holds a photograph of 24 megapixels while it is decoded.
 const WORKING_MB: u64 = 320;
+
+/// A task takes about ten seconds if its images times the size of the weights come to this.
+const WEIGHTS_MB_PER_TASK: u64 = 4800;
 
 pub fn is_image_model() -> Result<bool> {
     let config = Settings::optional("config.json")?;
@@ -65,7 +67,7 @@ pub fn classify(arguments: Parser) -> Result<Job> {
     Ok(Job {
         // A ResNet makes a copy of most of its weights, in another order.
         working_mb: WORKING_MB + if is_resnet && !is_released { weights.loaded_mb } else { 0 },
-        per_task: if weights.loaded_mb < 200 { 64 } else { 32 },
+        per_task: (WEIGHTS_MB_PER_TASK / weights.loaded_mb.max(1)).clamp(16, 128) as u32,
         weights,
         items: Items::Files,
         unknown_settings: if is_released { Unknown::Warn } else { Unknown::Refuse },
@@ -86,16 +88,12 @@ struct Classifier {
     top: usize,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NoOptions {}
-
 impl Classifier {
     /// Returns a result for each item. If there are several, all are prepared to the same size.
     fn classify(&self, items: &[Item]) -> Vec<Result<Output>> {
         let mut images: Option<Maps> = None;
         let add = |item: &Item| {
-            item.options::<NoOptions>()?;
+            item.refuse_options()?;
             let image = self.preparation.apply(&item.content)?;
             match &mut images {
                 Some(images) => images.values.extend(image.values),

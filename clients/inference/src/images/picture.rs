@@ -6,7 +6,9 @@ use std::io::Cursor;
 
 use anyhow::{Context, Result, bail, ensure};
 use image::metadata::Orientation;
-use image::{DynamicImage, ImageDecoder, ImageFormat, ImageReader, Limits, RgbImage, RgbaImage};
+use image::{
+    DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits, RgbImage, RgbaImage,
+};
 
 const UNREADABLE: &str = "the input is not a readable JPEG, PNG or WebP image";
 const CUT_OFF: &str = "it is cut off";
@@ -65,7 +67,10 @@ fn open(file: &[u8]) -> Result<(impl ImageDecoder, Orientation, u64)> {
     let mut limits = Limits::no_limits();
     limits.max_alloc = Some(SMALL_PARTS + 2 * file.len() as u64);
     reader.limits(limits);
-    let mut decoder = reader.into_decoder()?;
+    let mut decoder = match reader.into_decoder() {
+        Err(ImageError::Limits(_)) => bail!("it is too large"),
+        other => other?,
+    };
     let orientation = decoder.orientation()?;
 
     let (width, height) = decoder.dimensions();

@@ -2,7 +2,10 @@
 //! Scales an image and crops it, computing only the pixels that remain. No library does that, or
 //! has both kinds of `Rounding`.
 
+use std::arch::wasm32::{f32x4, f32x4_add, f32x4_extract_lane as lane, f32x4_mul, f32x4_splat};
+use std::array::from_fn;
 use std::f32::consts::PI;
+use std::ops::Range;
 
 use anyhow::Result;
 use image::RgbImage;
@@ -68,7 +71,8 @@ struct Taps {
 }
 
 impl Axis {
-    fn taps(self, length: u32, filter: Filter) -> Vec<Taps> {
+    /// Returns the pixels that are used, and for each new pixel its taps among them.
+    fn taps(self, length: u32, filter: Filter) -> (Range<usize>, Vec<Taps>) {
         let ratio = length as f32 / self.scaled as f32;
         let stretch = ratio.max(1.0);
         let radius = filter.radius() * stretch;
@@ -85,7 +89,11 @@ impl Axis {
             weights.iter_mut().for_each(|weight| *weight /= sum);
             Taps { first: first as usize, weights }
         };
-        (self.first..self.first + i64::from(self.kept)).map(taps_of).collect()
+        let mut all: Vec<_> = (self.first..).take(self.kept as usize).map(taps_of).collect();
+        let start = all.iter().find(|taps| !taps.weights.is_empty()).map_or(0, |taps| taps.first);
+        let end = all.iter().map(|taps| taps.first + taps.weights.len()).max().unwrap_or(0);
+        all.iter_mut().for_each(|taps| taps.first = taps.first.saturating_sub(start));
+        (start..end, all)
     }
 }
 
@@ -97,55 +105,63 @@ pub fn resample(
     rounding: Rounding,
 ) -> Result<Vec<u8>> {
     let (width, height) = image.dimensions();
-    // This covers the taps and a row of sums.
+    // This covers the taps and a row of numbers.
     ensure_memory((width, height), &[40 * u64::from(width) + 28 * u64::from(height)])?;
-    let (columns, rows) = (horizontal.taps(width, filter), vertical.taps(height, filter));
-    let (old_length, new_length) = (3 * width as usize, 3 * columns.len());
-    let mut result = Vec::with_capacity(new_length * rows.len());
-    let mut sums = Vec::new();
+    let (used_columns, columns) = horizontal.taps(width, filter);
+    let (used_rows, rows) = vertical.taps(height, filter);
+    let used_part = |row: usize| {
+        let start = (used_rows.start + row) * width as usize;
+        &image.as_raw()[3 * (start + used_columns.start)..3 * (start + used_columns.end)]
+    };
+    let length = 3 * columns.len();
+    let mut result = Vec::with_capacity(length * rows.len());
+    let mut numbers = vec![0.0; 3 * used_columns.len() + 1];
     if rounding == Rounding::AtTheEnd {
         for taps in &rows {
-            mix_rows(&image.as_raw()[taps.first * old_length..], old_length, taps, &mut sums);
-            mix_columns(&sums, &columns, &mut result);
+            mix_rows(used_part, taps, &mut numbers);
+            mix_columns(&numbers, &columns, &mut result);
         }
         return Ok(result);
     }
-    let used = rows.iter().filter(|taps| !taps.weights.is_empty());
-    let top = used.clone().map(|taps| taps.first).min().unwrap_or(0);
-    let bottom = used.map(|taps| taps.first + taps.weights.len()).max().unwrap_or(0);
-    ensure_memory((width, height), &[(bottom - top) as u64 * new_length as u64])?;
-    let mut narrowed = Vec::with_capacity((bottom - top) * new_length);
-    for row in image.as_raw()[top * old_length..bottom * old_length].chunks_exact(old_length) {
-        mix_columns(row, &columns, &mut narrowed);
+    ensure_memory((width, height), &[used_rows.len() as u64 * length as u64])?;
+    let mut narrowed = Vec::with_capacity(used_rows.len() * length);
+    for row in (0..used_rows.len()).map(used_part) {
+        numbers.iter_mut().zip(row).for_each(|(number, &byte)| *number = byte.into());
+        mix_columns(&numbers, &columns, &mut narrowed);
     }
+    numbers.resize(length, 0.0);
     for taps in &rows {
-        let start = taps.first.saturating_sub(top) * new_length;
-        mix_rows(&narrowed[start..], new_length, taps, &mut sums);
-        result.extend(sums.iter().copied().map(to_byte));
+        mix_rows(|row| &narrowed[row * length..][..length], taps, &mut numbers);
+        result.extend(numbers.iter().copied().map(to_byte));
     }
     Ok(result)
 }
 
-/// Replaces `sums` with the weighted sum of the first rows of `values`.
-fn mix_rows(values: &[u8], length: usize, taps: &Taps, sums: &mut Vec<f32>) {
-    sums.clear();
-    sums.resize(length, 0.0);
-    for (row, &weight) in values.chunks_exact(length).zip(&taps.weights) {
-        if weight != 0.0 {
-            sums.iter_mut().zip(row).for_each(|(sum, &value)| *sum += f32::from(value) * weight);
+/// Replaces `sums` with a weighted sum of rows.
+fn mix_rows<'a>(row: impl Fn(usize) -> &'a [u8], taps: &Taps, sums: &mut [f32]) {
+    sums.fill(0.0);
+    // Each pass adds four rows in order. The last repeats a row with the weight zero.
+    for (first, weights) in (taps.first..).step_by(4).zip(taps.weights.chunks(4)) {
+        let [a, b, c, d] = from_fn(|i| row(first + i.min(weights.len() - 1)));
+        let weights: [f32; 4] = from_fn(|i| weights.get(i).copied().unwrap_or(0.0));
+        for ((((sum, &a), &b), &c), &d) in sums.iter_mut().zip(a).zip(b).zip(c).zip(d) {
+            let [a, b, c, d] = [a, b, c, d].map(f32::from);
+            *sum = *sum + a * weights[0] + b * weights[1] + c * weights[2] + d * weights[3];
         }
     }
 }
 
-/// Scales one row, and appends it to `result`.
-fn mix_columns<T: Copy + Into<f32>>(row: &[T], columns: &[Taps], result: &mut Vec<u8>) {
-    let (pixels, _) = row.as_chunks::<3>();
+/// Scales one row, and appends it to `result`. A pixel is read as a vector of four numbers, so the
+/// row must have a spare one at its end.
+fn mix_columns(row: &[f32], columns: &[Taps], result: &mut Vec<u8>) {
     for taps in columns {
-        let mut sums = [0.0; 3];
-        for (pixel, weight) in pixels[taps.first..].iter().zip(&taps.weights) {
-            sums = std::array::from_fn(|i| sums[i] + pixel[i].into() * weight);
+        let mut sums = f32x4_splat(0.0);
+        for (column, &weight) in (taps.first..).zip(&taps.weights) {
+            let pixel = &row[3 * column..][..4];
+            let pixel = f32x4(pixel[0], pixel[1], pixel[2], pixel[3]);
+            sums = f32x4_add(sums, f32x4_mul(pixel, f32x4_splat(weight)));
         }
-        result.extend(sums.map(to_byte));
+        result.extend([lane::<0>(sums), lane::<1>(sums), lane::<2>(sums)].map(to_byte));
     }
 }
 
