@@ -79,7 +79,12 @@ def make_images(folder: Path) -> None:
     small.save(folder / "small.png")
     small.save(folder / "small.jpg", progressive=True)
     small.save(folder / "small.webp", lossless=True)
-    small.save(folder / "animated.webp", lossless=True, save_all=True, append_images=[flower.resize(small.size)])
+    small.save(
+        folder / "animated.webp",
+        lossless=True,
+        save_all=True,
+        append_images=[flower.resize(small.size)],
+    )
     china.save(folder / "lossy.webp")
     exif = Image.Exif()
     exif[ORIENTATION] = 6
@@ -176,7 +181,11 @@ def main(folder: Path, *published: str) -> dict[str, dict[str, list[float]]]:
     result = {name: scores(each, LOSSLESS) for name, each in make_models(folder / "models").items()}
     for name, _, place in (each.partition("=") for each in published):
         is_timm = name.startswith("timm/")
-        scorer = scorer_of_timm(Path(place)) if is_timm else scorer_of_transformers(Path(place), "torchvision")
+        scorer = (
+            scorer_of_timm(Path(place))
+            if is_timm
+            else scorer_of_transformers(Path(place), "torchvision")
+        )
         result[name] = scores(scorer, ["wide.png", "flower.jpg", "china.jpg", "lossy.webp"])
     return result
 

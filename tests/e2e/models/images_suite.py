@@ -33,7 +33,9 @@ def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def expected(made: Path, reference: Any, downloaded: Any) -> Any:
-    return reference("images_reference.py", made, *(f"{name}={downloaded(name)}" for name in PUBLISHED))
+    return reference(
+        "images_reference.py", made, *(f"{name}={downloaded(name)}" for name in PUBLISHED)
+    )
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +48,9 @@ def models(made: Path, expected: Any) -> Path:
     return made / "models"
 
 
-def differences(infer: Infer, model: Path, images: dict[str, bytes], theirs: Any) -> dict[str, float]:
+def differences(
+    infer: Infer, model: Path, images: dict[str, bytes], theirs: Any
+) -> dict[str, float]:
     """Returns the largest difference from the reference's scores for each image."""
     outcomes = infer.batch(model, *ALL, items=[images[name] for name in theirs])
     largest = {}
@@ -70,7 +74,9 @@ def labels_of(infer: Infer, model: Path) -> list[str | None]:
 
 
 @pytest.mark.parametrize("name", PUBLISHED)
-def test_a_published_model_agrees(infer: Infer, downloaded: Any, images: Any, expected: Any, name: str) -> None:
+def test_a_published_model_agrees(
+    infer: Infer, downloaded: Any, images: Any, expected: Any, name: str
+) -> None:
     found = differences(infer, downloaded(name), images, expected[name])
     assert max(found.values()) < (TIMM_TOLERANCE if name == TIMM else PUBLISHED_TOLERANCE), found
     if name == TIMM:  # This image has the size that the model scales to.
@@ -87,8 +93,24 @@ def test_newly_saved_models_agree(infer: Infer, models: Path, images: Any, expec
     assert max(found.values()) < TINY_TOLERANCE, found
 
 
-@pytest.mark.parametrize("kind", ["ViT", "Beit", "Bit", "CLIP", "ConvNext", "DeiT", "MobileNetV1", "MobileNetV2", "MobileViT", "Siglip"])
-def test_a_processor_has_the_defaults_of_transformers(infer: Infer, models: Path, with_settings: Any, images: Any, kind: str) -> None:
+@pytest.mark.parametrize(
+    "kind",
+    [
+        "ViT",
+        "Beit",
+        "Bit",
+        "CLIP",
+        "ConvNext",
+        "DeiT",
+        "MobileNetV1",
+        "MobileNetV2",
+        "MobileViT",
+        "Siglip",
+    ],
+)
+def test_a_processor_has_the_defaults_of_transformers(
+    infer: Infer, models: Path, with_settings: Any, images: Any, kind: str
+) -> None:
     saved = models / f"processor-{kind}"
     early_form = json.dumps({"feature_extractor_type": f"{kind}FeatureExtractor"}).encode()
     bare = with_settings(saved, {PROCESSOR: early_form})
@@ -96,7 +118,9 @@ def test_a_processor_has_the_defaults_of_transformers(infer: Infer, models: Path
     assert first == second
 
 
-def test_a_processor_can_be_part_of_a_larger_one(infer: Infer, models: Path, with_settings: Any) -> None:
+def test_a_processor_can_be_part_of_a_larger_one(
+    infer: Infer, models: Path, with_settings: Any
+) -> None:
     saved = models / "processor-crop_pct"
     nested = {"image_processor": json.loads((saved / PROCESSOR).read_text())}
     moved = with_settings(saved, {PROCESSOR: None, "processor_config.json": nested})
@@ -104,8 +128,17 @@ def test_a_processor_can_be_part_of_a_larger_one(infer: Infer, models: Path, wit
     assert first == second
 
 
-@pytest.mark.parametrize(("name", "digest"), [(TIMM, "840c4b26ef8e1e7d"), ("resnet34", "a3b30726f22eb2d0"), ("resnet50", "a3b126fcfb410446")])
-def test_the_bits_are_those_of_release_0_3_0(infer: Infer, downloaded: Any, images: Any, tmp_path: Path, name: str, digest: str) -> None:
+@pytest.mark.parametrize(
+    ("name", "digest"),
+    [
+        (TIMM, "840c4b26ef8e1e7d"),
+        ("resnet34", "a3b30726f22eb2d0"),
+        ("resnet50", "a3b126fcfb410446"),
+    ],
+)
+def test_the_bits_are_those_of_release_0_3_0(
+    infer: Infer, downloaded: Any, images: Any, tmp_path: Path, name: str, digest: str
+) -> None:
     if name != TIMM:
         write_resnet(tmp_path, name)
     model = downloaded(name) if name == TIMM else tmp_path
@@ -123,18 +156,31 @@ def test_a_result_does_not_depend_on_its_batch(infer: Infer, models: Path, name:
     assert forwards[7].content == infer.output(models / name, *ALL, input=png(27, 30))
 
 
-def test_labels_come_from_the_model_or_from_a_file(infer: Infer, models: Path, with_settings: Any) -> None:
+def test_labels_come_from_the_model_or_from_a_file(
+    infer: Infer, models: Path, with_settings: Any
+) -> None:
     for name in ("vit", "timm-resnet26"):
         assert labels_of(infer, models / name) == ["ant", "bee", "cat"]
-        assert labels_of(infer, with_settings(models / name, {"labels.txt": b"a\nb\nc\n"})) == list("abc")
+        assert labels_of(infer, with_settings(models / name, {"labels.txt": b"a\nb\nc\n"})) == list(
+            "abc"
+        )
 
 
 # --- Images
 
 
-@pytest.mark.parametrize(("first", "second"), [
-    ("small.png", "small.webp"), ("small.png", "animated.webp"), ("small.png", "turned.png"), ("white.png", "transparent.png")])
-def test_files_that_look_the_same_give_the_same(infer: Infer, models: Path, images: Any, first: str, second: str) -> None:
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("small.png", "small.webp"),
+        ("small.png", "animated.webp"),
+        ("small.png", "turned.png"),
+        ("white.png", "transparent.png"),
+    ],
+)
+def test_files_that_look_the_same_give_the_same(
+    infer: Infer, models: Path, images: Any, first: str, second: str
+) -> None:
     one, other = infer.batch(models / "vit", *ALL, items=[images[first], images[second]])
     assert one.json() == other.json()
 
@@ -190,36 +236,58 @@ def test_24_megapixels_fit_the_planned_memory(infer: Infer, downloaded: Any, ima
 # --- Refusals
 
 
-@pytest.mark.parametrize(("name", "file", "change", "message"), [
-    ("vit", "config.json", {"model_type": "swin"}, "optimum-cli export onnx"),
-    ("vit", "config.json", {"architectures": ["ViTModel"]}, "it is a ViTModel"),
-    ("vit", "config.json", {"surprise": 1}, "unknown settings: surprise"),
-    ("vit", "config.json", {"num_channels": 1}, "sets num_channels to 1"),
-    ("vit", "config.json", {"num_attention_heads": 0}, "0 attention heads"),
-    ("vit", "config.json", {"id2label": {"1": "bee"}}, "id2label from 0"),
-    ("vit", "labels.txt", b"one\n", "1 labels for 3 classes"),
-    ("vit", PROCESSOR, None, f"no {PROCESSOR}"),
-    ("vit", PROCESSOR, {"size": 48}, "image_size in config.json is 32 x 32"),
-    ("vit", PROCESSOR, {"image_processor_type": "LevitImageProcessor"}, "LevitImageProcessor"),
-    ("vit", PROCESSOR, {"resample": 5}, "sets resample to 5"),
-    ("vit", PROCESSOR, {"do_pad": True}, "sets do_pad to true"),
-    ("vit", PROCESSOR, {"surprise": 1}, "unknown settings: surprise"),
-    ("resnet-basic", PROCESSOR, {"size": {"shortest_edge": 9, "longest_edge": 9}}, "longest_edge"),
-    ("resnet-basic", PROCESSOR, {"size": 100_000}, "a side of 100000"),
-    ("resnet-basic", "config.json", {"hidden_act": "gelu"}, "sets hidden_act"),
-    ("timm-resnet18", "config.json", {"model_args": {"output_stride": 8}}, "output_stride to 8"),
-    ("timm-resnet18", "config.json", {"model_args": {"surprise": 1}}, "model_args/surprise"),
-    ("timm-resnet18", "config.json", {"global_pool": "max"}, "sets global_pool"),
-    ("timm-resnet18", "config.json", {"pretrained_cfg": {"crop_mode": "border"}}, "crop_mode"),
-    ("timm-resnet18", "config.json", {"pretrained_cfg": {"label_offset": 1}}, "label_offset"),
-    ("timm-resnet26", "config.json", {"surprise": 1}, "unknown settings: surprise"),
-    ("timm-onnx", "config.json", {"pretrained_cfg": {"surprise": 1}}, "pretrained_cfg/surprise"),
-])
-def test_a_plan_refuses_by_name(infer: Infer, models: Path, with_settings: Any, name: str, file: str, change: Any, message: str) -> None:
+@pytest.mark.parametrize(
+    ("name", "file", "change", "message"),
+    [
+        ("vit", "config.json", {"model_type": "swin"}, "optimum-cli export onnx"),
+        ("vit", "config.json", {"architectures": ["ViTModel"]}, "it is a ViTModel"),
+        ("vit", "config.json", {"surprise": 1}, "unknown settings: surprise"),
+        ("vit", "config.json", {"num_channels": 1}, "sets num_channels to 1"),
+        ("vit", "config.json", {"num_attention_heads": 0}, "0 attention heads"),
+        ("vit", "config.json", {"id2label": {"1": "bee"}}, "id2label from 0"),
+        ("vit", "labels.txt", b"one\n", "1 labels for 3 classes"),
+        ("vit", PROCESSOR, None, f"no {PROCESSOR}"),
+        ("vit", PROCESSOR, {"size": 48}, "image_size in config.json is 32 x 32"),
+        ("vit", PROCESSOR, {"image_processor_type": "LevitImageProcessor"}, "LevitImageProcessor"),
+        ("vit", PROCESSOR, {"resample": 5}, "sets resample to 5"),
+        ("vit", PROCESSOR, {"do_pad": True}, "sets do_pad to true"),
+        ("vit", PROCESSOR, {"surprise": 1}, "unknown settings: surprise"),
+        (
+            "resnet-basic",
+            PROCESSOR,
+            {"size": {"shortest_edge": 9, "longest_edge": 9}},
+            "longest_edge",
+        ),
+        ("resnet-basic", PROCESSOR, {"size": 100_000}, "a side of 100000"),
+        ("resnet-basic", "config.json", {"hidden_act": "gelu"}, "sets hidden_act"),
+        (
+            "timm-resnet18",
+            "config.json",
+            {"model_args": {"output_stride": 8}},
+            "output_stride to 8",
+        ),
+        ("timm-resnet18", "config.json", {"model_args": {"surprise": 1}}, "model_args/surprise"),
+        ("timm-resnet18", "config.json", {"global_pool": "max"}, "sets global_pool"),
+        ("timm-resnet18", "config.json", {"pretrained_cfg": {"crop_mode": "border"}}, "crop_mode"),
+        ("timm-resnet18", "config.json", {"pretrained_cfg": {"label_offset": 1}}, "label_offset"),
+        ("timm-resnet26", "config.json", {"surprise": 1}, "unknown settings: surprise"),
+        (
+            "timm-onnx",
+            "config.json",
+            {"pretrained_cfg": {"surprise": 1}},
+            "pretrained_cfg/surprise",
+        ),
+    ],
+)
+def test_a_plan_refuses_by_name(
+    infer: Infer, models: Path, with_settings: Any, name: str, file: str, change: Any, message: str
+) -> None:
     assert message in infer.refusal(with_settings(models / name, {file: change}), "classify")
 
 
-def test_an_unknown_setting_of_a_released_model_only_warns(infer: Infer, models: Path, with_settings: Any) -> None:
+def test_an_unknown_setting_of_a_released_model_only_warns(
+    infer: Infer, models: Path, with_settings: Any
+) -> None:
     model = with_settings(models / "timm-resnet18", {"config.json": {"surprise": 1}})
     ran = infer.run(model, "classify", input=png(8, 8))
     assert ran.returncode == 0 and b"unknown settings: surprise" in ran.stderr

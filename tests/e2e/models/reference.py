@@ -3,22 +3,17 @@
 
     reference.py FOLDER
 
-FOLDER has `texts/` and `prompts/`. This script adds `images/`: two photographs as JPEG, and a PNG
-that needs no scaling. It also adds `grounds/`: one picture on a transparent and on a white ground.
+FOLDER has `texts/` and `prompts/`.
 """
 
 import json
-import shutil
 import sys
 from pathlib import Path
 
 import numpy as np
 import onnxruntime
-import sklearn
-import timm
 import torch
 from huggingface_hub import hf_hub_download
-from PIL import Image
 from transformers import AutoModelForCausalLM, AutoTokenizer
 
 NEW_TOKENS = 40
@@ -47,36 +42,11 @@ def generate(prompts):
         yield path.name, tokenizer.decode(answer, skip_special_tokens=True)
 
 
-def classify(images):
-    model = timm.create_model("hf-hub:timm/resnet18.a1_in1k", pretrained=True).eval()
-    prepare = timm.data.create_transform(**timm.data.resolve_data_config(model=model))
-    for path in images:
-        yield path.name, model(prepare(Image.open(path))[None])[0].softmax(0).tolist()
-
-
-def make_images(folder):
-    folder.mkdir()
-    for photograph in (Path(sklearn.__file__).parent / "datasets/images").glob("*.jpg"):
-        shutil.copy(photograph, folder)
-    Image.open(folder / "flower.jpg").resize((352, 235)).save(folder / "unscaled.png")
-
-
-def make_grounds(folder, picture):
-    folder.mkdir()
-    for name, colour in (("transparent", (0, 0, 0, 0)), ("white", "white")):
-        ground = Image.new("RGBA", (500, 500), colour)
-        ground.paste(picture)
-        ground.save(folder / f"{name}.png")
-
-
 def main(folder):
-    make_images(folder / "images")
-    make_grounds(folder / "grounds", Image.open(folder / "images/unscaled.png"))
     torch.set_num_threads(1)
     with torch.no_grad():
         json.dump({"texts": dict(embed((folder / "texts").iterdir())),
-                   "prompts": dict(generate((folder / "prompts").iterdir())),
-                   "images": dict(classify((folder / "images").iterdir()))}, sys.stdout)
+                   "prompts": dict(generate((folder / "prompts").iterdir()))}, sys.stdout)
 
 
 if __name__ == "__main__":

@@ -33,8 +33,6 @@ SECONDS = 3600
 
 # The tolerances that the manual states.
 VECTOR_TOLERANCE = 1e-5
-PROBABILITY_TOLERANCE = 1e-4
-SCALED_PROBABILITY_TOLERANCE = 0.02
 
 LICENSE = (ROOT / "LICENSE").read_text()
 TEXTS = {"cat": "The cat sleeps on the sofa.", "empty": "", "long": LICENSE,
@@ -141,8 +139,8 @@ def run_briefly(mesh, name, model, image, **options):
 
 
 @pytest.fixture
-def image(inputs, expected):
-    return inputs / "images/unscaled.png"
+def image(tools):
+    return next(tools.parent.glob("lib/*/*/sklearn/*/images/flower.jpg"))
 
 
 # --- Results
@@ -165,22 +163,6 @@ def test_a_prefix_is_part_of_the_text(mesh, folders):
     [given] = mesh.models.embed(["A cat."], model=folders[MINILM], prefix="query: ")
     [written] = mesh.models.embed(["query: A cat."], model=folders[MINILM])
     assert given.vector == written.vector
-
-
-def test_transparent_parts_count_as_white(mesh, folders, inputs, expected):
-    first, second = mesh.models.classify(inputs / "grounds", model=folders[RESNET])
-    assert first.classes == second.classes
-
-
-def test_probabilities_agree_with_pytorch(models, inputs, expected, tmp_path):
-    models("classify", inputs / "images", "--top", 1000, "--out", tmp_path)
-    assert len(expected["images"]) == 3
-    for name, theirs in expected["images"].items():
-        classes = result_for(name, tmp_path)
-        ours = [each["probability"] for each in sorted(classes, key=lambda each: each["index"])]
-        tolerance = PROBABILITY_TOLERANCE if "unscaled" in name else SCALED_PROBABILITY_TOLERANCE
-        assert largest_difference(ours, theirs) < tolerance, name
-        assert classes[0]["index"] == theirs.index(max(theirs)), name
 
 
 @pytest.mark.parametrize("name", PROMPTS)
@@ -243,7 +225,6 @@ def test_another_processor_gives_the_same_bits(mesh, emulated_run, folders, chan
 @pytest.mark.parametrize(("name", "settings", "message"), [
     (MINILM, {"model_type": "mpnet"}, "unsupported model: its architecture is mpnet"),
     (SMOLLM, {"model_type": "gpt2"}, "unsupported model: its architecture is gpt2"),
-    (RESNET, {"architecture": "vit_base"}, "unsupported model: its architecture is vit_base"),
     (MINILM, {"architectures": ["BertForSequenceClassification"], "files": {"modules.json": b"[]"}},
      "unsupported model: it scores texts"),
     (MINILM, {"num_attention_heads": 0}, "0 attention heads cannot share"),
@@ -256,7 +237,6 @@ def test_another_processor_gives_the_same_bits(mesh, emulated_run, folders, chan
     (MINILM, {"num_hidden_layers": 7}, "does not match config.json.*layer.6"),
     (SMOLLM, {"num_hidden_layers": 31}, "cannot find tensor model.layers.30"),
     (SMOLLM, {"max_position_embeddings": 2}, "exceed the model's limit of 2"),
-    (RESNET, {"label_names": ["cat"]}, "1 labels for 1000 classes"),
 ])
 def test_a_model_that_cannot_run_says_why(mesh, changed, image, name, settings, message):
     with pytest.raises(TaskFailed, match=message):
@@ -268,18 +248,6 @@ def test_too_little_memory_is_named(vcp, mesh, tools):
     assert ran.returncode == 1
     for part in (b"the weights alone need 514 MiB", b"out_of_memory", b"--memory-mb"):
         assert part in ran.stderr
-
-
-def test_an_input_that_is_no_image_is_named(mesh, folders):
-    with pytest.raises(TaskFailed, match="not a readable JPEG or PNG image"):
-        mesh.models.classify([b"GIF89a"], model=folders[RESNET])
-
-
-@pytest.mark.parametrize("length", [100, 60_000, -2])
-def test_a_photograph_that_is_cut_off_is_refused(mesh, folders, inputs, expected, length):
-    whole = (inputs / "images/flower.jpg").read_bytes()
-    with pytest.raises(TaskFailed, match="image: it is cut off"):
-        mesh.models.classify([whole[:length]], model=folders[RESNET])
 
 
 # --- The manual

@@ -25,7 +25,9 @@ def png(width: int, height: int, rows: bytes | None = None) -> bytes:
         pixels = (numbers("pixels", height, 3 * width, scale=127) + 128).astype(np.uint8)
         rows = b"".join(b"\0" + row.tobytes() for row in pixels)
     header = b"IHDR" + struct.pack(">IIBBBBB", width, height, 8, 2, 0, 0, 0)
-    return b"\x89PNG\r\n\x1a\n" + b"".join(map(chunk, [header, b"IDAT" + zlib.compress(rows), b"IEND"]))
+    return b"\x89PNG\r\n\x1a\n" + b"".join(
+        map(chunk, [header, b"IDAT" + zlib.compress(rows), b"IEND"])
+    )
 
 
 def weights_of(shapes: dict[str, tuple[int, ...]]) -> dict[str, np.ndarray]:
@@ -38,7 +40,9 @@ def weights_of(shapes: dict[str, tuple[int, ...]]) -> dict[str, np.ndarray]:
     return tensors
 
 
-def write_resnet(folder: Path, architecture: str = "resnet18", widths: list[int] | None = None) -> None:
+def write_resnet(
+    folder: Path, architecture: str = "resnet18", widths: list[int] | None = None
+) -> None:
     """Writes a ResNet 18, 34 or 50 for images of 40 x 40 pixels, as timm does."""
     shapes: dict[str, tuple[int, ...]] = {}
 
@@ -50,7 +54,9 @@ def write_resnet(folder: Path, architecture: str = "resnet18", widths: list[int]
     add("conv1", "bn1", inputs := 64, 3, 7)
     depths = [2, 2, 2, 2] if architecture == "resnet18" else [3, 4, 6, 3]
     for stage, width in enumerate(widths or [64, 128, 256, 512]):
-        path = [(width, 1), (width, 3), (4 * width, 1)] if "50" in architecture else [(width, 3)] * 2
+        path = (
+            [(width, 1), (width, 3), (4 * width, 1)] if "50" in architecture else [(width, 3)] * 2
+        )
         for number in range(depths[stage]):
             block = f"layer{stage + 1}.{number}"
             if number == 0 and (stage > 0 or inputs != path[-1][0]):
@@ -63,7 +69,9 @@ def write_resnet(folder: Path, architecture: str = "resnet18", widths: list[int]
     colours = {"mean": [0.5, 0.4, 0.3], "std": [0.2, 0.25, 0.3]}
     config = {"architecture": architecture, "num_classes": 3, "label_names": LABELS}
     arguments = {"channels": widths} if widths else {}
-    write_json(folder, "config.json", config | {"model_args": arguments, "pretrained_cfg": image | colours})
+    write_json(
+        folder, "config.json", config | {"model_args": arguments, "pretrained_cfg": image | colours}
+    )
 
 
 def write_vit(folder: Path) -> None:
@@ -115,5 +123,7 @@ JOBS = [
         png(61, 44),
         has_probabilities(0.340051, 0.309529, 0.350420),
     ),
-    TinyJob("vit", write_vit, ["classify"], png(31, 20), has_probabilities(0.290910, 0.313570, 0.395520)),
+    TinyJob(
+        "vit", write_vit, ["classify"], png(31, 20), has_probabilities(0.290910, 0.313570, 0.395520)
+    ),
 ]
