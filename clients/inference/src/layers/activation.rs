@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The activation functions, by their names in config.json.
 
-use std::f32::consts::LOG2_E;
+use std::f32::consts::{FRAC_1_SQRT_2, LOG2_E};
 
-use candle_core::op::{GeluErf, UnaryOpT};
 use serde::Deserialize;
 
 use super::softmax::power_of_two;
@@ -34,7 +33,7 @@ impl Activation {
             values.iter_mut().zip(bias).for_each(|(x, bias)| *x = function(*x + bias));
         }
         match self {
-            Self::Gelu => each(values, bias, GeluErf::f32),
+            Self::Gelu => each(values, bias, |x| (libm::erff(x * FRAC_1_SQRT_2) + 1.0) * 0.5 * x),
             Self::GeluNew => {
                 each(values, bias, |x| x * sigmoid(x * (1.595_769 + 0.071_354_814 * x * x)))
             }

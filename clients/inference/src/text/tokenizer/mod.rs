@@ -54,12 +54,19 @@ pub struct Encoded {
 impl Tokenizer {
     /// Returns at most `limit` tokens, with the special ones that the model expects around a text.
     pub fn encode(&self, text: &str, limit: usize) -> Result<Encoded> {
-        self.wrap(&self.kept_tokens(text, limit)?, None, limit)
+        self.wrap(&self.kept_tokens(text, limit.saturating_add(1))?, None, limit)
     }
 
     /// Does the same for two texts, and takes what is too much from the longer.
     pub fn encode_pair(&self, first: &str, second: &str, limit: usize) -> Result<Encoded> {
-        self.wrap(&self.kept_tokens(first, limit)?, Some(&self.kept_tokens(second, limit)?), limit)
+        let mut firsts = self.kept_tokens(first, limit + 1)?;
+        let seconds = self.kept_tokens(second, limit + 1)?;
+        // Of two long texts the longer keeps the odd token, so `wrap` must see which that is.
+        let is_tie = firsts.len().min(seconds.len()) > limit && self.room(limit, true)? % 2 == 1;
+        if is_tie && self.is_longer(first, second) {
+            firsts = self.kept_tokens(first, limit + 2)?;
+        }
+        self.wrap(&firsts, Some(&seconds), limit)
     }
 
     /// Returns the tokens of a text, without any around it. They are found as they are taken.
@@ -132,24 +139,20 @@ impl Tokenizer {
             && unknown != Some(token.id)
     }
 
-    /// Returns the tokens at the end of a text that is kept: all of them, or more than fit.
-    fn kept_tokens(&self, text: &str, limit: usize) -> Result<Vec<Token>> {
-        let mut tokens: Vec<Token> = Vec::new();
-        for token in self.tokens_from(text, self.cuts_start) {
-            let token = token?;
-            // The library stops between words, and compares the lengths of a pair only then.
-            let later = if self.cuts_start { tokens.last() } else { Some(&token) };
-            let is_between_words = later.is_some_and(|later| later.begins_word);
-            let has_enough = tokens.len() >= limit && tokens.len() > self.room(limit, false)?;
-            if has_enough && (is_between_words || tokens.len() - limit > MARGIN) {
-                break;
-            }
-            tokens.push(token);
-        }
+    /// Returns up to `count` tokens from the end of a text that is kept.
+    fn kept_tokens(&self, text: &str, count: usize) -> Result<Vec<Token>> {
+        let tokens = self.tokens_from(text, self.cuts_start).take(count);
+        let mut tokens: Vec<_> = tokens.collect::<Result<_>>()?;
         if self.cuts_start {
             tokens.reverse();
         }
         Ok(tokens)
+    }
+
+    /// Returns whether `first` has more tokens than `second`. It reads only as far as the shorter.
+    fn is_longer(&self, first: &str, second: &str) -> bool {
+        let mut others = self.tokens(second);
+        self.tokens(first).any(|_| others.next().is_none())
     }
 
     fn tokens_from<'a>(
