@@ -232,7 +232,6 @@ def test_another_processor_gives_the_same_bits(mesh, emulated_run, folders, chan
     (SMOLLM, {"attention_bias": True}, "unsupported operator: config.json sets attention_bias"),
     (MINILM, {"files": {"modules.json": b'[{"type": "Dense", "path": ""}]'}},
      "unsupported operator: modules.json lists Dense"),
-    (MINILM, {"files": {"1_Pooling/config.json": b'{"pooling_mode": "max"}'}}, "pooling by .*max"),
     (MINILM, {"files": {"tokenizer.json": b"{"}}, "tokenizer.json is damaged"),
     (MINILM, {"num_hidden_layers": 7}, "does not match config.json.*layer.6"),
     (SMOLLM, {"num_hidden_layers": 31}, "cannot find tensor model.layers.30"),

@@ -83,7 +83,9 @@ CASES = {
     "merges.txt": Case("embed", "roberta", {"tokenizer.json": None}),
     "lowered-text": Case("embed", "roberta", {NETWORK: {"do_lower_case": True}}),
     "max_seq_length": Case("embed", "bert", {NETWORK: {"max_seq_length": 9}}),
-    "call-limit": Case("embed", "bert", {NETWORK: {"processing_kwargs": {"text": {"max_length": 9}}}}),
+    "call-limit": Case(
+        "embed", "bert", {NETWORK: {"processing_kwargs": {"text": {"max_length": 9}}}}
+    ),
     "prompt": Case("embed", "bert", {MODEL: PROMPTS}),
     "all-modes": Case("embed", "bert", {POOLING: {"pooling_mode": MODES[::-1]}}),
     "prompt-left-out": Case(

@@ -48,7 +48,9 @@ def tokenizer_for(family: str) -> Any:
         return transformers.XLMRobertaTokenizer(vocab=pieces)
     trained = tokenizers.BertWordPieceTokenizer(lowercase=False, strip_accents=False)
     trained.train_from_iterator(corpus, **options)
-    kind = transformers.DistilBertTokenizer if family == "distilbert" else transformers.BertTokenizer
+    kind = (
+        transformers.DistilBertTokenizer if family == "distilbert" else transformers.BertTokenizer
+    )
     return kind(vocab=trained.get_vocab())
 
 
@@ -103,7 +105,9 @@ def folder_of(name: str, case: Case, parent: Path) -> Path:
         if members is None:
             (folder / file).unlink()
         else:
-            (folder / file).write_text(json.dumps(json.loads((folder / file).read_text()) | members))
+            (folder / file).write_text(
+                json.dumps(json.loads((folder / file).read_text()) | members)
+            )
     return folder
 
 

@@ -79,27 +79,42 @@ def vector_of(infer: Infer, folder: Path, text: str, *argv: object) -> list[floa
 
 
 @pytest.mark.parametrize("name", [name for name in CASES if name != MPNET])
-def test_safetensors_agree_with_the_reference(infer: Infer, model: Folders, expected: Any, name: str) -> None:
+def test_safetensors_agree_with_the_reference(
+    infer: Infer, model: Folders, expected: Any, name: str
+) -> None:
     check_case(infer, model(name), name, expected)
 
 
 @pytest.mark.parametrize(
     ("name", "task"),
-    [(MS_MARCO, "text-classification"), (SST2, "text-classification"), (NER, "token-classification")],
+    [
+        (MS_MARCO, "text-classification"),
+        (SST2, "text-classification"),
+        (NER, "token-classification"),
+    ],
 )
-def test_an_export_agrees_with_the_reference(infer: Infer, exported: Folders, expected: Any, name: str, task: str) -> None:
+def test_an_export_agrees_with_the_reference(
+    infer: Infer, exported: Folders, expected: Any, name: str, task: str
+) -> None:
     check_case(infer, exported(name, task), name, expected)
 
 
 @pytest.mark.parametrize("copied", [[NETWORK], [NETWORK, "modules.json", POOLING]])
 def test_an_export_is_pooled_by_its_graph_or_by_its_modules(
-    infer: Infer, exported: Folders, model: Folders, with_settings: Folders, expected: Any, copied: list[str]
+    infer: Infer,
+    exported: Folders,
+    model: Folders,
+    with_settings: Folders,
+    expected: Any,
+    copied: list[str],
 ) -> None:
     files = {name: (model(MPNET) / name).read_bytes() for name in copied}
     check_case(infer, with_settings(exported(MPNET, "feature-extraction"), files), MPNET, expected)
 
 
-def test_a_graph_without_modules_gives_the_mean(infer: Infer, downloaded: Folders, expected: Any) -> None:
+def test_a_graph_without_modules_gives_the_mean(
+    infer: Infer, downloaded: Folders, expected: Any
+) -> None:
     folder = downloaded("Xenova/all-MiniLM-L6-v2", "onnx/model.onnx")
     outcomes = infer.batch(folder, "embed", items=[*TEXTS[:-1]])
     for outcome, theirs in zip(outcomes, expected[MINILM]["results"], strict=False):
@@ -112,17 +127,25 @@ def test_a_quantised_graph_does_not_mix_a_batch(infer: Infer, downloaded: Folder
     folder = downloaded("Xenova/all-MiniLM-L6-v2", "onnx/model_quantized.onnx")
     argv = ("--weights", "onnx/model_quantized.onnx", "embed")
     together = infer.batch(folder, *argv, items=[*TEXTS[:2]])
-    assert [each.content for each in together] == [infer.output(folder, *argv, input=text) for text in TEXTS[:2]]
+    assert [each.content for each in together] == [
+        infer.output(folder, *argv, input=text) for text in TEXTS[:2]
+    ]
 
 
-def test_older_flags_name_the_same_modes(infer: Infer, model: Folders, with_settings: Folders) -> None:
+def test_older_flags_name_the_same_modes(
+    infer: Infer, model: Folders, with_settings: Folders
+) -> None:
     folder = model("embed-bert")
     flags = {"pooling_mode": None, "pooling_mode_max_tokens": True, "pooling_mode_cls_token": True}
-    older, newer = (with_settings(folder, {POOLING: it}) for it in (flags, {"pooling_mode": ["cls", "max"]}))
+    older, newer = (
+        with_settings(folder, {POOLING: it}) for it in (flags, {"pooling_mode": ["cls", "max"]})
+    )
     assert vector_of(infer, older, TEXTS[0]) == vector_of(infer, newer, TEXTS[0])
 
 
-def test_older_names_of_weights_are_read(infer: Infer, model: Folders, with_settings: Folders) -> None:
+def test_older_names_of_weights_are_read(
+    infer: Infer, model: Folders, with_settings: Folders
+) -> None:
     folder = model("embed-bert")
     newer = (folder / "model.safetensors").read_bytes()
     older = newer.replace(b'Norm.weight"', b'Norm.gamma" ').replace(b'Norm.bias"', b'Norm.beta"')
@@ -158,12 +181,23 @@ def test_lines_give_the_results_of_single_texts(infer: Infer, model: Folders) ->
 # --- Long texts
 
 
-@pytest.mark.parametrize("name", ["embed-bert", "embed-roberta", "embed-xlm-roberta", "cut-at-the-start", "roberta-cut-at-the-start"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "embed-bert",
+        "embed-roberta",
+        "embed-xlm-roberta",
+        "cut-at-the-start",
+        "roberta-cut-at-the-start",
+    ],
+)
 def test_a_text_of_8_mb_is_cut_as_a_shorter_one(infer: Infer, model: Folders, name: str) -> None:
     memory_mb = json.loads(infer.plan(model(name), "embed").stdout)["memory_mb"]
     assert memory_mb <= 300
     items: list[Item] = [TEXTS[-1] * 750, TEXTS[-1], "東京。" * 900_000, "東京。" * 900]
-    long, short, long_word, short_word = infer.batch(model(name), "embed", items=items, memory_mb=memory_mb)
+    long, short, long_word, short_word = infer.batch(
+        model(name), "embed", items=items, memory_mb=memory_mb
+    )
     assert long.json() == short.json()
     assert long_word.json() == short_word.json()
 
@@ -180,7 +214,9 @@ def test_a_class_of_a_cut_text_has_a_warning(infer: Infer, model: Folders) -> No
     assert "only its first 64 tokens" in long.header["warning"]
 
 
-def test_entities_are_found_in_all_of_a_long_text(infer: Infer, model: Folders, with_settings: Folders) -> None:
+def test_entities_are_found_in_all_of_a_long_text(
+    infer: Infer, model: Folders, with_settings: Folders
+) -> None:
     folder = with_settings(model(NER), {TOKENIZER: {"model_max_length": 64}})
     text = "Grüße! Angela Merkel came to New York. " * 20
     found = json.loads(infer.output(folder, "entities", input=text))
@@ -193,7 +229,9 @@ def test_entities_are_found_in_all_of_a_long_text(infer: Infer, model: Folders, 
 
 
 @pytest.mark.parametrize("command", ["embed", "rerank", "classify", "entities"])
-def test_a_bad_item_loses_nothing_else(infer: Infer, model: Folders, with_settings: Folders, command: str) -> None:
+def test_a_bad_item_loses_nothing_else(
+    infer: Infer, model: Folders, with_settings: Folders, command: str
+) -> None:
     # The model has a spare row for only the first of these tokens.
     tokens = {TOKENIZER: {"extra_special_tokens": ["<first>", "<second>"]}}
     folder = with_settings(model(f"{command}-bert"), tokens)
@@ -225,7 +263,12 @@ def test_a_bad_item_loses_nothing_else(infer: Infer, model: Folders, with_settin
         ("embed-bert", "embed", {NETWORK: {"max_seq_length": 1}}, "no room"),
         ("embed-bert", "embed", {NETWORK: {"config_args": {"is_decoder": True}}}, "is_decoder"),
         ("embed-bert", "embed", {TOKENIZER: {"truncation_side": "up"}}, "truncation_side"),
-        ("embed-bert", "embed", {TOKENIZER: {"tokenizer_class": "AlbertTokenizer", "do_lower_case": False}}, "do_lower_case"),
+        (
+            "embed-bert",
+            "embed",
+            {TOKENIZER: {"tokenizer_class": "AlbertTokenizer", "do_lower_case": False}},
+            "do_lower_case",
+        ),
         ("embed-bert", "embed", {"tokenizer.json": b"{"}, "tokenizer.json is damaged"),
         ("embed-bert", "embed", {"modules.json": b'[{"type": "CNN", "path": "1"}]'}, "lists CNN"),
         ("embed-xlm-roberta", "embed", {"tokenizer.json": None}, "no tokenizer.json"),
@@ -234,12 +277,20 @@ def test_a_bad_item_loses_nothing_else(infer: Infer, model: Folders, with_settin
     ],
 )
 def test_a_plan_refuses_by_name(
-    infer: Infer, model: Folders, with_settings: Folders, name: str, command: str, changes: dict[str, Any], message: str
+    infer: Infer,
+    model: Folders,
+    with_settings: Folders,
+    name: str,
+    command: str,
+    changes: dict[str, Any],
+    message: str,
 ) -> None:
     assert message in infer.refusal(with_settings(model(name), changes), command)
 
 
-def test_an_unknown_setting_of_bert_embeddings_only_warns(infer: Infer, model: Folders, with_settings: Folders) -> None:
+def test_an_unknown_setting_of_bert_embeddings_only_warns(
+    infer: Infer, model: Folders, with_settings: Folders
+) -> None:
     folder = with_settings(model("embed-bert"), {POOLING: {"novelty": 1}})
     [warning] = json.loads(infer.plan(folder, "embed").stdout)["warnings"]
     assert "novelty" in warning

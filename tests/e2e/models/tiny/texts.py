@@ -52,7 +52,10 @@ def write_bert(kind: str, labels: list[str], folder: Path) -> None:
 
 
 def check_vector(output: bytes) -> None:
-    vector = pytest.approx([-0.078501, 0.322213, -1.243586, -0.70763, -0.009556, 0.896218, 1.787033, 0.057676], abs=1e-5)
+    vector = pytest.approx(
+        [-0.078501, 0.322213, -1.243586, -0.70763, -0.009556, 0.896218, 1.787033, 0.057676],
+        abs=1e-5,
+    )
     assert json.loads(output) == {"tokens": 10, "truncated": False, "vector": vector}
 
 
@@ -63,12 +66,23 @@ def check_score(output: bytes) -> None:
 
 def check_classes(output: bytes) -> None:
     found = {each["label"]: each["probability"] for each in json.loads(output)}
-    assert found == pytest.approx({'bad': 0.463341, 'good': 0.269637, 'fair': 0.267021}, abs=1e-5)
+    assert found == pytest.approx({"bad": 0.463341, "good": 0.269637, "fair": 0.267021}, abs=1e-5)
 
 
 def check_entities(output: bytes) -> None:
-    found = {(each["label"], each["text"], each["start"]): each["probability"] for each in json.loads(output)}
-    assert found == pytest.approx({('PET', 'The', 0): 0.404477, ('PET', 'cats sat', 4): 0.438974, ('PET', 'on', 13): 0.447946, ('PET', 'the', 16): 0.57221}, abs=1e-5)
+    found = {
+        (each["label"], each["text"], each["start"]): each["probability"]
+        for each in json.loads(output)
+    }
+    assert found == pytest.approx(
+        {
+            ("PET", "The", 0): 0.404477,
+            ("PET", "cats sat", 4): 0.438974,
+            ("PET", "on", 13): 0.447946,
+            ("PET", "the", 16): 0.57221,
+        },
+        abs=1e-5,
+    )
 
 
 SEQUENCES, TOKENS = "BertForSequenceClassification", "BertForTokenClassification"
