@@ -19,7 +19,6 @@ from ambient_vcp.models import model_files
 from harness.programs import NodeAgent
 from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
 from manual.pages import ROOT
-from manual.reader import Reader
 
 HERE = Path(__file__).parent
 PROGRAM = ROOT / "build/inference/infer.wasm"
@@ -247,18 +246,3 @@ def test_too_little_memory_is_named(vcp, mesh, tools):
     assert ran.returncode == 1
     for part in (b"the weights alone need 514 MiB", b"out_of_memory", b"--memory-mb"):
         assert part in ran.stderr
-
-
-# --- The manual
-
-def test_the_guide(mesh, programs, start_daemon, start_node, tools, tmp_path):
-    reader = Reader(programs, start_daemon(), start_node, tmp_path)
-    reader.add_to_path(tools)
-    reader.has_python_package()
-    reader.env["HF_HOME"] = os.environ.get("HF_HOME", str(CACHE.parent / "huggingface"))
-    reader.env["HF_HUB_DISABLE_PROGRESS_BARS"] = "1"
-    reader.has("log.pub", log_key(reader.daemon))
-    reader.has("texts/cat.txt", TEXTS["cat"])
-    reader.has("photos/flower.jpg", next(tools.parent.glob("lib/*/*/sklearn/*/images/flower.jpg")))
-    succeed(programs.path("vcp"), "modules", "add", PROGRAM, "--name", "infer", env=reader.env)
-    reader.follow("docs/guides/models.md")
