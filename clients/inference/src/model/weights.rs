@@ -16,7 +16,6 @@ use serde::Deserialize;
 use super::Footprint;
 use super::files::{self, path_of};
 use super::tensors::Tensors;
-#[allow(unused_imports)]
 pub use super::tensors::floats;
 
 const FILE: &str = "model.safetensors";
