@@ -5,6 +5,8 @@ This belongs to the step `models` of `scripts/test --long`.
 """
 
 import json
+import shlex
+import shutil
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -27,7 +29,8 @@ from text_cases import (
     TOKENIZER,
 )
 
-from harness.tools.inference import Infer, Item
+from harness.tools.inference import SECONDS, Infer, Item
+from harness.tools.packages import succeed
 
 # The tolerances that the manual states.
 VECTOR_TOLERANCE = 1e-5
@@ -99,17 +102,25 @@ def test_an_export_agrees_with_the_reference(
     check_case(infer, exported(name, task), name, expected)
 
 
-@pytest.mark.parametrize("copied", [[NETWORK], [NETWORK, "modules.json", POOLING]])
-def test_an_export_is_pooled_by_its_graph_or_by_its_modules(
-    infer: Infer,
-    exported: Folders,
-    model: Folders,
-    with_settings: Folders,
-    expected: Any,
-    copied: list[str],
+def test_an_export_without_modules_is_pooled_by_its_graph(
+    infer: Infer, exported: Folders, with_settings: Folders, expected: Any
 ) -> None:
-    files = {name: (model(MPNET) / name).read_bytes() for name in copied}
-    check_case(infer, with_settings(exported(MPNET, "feature-extraction"), files), MPNET, expected)
+    folder = with_settings(
+        exported(MPNET, "feature-extraction"), {NETWORK: {"max_seq_length": 384}}
+    )
+    check_case(infer, folder, MPNET, expected)
+
+
+def test_the_advice_for_an_export_keeps_all_settings(
+    infer: Infer, exported: Folders, model: Folders, tools: Path, expected: Any, tmp_path: Path
+) -> None:
+    export, saving = infer.refusal(model(MPNET), "embed").split("`")[1].split(" && ")
+    assert export == "optimum-cli export onnx --model MODEL --task feature-extraction FOLDER"
+    folder = shutil.copytree(exported(MPNET, "feature-extraction"), tmp_path / "model")
+    saving = saving.replace("MODEL", str(model(MPNET))).replace("FOLDER", str(folder))
+    python, *arguments = shlex.split(saving)
+    succeed(tools / python, *arguments, timeout=SECONDS)
+    check_case(infer, folder, MPNET, expected)
 
 
 def test_a_graph_without_modules_gives_the_mean(
@@ -248,7 +259,6 @@ def test_a_bad_item_loses_nothing_else(
 @pytest.mark.parametrize(
     ("name", "command", "changes", "message"),
     [
-        (MPNET, "embed", {}, "optimum-cli export onnx"),
         ("embed-bert", "rerank", {}, "it is a BertModel"),
         ("classify-bert", "entities", {}, "ForTokenClassification"),
         ("classify-bert", "rerank", {}, "it has 3 classes"),

@@ -53,15 +53,16 @@ impl Engine {
 
 pub fn export_advice(task: &str) -> String {
     let model = files::model_name();
-    // An export leaves out how sentence-transformers pools, and where it cuts a text.
-    let copying = if files::has("modules.json") {
-        "copy the model's modules.json, sentence_bert_config.json, \
-         config_sentence_transformers.json and numbered folders into FOLDER, "
-    } else {
-        ""
-    };
-    format!(
-        "export it with `optimum-cli export onnx --model {model} --task {task} FOLDER`, from the \
-         package optimum-onnx[onnxruntime], {copying}and name FOLDER as the model"
-    )
+    let mut command = format!("optimum-cli export onnx --model {model} --task {task} FOLDER");
+    let mut packages = "the package optimum-onnx[onnxruntime]";
+    // An export leaves out where sentence-transformers cuts a text, and its prompts and modules.
+    if files::has("modules.json") {
+        let class =
+            if task == "feature-extraction" { "SentenceTransformer" } else { "CrossEncoder" };
+        let saving =
+            format!("import sentence_transformers as s; s.{class}('{model}').save('FOLDER')");
+        command += &format!(" && python -c \"{saving}\"");
+        packages = "the packages optimum-onnx[onnxruntime] and sentence-transformers";
+    }
+    format!("export it with `{command}`, from {packages}, and name FOLDER as the model")
 }
