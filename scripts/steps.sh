@@ -36,7 +36,7 @@ declare -A titles=(
   [surviving]='Tasks with checkpoints on nodes that are killed, stopped and drained'
   [models]='Real models compared with onnxruntime and PyTorch'
   [learning]="Federated learning with PyTorch and Flower's quickstarts"
-  [wheels]='Python packages from PyPI in the sandbox'
+  [wheels]='Python packages from PyPI in the sandbox, the files of functions, and joblib'
   [clusters]='Slurm, and the Helm chart on a Kubernetes API server'
   [release]='The files of a release, on other systems'
   [asan-api]='Black-box tests with AddressSanitizer and UndefinedBehaviorSanitizer'
@@ -301,7 +301,7 @@ step_learning() {
 
 step_wheels() {
   build release
-  "$python" -B -m pytest -q "$root"/tests/e2e/python/test_{real_packages,function_data}.py \
+  "$python" -B -m pytest -q "$root"/tests/e2e/python/test_{real_packages,function_data,function_files,joblib}.py \
     --bin-dir "$root/build/release/bin"
 }
 

@@ -7,6 +7,7 @@ The tests act as the node, so they decide when a task starts and ends.
 import asyncio
 import concurrent.futures
 import multiprocessing
+import threading
 
 import pytest
 
@@ -159,3 +160,24 @@ def test_an_asynchronous_mesh_is_refused_in_a_forked_child(access):
             assert await mesh.tasks() == []
 
     asyncio.run(run())
+
+
+@pytest.mark.parametrize("wait", [lambda it: it(1), lambda it: it.submit(1).result()],
+                         ids=["call", "result"])
+def test_waits_are_short_so_that_windows_notices_ctrl_c(mesh, monkeypatch, wait):
+    real, waited = threading.Condition.wait, []
+
+    def as_on_windows(self, timeout=None):
+        if threading.current_thread() is threading.main_thread():
+            assert timeout is not None and timeout < 1
+            waited.append(real(self, timeout))
+            if waited.count(False) == 2:
+                waited.append(False)
+                raise KeyboardInterrupt
+            return waited[-1]
+        return real(self, timeout)
+
+    function = mesh.function(requirements={"labels": {"node": "absent"}})(same)
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(threading.Condition, "wait", as_on_windows)
+        wait(function)

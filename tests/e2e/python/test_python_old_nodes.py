@@ -177,3 +177,15 @@ def test_an_input_that_tasks_share_needs_no_feature(mesh, join, size):
     node = join("old")
     tasks = mesh.submit_all(PROGRAM, inputs=[b"x" * size] * 30, requirements=node.requirements())
     assert {take(node)["task_id"] for _ in tasks} == {task.id for task in tasks}
+
+
+def test_a_call_that_mentions_tempfile_still_reaches_a_node_without_scratch_space(mesh, join):
+    def seldom(value):
+        import tempfile
+        return value or tempfile.gettempdir()
+
+    node = join("new")  # This is a node of release 0.2.0.
+    with pytest.warns(MeshWarning, match="without /tmp"):
+        task = call(mesh, node, seldom)
+    take(node)
+    assert task.result() == 7

@@ -90,7 +90,7 @@ def test_a_client_notices_a_rebuilt_wheel(mesh, tmp_path):
 
 
 def test_a_script_imports_packages_and_the_modules_beside_it(vcp, tmp_path):
-    (tmp_path / "json.py").write_text("raise SystemExit('this file is not sent, nor imported')")
+    (tmp_path / "json.py").write_text("raise SystemExit('this file is not imported')")
     (tmp_path / "beside.py").write_text("NAME = 'beside'")
     (tmp_path / "main.py").write_text(
         "import atlas, beside, json, sys\n"

@@ -9,9 +9,10 @@ import pytest
 
 import ambient_vcp
 from ambient_vcp.packages.bundle import prepare
+from ambient_vcp.packages.resolver import LINKED
 from harness.tools.interpreters import python_interpreter
 from harness.tools.packages import CACHE, installed
-from harness.tools.wheels import use_only_wheels_in
+from harness.tools.wheels import make_wheel, use_only_wheels_in
 from manual.reader import Reader
 
 WHEELS = ["sympy==1.14.0", "mpmath==1.3.0", "networkx==3.6.1", "pytz==2025.2", "jinja2==3.1.6",
@@ -76,3 +77,11 @@ def test_without_python_3_11_one_rechecked_task_compiles_for_both_clients(mesh, 
     _, second, _, first = (task.data for task in mesh.tasks(limit=4))
     assert first["verification"]["mode"] == "recheck"
     assert first["task_id"] in json.dumps(second["reused_from"])
+
+
+def test_the_extras_of_pandas_bring_their_pure_packages(tmp_path, monkeypatch):
+    added = [f"Requires-Dist: {name}; extra == '{extra}'"
+             for name, extra in (("pytz", "zones"), ("markupsafe", "zones"), ("mpmath", "other"))]
+    make_wheel(tmp_path, "pandas", LINKED["pandas"], metadata=["Provides-Extra: zones", *added])
+    monkeypatch.setenv("PIP_FIND_LINKS", f"{os.environ['PIP_FIND_LINKS']} {tmp_path}")
+    assert prepare(["pandas[zones]"]).versions.keys() == {"pandas", "pytz"}

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Run WebAssembly programs and Python functions on an Ambient VCP mesh."""
 
-from . import old_paths  # noqa: F401
+from . import old_paths, parallel  # noqa: F401
 from .blocking import Blobs, Function, Mesh, Models, Sets, Task
 from .blocking.executor import Executor
 from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
 from .functions import AsyncFunction
+from .functions.sent_paths import send
 from .mesh import AsyncMesh
 from .models import (
     AsyncModels,
@@ -61,4 +62,7 @@ __all__ = [
     "TextEntities",
     "Transcript",
     "Unreachable",
+    "send",
 ]
+
+parallel.register()

@@ -92,6 +92,12 @@ def choose(imports: Iterable[str]) -> Interpreter:
     return PANDAS if "pandas" in names else NUMPY if "numpy" in names else PLAIN
 
 
+def installed(name: str) -> Path | None:
+    """Returns the file of the interpreter with this name, if the package has it."""
+    files = (it.file for it in (PLAIN, NUMPY, PANDAS) if it.name == name)
+    return next(filter(Path.is_file, files), None)
+
+
 def _checkouts() -> Iterator[Path]:
     """Yields `clients/python` of the checkout that this package is in or was installed from."""
     for folder in (PACKAGE.parent.parent, _installed_from()):

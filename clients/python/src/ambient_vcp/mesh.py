@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import os
 from collections.abc import (
     AsyncGenerator,
@@ -16,11 +17,10 @@ from collections.abc import (
 )
 from contextlib import aclosing
 from datetime import timedelta
-from hashlib import sha256
 from itertools import islice
 from pathlib import Path
 from types import TracebackType
-from typing import IO, Any, ParamSpec, TypeVar, overload
+from typing import Any, ParamSpec, TypeVar, overload
 from urllib.parse import quote
 
 import httpx
@@ -42,7 +42,8 @@ from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
 from .tasks.arguments import rows, warn_of_replicates
 from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
-from .tasks.result_folder import ResultFolder, saved_path
+from .tasks.result_folder import ResultFolder
+from .tasks.saving import save_files, url_of
 from .tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from .tasks.waiting import AsyncTask, events_of
 from .tasks.work import BATCH, Stream, Work
@@ -50,9 +51,7 @@ from .tasks.work import BATCH, Stream, Work
 P = ParamSpec("P")
 T = TypeVar("T")
 
-
-def _path_of(answer: Answer, file: str) -> str:
-    return f"/tasks/{answer.task.id}/files/{quote(file)}"
+Future = AsyncTask[Any] | concurrent.futures.Future[Any]  # a task of either kind of mesh
 
 
 def _task_filters(
@@ -259,7 +258,10 @@ class AsyncMesh:
         self, function: Any = None, /, *, time_limit: int = TIME_LIMIT, **options: Any
     ) -> Any:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
-        `run`. With `exact=True`, results keep their tuples and dictionary keys."""
+        `run`. With `exact=True`, results keep their tuples and dictionary keys.
+
+        An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
+        With `out=FOLDER`, the files that a call writes are in that folder when it returns."""
         if function is None:
             return lambda function: AsyncFunction(self._environments, function, time_limit, options)
         return AsyncFunction(self._environments, function, time_limit, options)
@@ -350,14 +352,16 @@ class AsyncMesh:
         """Returns the mesh's nodes, such as `nodes(status="online")`."""
         return Table([NodeInfo.read(it) async for it in self._api.items("/nodes", filters, limit)])
 
-    async def receipt(self, /, answer: Answer | AsyncTask[Any] | TaskInfo | str) -> Receipt:
+    async def receipt(self, /, answer: Answer | Future | TaskInfo | str) -> Receipt:
         """Returns the receipt of an answer, a task (such as a function call) or a task id. Also
         fetches the receipts that it depends on, and waits a limited time for the required
         witnesses."""
         return await self._receipts.receipt(await self._answer_of(answer))
 
-    async def _answer_of(self, answer: Answer | AsyncTask[Any] | TaskInfo | str) -> Answer:
+    async def _answer_of(self, answer: Answer | Future | TaskInfo | str) -> Answer:
         """Returns a task's answer, and waits for it if necessary. Raises TaskFailed."""
+        if isinstance(answer, concurrent.futures.Future):
+            answer = vars(answer)["_task"]  # It is a task of the blocking mesh.
         if isinstance(answer, TaskInfo):
             # A receipt must be compared with the result that the caller has read, if there is one.
             has_result = "output" in (answer.data.get("result") or {})
@@ -370,13 +374,18 @@ class AsyncMesh:
             result = await asyncio.shield(answer)
             assert answer._completed is not None
             answer = result if isinstance(result, Answer) else Answer.read(answer._completed)
+        if not isinstance(answer, Answer):
+            raise TypeError(
+                f"expected an answer or a task, not a {type(answer).__name__}; a function's "
+                "submit returns its task"
+            )
         return answer
 
-    async def file(self, /, answer: Answer | TaskInfo, path: str) -> bytes:
+    async def file(self, /, answer: Answer | Future | TaskInfo, path: str) -> bytes:
         """Fetches a file that the program wrote below `/out`. Raises ReceiptError if its hash
         differs from the hash listed in the answer."""
         answer = await self._answer_of(answer)
-        content = (await self.request("GET", _path_of(answer, path))).content
+        content = (await self.request("GET", url_of(answer, path))).content
         listed = answer._listed_by_path.get(path)
         answer._check_file(listed, {"path": path, **described(content)})
         return content
@@ -384,38 +393,22 @@ class AsyncMesh:
     async def save(
         self,
         /,
-        answer: Answer | TaskInfo,
+        answer: Answer | Future | TaskInfo,
         folder: str | os.PathLike[str],
         *,
         remove_earlier: bool = False,
     ) -> list[Path]:
-        """Saves all output files in a folder and returns their paths.
+        """Saves all output files of an answer or a task in a folder, and returns their paths.
 
         Never writes through a link. Warns about other files in the folder. With `remove_earlier`,
         also removes unchanged files that an earlier process saved there.
         """
         answer = await self._answer_of(answer)
         results = ResultFolder.at(folder)
-        paths = [saved_path(file["path"]) for file in answer.listed_files]
-        for file, path in zip(answer.listed_files, paths, strict=True):
-            with results.writing(path, file["sha256"]) as out:
-                answer._check_file(file, await self._download(answer, file, out))
+        paths = await save_files(self._api, answer, results)
         request = answer.task._request
         results.finish(paths, request.digests() if request else (), remove_earlier)
         return [Path(folder, path) for path in paths]
-
-    async def _download(
-        self, answer: Answer, file: dict[str, Any], out: IO[bytes]
-    ) -> dict[str, Any]:
-        """Downloads a file to `out` and returns its path, hash and size. Stops early if the file
-        exceeds its listed size."""
-        hashed, size = sha256(), 0
-        async with aclosing(await self._api.open("GET", _path_of(answer, file["path"]))) as content:
-            async for part in content.aiter_bytes():
-                hashed.update(part)
-                if (size := size + out.write(part)) > file["size"]:
-                    break
-        return {"path": file["path"], "sha256": f"sha256:{hashed.hexdigest()}", "size": size}
 
     async def link(
         self,

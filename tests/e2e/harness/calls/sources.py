@@ -268,6 +268,29 @@ def f():
     import email.utils
     return [os.path.basename("a/b"), xml.dom.minidom.parseString("<a/>").firstChild.tagName,
             tree.fromstring("<b/>").tag, email.utils.unquote("<c>")]""",
+    "generic functions": """
+from functools import singledispatch, singledispatchmethod
+@singledispatch
+def size(value): return 1
+@size.register
+def _(value: list): return sum(map(size, value))
+class Shape:
+    @singledispatchmethod
+    def scale(self, by): return "any"
+    @scale.register
+    def _(self, by: int): return "int"
+def f(): return [size([1, [2, 3]]), Shape().scale(1), Shape().scale("")]""",
+    "a typed dictionary of a newer Python": """
+import threading, typing
+class Options(typing.TypedDict):
+    depth: int
+Options.__extra_items__ = threading.Lock()  # Like the sentinel of Python 3.15, it cannot travel.
+def f(): return [Options(depth=1), list(Options.__required_keys__)]""",
+    "a path from Windows": """
+import pathlib
+PLACE = pathlib.PureWindowsPath("data", "a.csv")
+PLACE.__class__ = pathlib.WindowsPath  # Only Windows can create one.
+def f(): return list(PLACE.parts)""",
     "C code that imports a module": """
 from time import strptime
 def f(): return strptime("1970", "%Y").tm_year""",

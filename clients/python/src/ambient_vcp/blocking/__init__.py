@@ -12,10 +12,10 @@ from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, overload
 from ..base.tables import Table
 from ..mesh import AsyncMesh
 from ..models import AsyncModels
-from ..receipts import Keys, Receipt
+from ..receipts import Keys
 from ..sets import AsyncSets, SetInfo
 from ..storage import AsyncBlobs, BlobInfo
-from ..tasks.answers import Answer, TaskInfo
+from ..tasks.answers import TaskInfo
 from ..tasks.files import repeatable
 from ..tasks.submission import TIME_LIMIT, Program
 from .executor import Executor
@@ -192,18 +192,13 @@ class Mesh(_Blocking[AsyncMesh]):
     delete_task = _blocking(AsyncMesh.delete_task)
     delete_tasks = _blocking(AsyncMesh.delete_tasks)
     nodes = _blocking(AsyncMesh.nodes)
+    receipt = _blocking(AsyncMesh.receipt)
     file = _blocking(AsyncMesh.file)
     save = _blocking(AsyncMesh.save)
     link = _blocking(AsyncMesh.link)
     events = _streaming(AsyncMesh.events, Loop.iterate)
     log = _streaming(AsyncMesh.log, Loop.iterate)
     request = _blocking(AsyncMesh.request)
-
-    def receipt(self, /, answer: Answer | Task[Any] | TaskInfo | str) -> Receipt:
-        """Returns the receipt of an answer or a task, such as a function call. Also fetches the
-        receipts that it depends on, and waits a limited time for the required witnesses."""
-        own = answer._task if isinstance(answer, Task) else answer
-        return self._loop.run(self._async.receipt(own))
 
     @overload
     def function(self, function: Callable[P, T], /) -> Function[P, T]: ...
@@ -217,7 +212,10 @@ class Mesh(_Blocking[AsyncMesh]):
         self, function: Any = None, /, *, time_limit: int = TIME_LIMIT, **options: Any
     ) -> Any:
         """A decorator that runs a function on nodes: see Function. `time_limit` and `options`
-        are as for `run`. With `exact=True`, results keep their tuples and dictionary keys."""
+        are as for `run`. With `exact=True`, results keep their tuples and dictionary keys.
+
+        An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
+        With `out=FOLDER`, the files that a call writes are in that folder when it returns."""
         decorate = self._async.function(time_limit=time_limit, **options)
         if function is None:
             return lambda function: Function(self._loop, decorate(function))

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable
 
 from ..base.errors import logger
+from .waits import join
 
 
 class Callbacks:
@@ -46,7 +47,7 @@ class Callbacks:
         """Ends the thread after the queued callbacks. Waits for it, unless the caller is one."""
         self._queue.put(None)
         if self._thread is not None and not self.is_current:
-            self._thread.join()
+            join(self._thread)
 
     def _serve(self) -> None:
         while (callback := self._queue.get()) is not None:

@@ -19,6 +19,7 @@ from ..tasks.answers import TaskFailed
 from ..tasks.work import BATCH, Work
 from .futures import Function, Task
 from .loop import Loop
+from .waits import SLICE_SECONDS
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -70,7 +71,8 @@ class Executor(concurrent.futures.Executor):
         cancels those that no node has started. The mesh stays open."""
         with self._changed:
             self._is_shut_down = True
-            self._changed.wait_for(lambda: self._submitting == 0)
+            while self._submitting:
+                self._changed.wait(SLICE_SECONDS)
             unfinished = list(self._unfinished)
         if cancel_futures and unfinished:
             self._cancel_pending(unfinished)

@@ -8,6 +8,7 @@ import concurrent.futures
 import functools
 import threading
 from collections.abc import Callable, Coroutine, Iterable, Iterator
+from contextlib import suppress
 from typing import Any, Generic, ParamSpec, TypeVar
 
 from ..functions import AsyncFunction, Calls
@@ -15,6 +16,7 @@ from ..functions.definition import Call
 from ..tasks.answers import TaskInfo
 from ..tasks.waiting import AsyncTask
 from .loop import Loop, pass_on
+from .waits import slices
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -65,10 +67,18 @@ class Task(concurrent.futures.Future[T]):
         super().add_done_callback(call)
 
     def result(self, timeout: float | None = None) -> T:
-        return super().result(self._prepare_to_wait(timeout))
+        self._wait(timeout)
+        return super().result(0)
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
-        return super().exception(self._prepare_to_wait(timeout))
+        self._wait(timeout)
+        return super().exception(0)
+
+    def _wait(self, timeout: float | None) -> None:
+        for seconds in slices(self._prepare_to_wait(timeout)):
+            with suppress(concurrent.futures.TimeoutError):
+                super().exception(seconds)
+                return
 
     def _prepare_to_wait(self, timeout: float | None) -> float | None:
         """Makes sure that a wait can end, and returns how much of the timeout is left."""

@@ -9,6 +9,7 @@ import os
 import sys
 import threading
 from collections.abc import Callable, Coroutine, Iterator
+from concurrent.futures import FIRST_COMPLETED
 from contextlib import suppress
 from typing import Any, ParamSpec, TypeVar
 
@@ -16,6 +17,7 @@ from ..base.errors import CLOSED, FORKED, MeshError
 from ..many.maps import Map, Reader
 from ..tasks.work import Stream
 from .callbacks import Callbacks
+from .waits import join, slices
 
 # A cleanup runs at exit or in the garbage collector, where the waiting thread may hold a lock that
 # the background thread needs. This timeout breaks the deadlock.
@@ -139,7 +141,7 @@ class Loop:
             if not self._stopping:
                 self._stopping = True
                 self.call_soon(self._loop.stop)
-        self._thread.join()
+        join(self._thread)
         self.callbacks.finish()
 
     @property
@@ -167,7 +169,9 @@ class Loop:
             self._loop.call_soon_threadsafe(callback)
 
     def _wait_for(self, ended: concurrent.futures.Future[T], timeout: float | None = None) -> None:
-        concurrent.futures.wait([ended, self._stopped], timeout, concurrent.futures.FIRST_COMPLETED)
+        for seconds in slices(timeout):
+            if concurrent.futures.wait([ended, self._stopped], seconds, FIRST_COMPLETED).done:
+                return
 
     def _serve(self) -> None:
         try:

@@ -25,7 +25,13 @@ def model(client: NumPyClient | Sequence[Array]) -> dict[str, Array]:
     """
     parameters: Any = client
     if implements(client, "get_parameters"):
-        parameters = parameters.get_parameters({})
+        returned = parameters.get_parameters({})
+        parameters = [] if returned is None else list(returned)
+        if not parameters:
+            raise ValueError(
+                f"{type(client).__name__}.get_parameters returned no arrays; let it return the "
+                "initial ones, or pass flower.model their list"
+            )
     elif not isinstance(client, Sequence):
         raise TypeError(
             f"{type(client).__name__} has no get_parameters; pass flower.model the list of initial "

@@ -3,10 +3,13 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
+import os
 import re
 import weakref
 from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
+from pathlib import Path
 from types import CodeType, FunctionType
 from typing import Any, Generic, ParamSpec, TypeVar
 
@@ -18,13 +21,20 @@ from ..many.maps import Map, Plan, Prepare, take_return_exceptions
 from ..tasks.answers import Answer, TaskInfo
 from ..tasks.arguments import side_by_side, warn_of_replicates
 from ..tasks.files import repeatable
+from ..tasks.result_folder import ResultFolder
+from ..tasks.saving import save_files
 from ..tasks.submission import Prepared, submission
+from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
 from .definition import Call, Definition
 from .environment import Environment, Environments
+from .file_reports import FileReports
+from .layer import Terms
 
 # Matches the last log line if serialization changed the result. The log is untrusted.
 CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")
+
+SCRATCH_BYTES = 256 << 20  # for calls that need scratch space, unless `limits` gives its size
 
 # An executor decorates its function again for every call.
 _CHECKED: weakref.WeakSet[FunctionType] = weakref.WeakSet()
@@ -49,6 +59,20 @@ class AsyncFunction(Generic[P, T]):
         self._packages = self._options.pop("packages", None) or ()
         files = options.get("files")
         self._options["files"] = [] if files is None else repeatable(files)
+        out = self._options.pop("out", None)
+        if not isinstance(out, (str, os.PathLike, type(None))):
+            raise TypeError(f"out is the folder for the files that calls write, not {out!r}")
+        self._out = None if out is None else Path(out).absolute()
+        limits = options.get("limits") or {}
+        if out is not None:
+            size = limits.get("scratch_bytes") or limits.get("files_bytes") or SCRATCH_BYTES
+            limits = self._options["limits"] = {
+                "scratch_bytes": size,
+                "files_bytes": size,
+                **limits,
+            }
+        has_scratch = bool(self._packages or limits.get("scratch_bytes"))
+        self._terms = Terms(has_scratch, out is not None, tuple(options.get("env") or ()))
         self._envs = envs
         self._work = envs.work
         if isinstance(function, FunctionType) and function not in _CHECKED:
@@ -92,7 +116,7 @@ class AsyncFunction(Generic[P, T]):
         paths = (it["path"] if isinstance(it, dict) else it[0] for it in self._options["files"])
         modules = {str(path).partition("/")[0].removesuffix(".py") for path in paths}
         return Definition(
-            self._function, self._exact, self._packages, modules, self._envs.generators
+            self._function, self._exact, self._packages, modules, self._envs.generators, self._terms
         )
 
 
@@ -112,14 +136,20 @@ class Calls:
         self._options = with_copy_group(function._options)
         self._definition = function._define()
         self._definition.bind(keywords, is_shared=is_shared)
-        self._submissions: dict[frozenset[str], tuple[Environment, dict[str, Any]]] = {}
+        self._submissions: dict[object, tuple[Environment, dict[str, Any]]] = {}
+        self._has_files = bool(self._options["files"] or self._definition.sent_files)
+        self._reports = FileReports(self._definition.name)
+
+    @property
+    def sent_classes(self) -> list[Any]:
+        return self._definition.sent_classes
 
     async def start(self) -> None:
         """Decides how the shared parts travel. This must precede `prepare`."""
         function = self._function
         files = self._definition.files
         uses_files = (
-            function._options["files"]
+            self._has_files
             or function._packages
             or await function._envs.delivery.uses_files(len(files[guest.DEFINITION]))
         )
@@ -131,13 +161,26 @@ class Calls:
 
     async def finish(self, batch: Iterable[tuple[Call, Any]]) -> list[Prepared]:
         """Turns calls into submissions. An argument can need another interpreter than the rest."""
-        prepared = []
+        prepared: list[Prepared] = []
+        with_files: list[tuple[int, Call]] = []
         for call, content in list(batch):
-            if call.imports not in self._submissions:
-                self._submissions[call.imports] = await self._submission(call)
-            found, body = self._submissions[call.imports]
+            if (needs := (call.imports, call.needs_scratch)) not in self._submissions:
+                self._submissions[needs] = await self._submission(call)
+            found, body = self._submissions[needs]
             self._definition.check(call, found.provides)
+            if call.files:
+                with_files.append((len(prepared), call))
             prepared.append((body, content))
+
+        async def add_files(item: tuple[int, Call]) -> None:
+            body, content = prepared[item[0]]
+            own = await self._function._work.with_files({"files": item[1].files})
+            files = _distinct([*body.get("files", ()), *own["files"]])
+            prepared[item[0]] = {**body, "files": files}, content
+
+        if with_files:
+            self._has_files = True
+            await for_each(with_files, add_files)
         return prepared
 
     async def submit(self, batch: Iterable[tuple[Call, bytes]]) -> list[AsyncTask[Any]]:
@@ -150,14 +193,44 @@ class Calls:
         needs = options.get("requirements") or {}
         found = await function._envs.prepare(function._packages, call.imports, needs)
         self._definition.check(call, found.provides)
-        files = [*options["files"], *self._files.items()]
+        limits = options.get("limits") or {}
+        if call.needs_scratch and "scratch_bytes" not in limits:
+            # No old node could take the task, even if the call never makes a temporary file.
+            if await function._envs.delivery.has_only_old_nodes():
+                warn(
+                    f"{self._definition.name} runs without /tmp until a node is upgraded from 0.2.0"
+                )
+            else:
+                options = {**options, "limits": {**limits, "scratch_bytes": SCRATCH_BYTES}}
+        files = [*options["files"], *self._definition.sent_files.items(), *self._files.items()]
         terms = await work.with_files(found.added_to({**options, "files": files}))
+        if self._definition.sent_files:
+            terms["files"] = _distinct(terms["files"])
         argv = arguments(found.path, found.installers, has_preamble=bool(self._preamble))
         return found, submission(found.module, None, argv, function._time_limit, terms)
 
     def result(self, task: TaskInfo) -> Any:
-        if changes := CHANGES.search(task.shown_log):
+        """Returns a call's result, or an asyncio task that saves its files and then returns it."""
+        log = task.shown_log
+        self._reports.read(log, self._has_files)
+        if changes := CHANGES.search(log):
             would_help = not self._function._exact and "arrives as" in changes[1]
             hint = "; @mesh.function(exact=True) keeps tuples and keys" if would_help else ""
             warn(f"the result of {self._definition.name} contains {changes[1]}{hint}")
-        return self._definition.result(Answer.read(task).bytes)
+        answer = Answer.read(task)
+        result = self._definition.result(answer.bytes)
+        if (out := self._function._out) is None or not answer.listed_files:
+            return result
+
+        async def save() -> Any:
+            async with self._function._envs.downloads:
+                api = self._function._work.api
+                await save_files(api, answer, ResultFolder.at(out), keeps_others=True)
+            return result
+
+        return asyncio.create_task(save())
+
+
+def _distinct(files: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Drops repetitions of a file. The coordinator refuses two different files with one path."""
+    return list({tuple(file.items()): file for file in files}.values())

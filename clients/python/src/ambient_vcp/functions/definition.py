@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import decimal
 import inspect
 import json
 import os
@@ -16,15 +15,20 @@ from .. import guest
 from ..base.errors import warn
 from ..calls.encoding import PLAIN
 from ..calls.runtime import FILE, runtime
-from .layer import Context, Layer, Unsendable, describe
-from .origins import Origin, Origins, top_level
+from ..tasks.answers import WITHOUT_SCIPY
+from ..tasks.uploads.content import Content
+from .habits import Habits
+from .layer import Context, Layer, Terms, Unsendable, describe
+from .origins import LINKED, Origin, Origins, top_level
 from .random_generators import SentGenerators
 from .results import decode_result
 from .sender import Sender
+from .sent_paths import contents_of
+from .settings import lost_settings
 
 SHARED_BYTES = 4096  # Larger keyword arguments are stored once, in a file.
 PROJECT = re.compile(r"\w+(-[A-Za-z]\w*)*")  # the start of a requirement or of a wheel's name
-LINKED = ("numpy", "pandas")  # These come with an interpreter, not with `packages`.
+SCIPY = ("sklearn", "scipy")
 
 
 @dataclass(frozen=True)
@@ -35,6 +39,12 @@ class Call:
     imports: frozenset[str]
     required: Mapping[str, Sequence[str]]  # each with the names through which it is used
     optional: Mapping[str, Sequence[str]]
+    needs_scratch: bool
+    files: Mapping[str, Content]  # those that its own arguments bring along
+
+    @property
+    def file_bytes(self) -> int:
+        return sum(content.size for content in self.files.values())
 
 
 @dataclass
@@ -59,9 +69,11 @@ class Definition:
         packages: Sequence[Any],
         modules: Collection[str],
         generators: SentGenerators | None = None,
+        terms: Terms | None = None,
     ) -> None:
         self.name: str = getattr(function, "__name__", type(function).__name__)
-        self._context = Context(function, _origins(function, packages), bool(packages), modules)
+        origins = _origins(function, packages)
+        self._context = Context(function, origins, bool(packages), modules, terms or Terms())
         self._layer: Layer = Sender(self._context)
         self._keywords: dict[str, Any] = {}
         self._snapshot: _Snapshot | None = None
@@ -75,8 +87,12 @@ class Definition:
             raise TypeError(f"{self.name} cannot be sent: {error}") from error.__cause__
         self.files = {FILE: runtime(), guest.DEFINITION: content}
         self._warn(self._layer, "a variable", is_shared=True)
-        if b"decimal" in content.lower() and _decimal_is_adjusted():
-            warn(f"{self.name} runs with the default decimal context, not with yours")
+        self.sent_files: dict[str, Content] = {}  # the marked files that all calls share
+        self._shared_paths = self._layer.files.copy()
+        self._warned: set[str] = set()
+        self._examined: tuple[Habits | None, frozenset[str]] = None, frozenset()
+        self._needs_scratch = False
+        self._examine(self._layer, frozenset({*self._layer.required, *self._layer.wanted}))
 
     def bind(self, keywords: Mapping[str, Any], *, is_shared: bool) -> None:
         """Sets the keyword arguments of all calls, and moves the large ones into a file."""
@@ -86,11 +102,14 @@ class Definition:
             if isinstance(value, str) or type(value) not in (*PLAIN, int):
                 layer, content = self._arguments(value, name)
                 self._warn(layer, "an argument", is_shared=is_shared)
+                self._shared_paths.update(layer.files)
                 self._bound_generators.update((id(it), it) for it, _ in layer.random_generators)
                 if len(content) > SHARED_BYTES:
                     large[name] = value
                 elif type(value) not in (str, bytes):
                     small[name] = value
+        for place, source in self._shared_paths.items():
+            self.sent_files.update(contents_of(place, source))
         self._keywords = {name: None if name in large else it for name, it in keywords.items()}
         if large:
             self._layer, self.files[guest.KEYWORDS] = self._arguments(large)
@@ -114,10 +133,18 @@ class Definition:
             it for it, _ in layer.random_generators if id(it) not in self._bound_generators
         )
         imports = frozenset({*layer.required, *layer.wanted})
-        return Call(content, imports, layer.required, layer.optional)
+        self._examine(layer, imports)
+        files: dict[str, Content] = {}
+        for place, source in layer.files.items():
+            if self._shared_paths.get(place) != source:
+                files.update(contents_of(place, source))
+        return Call(content, imports, layer.required, layer.optional, self._needs_scratch, files)
 
     def check(self, call: Call, provided: Collection[str]) -> None:
         """Raises TypeError unless nodes will have the modules that a call needs."""
+        for module in SCIPY:
+            if module in call.required and module not in provided:
+                raise TypeError(f"{self.name} cannot be sent: it needs {module}. {WITHOUT_SCIPY}")
         for module, trail in call.required.items():
             if module not in provided:
                 advice = (
@@ -132,6 +159,26 @@ class Definition:
 
     def result(self, output: bytes) -> Any:
         return decode_result(output, self._context.returnable)
+
+    @property
+    def sent_classes(self) -> list[Any]:
+        return list(self._context.returnable.values())
+
+    def _examine(self, layer: Layer, imports: frozenset[str]) -> None:
+        """Warns of the habits of a layer's code, unless they are those of the previous call."""
+        habits, env = layer.habits, self._context.terms.env
+        if self._examined[0] is habits and self._examined[1] == imports:
+            return
+        self._examined = habits, imports
+        self._needs_scratch = habits.needs_scratch
+        packages = {*imports, *layer.optional}
+        for message in (
+            *habits.warnings(self.name, env, has_packages=bool(packages.difference(LINKED))),
+            *lost_settings(self.name, habits, packages, env),
+        ):
+            if message not in self._warned:
+                warn(message)
+                self._warned.add(message)
 
     def _has_keywords(self) -> bool:
         return guest.KEYWORDS in self.files
@@ -191,8 +238,3 @@ def _origins(function: Any, packages: Sequence[Any]) -> Origins:
 def _suspends(function: Any) -> bool:
     tests = (inspect.isgeneratorfunction, inspect.iscoroutinefunction, inspect.isasyncgenfunction)
     return any(test(function) for test in tests)
-
-
-def _decimal_is_adjusted() -> bool:
-    context = decimal.getcontext()
-    return (context.prec, context.rounding) != (28, decimal.ROUND_HALF_EVEN)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Decides whether calls can use files and numpy, which old nodes lack."""
+"""Decides whether calls can use files, scratch space and numpy, which old nodes lack."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Delivery:
         self._asked_at = -math.inf
         self._take_files: set[bool] = set()  # empty if no node is known to be online
         self._is_complete = False  # whether the list had all nodes that were online
-        self._saw_numpy = False
+        self._saw_new_node = False
 
     async def uses_files(self, definition_bytes: int) -> bool:
         """Returns whether to send files for calls that need none of their own."""
@@ -34,11 +34,12 @@ class Delivery:
         # One old node is enough, because a call's labels or its quorum may need that node.
         return self._take_files == {True}
 
-    async def lacks_numpy(self) -> bool:
-        """Returns whether nodes are online, and none that this client has seen can run numpy."""
-        if not self._saw_numpy:
+    async def has_only_old_nodes(self) -> bool:
+        """Returns whether nodes are online, and all that this client has seen are older than
+        release 0.3.0, which brought numpy and scratch space."""
+        if not self._saw_new_node:
             await self._refresh()
-        return bool(self._take_files) and self._is_complete and not self._saw_numpy
+        return bool(self._take_files) and self._is_complete and not self._saw_new_node
 
     async def _refresh(self) -> None:
         async with self._lock:
@@ -49,7 +50,7 @@ class Delivery:
             # The list omits features. Nodes name an engine since 0.2.0, which introduced files,
             # and their rules since they have the matrix product, which numpy needs.
             self._take_files = {bool(node.get("engine")) for node in nodes}
-            self._saw_numpy |= any(node.get("rules") for node in nodes)
+            self._saw_new_node |= any(node.get("rules") for node in nodes)
 
     async def _list_nodes(self) -> tuple[list[dict[str, Any]], bool]:
         """Returns nodes that are online, and whether these are all of them."""

@@ -18,6 +18,8 @@ from ..tasks.work import Work
 from .delivery import Delivery
 from .random_generators import SentGenerators
 
+DOWNLOADS = 8  # calls whose files are fetched at the same time
+
 
 @dataclass(frozen=True)
 class Environment:
@@ -46,6 +48,7 @@ class Environments:
     def __init__(self, work: Work, python: Program | None) -> None:
         self.work = work
         self.delivery = Delivery(work.api)
+        self.downloads = asyncio.Semaphore(DOWNLOADS)
         self.generators = SentGenerators()
         self._packages = Packages(work)
         self._python = python
@@ -80,7 +83,7 @@ class Environments:
         it. An installation without a copy uses the module that the mesh has under its name."""
         if self._python is not None:
             return await self.work.upload(self._python)
-        if wanted is not PLAIN and await self.delivery.lacks_numpy():
+        if wanted is not PLAIN and await self.delivery.has_only_old_nodes():
             # No node could take these tasks, even those that never execute the import.
             missing = ", ".join(sorted(wanted.provides))
             warn(f"functions run without {missing} until a node is upgraded from release 0.2.0")

@@ -7,11 +7,13 @@ import json
 from collections import deque
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any
 
 from ..calls.encoding import PLAIN, Encoder, expand
 from ..calls.rebuilding import STAGES
+from .habits import Habits
 from .origins import Origin, Origins, top_level
 
 
@@ -40,6 +42,16 @@ def is_method(value: Any) -> bool:
     return kind is FunctionType
 
 
+@dataclass(frozen=True)
+class Terms:
+    """The options of a function that affect what is sent, and which warnings apply."""
+
+    has_scratch: bool = False
+    keeps_files: bool = False  # the option `out`
+    env: Collection[str] = ()  # the names of its environment variables
+    stores_large_values: bool = False
+
+
 @dataclass
 class Context:
     """The state that all layers of a function's calls share."""
@@ -48,6 +60,7 @@ class Context:
     origins: Origins
     has_packages: bool
     files: Collection[str]  # top-level modules that the caller sends with `files`
+    terms: Terms
     returnable: dict[str, Any] = field(default_factory=dict)  # classes and sentinels, by key
 
     def key_of(self, value: object) -> str:
@@ -75,6 +88,9 @@ class Layer(Encoder):
         self.wanted: set[str] = set(below.wanted) if below else set()
         self.reads_annotations: bool = below.reads_annotations if below else False
         self.unannotated: list[FunctionType] = list(below.unannotated) if below else []
+        self.habits: Habits = below.habits if below else Habits()  # see `own_habits`
+        self._has_own_habits = below is None
+        self.files: dict[str, Path | bytes] = {}  # those that its values bring along, by path
         self.warnings: list[str] = []
         self.random_generators: list[tuple[object, tuple[str, ...]]] = []  # with their trails
         self.done: set[object] = set(below.done) if below else set()  # see `is_new`
@@ -89,6 +105,8 @@ class Layer(Encoder):
             while self._pending:
                 self.trail, work = self._pending.popleft()
                 work()
+            if self._has_own_habits:
+                self.provide_for_habits()
             parts = {**self._steps, "shared": self.shared, **more}
             document = {"value": tree, **{name: part for name, part in parts.items() if part}}
             text = json.dumps(document, default=expand, separators=(",", ":"), check_circular=False)
@@ -97,6 +115,15 @@ class Layer(Encoder):
         except TypeError as error:
             raise Unsendable(self.trail, str(error)) from error.__cause__
         return text.encode()
+
+    def own_habits(self) -> Habits:
+        """Returns the habits for changing them. Most calls bring no code, and need no copy."""
+        if not self._has_own_habits:
+            self.habits, self._has_own_habits = self.habits.copy(), True
+        return self.habits
+
+    def provide_for_habits(self) -> None:
+        """Adds the steps that the complete code of the layer calls for."""
 
     def step(self, stage: str, *parts: Any) -> None:
         self._steps[stage].append(parts)

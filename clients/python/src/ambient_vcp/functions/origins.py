@@ -14,6 +14,7 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 THIS_PACKAGE = __name__.partition(".")[0]
+LINKED = ("numpy", "pandas")  # These come with an interpreter, not with `packages`.
 
 
 class Origin(enum.Enum):

@@ -11,6 +11,7 @@ import dataclasses
 import functools
 import types
 import typing
+from pathlib import Path, PureWindowsPath
 from typing import Any
 
 from ..calls.encoding import type_name
@@ -66,6 +67,10 @@ def _built_in_recipe(value: Any) -> Recipe | None:
         return cache, (value.__wrapped__,)
     if kind is types.MethodType and type(value.__func__) is types.FunctionType:
         return kind, (value.__func__, value.__self__)
+    if kind is functools.singledispatchmethod:
+        return kind, (value.func,), {"dispatcher": value.dispatcher}
+    if isinstance(value, Path) and isinstance(value, PureWindowsPath):
+        return Path, (value.as_posix(),)  # Only Windows can create a WindowsPath.
     if kind is types.MappingProxyType:
         return kind, (dict(value),)
     if kind is typing.TypeVar:

@@ -7,14 +7,21 @@ import math
 import re
 import sys
 from collections.abc import Callable, Iterable
-from types import FunctionType, ModuleType
+from decimal import Decimal
+from pathlib import Path
+from types import FunctionType, MethodType, ModuleType
 from typing import Any
 
 from ..calls.encoding import PLAIN, type_name
 from . import sending_classes, sending_functions
+from .habits import GLOBS, dotted_name, is_notable
 from .layer import Layer
 from .origins import Origin, is_ours, top_level
 from .reducing import Result, has_own_recipe, reduced
+from .riders import watch
+from .riding import is_rider, run_first, send_rider
+from .sent_paths import SentPath
+from .storing import stored
 
 STREAMS = ("stdin", "stdout", "stderr")
 EXTENSION_PACKAGES = {"__arrays__": ("numpy",), "__frames__": ("numpy", "pandas")}
@@ -41,6 +48,11 @@ class Sender(Layer):
             return super().encode(value)
         if kind is Result:
             return self.reduce(*value.recipe)
+        if kind is SentPath:
+            self.files[value._place] = value._source
+            return self.reduce(Path, [value._place])
+        if kind is bytes and (tree := self._stored(value)):
+            return tree
         if is_ours(value):
             if not hasattr(value, "__wrapped__"):
                 raise TypeError(f"a {kind.__name__} belongs to the caller; nodes have no mesh")
@@ -55,10 +67,25 @@ class Sender(Layer):
             return [_float_tree(tree) if type(tree) is float else tree for tree in trees]
         return trees
 
+    def provide_for_habits(self) -> None:
+        terms, habits = self.context.terms, self.habits
+        if terms.has_scratch or habits.needs_scratch or habits.may_overlook_files:
+            run_first(self, watch.install, terms.keeps_files)
+            if not GLOBS.isdisjoint(habits.names):
+                run_first(self, watch.watch_globs)
+
+    def _content(self, value: Any) -> Any:
+        return self._stored(value) or super()._content(value)
+
+    def _stored(self, value: Any) -> Any:
+        return self.context.terms.stores_large_values and stored(self, value)
+
     def _code(self, value: Any) -> Any:
         if isinstance(value, ModuleType):
             return sending_functions.send_module(self, value)
         is_function = type(value) is FunctionType
+        if is_function and is_rider(value):
+            return send_rider(self, value)
         home = value.__globals__.get("__name__") if is_function else None
         if not (home and self.origins.of(home) is Origin.LOCAL):
             if id(value) not in self.keys and (tree := self._imported(value)):
@@ -74,11 +101,18 @@ class Sender(Layer):
         return {"__sent__": self.keys[id(value)]}
 
     def _imported(self, value: Any) -> dict[str, Any] | None:
+        if name := dotted_name(value):
+            self._refer_to(name)
         streams = (["sys", name] for name in STREAMS if value is getattr(sys, name))
         if (path := next(streams, None) or self.origins.import_path(value)) is None:
             return None
         self.require(path[0])
+        self._refer_to(".".join(path))
         return {"__import__": path}
+
+    def _refer_to(self, name: str) -> None:
+        if name not in self.habits.references and is_notable(name):
+            self.own_habits().add_reference(name)
 
     def _other(self, value: Any) -> Any:
         kind = type(value)
@@ -96,11 +130,15 @@ class Sender(Layer):
         is_unavailable = is_installed and not self.context.has_packages
         if (is_unavailable or kind is memoryview) and (tree := self._as_base(value)) is not None:
             return tree
+        if kind is MethodType and value.__name__ not in self.habits.names:
+            self.own_habits().names.add(value.__name__)  # It can be called without its name.
         if RANDOM_GENERATORS.fullmatch(type_name(kind)):
             self.random_generators.append((value, self.trail))
         return self.reduce(*reduced(value))
 
     def _with_packages(self, tree: dict[str, Any], value: Any) -> Any:
+        if isinstance(value, Decimal):
+            self._refer_to("decimal.Decimal")
         packages = EXTENSION_PACKAGES.get(next(iter(tree)), ())
         if packages and isinstance(value, (float, str)):  # Release 0.2.0 sent these without numpy.
             self.optional.setdefault("numpy", self.trail)

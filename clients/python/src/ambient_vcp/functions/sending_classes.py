@@ -65,8 +65,8 @@ def _described(kind: Any, first: dict[str, Any]) -> dict[str, Any]:
     members.update(first)
     bases = vars(kind).get("__orig_bases__", kind.__bases__)
     description = {"name": kind.__name__, "bases": bases, "metaclass": type(kind)}
-    if typing.is_typeddict(kind):  # Its instances are plain dictionaries.
-        description.update(bases=(typing.TypedDict,))
+    if _is_typed_dict(kind):  # Its instances are plain dictionaries.
+        description.update(bases=(typing.TypedDict,), metaclass=vars(typing)["_TypedDictMeta"])
     elif _is_named_tuple(kind):
         fields = {"fields": list(kind._fields), "defaults": kind.__new__.__defaults__}
         description.update(bases=(), named_tuple=fields)
@@ -79,6 +79,11 @@ def _described(kind: Any, first: dict[str, Any]) -> dict[str, Any]:
     return {**description, "members": members}
 
 
+def _is_typed_dict(kind: type) -> bool:
+    """Also recognises those of typing_extensions."""
+    return type(kind).__name__ == "_TypedDictMeta"
+
+
 def _is_named_tuple(kind: type) -> bool:
     return tuple in kind.__bases__ and {"_fields", "_field_defaults"} <= vars(kind).keys()
 
@@ -86,6 +91,8 @@ def _is_named_tuple(kind: type) -> bool:
 def _own_members(kind: type) -> Iterator[tuple[str, Any]]:
     is_enum = issubclass(kind, enum.Enum)
     skipped = {*RECREATED, *(getattr(kind, "_member_map_", ()) if is_enum else ())}
+    if _is_typed_dict(kind):  # Newer versions add members with values that nodes lack.
+        skipped.update(vars(kind).keys() - {"__total__", "__required_keys__", "__optional_keys__"})
     if _is_named_tuple(kind):
         skipped.update(vars(kind)["_fields"])
     for name, value in vars(kind).items():

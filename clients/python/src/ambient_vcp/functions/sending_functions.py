@@ -27,6 +27,7 @@ from .function_names import Chain, Import, Usage, is_built_in, usage_of
 from .function_source import Source
 from .layer import Layer
 from .origins import THIS_PACKAGE, Origin, is_ours, location, submodules, top_level
+from .riders.dispatch import dispatcher
 from .sending_annotations import send_annotations
 
 Namespace = dict[str, Any]
@@ -36,6 +37,7 @@ DYNAMIC = {"eval", "exec", "globals"}
 READS_ANNOTATIONS = {"__annotations__", "get_annotations", "get_type_hints", "signature"}
 WHOLE: set[Chain] = {()}
 CONTEXT_MANAGER = contextlib.contextmanager(iter).__code__
+GENERIC_FUNCTION = functools.singledispatch(iter).__code__  # type: ignore[attr-defined]
 
 # A dataclass looks these up by name if its annotations are strings.
 FIELD_MARKERS = (typing, typing.ClassVar, dataclasses, dataclasses.InitVar, dataclasses.KW_ONLY)
@@ -45,6 +47,8 @@ def send_function(layer: Layer, function: FunctionType) -> Any:
     """Returns the tree that refers to a function."""
     if function.__code__ is CONTEXT_MANAGER:
         return layer.reduce(contextlib.contextmanager, [vars(function)["__wrapped__"]])
+    if function.__code__ is GENERIC_FUNCTION:
+        return layer.reduce(dispatcher, [dict(vars(function)["registry"])])
     home = function.__globals__.get("__name__")
     if layer.origins.is_imported(home) or top_level(home) == THIS_PACKAGE:
         raise TypeError(f"{home} created {function.__qualname__}, and nodes cannot import it")
@@ -82,11 +86,14 @@ def _send_parts(
 ) -> None:
     usage = usage_of(source)
     _send_globals(layer, function.__globals__, usage)
+    values = {}
     for name, cell in cells.items():
         with contextlib.suppress(ValueError):  # The variable has no value yet.
+            values[name] = cell.cell_contents
             target = {"__sent__": layer.name(cell)[0]}
-            variable = _Variable(target, "cell_contents", cell.cell_contents, name)
+            variable = _Variable(target, "cell_contents", values[name], name)
             _send_variable(layer, variable, usage.chains.get(name, WHOLE), usage)
+    layer.own_habits().add_function(function, source, values, layer.context.files)
     for statement in usage.imports:
         _send_import(layer, function.__globals__, statement, usage)
     _send_defaults(layer, tree, function, source)
@@ -252,6 +259,8 @@ def send_namespace(layer: Layer, namespace: Namespace) -> Any:
         name = str(namespace.get("__name__", "__main__"))
         if top_level(name) == THIS_PACKAGE:
             raise TypeError(f"it uses {name}, but nodes have no mesh")
+        if isinstance(file := namespace.get("__file__"), str):
+            layer.own_habits().modules[name] = file
         hides = top_level(name) in sys.stdlib_module_names
         attributes = {"__package__": namespace.get("__package__"), "__doc__": None}
         if "__path__" in namespace:

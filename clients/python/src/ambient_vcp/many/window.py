@@ -67,6 +67,7 @@ class Window(Generic[T]):
             self._unflushed_bytes += input.size
         elif isinstance(input, (bytes, str)):
             self._unflushed_bytes += len(input)
+        self._unflushed_bytes += getattr(submission[0], "file_bytes", 0)
         self._values.append(values)
         self._unsent.append(submission)
         return len(self._unsent) == 1

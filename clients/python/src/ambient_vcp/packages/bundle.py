@@ -16,7 +16,15 @@ from pathlib import Path
 from urllib.request import url2pathname
 
 from . import archive
-from .resolver import LINKED, WITH_PANDAS, Distribution, PackageError, check_requirement, resolve
+from .resolver import (
+    LINKED,
+    WITH_PANDAS,
+    Distribution,
+    PackageError,
+    check_requirement,
+    resolve,
+    without_extras,
+)
 
 # The names under which a task finds the files.
 FOLDER = ".packages"
@@ -92,7 +100,8 @@ def _key(requirements: Sequence[str]) -> str:
     links = settings.get("PIP_FIND_LINKS", "").split()
     links += settings.get("UV_FIND_LINKS", "").split(",")
     offered = [wheel for link in links if link for wheel in sorted(_local(link).glob("*.whl"))]
-    named = [_local(each) for each in requirements if _local(each).suffix == ".whl"]
+    places = (_local(without_extras(each)) for each in requirements)
+    named = [place for place in places if place.suffix == ".whl"]
     inputs = [
         sorted(set(requirements)),
         settings,

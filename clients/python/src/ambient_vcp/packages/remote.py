@@ -14,7 +14,7 @@ from ..tasks.uploads.content import Content
 from ..tasks.work import Work
 from . import bundle
 from .bundle import Bundle
-from .resolver import PackageError
+from .resolver import PackageError, without_extras
 
 Requirement = str | os.PathLike[str]
 
@@ -36,7 +36,7 @@ class Packages:
         each = [packages] if isinstance(packages, (str, os.PathLike)) else packages
         requirements = tuple(os.fspath(requirement) for requirement in (*each, *more))
         # A notebook may outlast several builds of the user's own wheel.
-        wheels = filter(os.path.isfile, requirements)
+        wheels = filter(os.path.isfile, map(without_extras, requirements))
         key: tuple[str | int, ...] = (*requirements, *(os.stat(at).st_mtime_ns for at in wheels))
         if key not in self._bundles:
             async with self._lock:

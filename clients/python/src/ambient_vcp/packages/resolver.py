@@ -34,7 +34,9 @@ DESKTOP = [
 ]
 
 BY_NAME = re.compile(r"[A-Za-z0-9][\w.-]*\s*(\[[\w\s,.-]*\])?\s*([<>=!~(;][^@/]*)?", re.ASCII)
-WHEEL = re.compile(r"[^-].*\.whl(#\S*)?")  # a path or a URL, perhaps with a hash
+EXTRAS = re.compile(r"\[([\w\s,.-]*)\]")
+# A path or a URL, perhaps with a hash or with extras.
+WHEEL = re.compile(rf"[^-].*\.whl(#\S*|{EXTRAS.pattern})?")
 NOT_A_WHEEL = (".zip", ".gz", ".tgz", ".tar", ".bz2", ".xz", ".txt", ".toml")
 
 # Installers write these files of a dist-info folder, with paths and times of this machine.
@@ -69,10 +71,41 @@ def check_requirement(requirement: str) -> None:
 def resolve(requirements: Sequence[str]) -> list[Distribution]:
     """Returns the required packages and their dependencies, sorted by name. Those that the
     interpreter contains have only their metadata."""
+    requirements = [*requirements, *filter(_can_run, _extras_of_linked(requirements))]
     found = _solve(requirements, LINKED)
     if {"pandas", *WITH_PANDAS} <= {each.name for each in found}:
         found = _solve(requirements, LINKED | WITH_PANDAS)
     return [each if each.is_pure else _pure_variant(each, found) for each in found]
+
+
+def without_extras(requirement: str) -> str:
+    return re.sub(rf"(?<=\.whl){EXTRAS.pattern}$", "", requirement)
+
+
+def _extras_of_linked(requirements: Sequence[str]) -> Iterator[str]:
+    """Yields what requirements such as pandas[excel] add, which their stand-ins do not know."""
+    for requirement in requirements:
+        name, extras = _name_in(requirement), EXTRAS.search(requirement)
+        if name not in LINKED or extras is None:
+            continue
+        try:
+            [real] = _fetch(["--no-deps", f"{name}=={LINKED[name]}"], pure=False)
+        except subprocess.CalledProcessError as error:
+            raise PackageError(_unresolved([requirement], {}, error)) from None
+        wanted = {_name_in(extra.strip()) for extra in extras[1].split(",")}
+        metadata = real.files[f"{name}-{real.version}.dist-info/METADATA"]
+        for line in BytesHeaderParser().parsebytes(metadata).get_all("Requires-Dist", []):
+            added = re.fullmatch(r"([^;]+);\s*extra == .([\w.-]+).", str(line))
+            if added and _name_in(added[2]) in wanted:
+                yield added[1].strip()
+
+
+def _can_run(optional: str) -> bool:
+    """Returns whether a package is pure. pandas names one that it misses when it needs it."""
+    try:
+        return bool(resolve([optional]))
+    except PackageError:
+        return False
 
 
 def _solve(requirements: Sequence[str], given: Mapping[str, str]) -> list[Distribution]:

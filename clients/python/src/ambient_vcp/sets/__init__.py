@@ -133,7 +133,8 @@ class AsyncSets:
         `parameters` maps names to lists of values, or is a data frame or a list of mappings with a
         row for each task. `{name}` and `{index}` are replaced in `args`, `input`, `env` and the
         paths in `files`. If `program` is a module's name and the first argument is a local file,
-        that script is sent too. `on_failure` and `copies` are as for `submit`.
+        that script is sent too, with the Python modules beside it that it imports. `on_failure` and
+        `copies` are as for `submit`.
         """
         is_named = isinstance(program, str) and NAME.fullmatch(program) is not None
         sweep = Sweep(parameters, args, input, options, is_named and not os.path.isfile(program))

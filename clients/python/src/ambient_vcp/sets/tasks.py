@@ -4,14 +4,16 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 from ..base.errors import warn
 from ..tasks.files import File, listed, repeatable
 from ..tasks.submission import Input, read_input
 from .parameters import Filler, Parameters, rows_of
+from .script_modules import modules_beside
 
 
 @dataclass
@@ -46,9 +48,12 @@ class Sweep:
         self._args = list(args)
         self._input = read_input(input) if hasattr(input, "read") else input
         self._env: Mapping[str, str] = options.get("env") or {}
+        self._modules: dict[Path, list[PurePosixPath]] = {}  # by script
         self._script_varies = may_have_script and bool(args) and first.varies(args[0])
         if may_have_script and not self._script_varies:
-            self._add_script(self._args, self.shared)
+            fillers = [Filler(row, index, used) for index, row in enumerate(rows)]
+            given = {_path_of(_filled(file, it)) for file in self._varying for it in fillers}
+            self._add_script(self._args, self.shared, given)
             self._shared_paths.update(map(_path_of, self.shared))
         self.tasks = [self._task(row, Filler(row, index, used)) for index, row in enumerate(rows)]
         if unused := [name for name in rows[0] if name not in used]:
@@ -71,14 +76,21 @@ class Sweep:
             options["env"] = {name: filler.fill(value) for name, value in self._env.items()}
         return SweepTask(args, input, files, options)
 
-    def _add_script(self, args: list[Any], files: list[File]) -> None:
-        """Adds the first argument to `files` if it is a local file, as `vcp submit` does."""
+    def _add_script(self, args: list[Any], files: list[File], given: Collection[str] = ()) -> None:
+        """Adds the first argument to `files` if it is a local file, with the modules beside it that
+        it imports, as `vcp submit` does. Leaves out the paths that tasks are `given` otherwise."""
         if not args or not isinstance(args[0], (str, os.PathLike)) or not os.path.isfile(args[0]):
             return
-        [script] = listed([args[0]])
+        source = Path(args[0])
+        [script] = listed([source])
         args[0] = path = _path_of(script)
-        if path not in self._shared_paths and path not in map(_path_of, files):
-            files.append(script)
+        if source.suffix == ".py" and source not in self._modules:
+            self._modules[source] = modules_beside(source)
+        folder = PurePosixPath(path).parent
+        modules = [(str(folder / it), source.parent / it) for it in self._modules.get(source, ())]
+        for file in (script, *modules):
+            if _path_of(file) not in {*self._shared_paths, *map(_path_of, files), *given}:
+                files.append(file)
 
 
 def _path_of(file: File) -> str:

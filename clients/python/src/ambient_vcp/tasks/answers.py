@@ -22,6 +22,10 @@ from .logs import with_cut_shown
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
+WITHOUT_SCIPY = (
+    "No interpreter for nodes has SciPy or scikit-learn, and `packages` cannot add their native "
+    "code. Use numpy instead, or run these calls on this machine"
+)
 # Advice for the user, keyed by the reason of a failure or by a limit that its detail names.
 ADVICE_ON_LIMITS = {
     "out_of_memory": MORE_MEMORY,
@@ -37,14 +41,25 @@ ADVICE = {
     r"[\w.]*MemoryError\b": MORE_MEMORY,
     r"FileNotFoundError: .*'/dev/null'": ADVICE_ON_LIMITS["(limits.dev_null)"],
     r"FileNotFoundError: (?!.*'/dev/null')": (
-        "A task does not see this machine's files. Send them with files=[...]."
+        "A task does not see this machine's files. Send them with files=[...], or give a function "
+        "ambient_vcp.send(path). To get back what a function writes, use out=FOLDER."
     ),
     r"OSError: .*Read-only file system": (
-        'To get files back, write them below /out and use limits={"files_bytes": ...}. '
+        "To get a function's files back, use out=FOLDER. "
+        'A program writes them below /out, with limits={"files_bytes": ...}. '
         'For temporary files, use limits={"scratch_bytes": ...}.'
     ),
-    r"ModuleNotFoundError: ": "A function gets pure-Python packages with packages=[...].",
+    r"RecursionError: ": "Nodes lack your settings. Call sys.setrecursionlimit in the function.",
+    r"ModuleNotFoundError: No module named '(scipy|sklearn)'": f"{WITHOUT_SCIPY}.",
+    r"ModuleNotFoundError: (?!.*'(scipy|sklearn)')": (
+        "A function gets pure-Python packages with packages=[...]."
+    ),
 }
+
+
+def advice_on_traceback(log: str) -> list[str]:
+    last_line = log.rstrip().rpartition("\n")[2]
+    return [text for start, text in ADVICE.items() if re.match(start, last_line)]
 
 
 @dataclass(frozen=True)
@@ -165,8 +180,7 @@ class TaskFailed(MeshError):
     def _advice(self) -> str:
         cause = f"{self.reason} {self.task.detail}"
         advice = [text for words, text in ADVICE_ON_LIMITS.items() if words in cause]
-        last_line = self.log.rstrip().rpartition("\n")[2]
-        advice += [text for start, text in ADVICE.items() if re.match(start, last_line)]
+        advice += advice_on_traceback(self.log)
         return "".join(f"\n{text}" for text in dict.fromkeys(advice))
 
     def __reduce__(self) -> tuple[Any, ...]:

@@ -7,12 +7,17 @@ import operator
 import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from itertools import count, cycle, repeat
+from pathlib import Path
 from typing import Any, TypeVar
 
 from ..base.errors import warn
 
 TEXTS = (str, bytes, bytearray, memoryview)  # Python iterates over them, but each is one value.
 ENDLESS = (count, cycle, repeat)
+SAME_NUMBERS = (
+    "with reuse=True, all these tasks draw the same random numbers; let replicates seed themselves "
+    "from an argument, and pass seed=0 to silence this warning"
+)
 
 T = TypeVar("T")
 
@@ -75,17 +80,14 @@ def warn_of_replicates(tasks: Iterable[T], options: Mapping[str, Any]) -> Iterat
     """Yields the tasks, and warns if `reuse` gives several of them the same random numbers."""
     for index, task in enumerate(tasks):
         if index == 1 and options.get("reuse") and options.get("seed") is None:
-            warn(
-                "with reuse=True, all these tasks draw the same random numbers; let replicates "
-                "seed themselves from an argument, and pass seed=0 to silence this warning"
-            )
+            warn(SAME_NUMBERS)
         yield task
 
 
 def word(argument: Any) -> str:
     """Converts an argument to the string that the program receives."""
     if isinstance(argument, os.PathLike):
-        argument = os.fspath(argument)
+        argument = argument.as_posix() if isinstance(argument, Path) else os.fspath(argument)
     if isinstance(argument, (bytes, bytearray, memoryview)):
         try:
             return bytes(argument).decode()

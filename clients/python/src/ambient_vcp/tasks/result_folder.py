@@ -43,14 +43,15 @@ class ResultFolder:
         return _folder_at(Path(folder).resolve())
 
     @contextmanager
-    def writing(self, path: str, digest: str) -> Iterator[IO[bytes]]:
-        """Opens a file, which appears at its path only if the block ends without an error."""
+    def writing(self, path: str, digest: str, keeps_others: bool = False) -> Iterator[IO[bytes]]:
+        """Opens a file, which appears at its path only if the block ends without an error. With
+        `keeps_others`, it replaces nothing but the result of an earlier process."""
         place = self._make_parents(path)
         unfinished = place.with_name(f".vcp-part-{uuid.uuid4().hex}")
         try:
             with unfinished.open("xb") as out:
                 yield out
-            self._make_room(place, path, digest)
+            self._make_room(place, path, digest, keeps_others)
             self._record(path, digest)
             unfinished.replace(place)
         finally:
@@ -58,7 +59,7 @@ class ResultFolder:
 
     def finish(self, saved: Collection[str], inputs: Collection[str], remove_earlier: bool) -> None:
         """With `remove_earlier`, removes the unchanged results of earlier runs whose hashes are not
-        among `inputs`. Then warnsonce about all files except the paths that were just `saved`."""
+        among `inputs`. Then warns once about all files except the paths that were just `saved`."""
         if remove_earlier and not self._is_cleaned:
             self._is_cleaned = True
             self._remove_earlier(self._recorded, inputs)
@@ -84,7 +85,7 @@ class ResultFolder:
             folder.mkdir(exist_ok=True)
         return self._root.joinpath(*names)
 
-    def _make_room(self, place: Path, path: str, digest: str) -> None:
+    def _make_room(self, place: Path, path: str, digest: str, keeps_others: bool) -> None:
         if place.is_symlink():
             _set_aside(place, "is a link")
         elif place.is_dir():
@@ -93,7 +94,11 @@ class ResultFolder:
         elif place.exists() and not place.is_file():
             _set_aside(place, "is not a file")
         elif place.exists() and (found := _digest_of(place)) != digest:
-            if path not in self._recorded:
+            if keeps_others and path not in self._recorded:
+                _set_aside(place, "is in the way of a result")
+            elif keeps_others and path in self._written:
+                _set_aside(place, "is also the result of an earlier call")
+            elif path not in self._recorded:
                 warn(f"{place} is replaced, although no earlier run recorded writing it")
             elif found not in self._recorded[path]:
                 _set_aside(place, "was changed after an earlier run wrote it")

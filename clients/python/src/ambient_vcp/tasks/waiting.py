@@ -81,12 +81,25 @@ class AsyncTask(asyncio.Future[T]):
             super().cancel()
         elif info.status != "completed":
             self.fail(TaskFailed(info))
-        elif not self.done():
+        elif not self.done() and self._completed is None:
             self._completed = replace(info, _request=self._request, _first_id=self._first_id)
             try:
-                self.set_result(self._read(self._completed))
+                result = self._read(self._completed)
             except Exception as error:  # Nodes can return arbitrary output.
                 self.fail(error)
+                return
+            if isinstance(result, asyncio.Task):  # There is more to fetch.
+                result.add_done_callback(self._fetched)
+                self.add_done_callback(lambda _: result.cancel())
+            else:
+                self.set_result(result)
+
+    def _fetched(self, rest: asyncio.Task[T]) -> None:
+        error = MeshError(CLOSED) if rest.cancelled() else rest.exception()
+        if isinstance(error, Exception):
+            self.fail(error)
+        elif not self.done():
+            self.set_result(rest.result())
 
     def fail(self, error: Exception) -> None:
         if not self.done():

@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Any, Generic, TypeVar
 from urllib.parse import quote
 
+from .. import interpreter
 from ..base.errors import ApiError, MeshError, warn
 from ..net.transport import BUSY, LATER, SOON, Api, once
 from ..receipts.claims import Request
@@ -95,7 +96,13 @@ class Work:
         if isinstance(program, str) and program.startswith("sha256:"):
             return _IdFromServer(program) if program in self._passed_on else program
         if isinstance(program, str) and NAME.fullmatch(program) and not Path(program).is_file():
-            return await self.find(program)
+            try:
+                return await self.find(program)
+            except FileNotFoundError:
+                # Functions upload the package's interpreters without their names.
+                if (file := interpreter.installed(program)) is None:
+                    raise
+                program = file
         media_type, content = read_program(program)
         name = b"" if isinstance(program, bytes) else Path(program).name.encode(errors="replace")
 

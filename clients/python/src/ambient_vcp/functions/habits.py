@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Notes what the code of a call does that works differently in the sandbox."""
+
+from __future__ import annotations
+
+import ast
+import copy
+import functools
+import os
+import re
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, field
+from types import FunctionType, ModuleType
+from typing import Any
+
+from .function_names import usage_of
+from .function_source import Source
+from .mentions import Mention, mentions_in
+
+# These match references: dotted names, followed for a call by its number of arguments or by "now".
+CLOCK = re.compile(
+    r"""(time | timeit(\.\w+)* | c?[Pp]rofile\.\w+ | (os|posix|nt)\.times
+       | time\.(time|monotonic|perf_counter|process_time|thread_time|clock_gettime)(_ns)?
+       | (datetime|pandas)\.[\w.]*\b(now|utcnow|today) )(\(\w+\))?
+      | time\.(localtime|gmtime|ctime|asctime)\(0\) | time\.strftime\(1\)
+      | (numpy|pandas)\.[\w.]*(datetime64|Timestamp|to_datetime)\(now\)""",
+    re.VERBOSE,
+)
+PROCESS_ID = re.compile(r"((os|posix|nt)\.getpid|_?thread(ing)?\.get_(ident|native_id))(\(0\))?")
+PROCESS = re.compile(r"multiprocessing\.(process\.)?current_process(\(0\))?")
+ENVIRONMENT = re.compile(r"os\.(environ|getenv)\b.*")
+
+# The names of functions that find no file without raising an error, and of those that raise one.
+GLOBS = {"glob", "iglob", "rglob"}
+QUIET = GLOBS | {
+    *"exists lexists isfile isdir islink is_file is_dir is_symlink is_zipfile access".split(),
+    *"listdir scandir iterdir walk ConfigParser RawConfigParser".split(),
+}
+LOUD = re.compile(
+    r"open|l?stat|get(size|mtime)|(read|write|save|copy)(_\w+|txt|z|file|2)?|load(txt)?|to_\w+"
+    r"|genfromtxt|(from|to)file|\w+File|parse|input"
+)
+
+
+@dataclass
+class Habits:
+    """What the code in a layer and in those below it does."""
+
+    references: set[str] = field(default_factory=set)  # to modules, such as "time.time(0)"
+    names: set[str] = field(default_factory=set)  # all global names and attributes
+    changed: set[str] = field(default_factory=set)  # the last names of what it sets or calls
+    variables: set[str] = field(default_factory=set)  # texts that may name environment variables
+    # The references to clocks and process ids, each with the method in which it is, or "".
+    constants: set[tuple[str, str]] = field(default_factory=set)
+    modules: dict[str, str] = field(default_factory=dict)  # the files of the caller's modules
+    catches: bool = False  # whether it handles exceptions
+    imports_files: bool = False  # whether it imports a module that is sent as a file
+
+    def copy(self) -> Habits:
+        return Habits(**{name: copy.copy(value) for name, value in vars(self).items()})
+
+    def add_reference(self, reference: str, method: str = "") -> None:
+        self.references.add(reference)
+        self.names.add(reference.partition("(")[0].rpartition(".")[2])
+        if _is_constant(reference):
+            self.constants.add((reference, method))
+
+    def add_function(
+        self,
+        function: FunctionType,
+        source: Source,
+        cells: Mapping[str, Any],
+        files: Collection[str],
+    ) -> None:
+        """`cells` are the values of its free variables, and `files` the modules among the files."""
+        usage, syntax = usage_of(source), _syntax_of(source)
+        scope = function.__qualname__.rpartition(".")[0]
+        method = function.__name__ if scope and not scope.endswith("<locals>") else ""
+        for mention, call in syntax.mentions:
+            if mention.is_imported:
+                name = ".".join((mention.root, *mention.attributes))
+            elif mention.root in syntax.imported:
+                name = ".".join((syntax.imported[mention.root], *mention.attributes))
+            elif mention.root in cells:
+                name = _resolved(cells[mention.root], mention.attributes)
+            elif mention.root in usage.loaded and mention.root in function.__globals__:
+                name = _resolved(function.__globals__[mention.root], mention.attributes)
+            else:
+                continue
+            if mention.is_changed or mention.call:
+                self.changed.add(mention.last)
+            if name:
+                self.add_reference(name + call, method)
+        self.names |= usage.mentioned | syntax.names
+        self.variables |= syntax.texts
+        self.catches |= syntax.catches
+        self.imports_files |= any(it.partition(".")[0] in files for it in syntax.imported.values())
+
+    def refers_to(self, pattern: str | re.Pattern[str]) -> bool:
+        return any(map(re.compile(pattern).fullmatch, self.references))
+
+    @property
+    def needs_scratch(self) -> bool:
+        return any(it.partition(".")[0] == "tempfile" for it in self.references)
+
+    @property
+    def may_overlook_files(self) -> bool:
+        """Whether a file that is missing or cannot be written may go unnoticed."""
+        if self.imports_files or not QUIET.isdisjoint(self.names):
+            return True
+        return (self.catches or "suppress" in self.names) and any(map(LOUD.fullmatch, self.names))
+
+    def warnings(self, name: str, env: Collection[str], has_packages: bool) -> Iterator[str]:
+        """`name` is the function's, and `env` has the variables that its calls get."""
+        # A class travels with all its methods. A package or getattr could call any of them.
+        calls_any = has_packages or not self.names.isdisjoint(("getattr", "methodcaller"))
+        used = sorted(
+            reference
+            for reference, method in self.constants
+            if calls_any or method in self.names or method[:2] in ("", "__") or method == name
+        )
+        if clock := next(filter(CLOCK.fullmatch, used), None):
+            yield (
+                f"{name} reads the clock with {clock.partition('(')[0]}, but on a node every call "
+                "starts at the same time, and the clock advances by only a microsecond for each "
+                "reading. Seeds from it give identical replicates, timings are wrong, and a loop "
+                "that waits for it runs until the time limit. Pass a seed or the date as an "
+                "argument, count steps instead of seconds, and measure time in the caller"
+            )
+        process = "pid" in self.names or "ident" in self.names or "_identity" in self.names
+        if any(PROCESS_ID.fullmatch(it) or (process and PROCESS.fullmatch(it)) for it in used):
+            yield (
+                f"{name} reads the process id or thread id, which is the same in every call on a "
+                "node, so seeds and names from it are identical; pass a seed or a number as an "
+                "argument, or leave the generator unseeded"
+            )
+        if self.refers_to(ENVIRONMENT):
+            for variable in sorted(
+                it for it in self.variables if it in os.environ and it not in env
+            ):
+                yield (
+                    f"{name} reads the environment variable {variable}, which is set here but not "
+                    f"on nodes; pass it with @mesh.function(env={{{variable!r}: ...}})"
+                )
+
+
+def dotted_name(value: Any) -> str:
+    """Returns the name of a module, a class or a function, and "" for other values."""
+    if isinstance(value, ModuleType):
+        return value.__name__
+    name = getattr(value, "__name__", None) if callable(value) else None
+    if not isinstance(name, str):
+        return ""
+    owner = getattr(value, "__self__", None)
+    if isinstance(owner, type):
+        return f"{dotted_name(owner)}.{name}"
+    return f"{getattr(value, '__module__', None) or type(owner).__module__}.{name}"
+
+
+def _resolved(value: Any, attributes: tuple[str, ...]) -> str:
+    # One module may be reached through another, as in helpers.time.
+    while attributes and isinstance(value, ModuleType):
+        inner = vars(value).get(attributes[0])
+        if not isinstance(inner, (ModuleType, type)):
+            break
+        value, attributes = inner, attributes[1:]
+    name = dotted_name(value)
+    return name and ".".join((name, *attributes))
+
+
+@functools.lru_cache(maxsize=4096)
+def is_notable(reference: str) -> bool:
+    """Returns whether it matters that a value is this function or class. Calls whose arguments
+    have none of these need not be examined."""
+    last = reference.rpartition(".")[2]
+    if last in QUIET or LOUD.fullmatch(last) or _is_constant(reference):
+        return True
+    return reference.startswith(("tempfile.", "decimal.", "random.", "numpy.random.", "os."))
+
+
+@functools.lru_cache(maxsize=4096)
+def _is_constant(reference: str) -> bool:
+    return any(pattern.fullmatch(reference) for pattern in (CLOCK, PROCESS_ID, PROCESS))
+
+
+@dataclass(frozen=True)
+class _Syntax:
+    """The facts about a function that follow from its source alone."""
+
+    mentions: list[tuple[Mention, str]]  # each with the end of its reference
+    imported: dict[str, str]  # the dotted names of the variables that it imports
+    names: set[str]
+    texts: set[str]
+    catches: bool
+
+
+@functools.lru_cache(maxsize=4096)
+def _syntax_of(source: Source) -> _Syntax:
+    body = source.node.body
+    top = ast.Module(body, []) if isinstance(body, list) else body
+    imported = {}
+    for it in usage_of(source).imports:
+        package = it.module.partition(".")[0]
+        whole = f"{it.module}.{it.member}" if it.member else it.module if it.alias else package
+        imported[it.alias or it.member or package] = whole
+    mentions = {
+        (it.root, it.attributes, it.is_changed, end): (it, end)
+        for it in mentions_in(top)
+        for end in [_arguments_of(it.call)]
+    }
+    nodes = list(ast.walk(top))
+    kinds = set(map(type, nodes))
+    reads_variables = not usage_of(source).mentioned.isdisjoint(("environ", "getenv"))
+    constants = [it.value for it in nodes if reads_variables and isinstance(it, ast.Constant)]
+    return _Syntax(
+        list(mentions.values()),
+        imported,
+        names={"format"} if ast.JoinedStr in kinds else set(),
+        texts={it for it in constants if isinstance(it, str) and it.isidentifier()},
+        catches=ast.ExceptHandler in kinds,
+    )
+
+
+def _arguments_of(call: ast.Call | None) -> str:
+    match call:
+        case ast.Call(args=[ast.Constant("now" | "today"), *_]):
+            return "(now)"
+        case ast.Call(args=args):
+            return f"({len(args)})"
+    return ""

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Warns of settings that the caller has made in packages, which a node imports afresh.
+
+They are not sent, because a module's top level can also hold secrets and have side effects.
+"""
+
+from __future__ import annotations
+
+import decimal
+import functools
+import re
+import sys
+from collections.abc import Collection, Iterator
+from importlib import metadata
+
+from .habits import ENVIRONMENT, Habits
+from .origins import LINKED, top_level
+from .top_level import Change, changes_of
+
+# The settings that matter only to some users of their module, with the names that those use.
+AFFECTED = {
+    r"random\.(seed|setstate)": r"random\.[a-z].*",
+    r"numpy\.random\.(seed|set_state)": r"numpy\.random\.(?!default_rng)[a-z].*",
+    r"numpy\.set_printoptions": r"str|repr|format|array(2string|_str|_repr)",
+    r"os\.(environ|putenv)": ENVIRONMENT.pattern,
+    r"sys\.setrecursionlimit": r"RecursionError|getrecursionlimit",
+    r"warnings\.(simplefilter|filterwarnings)": r"\w*Warning|warn|numpy\..*",
+}
+# This matches the name and statement of a change that affects no result, or that `_states` sees.
+HARMLESS = re.compile(
+    r"""(logging|atexit|signal|multiprocessing|faulthandler|gc|tqdm|loguru|joblib)\b
+      | sys\.(?!setrecursionlimit) | os\.environ\ .*_THREADS | warnings\.(?!.*'error')
+      | pandas\..*(display|chained_assignment)
+      | decimal\.[gs]etcontext | numpy\.seterr | mpmath\.(mp|iv)\.(dps|prec)\b""",
+    re.VERBOSE,
+)
+# Other ways in which a function can make a setting itself.
+EQUIVALENTS = {
+    "dps": ("prec", "workdps", "workprec"),
+    "seterr": ("errstate",),
+    "set_printoptions": ("printoptions",),
+    "set_option": ("option_context",),
+    "simplefilter": ("filterwarnings",),
+    "filterwarnings": ("simplefilter",),
+    "setcontext": ("localcontext", "prec", "rounding", "traps"),
+}
+REMEDY = "make the setting inside the function"
+
+
+def lost_settings(
+    name: str, habits: Habits, packages: Collection[str], env: Collection[str]
+) -> Iterator[str]:
+    """Yields warnings for the function `name`, whose code uses these top-level `packages`."""
+    for setter, state in _states(habits, packages):
+        if not _is_made(setter, habits):
+            yield f"{name} runs with the default {state}, not with yours; {REMEDY}"
+    for module, file in habits.modules.items():
+        for change in changes_of(module, file):
+            is_given = bool(env) and change.name.startswith("os.")
+            last = change.name.rpartition(".")[2]
+            if _matters(change, habits, packages) and not is_given and not _is_made(last, habits):
+                yield (
+                    f"{name} runs without the setting {change.name} ({change.place}), because a "
+                    f"module's top level does not run on nodes; {REMEDY}"
+                )
+
+
+def _states(habits: Habits, packages: Collection[str]) -> Iterator[tuple[str, str]]:
+    """Yields the settings that differ from their defaults now, wherever they were made."""
+    if habits.refers_to(r"_?(py)?decimal\b.*") and _decimal_is_adjusted():
+        yield "setcontext", "decimal context"
+    if "mpmath" in packages and (mpmath := sys.modules.get("mpmath")):
+        if any(getattr(getattr(mpmath, it, None), "prec", 53) != 53 for it in ("mp", "iv")):
+            yield "dps", "precision of mpmath (the setting mp.dps)"
+    if "numpy" in packages and hasattr(numpy := sys.modules.get("numpy"), "geterr"):
+        if not {"raise", "call"}.isdisjoint(vars(numpy)["geterr"]().values()):
+            yield "seterr", "handling of floating-point errors (the setting numpy.seterr)"
+
+
+def _decimal_is_adjusted() -> bool:
+    context = decimal.getcontext()
+    traps = {signal for signal, is_set in context.traps.items() if is_set}
+    usual = {decimal.InvalidOperation, decimal.DivisionByZero, decimal.Overflow}
+    return (context.prec, context.rounding, traps) != (28, decimal.ROUND_HALF_EVEN, usual)
+
+
+def _is_made(setter: str, habits: Habits) -> bool:
+    return not habits.changed.isdisjoint((setter, *EQUIVALENTS.get(setter, ())))
+
+
+def _matters(change: Change, habits: Habits, packages: Collection[str]) -> bool:
+    if (users := _users_of(change)) is None:
+        return False
+    if users:
+        return habits.refers_to(users) or any(map(re.compile(users).fullmatch, habits.names))
+    package = top_level(change.name)
+    return package in packages or any(package in _dependencies(it) for it in packages)
+
+
+@functools.lru_cache(maxsize=4096)
+def _users_of(change: Change) -> str | None:
+    """Returns a pattern for the code that a change affects, "" if that is all code that uses its
+    package, or None if it is no setting."""
+    package = top_level(change.name)
+    is_standard = package in sys.stdlib_module_names
+    is_known = is_standard or package in LINKED
+    if HARMLESS.match(f"{change.name} {change.statement}"):
+        return None
+    if not change.is_named_so and (is_known or change.in_script):
+        return None
+    # A script seeds generators and filters warnings for its own work. No pool's workers get those.
+    if (
+        change.in_script
+        and is_known
+        and package != "pandas"
+        and (change.is_call or package == "os")
+    ):
+        return None
+    for setting, users in AFFECTED.items():
+        if re.fullmatch(setting, change.name):
+            return users
+    return rf"{package}\b.*" if is_standard else ""
+
+
+@functools.cache
+def _dependencies(package: str) -> set[str]:
+    try:
+        required = [it for it in metadata.requires(package) or () if "extra ==" not in it]
+    except (metadata.PackageNotFoundError, ValueError):
+        return set()
+    return {re.split(r"[^\w-]", it)[0].lower().replace("-", "_") for it in required}

@@ -1,0 +1,162 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The backend that runs joblib's calls on nodes."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import copy
+import dataclasses
+import functools
+import os
+import sys
+from collections.abc import Callable
+from typing import Any
+
+from joblib.parallel import AutoBatchingMixin, ParallelBackendBase
+
+from ..base.errors import ApiError, warn
+from ..blocking import Function, Mesh, Task
+from ..functions import Calls
+from ..functions.origins import top_level
+from ..functions.riders import batch
+from ..tasks.arguments import SAME_NUMBERS
+from ..tasks.files import repeatable
+from .exceptions import recreate
+
+# What joblib passes to every backend. It concerns processes and their shared memory.
+JOBLIBS_OPTIONS = {
+    "context",
+    "max_nbytes",
+    "mmap_mode",
+    "prefer",
+    "require",
+    "temp_folder",
+    "verbose",
+}
+ASSUMED_SLOTS = 8  # if no node is online yet, or the token may not list them
+WITH_SKLEARN = {"numpy", "scipy", "sklearn"}
+
+Future = concurrent.futures.Future[Any]
+
+
+class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
+    """Runs each batch of calls as one task. `mesh` defaults to `Mesh()`, and the other options are
+    those of `mesh.function`."""
+
+    default_n_jobs = -1
+    supports_retrieve_callback = True
+
+    def __init__(
+        self, nesting_level: int | None = None, mesh: Mesh | None = None, **options: Any
+    ) -> None:
+        super().__init__(nesting_level=nesting_level)
+        if options.get("files") is not None:
+            options["files"] = repeatable(options["files"])
+        self._given = {"mesh": mesh, **options}
+        self._options = self._given
+        self._slots: int | None = None
+        self._functions: dict[str, tuple[Function[Any, Any], Calls]] = {}
+        self._running: dict[Future, tuple[Calls, int]] = {}  # with the sizes of the batches
+
+    @property
+    def _mesh(self) -> Mesh:
+        settings = frozenset(it for it in os.environ.items() if it[0].startswith("VCP_"))
+        return self._options["mesh"] or _default_mesh(os.getpid(), settings)
+
+    def configure(self, n_jobs: int = 1, parallel: Any = None, **options: Any) -> int:
+        self.parallel = parallel
+        own = {name: it for name, it in options.items() if name not in JOBLIBS_OPTIONS}
+        self._options = {**self._given, **own}
+        self._slots = None
+        return self.effective_n_jobs(n_jobs)
+
+    def effective_n_jobs(self, n_jobs: int | None) -> int:
+        """Never returns 1, for which joblib would run the calls here, without verification."""
+        if n_jobs == 0:
+            raise ValueError("n_jobs == 0 in Parallel has no meaning")
+        if n_jobs is not None and n_jobs > 0:
+            return max(n_jobs, 2)
+        if self._slots is None:
+            try:
+                self._slots = sum(it.data["slots"] for it in self._mesh.nodes(status="online"))
+            except ApiError:
+                self._slots = 0
+        return max((self._slots or ASSUMED_SLOTS) + 1 + (n_jobs or -1), 2)
+
+    def compute_batch_size(self) -> int:
+        # Batches depend on timing, so their tasks would differ from run to run.
+        is_repeatable = self._options.get("reuse") or self._options.get("seed") is not None
+        return 1 if is_repeatable else int(super().compute_batch_size())
+
+    def start_call(self) -> None:
+        self._functions.clear()
+        self.reset_batch_stats()
+        if self._options.get("reuse") and self._options.get("seed") is None:
+            warn(SAME_NUMBERS)
+
+    def submit(self, func: Any, callback: Callable[[Future], None]) -> Future:
+        """Never raises, because joblib also calls this from the callbacks of earlier batches."""
+        future: Future
+        try:
+            items = [(_portable(function), *arguments) for function, *arguments in func.items]
+            function, calls = self._function(getattr(items[0][0], "__name__", "the function"))
+            [future] = function._submit_all(calls, [calls.prepare((items,))])
+            self._running[future] = calls, len(items)
+        except Exception as error:
+            future = Future()
+            future.set_exception(error)
+        future.add_done_callback(callback)
+        return future
+
+    apply_async = submit  # the name before joblib 1.5
+
+    def retrieve_result_callback(self, out: Any) -> list[Any]:
+        calls, size = self._running.pop(out, (None, 0))
+        match out.result():
+            case (list(results), None) if len(results) == size:
+                return results
+            case (_, dict(error)) if calls is not None:
+                raise recreate(error, calls.sent_classes, out.id)
+        raise ValueError(f"the result of task {out.id} is not that of its calls")
+
+    def abort_everything(self, ensure_ready: bool = True) -> None:
+        with self.parallel._lock:  # A callback may be submitting the next batch.
+            tasks = [it._task for it in self._running if isinstance(it, Task)]
+            self._running.clear()
+        mesh = self._mesh
+        mesh._loop.clean_up(lambda: mesh._async._work.cancel(tasks))
+
+    def _function(self, name: str) -> tuple[Function[Any, Any], Calls]:
+        """Returns the function that runs batches. It has the name of the user's, for messages."""
+        if name not in self._functions:
+            run = functools.partial(batch.run)
+            vars(run)["__name__"] = name
+            options = {key: it for key, it in self._options.items() if key != "mesh"}
+            function = self._mesh.function(**{**options, "exact": True})(run)
+            inner = function._function
+            inner._terms = dataclasses.replace(inner._terms, stores_large_values=True)
+            self._functions[name] = function, function._start_calls()
+        return self._functions[name]
+
+
+@functools.cache
+def _default_mesh(process: int, settings: frozenset[tuple[str, str]]) -> Mesh:
+    """Returns one mesh for all uses of the backend, because joblib never closes a backend."""
+    return Mesh()
+
+
+def _portable(function: Any) -> Any:
+    """scikit-learn gives each call all of the caller's filters for warnings. Those for the warnings
+    of other packages would make the call need these packages."""
+    if top_level(type(function).__module__) != "sklearn" or not hasattr(
+        function, "warning_filters"
+    ):
+        return function
+    known = WITH_SKLEARN | sys.stdlib_module_names
+    function = copy.copy(function)
+    function.warning_filters = [
+        it
+        for it in function.warning_filters
+        if top_level(getattr(it[2], "__module__", "")) in known
+    ]
+    return function

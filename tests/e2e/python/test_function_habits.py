@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Warnings about clocks and settings. They are given before anything is sent."""
+
+import decimal
+import runpy
+import time
+import warnings
+
+import pytest
+
+from ambient_vcp import MeshWarning
+from ambient_vcp.functions.definition import Definition
+from ambient_vcp.functions.layer import Terms
+from harness.calls.modules import users_folder
+
+pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+
+ROUNDING = """
+class Context: digits = 2
+context, options, digits = Context(), {}, 2
+def third(): return round(1 / 3, digits)
+def set_digits(number): pass
+def precision(number): pass
+def set_label(context, label): pass
+"""
+USES_ROUNDING = "\ndef f():\n import rounding\n return rounding.third()"
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    (tmp_path / "site-packages").mkdir()
+    (tmp_path / "site-packages/rounding.py").write_text(ROUNDING)
+    (tmp_path / "site-packages/mpmath.py").write_text("class Context: prec = 53\nmp = Context()")
+    monkeypatch.syspath_prepend(tmp_path / "site-packages")
+    monkeypatch.setenv("STUDY", "a")
+    with users_folder(tmp_path) as load, decimal.localcontext():
+        yield load
+
+
+def define(function, **terms):
+    return Definition(function, False, ["rounding"], (), terms=Terms(**terms))
+
+
+@pytest.mark.parametrize("source", [
+    "import random, time\ndef f(): random.seed(time.time_ns())",
+    "from time import perf_counter as tick\ndef g(): return tick()\ndef f(): return g()",
+    "def f():\n import time as t\n while t.monotonic() < 1: pass",
+    "def f():\n from datetime import datetime\n return datetime.now().microsecond",
+    "import datetime\nf = lambda: datetime.date.today()",
+    "import time\ndef f(clock=time.process_time): return clock()",
+    "import time\ndef f(): return time.strftime('%H')",
+    "import time\ndef f(name): return getattr(time, name)()",
+    "import timeit\ndef f(): return timeit.timeit('pass')",
+    "import os\ndef f(): return os.times()",
+    "f = lambda: __import__('time').time()",
+    "def make():\n import time\n return lambda: time.time()\nf = make()",
+    "def f():\n import numpy as np\n return np.datetime64('now')",
+    "import time\nclass T:\n def stop(self): return time.time()\ndef f(): return T().stop()",
+    "import time\nclass T:\n def __enter__(self): time.time()\ndef f(): return T()",
+    "import time\nclass T:\n def run(self): return time.time()\nf = T().run",
+    "import dataclasses as d, datetime as t\n@d.dataclass\nclass R:\n"
+    " at: int = d.field(default_factory=t.datetime.now)\ndef f(): return R()",
+])
+def test_reading_the_clock_gets_a_warning(load, source):
+    with pytest.warns(MeshWarning, match="reads the clock .* Pass a seed"):
+        define(load(source).f)
+
+
+def test_a_clock_in_an_argument_gets_a_warning(load):
+    definition = define(load("def f(clock): return clock()").f)
+    definition.call([abs])
+    with pytest.warns(MeshWarning, match="reads the clock with time.time"):
+        definition.call([time.time])
+
+
+@pytest.mark.parametrize("source, why", [
+    ("import os\ndef f(): return os.getpid()", "process id"),
+    ("from os import getpid\ndef f(): return getpid()", "process id"),
+    ("import multiprocessing as m\ndef f(): return m.current_process().pid", "process id"),
+    ("import os\ndef f(): return os.environ.get('STUDY')", "variable STUDY, .*env="),
+    ("import mpmath\nmpmath.mp.prec = 170\ndef f(): return mpmath.mp", "mp.dps"),
+    ("import decimal\ndecimal.getcontext().traps[decimal.Inexact] = True\n"
+     "def f(): return decimal.Decimal(1) / 3", "decimal context"),
+    ("import random\nrandom.seed(1)\ndef f(): return random.random()", "setting random.seed"),
+])
+def test_the_state_of_the_process_gets_a_warning(load, source, why):
+    with pytest.warns(MeshWarning, match=why):
+        define(load(source).f)
+
+
+@pytest.mark.parametrize("top", [
+    "import rounding\nrounding.digits = 8",
+    "import rounding as r\nif True:\n r.digits += 6",
+    "from rounding import context\ncontext.digits = 8",
+    "from rounding import *\ncontext.digits = 8",
+    "import rounding\nmine = rounding.context\nmine.digits = 8",
+    "import rounding\nrounding.options['digits'] = 8",
+    "import rounding\nrounding.options.update(digits=8)",
+    "import rounding\nsetattr(rounding, 'digits', 8)",
+    "import rounding\nold = rounding.set_digits(8)",
+    "import rounding\nrounding.precision(8)",
+    "def prepare():\n import rounding\n rounding.digits = 8\nprepare()",
+    "import configured",
+    "from helpers import prepare\nprepare()",
+    "from helpers import rounding\nrounding.digits = 8",
+])
+def test_a_setting_at_the_top_of_a_module_gets_a_warning(load, top):
+    module = load(top + USES_ROUNDING, configured="import rounding\nrounding.digits = 8",
+                  helpers="import rounding\ndef prepare(): rounding.digits = 8")
+    with pytest.warns(MeshWarning, match=r"setting rounding\..*\.py, line \d.*inside the function"):
+        define(module.f)
+
+
+def test_a_script_is_warned_only_of_its_settings_for_packages(load, tmp_path):
+    (tmp_path / "script.py").write_text(
+        "import random, rounding, warnings\nrandom.seed(1)\nwarnings.simplefilter('error')\n"
+        "def f(): return rounding.third() + random.random()\n"
+        "rounding.precision(1)\nown = rounding.Context()\nrounding.set_label(own, 'a')\n"
+        "if __name__ == '__main__':\n rounding.digits = 8\n check(f)")
+    found = []
+
+    def check(function):
+        with warnings.catch_warnings(record=True) as warned:
+            warnings.simplefilter("always")
+            define(function)
+        found.extend(str(each.message) for each in warned)
+
+    runpy.run_path("script.py", {"check": check}, "__main__")
+    assert len(found) == 1 and "rounding.digits (script.py, line 9)" in found[0]
+
+
+@pytest.mark.parametrize("source", [
+    "import time\ndef f(): time.sleep(1); return time.strftime('%Y', time.gmtime(0))",
+    "import datetime\ndef f(): return datetime.datetime(2020, 1, 1).time()",
+    "import time\nSTART = time.time()\ndef f(time, event): return time + event.now() - START",
+    "import time\nclass M:\n def save(self): time.time()\n def fit(self): pass\n"
+    "def f(): M().fit()",
+    "import random\nrandom.seed(1)\ndef f(n): random.seed(n); return random.random()",
+    "import random\nrandom.seed(1)\ndef f(n): return random.Random(n).random()",
+    "import rounding\nrounding.digits = 8\ndef f(): return 1",
+    "import rounding\nrounding.digits = 8\ndef f(): rounding.digits = 8; return rounding.third()",
+    "import rounding\nTHIRD = rounding.third()\ndef other(): rounding.digits = 8" + USES_ROUNDING,
+    "import rounding\nif __name__ == '__main__': rounding.digits = 8" + USES_ROUNDING,
+    "import logging, os, sys\nlogging.disable(0)\nsys.path.extend([])\nos.makedirs('a')\n"
+    "def f(): logging.info(os.sep, sys.version)",
+    "import decimal\ndecimal.getcontext().prec = 50\ndef f(): decimal.getcontext().prec = 50",
+    "import os\ndef f(): return os.getenv('NOT_SET_ANYWHERE')",
+])
+def test_a_function_that_is_right_gets_no_warning_and_no_watcher(load, source):
+    assert b"riders" not in define(load(source).f).files[".ambient_vcp/function"]
+
+
+def test_a_variable_that_calls_get_needs_no_warning(load):
+    assert define(load("import os\ndef f(): return os.getenv('STUDY')").f, env=["STUDY"]).files
+
+
+def test_the_source_of_a_setting_is_not_sent(load):
+    module = load("import rounding\nrounding.key = 'a secret'" + USES_ROUNDING)
+    with pytest.warns(MeshWarning, match="rounding.key"):
+        assert b"secret" not in define(module.f).files[".ambient_vcp/function"]
