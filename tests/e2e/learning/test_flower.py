@@ -175,3 +175,13 @@ def test_a_result_without_metrics_is_explained(flower, stepper, run, method):
 def test_a_client_that_was_not_adapted_is_explained(stepper, run):
     with pytest.raises(TypeError, match=r"pass flower\.train"):
         run(stepper)
+
+
+@pytest.mark.parametrize("nothing", [None, []])
+def test_a_client_that_returns_no_parameters_is_told_so(nothing):
+    class Empty:
+        def get_parameters(self, config):
+            return nothing
+
+    with pytest.raises(ValueError, match="Empty.get_parameters returned no arrays"):
+        flower.model(Empty())
