@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from harness.tools.inference import SECONDS, Infer, inference_program, reference_tools
+from harness.tools.inference import SECONDS, Infer, export, inference_program, reference_tools
 from harness.tools.packages import succeed
 
 # A repository often has its weights in other formats too.
@@ -43,6 +43,12 @@ def downloaded(tools: Path) -> Callable[..., Path]:
         return Path(output.strip().splitlines()[-1])
 
     return download
+
+
+@pytest.fixture(scope="session")
+def exported(tools: Path) -> Callable[[str, str], Path]:
+    """Returns the folder into which Optimum has exported a model for a task."""
+    return export
 
 
 @pytest.fixture(scope="session")

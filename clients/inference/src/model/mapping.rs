@@ -11,7 +11,7 @@ use std::os::fd::AsRawFd;
 
 use anyhow::{Context, Result, ensure};
 
-use super::files::{self, path_of};
+use super::files::path_of;
 
 /// The largest page of any node.
 const PAGE: usize = 1 << 16;
@@ -19,13 +19,6 @@ const PAGE: usize = 1 << 16;
 unsafe extern "C" {
     /// Unlike the standard library, this accepts memory that has not been initialised.
     fn pread(file: c_int, buffer: *mut u8, count: usize, offset: i64) -> isize;
-}
-
-/// Returns a whole file of the model, at the start of a page.
-#[allow(dead_code)]
-pub fn read_file(name: &str) -> Result<&'static mut [u8]> {
-    let size = files::size_of(name).with_context(|| format!("the model has no file {name}"))?;
-    read_range(name, 0..size, 1, size.div_ceil(1 << 20))
 }
 
 /// Returns a part of a file, at a multiple of `alignment`. The part has to be copied unless its

@@ -28,6 +28,13 @@ REFERENCES = [
     "torchvision==0.29.1",
     "transformers==5.27.1",
 ]
+# Optimum needs older versions of these than the references are.
+EXPORTERS = [
+    "optimum==2.1.0",
+    "optimum-onnx[onnxruntime]==0.1.0",
+    "sentence-transformers==5.7.0",
+    "transformers==4.57.6",
+]
 
 
 def inference_program() -> Path:
@@ -44,6 +51,24 @@ def reference_tools() -> Path:
     install = [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *REFERENCES]
     installed(place, REFERENCES, [sys.executable, "-m", "venv", "venv"], install)
     return Path(place / "venv/bin")
+
+
+def export(name: str, task: str) -> Path:
+    """Returns the folder that the command in the program's advice makes of a model on the hub."""
+    [references] = reference_tools().parent.glob("lib/*/site-packages")
+    place = CACHE / "model-exporters"
+    packages = place / "venv" / references.relative_to(references.parents[2])
+    installed(
+        place,
+        [*EXPORTERS, *REFERENCES],
+        [sys.executable, "-m", "venv", "--without-pip", "venv"],
+        # PyTorch takes gigabytes, so this environment borrows what it does not have.
+        ["sh", "-c", 'echo "$1" >"$2"', "sh", references, packages / "references.pth"],
+        [place / "venv/bin/python", "-m", "pip", "install", "--quiet", "--no-compile", *EXPORTERS],
+    )
+    command = [place / "venv/bin/optimum-cli", "export", "onnx", "--model", name, "--task", task]
+    folder = CACHE / "exported-models" / f"{name.replace('/', '--')}--{task}"
+    return Path(installed(folder, EXPORTERS, [*command, "model"]) / "model")
 
 
 @dataclass
