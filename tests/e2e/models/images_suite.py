@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`infer classify` agrees with transformers and timm on images, and refuses what it cannot follow."""
+"""`infer classify` agrees with transformers and timm on images, or refuses the model by name."""
 
 import json
 import random
