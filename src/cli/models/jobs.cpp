@@ -45,15 +45,16 @@ bool runs_in_batches(const ModelJob& job, const PreparedModel& model, const Mode
     if (job.per_task > 1U) print_warning("--per-task: this program takes one item at a time");
     return false;
   }
+  const bool classifies_texts =
+      job.request.task.argv.front() == "classify" && !model.plan.takes_files;
+  const bool is_old_use = predates_batches(job) && !classifies_texts && items.kind == "file";
   // Only a batch can report an item that cannot be read, or that has a warning.
-  const bool is_folder_job = predates_batches(job) && items.kind == "file";
-  if (!is_folder_job) return true;
+  if (!is_old_use) return true;
+  if (items.list.size() == 1) return false;
   if (job.per_task) return *job.per_task > 1;
   const std::string_view option = option_per_item(job);
   if (option.empty()) return true;
-  if (items.list.size() > 1) {
-    std::cerr << "vcp: with " << option << ", each item is a task; --per-task N is much faster\n";
-  }
+  std::cerr << "vcp: with " << option << ", each item is a task; --per-task N is much faster\n";
   return false;
 }
 

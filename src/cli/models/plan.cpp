@@ -87,7 +87,7 @@ Result<bool> ends_soon(Session& session, const std::string& submitted) {
     return fetch<TaskInfo>(session, "/tasks/" + id + "?wait=" + std::to_string(seconds));
   };
   VCP_TRY_ASSIGN(TaskInfo task, wait(kPlanStartSeconds));
-  if (task.status == "running") {
+  if (task.status != "pending") {
     VCP_TRY_ASSIGN(task, wait(kPlanEndSeconds));
   }
   // The task may end just now. Either way, its answer is no longer needed.

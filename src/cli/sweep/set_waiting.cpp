@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "output/progress.hpp"
+#include "sets/batch.hpp"
 #include "sets/items.hpp"
 #include "signal_callback.hpp"
 #include "submit/advice.hpp"
@@ -76,8 +77,10 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
     if (++seen > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
     const std::string outcome = outcome_of(task);
     if (status == "cancelled" && std::exchange(previous, outcome) == outcome) return {};
-    std::cerr << "vcp: " << terminal::strip_controls(describe(task.parameters, task.set_index))
-              << ' ' << terminal::strip_controls(outcome);
+    // The parameters of a batch name all of its items.
+    const Parameters shown = batch_of(task) ? Parameters() : task.parameters;
+    std::cerr << "vcp: " << terminal::strip_controls(describe(shown, task.set_index)) << ' '
+              << terminal::strip_controls(outcome);
     const std::string words = fetch_last_line(session, task.task_id);
     if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
     std::cerr << advice_for(task.failure.reason, task.failure.detail, words,
