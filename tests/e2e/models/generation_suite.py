@@ -108,7 +108,18 @@ def test_a_cache_takes_memory_only_as_it_grows(
     model = with_settings(llama, {CONFIG: {"max_position_embeddings": 10**9}})
     stops = {"stop": list(tiny.TOKENS[4:68])}
     items = requests(stops | {"max_tokens": 10**8}, stops | {"max_tokens": 800_000}, stops, stops)
-    assert len(set(texts(infer.batch(model, *CHAT, items=items, memory_mb=321)))) == 1
+    outcomes = infer.batch(model, *CHAT, items=[*items, "a" * 500_000], memory_mb=100)
+    assert len(set(texts(outcomes[:-1]))) == 1
+    assert "too little memory for 500026 tokens" in outcomes[-1].header["error"]
+
+
+def test_a_growing_cache_keeps_its_bits(
+    infer: Infer, sensitive: Path, with_settings: WithSettings
+) -> None:
+    model = with_settings(sensitive, {CONFIG: {"max_position_embeddings": 10**9}})
+    whole = infer.output(model, "generate", "--max-tokens=700", input="Hello").decode()
+    (grown,) = infer.batch(model, *CHAT, items=requests({"max_tokens": 10**8, "stop": whole[-9:-1]}))
+    assert texts([grown]) == [whole[:-9]]
 
 
 # --- Settings

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::model::settings::Settings;
 
-/// The members that cannot change which tokens are chosen.
+/// The members that cannot change which tokens are chosen here.
 const HARMLESS: &[&str] = &[
     // These describe the file, or what else a call in Python returns.
     "_*",
@@ -18,6 +18,9 @@ const HARMLESS: &[&str] = &[
     "bos_token_id",
     "decoder_start_token_id",
     "pad_token_id",
+    // The task says whether to draw, and at which temperature.
+    "do_sample",
+    "temperature",
     // These are ways to compute the same text faster.
     "*_lookbehind",
     "*compile*",
@@ -44,8 +47,7 @@ const HARMLESS: &[&str] = &[
 ];
 
 /// The members that matter only if tokens are drawn. A command that draws must read them.
-const FOR_DRAWS: &[&str] =
-    &["temperature", "top_k", "top_p", "top_h", "min_p", "typical_p", "*_cutoff"];
+const FOR_DRAWS: &[&str] = &["top_k", "top_p", "top_h", "min_p", "typical_p", "*_cutoff"];
 
 /// Returns the members that are not followed, each with the values that switch it off.
 fn refused() -> [(&'static str, Value); 16] {
@@ -94,7 +96,6 @@ pub struct Rules {
     pub ends: Vec<u32>,
     pub max_length: Option<usize>,
     pub max_new_tokens: Option<usize>,
-    pub do_sample: bool,
     /// What is added to the score of a sequence's last token if the text ends with the others.
     biases: Vec<(Vec<u32>, f32)>,
     repetition_penalty: f32,
@@ -144,7 +145,6 @@ impl Rules {
             ends,
             max_length: get!("max_length"),
             max_new_tokens: get!("max_new_tokens"),
-            do_sample: get!("do_sample").unwrap_or(false),
             biases,
             repetition_penalty: get!("repetition_penalty").unwrap_or(1.0),
             no_repeat_ngram_size: get!("no_repeat_ngram_size").unwrap_or(0),

@@ -23,7 +23,7 @@ const SHARED_BYTES: u64 = 232 << 20;
 const BYTES_PER_WORD: u64 = 512;
 const MIN_CACHE_BYTES: u64 = 32 << 20;
 
-/// What a cache that outgrows the budget must leave free for the layers.
+/// What the caches must leave free for the layers, since a failure there would end all items.
 const SPARE_MB: usize = 40;
 
 struct Running {
@@ -60,17 +60,15 @@ fn run(
 ) -> Result<()> {
     let budget = tokens_that_fit(&network.config);
     let beginning = common_beginning(network, &waiting, budget)?;
-    let mut running: Vec<Running> = Vec::new();
+    let room = budget - beginning.length();
+    let mut running = Vec::new();
     while !waiting.is_empty() || !running.is_empty() {
-        let reserved: usize = running.iter().map(|it| it.cache.capacity()).sum();
-        let room = budget.saturating_sub(beginning.length() + reserved);
-        let fits = |(_, next): &mut (usize, Sequence)| {
-            running.is_empty() || (running.len() < MAX_RUNNING && next.max_length <= room)
-        };
-        if let Some((index, sequence)) = waiting.pop_front_if(fits) {
-            let mut cache = Cache::new(&network.config, sequence.prompt_length);
-            match make_room(&mut cache, &sequence, budget) {
-                Ok(()) => {
+        if let Some((_, next)) = waiting.front()
+            && let Some(cache) = admit(&network.config, next, &running, room)
+        {
+            let (index, sequence) = waiting.pop_front().expect("it was just seen");
+            match cache {
+                Ok(mut cache) => {
                     cache.begin_with(&beginning);
                     running.push(Running { index, sequence, cache });
                 }
@@ -81,7 +79,7 @@ fn run(
         let mut outcomes = advance(network, writer, &mut running)?.into_iter();
         running.retain_mut(|Running { index, sequence, cache }| {
             let outcome = outcomes.next().flatten();
-            let outcome = outcome.or_else(|| make_room(cache, sequence, budget).err().map(Err));
+            let outcome = outcome.or_else(|| grow(cache, sequence, room).err().map(Err));
             outcome.map(|result| results[*index] = result).is_none()
         });
     }
@@ -93,14 +91,32 @@ fn tokens_that_fit(config: &Config) -> usize {
     (bytes.max(MIN_CACHE_BYTES) / Cache::bytes_per_token(config)) as usize
 }
 
-/// Reserves all that a sequence can need. One that exceeds the budget runs alone, and gets more
-/// only as it grows, because most answers end long before their limit.
-fn make_room(cache: &mut Cache, sequence: &Sequence, budget: usize) -> Result<()> {
+/// Returns the cache for a sequence, or `None` if it has to wait. One that cannot get all that it
+/// may need runs alone, and gets more as it grows, because most answers end long before their limit.
+fn admit(
+    config: &Config,
+    next: &Sequence,
+    running: &[Running],
+    room: usize,
+) -> Option<Result<Cache>> {
+    let reserved: usize = running.iter().map(|it| it.cache.capacity()).sum();
+    let may_join = running.len() < MAX_RUNNING
+        && next.max_length <= room.saturating_sub(reserved)
+        && running.iter().all(|it| it.cache.capacity() >= it.sequence.max_length);
+    let mut cache = Cache::new(config, next.prompt_length);
+    if may_join && cache.reserve(next.max_length, SPARE_MB).is_ok() {
+        return Some(Ok(cache));
+    }
+    cache = Cache::new(config, next.prompt_length);
+    running.is_empty().then(|| grow(&mut cache, next, room).map(|()| cache))
+}
+
+fn grow(cache: &mut Cache, sequence: &Sequence, room: usize) -> Result<()> {
     if cache.capacity() >= sequence.tokens.len() {
         return Ok(());
     }
-    let tokens = sequence.max_length.min(budget.max(sequence.tokens.len() + MAX_ROWS));
-    cache.reserve(tokens, if tokens > budget { SPARE_MB } else { 0 })
+    let tokens = sequence.max_length.min(sequence.tokens.len() + MAX_ROWS);
+    cache.reserve(tokens, if tokens > room { SPARE_MB } else { 0 })
 }
 
 /// Computes the tokens that all prompts begin with, such as a system message, only once.

@@ -23,7 +23,7 @@ use super::request::Object;
 use crate::model::files::optional_text;
 use crate::model::settings::Settings;
 
-const FAILS: &str = "the model's chat template fails; --raw skips it";
+const FAILS: &str = "the chat template fails; --raw skips it";
 
 pub struct Chat {
     jinja: Environment<'static>,
@@ -40,12 +40,12 @@ impl Chat {
     /// Returns `None` if the model has no template, or the options say not to use it.
     pub fn read(options: &Options, tokens: &BTreeMap<String, String>) -> Result<Option<Self>> {
         let settings = Settings::optional("tokenizer_config.json")?;
-        settings.harmless("", &["chat_control_tokens"]);
-        settings.allow_only("/sanitize_control_tokens", &[json!(false)])?;
+        settings.harmless("", &["chat_control_tokens", "sanitize_control_tokens"]);
         let sources = if options.is_raw { BTreeMap::new() } else { read_templates(&settings)? };
         if sources.is_empty() {
             return Ok(None);
         }
+        settings.allow_only("/sanitize_control_tokens", &[json!(false)])?;
         let seconds = SystemTime::UNIX_EPOCH.elapsed()?.as_secs() as i64;
         let today = DateTime::from_timestamp(seconds, 0).unwrap_or_default().date_naive();
         let mut chat = Self {
