@@ -87,8 +87,15 @@ def test_the_bits_and_draws_are_those_of_release_0_3_0(
     infer: Infer, sensitive: Path, llama: Path
 ) -> None:
     found = [infer.output(sensitive, *RAW, input=cases.LICENSE[:size]) for size in (5, 43, 300)]
-    assert found == [b'5I]hBAIj5dhk{(I2}ws%d\n', b'Gi*Qbn\nGaDst-fB}GfU)\n', b'@b9yZ7!Zk]n5dIwIpskhl7~\n']
-    assert infer.output(llama, *RAW, "--temperature=0.8", input="Once") == b'Oq]z[^<OXdA\nu2&wa1Rj5%V.\n'
+    assert found == [
+        b"5I]hBAIj5dhk{(I2}ws%d\n",
+        b"Gi*Qbn\nGaDst-fB}GfU)\n",
+        b"@b9yZ7!Zk]n5dIwIpskhl7~\n",
+    ]
+    assert (
+        infer.output(llama, *RAW, "--temperature=0.8", input="Once")
+        == b"Oq]z[^<OXdA\nu2&wa1Rj5%V.\n"
+    )
 
 
 @pytest.mark.parametrize("shared", [0, 40, 290])
@@ -118,7 +125,9 @@ def test_a_growing_cache_keeps_its_bits(
 ) -> None:
     model = with_settings(sensitive, {CONFIG: {"max_position_embeddings": 10**9}})
     whole = infer.output(model, "generate", "--max-tokens=700", input="Hello").decode()
-    (grown,) = infer.batch(model, *CHAT, items=requests({"max_tokens": 10**8, "stop": whole[-9:-1]}))
+    (grown,) = infer.batch(
+        model, *CHAT, items=requests({"max_tokens": 10**8, "stop": whole[-9:-1]})
+    )
     assert texts([grown]) == [whole[:-9]]
 
 

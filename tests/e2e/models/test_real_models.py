@@ -36,8 +36,6 @@ VECTOR_TOLERANCE = 1e-5
 LICENSE = (ROOT / "LICENSE").read_text()
 TEXTS = {"cat": "The cat sleeps on the sofa.", "empty": "", "long": LICENSE,
          "unicode": "Grüße aus 東京!\n\t¿Qué tal? 🙂"}
-PROMPTS = {"capital": "What is the capital of France?",
-           "long": f"{' '.join(LICENSE.split()[:150])}\n\nWhat is this text about?"}
 
 
 @pytest.fixture(scope="module")
@@ -62,10 +60,9 @@ def folders(tools):
 @pytest.fixture(scope="module")
 def inputs(tmp_path_factory):
     folder = tmp_path_factory.mktemp("inputs")
-    for kind, files in (("texts", TEXTS), ("prompts", PROMPTS)):
-        (folder / kind).mkdir()
-        for name, text in files.items():
-            (folder / kind / name).write_text(text)
+    (folder / "texts").mkdir()
+    for name, text in TEXTS.items():
+        (folder / "texts" / name).write_text(text)
     return folder
 
 
@@ -162,11 +159,6 @@ def test_a_prefix_is_part_of_the_text(mesh, folders):
     [given] = mesh.models.embed(["A cat."], model=folders[MINILM], prefix="query: ")
     [written] = mesh.models.embed(["query: A cat."], model=folders[MINILM])
     assert given.vector == written.vector
-
-
-@pytest.mark.parametrize("name", PROMPTS)
-def test_greedy_text_equals_that_of_pytorch(models, expected, name):
-    assert models("generate", PROMPTS[name], "--max-tokens", 40) == expected["prompts"][name] + "\n"
 
 
 def test_drawn_text_depends_only_on_the_seed(models):

@@ -68,7 +68,7 @@ def write_penalised_llama(folder: Path) -> None:
 
 
 def check(output: bytes) -> None:
-    assert output == b'5`5>pEu^g7;|elS\nP<NV[z)M\n'
+    assert output == b"5`5>pEu^g7;|elS\nP<NV[z)M\n"
 
 
 JOBS = [
