@@ -35,7 +35,7 @@ def transcribe(bench: Bench) -> Comparison:
         "PyTorch",
         peer,
         {
-            "vcp": lambda: bench.vcp("models", "transcribe", folder, recording),
-            "Python": lambda: bench.mesh.models.transcribe(folder, [recording]),
+            "vcp": lambda: bench.vcp("models", "transcribe", recording, "--model", folder),
+            "Python": lambda: bench.mesh.models.transcribe([recording], model=folder),
         },
     )

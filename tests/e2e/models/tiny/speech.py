@@ -94,15 +94,19 @@ def write_model(folder: Path) -> None:
     write_json(folder, "tokenizer_config.json", {"tokenizer_class": "WhisperTokenizer"})
 
 
+def wav_of(samples: np.ndarray, rate: int) -> bytes:
+    file = io.BytesIO()
+    with wave.open(file, "wb") as writer:
+        writer.setparams((1, samples.itemsize, rate, 0, "NONE", ""))
+        writer.writeframes(samples.tobytes())
+    return file.getvalue()
+
+
 def sound(seconds: float) -> bytes:
     """Returns a WAV file with a rising tone in noise."""
     time = np.arange(round(16000 * seconds))
     samples = time * time // 8 % 16384 - 8192 + numbers("noise", len(time), scale=500)
-    file = io.BytesIO()
-    with wave.open(file, "wb") as writer:
-        writer.setparams((1, 2, 16000, 0, "NONE", ""))
-        writer.writeframes(samples.astype("<i2").tobytes())
-    return file.getvalue()
+    return wav_of(samples.astype("<i2"), 16000)
 
 
 def check(output: bytes) -> None:
