@@ -33,5 +33,5 @@ GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
 
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
-    aggregation architecture browser checkpoints contributing dependencies groth16 json performance
-    placement python-calls sandbox secure-aggregation storage verification""")
+    aggregation architecture browser checkpoints contributing dependencies groth16 inference json
+    performance placement python-calls sandbox secure-aggregation storage verification""")
