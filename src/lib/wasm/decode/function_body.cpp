@@ -64,8 +64,8 @@ std::uint32_t read_vector_instruction(Reader& in) {
     case 0x18:  // delegate
     case 0x19:  // catch_all
       refuse(
-          fmt::format("legacy exceptions are not supported (used before byte {}): "
-                      "compile with -mllvm -wasm-use-legacy-eh=false, or with -fno-exceptions",
+          fmt::format("legacy exceptions are not supported (used before byte {}): compile with "
+                      "clang 22 and -mllvm -wasm-use-legacy-eh=false, or with -fno-exceptions",
                       in.offset()));
     case 0xfe:
       refuse(
