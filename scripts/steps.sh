@@ -8,7 +8,7 @@ plain_steps=(build quick)
 # The sanitizers come early, so that a slow machine reaches them within the time limit.
 all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package inference)
 long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
-  science buckets surviving clusters release asan-api tsan-api pgo)
+  science buckets surviving toolchain clusters release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -34,6 +34,7 @@ declare -A titles=(
   [science]='numpy and pandas in the sandbox, beside the native ones'
   [buckets]='Content in the buckets of SeaweedFS and Garage'
   [surviving]='Tasks with checkpoints on nodes that are killed, stopped and drained'
+  [toolchain]='C++ with exceptions, and Lua with setjmp'
   [models]='Real models compared with onnxruntime and PyTorch'
   [learning]="Federated learning with PyTorch and Flower's quickstarts"
   [wheels]='Python packages from PyPI in the sandbox, the files of functions, and joblib'
@@ -262,6 +263,12 @@ step_buckets() {
 step_surviving() {
   build release
   "$python" -B -m pytest -q "$root/tests/e2e/checkpoints/test_surviving.py" \
+    --bin-dir "$root/build/release/bin"
+}
+
+step_toolchain() {
+  build release
+  "$python" -B -m pytest -q "$root/tests/e2e/toolchain/toolchain_suite.py" \
     --bin-dir "$root/build/release/bin"
 }
 

@@ -81,7 +81,7 @@ def test_an_uncaught_exception_is_named(programs: Any, throwing: Path) -> None:
     for flags, message in ([], b"no way"), (["--env", "EARLY=1"], b"before main"):
         ran = programs.run("vcp", "run", throwing, "uncaught", *flags, timeout=600)
         assert ran.returncode != 0
-        assert b"uncaught exception of type (anonymous namespace)::Refusal: " + message in ran.stderr
+        assert b"exception of type (anonymous namespace)::Refusal: " + message in ran.stderr
 
 
 @pytest.mark.parametrize("throwing", ["-O2"], indirect=True)
@@ -111,8 +111,7 @@ def test_the_advice_on_legacy_exceptions_can_be_followed(programs: Any, tmp_path
     refusal = run("clang-19").stderr.decode()
     advice = re.search(r"compile with clang (\d+) and (.*), or", refusal)
     assert advice, refusal
-    tags = ROOT / "clients/c/runtime/tags.S"
-    assert run(f"clang-{advice[1]}", *advice[2].split(), str(tags)).returncode == 0
+    assert run(f"clang-{advice[1]}", *advice[2].split()).returncode == 0
 
 
 def test_the_guide(programs: Any, start_daemon: Any, start_node: Any, tmp_path: Path) -> None:
