@@ -17,7 +17,7 @@ from manual.reader import Reader
 TUTORIAL = "docs/tutorial.md"
 USER_PAGES = contents.QUICK + contents.SLOW + contents.LONG + contents.OPERATIONS
 SOURCE_PATH = re.compile(r"(?<![\w/.-])(?:bench|clients|deploy|examples|include|scripts|src|tests)"
-                         r"/[\w/.*-]*[\w*]")
+                         r"/[\w/.*+-]*[\w*+]")
 
 
 @pytest.fixture
