@@ -178,7 +178,7 @@ def test_a_client_that_was_not_adapted_is_explained(stepper, run):
 
 
 @pytest.mark.parametrize("nothing", [None, []])
-def test_a_client_that_returns_no_parameters_is_told_so(nothing):
+def test_a_client_that_returns_no_parameters_is_told_so(flower, nothing):
     class Empty:
         def get_parameters(self, config):
             return nothing

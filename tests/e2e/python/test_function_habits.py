@@ -111,6 +111,14 @@ def test_a_setting_at_the_top_of_a_module_gets_a_warning(load, top):
         define(module.f)
 
 
+def test_a_setting_in_the_package_around_a_module_gets_a_warning(load, tmp_path):
+    (tmp_path / "lab").mkdir()
+    (tmp_path / "lab/__init__.py").write_text("import rounding\nrounding.digits = 8")
+    (tmp_path / "lab/model.py").write_text(USES_ROUNDING)
+    with pytest.warns(MeshWarning, match=r"rounding.digits \(__init__.py, line 2"):
+        define(load("from lab.model import f").f)
+
+
 def test_a_script_is_warned_only_of_its_settings_for_packages(load, tmp_path):
     (tmp_path / "script.py").write_text(
         "import random, rounding, warnings\nrandom.seed(1)\nwarnings.simplefilter('error')\n"

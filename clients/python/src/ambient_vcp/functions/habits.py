@@ -28,7 +28,7 @@ CLOCK = re.compile(
 )
 PROCESS_ID = re.compile(r"((os|posix|nt)\.getpid|_?thread(ing)?\.get_(ident|native_id))(\(0\))?")
 PROCESS = re.compile(r"multiprocessing\.(process\.)?current_process(\(0\))?")
-ENVIRONMENT = re.compile(r"os\.(environ|getenv)\b.*")
+ENVIRONMENT = r"os\.(environ|getenv)\b.*"
 
 # The names of functions that find no file without raising an error, and of those that raise one.
 GLOBS = {"glob", "iglob", "rglob"}
@@ -40,6 +40,8 @@ LOUD = re.compile(
     r"open|l?stat|get(size|mtime)|(read|write|save|copy)(_\w+|txt|z|file|2)?|load(txt)?|to_\w+"
     r"|genfromtxt|(from|to)file|\w+File|parse|input"
 )
+
+_compiled = functools.cache(re.compile)  # It is quicker than the cache of `re`.
 
 
 @dataclass
@@ -96,8 +98,8 @@ class Habits:
         self.catches |= syntax.catches
         self.imports_files |= any(it.partition(".")[0] in files for it in syntax.imported.values())
 
-    def refers_to(self, pattern: str | re.Pattern[str]) -> bool:
-        return any(map(re.compile(pattern).fullmatch, self.references))
+    def refers_to(self, pattern: str) -> bool:
+        return any(map(_compiled(pattern).fullmatch, self.references))
 
     @property
     def needs_scratch(self) -> bool:
@@ -112,6 +114,16 @@ class Habits:
 
     def warnings(self, name: str, env: Collection[str], has_packages: bool) -> Iterator[str]:
         """`name` is the function's, and `env` has the variables that its calls get."""
+        if self.constants:
+            yield from self._warnings_of_constants(name, has_packages)
+        if self.variables and self.refers_to(ENVIRONMENT):
+            for variable in sorted(self.variables.intersection(os.environ).difference(env)):
+                yield (
+                    f"{name} reads the environment variable {variable}, which is set here but not "
+                    f"on nodes; pass it with @mesh.function(env={{{variable!r}: ...}})"
+                )
+
+    def _warnings_of_constants(self, name: str, has_packages: bool) -> Iterator[str]:
         # A class travels with all its methods. A package or getattr could call any of them.
         calls_any = has_packages or not self.names.isdisjoint(("getattr", "methodcaller"))
         used = sorted(
@@ -134,14 +146,6 @@ class Habits:
                 "node, so seeds and names from it are identical; pass a seed or a number as an "
                 "argument, or leave the generator unseeded"
             )
-        if self.refers_to(ENVIRONMENT):
-            for variable in sorted(
-                it for it in self.variables if it in os.environ and it not in env
-            ):
-                yield (
-                    f"{name} reads the environment variable {variable}, which is set here but not "
-                    f"on nodes; pass it with @mesh.function(env={{{variable!r}: ...}})"
-                )
 
 
 def dotted_name(value: Any) -> str:

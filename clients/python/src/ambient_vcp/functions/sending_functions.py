@@ -69,11 +69,18 @@ def _literal(members: dict[str, str]) -> Any:
     return {"__items__": [list(members), list(members.values())]}  # One may be named `__class__`.
 
 
+@functools.lru_cache(maxsize=4096)
+def _short_path(file: str, module: str) -> str:
+    """Returns a module's path without the caller's folder, which nodes need not learn."""
+    path = Path(file)
+    depth = module.count(".") + 1 + (path.stem == "__init__")
+    return "/".join(path.parts[-depth:])
+
+
 def _described(function: FunctionType, source: Source) -> dict[str, Any]:
-    path = Path(function.__code__.co_filename)
-    depth = str(function.__globals__.get("__name__")).count(".") + 1 + (path.stem == "__init__")
+    module = str(function.__globals__.get("__name__"))
     return {
-        "file": "/".join(path.parts[-depth:]),  # Do not reveal the local folder.
+        "file": _short_path(function.__code__.co_filename, module),
         "line": source.node.lineno,
         "qualname": getattr(function.__code__, "co_qualname", function.__qualname__),
         "optimize": sys.flags.optimize,

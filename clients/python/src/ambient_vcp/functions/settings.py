@@ -22,7 +22,7 @@ AFFECTED = {
     r"random\.(seed|setstate)": r"random\.[a-z].*",
     r"numpy\.random\.(seed|set_state)": r"numpy\.random\.(?!default_rng)[a-z].*",
     r"numpy\.set_printoptions": r"str|repr|format|array(2string|_str|_repr)",
-    r"os\.(environ|putenv)": ENVIRONMENT.pattern,
+    r"os\.(environ|putenv)": ENVIRONMENT,
     r"sys\.setrecursionlimit": r"RecursionError|getrecursionlimit",
     r"warnings\.(simplefilter|filterwarnings)": r"\w*Warning|warn|numpy\..*",
 }

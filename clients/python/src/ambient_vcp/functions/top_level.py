@@ -49,6 +49,7 @@ def changes_of(module: str, file: str) -> list[Change]:
 def _changes_of(module: str, file: str, version: int) -> list[Change]:
     scan = _Scan()
     with contextlib.suppress(RecursionError):
+        scan.follow_import(module.rpartition(".")[0])
         scan.load(module, file)
     return scan.changes
 
@@ -72,6 +73,14 @@ class _Scan:
         self.changes: list[Change] = []
         self._origins = Origins({})
         self._modules: dict[str, _Module] = {}
+
+    def follow_import(self, name: str) -> None:
+        """Loads the caller's own modules among a dotted name and its beginnings."""
+        parts = name.split(".")
+        for parent in (".".join(parts[: i + 1]) for i in range(len(parts))):
+            file = getattr(sys.modules.get(parent), "__dict__", {}).get("__file__")
+            if file and parts[0] != THIS_PACKAGE and self._origins.of(parent) is Origin.LOCAL:
+                self.load(parent, file)
 
     def load(self, name: str, file: str) -> None:
         if name in self._modules or len(self._modules) == MAX_MODULES:
@@ -124,11 +133,7 @@ class _Scan:
                     members = getattr(sys.modules.get(home), "__dict__", ())
                     module.bindings.update((it, f"{home}.{it}") for it in list(members))
                 module.bindings[alias.asname or alias.name] = name
-            parts = name.split(".")
-            for parent in (".".join(parts[: i + 1]) for i in range(len(parts))):
-                file = getattr(sys.modules.get(parent), "__dict__", {}).get("__file__")
-                if file and parts[0] != THIS_PACKAGE and self._origins.of(parent) is Origin.LOCAL:
-                    self.load(parent, file)
+            self.follow_import(name)
 
     def _bind(self, module: _Module, statement: ast.stmt) -> None:
         """Follows `a = b.c` and `a = b.get_c()`, and forgets what other assignments replace."""

@@ -62,8 +62,8 @@ def _is_safe(kind: Any) -> bool:
 
 def _create(kind: Any, args: tuple[Any, ...]) -> Exception:
     base: Any = next(it for it in kind.__mro__ if it.__module__ == "builtins")
-    error: Exception = base.__new__(kind, *args)
     try:
+        error: Exception = base.__new__(kind, *args)
         base.__init__(error, *args)
     except TypeError:  # The arguments could not travel, and were replaced by the message.
         error = RuntimeError(*args)
