@@ -74,6 +74,8 @@ def test_losing_a_file_gets_a_warning(mesh, load, source, options):
     ("def f():\n with tempfile.TemporaryDirectory() as at: return Path(at, 'a').write_text('12')",
      {}),
     ("def f(): Path(tempfile.mkdtemp(), 'a').touch(); open('/tmp/b', 'w')", {}),
+    ("def f():\n from importlib.metadata import entry_points as e\n return len(e(group='none'))",
+     {"limits": SCRATCH}),
     ("def f(): open('work', 'w').close(); os.remove('work')", {"limits": SCRATCH}),
 ])
 def test_a_call_that_misses_and_loses_nothing_is_silent(mesh, load, source, options):

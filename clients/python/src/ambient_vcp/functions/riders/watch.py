@@ -16,6 +16,7 @@ REPORT = "ambient_vcp: files: "
 REPORTED = 50  # paths of each kind
 # These functions of the standard library look at paths without wanting the files.
 CASUAL = {"updatecache", "checkcache", "getsourcefile", "realpath", "resolve", "makedirs", "mkdir"}
+CASUAL |= {"children", "iter_modules"}  # They search sys.path for packages.
 GLOBBING = {"_iterdir", "_select_from", "_iterate_directories"}
 
 missing: set[str] = set()
