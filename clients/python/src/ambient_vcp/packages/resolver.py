@@ -71,7 +71,9 @@ def check_requirement(requirement: str) -> None:
 def resolve(requirements: Sequence[str]) -> list[Distribution]:
     """Returns the required packages and their dependencies, sorted by name. Those that the
     interpreter contains have only their metadata."""
-    requirements = [*requirements, *filter(_can_run, _extras_of_linked(requirements))]
+    optional = filter(_can_run, _extras_of_linked(requirements))
+    bare = (EXTRAS.sub("", it) if _name_in(it) in LINKED else it for it in requirements)
+    requirements = [*bare, *optional]
     found = _solve(requirements, LINKED)
     if {"pandas", *WITH_PANDAS} <= {each.name for each in found}:
         found = _solve(requirements, LINKED | WITH_PANDAS)

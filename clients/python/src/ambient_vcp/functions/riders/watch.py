@@ -101,7 +101,7 @@ def _look(real: Any, /, *args: Any, **options: Any) -> Any:
         _note(missing, path)
     elif real.__name__.endswith("dir") and str(path) in ("", ".", "./", "/"):
         if not _is_called_by({*GLOBBING, "list_files"}):
-            unmatched.add("*")
+            _note(unmatched, "*")
     return found
 
 
