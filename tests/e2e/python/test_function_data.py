@@ -14,7 +14,9 @@ import pytest
 
 from ambient_vcp import MeshWarning
 from ambient_vcp.functions.definition import Definition
+from ambient_vcp.functions.layer import Terms
 from ambient_vcp.functions.results import decode_result
+from ambient_vcp.functions.riders.stored import read_array, read_value
 from harness.calls.frames import assert_same, example_frames, native_packages
 from harness.calls.native import call_natively
 from harness.calls.values import decode_damaged, encode
@@ -216,3 +218,29 @@ def test_a_function_travels_from_a_timed_cell(shell, call):
     shell.run_cell_magic("time", "", "def hidden(): pass")
     with pytest.raises(TypeError, match="%%time hide its source"):
         call(shell.user_ns["hidden"])
+
+
+def test_large_arrays_and_frames_can_travel_as_files_of_their_own(np, pd, tmp_path):
+    grid = np.arange(6000.0).reshape(3, -1).T
+    frame = pd.DataFrame({"n": range(3000), "text": "a"})
+    definition = Definition(same, False, (), (), terms=Terms(stores_large_values=True))
+    call = definition.call([[grid, frame, grid]])
+    assert len(call.input) < 10_000 and call.imports == {"numpy", "pandas"}
+    for name, content in zip(("grid", "frame"), call.files.values(), strict=True):
+        (tmp_path / name).write_bytes(content.read())
+    assert np.array_equal(read_array(tmp_path / "grid", "<f8", grid.shape, "F"), grid)
+    assert_same(pd, read_value(tmp_path / "frame"), frame)
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_numpys_handling_of_errors_gets_a_warning_if_it_would_raise(np):
+    def own_handling(x):
+        with np.errstate(all="raise"):
+            return np.log(x)
+
+    with np.errstate(all="ignore"):
+        Definition(lambda x: np.log(x), False, (), ())
+    with np.errstate(divide="raise"):
+        Definition(own_handling, False, (), ())
+        with pytest.warns(MeshWarning, match="numpy.seterr"):
+            Definition(lambda x: np.log(x), False, (), ())

@@ -72,6 +72,11 @@ with joblib.parallel_config(backend="vcp"):
     assert succeed(sys.executable, "-B", "main.py", cwd=tmp_path, env=env) == "['wasi']\n"
 
 
+def test_short_calls_share_tasks(run, mesh):
+    assert run(abs, range(300), name="short", n_jobs=2) == list(range(300))
+    assert len(mesh.tasks(None, name="short")) < 150
+
+
 def test_options_reach_the_tasks(run, mesh):
     assert run(abs, [-1], name="checked", verify="recheck") == [1]
     assert run(abs, [-1], {"verify": "recheck"}, name="checked") == [1]

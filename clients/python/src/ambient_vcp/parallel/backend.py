@@ -12,7 +12,7 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from joblib.parallel import AutoBatchingMixin, ParallelBackendBase
+from joblib.parallel import ParallelBackendBase
 
 from ..base.errors import ApiError, warn
 from ..blocking import Function, Mesh, Task
@@ -33,13 +33,15 @@ JOBLIBS_OPTIONS = {
     "temp_folder",
     "verbose",
 }
-ASSUMED_SLOTS = 8  # if no node is online yet, or the token may not list them
+ASSUMED_THREADS = 8  # if no node is online yet, or the token may not list them
+# A batch grows until it reaches one of these.
+BATCH_MS, BATCH_BYTES, BATCH_CALLS = 500, 16 << 20, 1000
 WITH_SKLEARN = {"numpy", "scipy", "sklearn"}
 
 Future = concurrent.futures.Future[Any]
 
 
-class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
+class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
     """Runs each batch of calls as one task. `mesh` defaults to `Mesh()`, and the other options are
     those of `mesh.function`."""
 
@@ -54,9 +56,10 @@ class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
             options["files"] = repeatable(options["files"])
         self._given = {"mesh": mesh, **options}
         self._options = self._given
-        self._slots: int | None = None
+        self._threads: int | None = None
         self._functions: dict[str, tuple[Function[Any, Any], Calls]] = {}
-        self._running: dict[Future, tuple[Calls, int]] = {}  # with the sizes of the batches
+        self._running: dict[Future, tuple[Calls, int, int]] = {}  # with their calls and bytes
+        self._batch_size = 1
 
     @property
     def _mesh(self) -> Mesh:
@@ -67,7 +70,7 @@ class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         self.parallel = parallel
         own = {name: it for name, it in options.items() if name not in JOBLIBS_OPTIONS}
         self._options = {**self._given, **own}
-        self._slots = None
+        self._threads = None
         return self.effective_n_jobs(n_jobs)
 
     def effective_n_jobs(self, n_jobs: int | None) -> int:
@@ -76,21 +79,22 @@ class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
             raise ValueError("n_jobs == 0 in Parallel has no meaning")
         if n_jobs is not None and n_jobs > 0:
             return max(n_jobs, 2)
-        if self._slots is None:
+        if self._threads is None:
             try:
-                self._slots = sum(it.data["slots"] for it in self._mesh.nodes(status="online"))
+                nodes = [node.data for node in self._mesh.nodes(status="online")]
+                self._threads = sum(it.get("threads") or it["slots"] for it in nodes)
             except ApiError:
-                self._slots = 0
-        return max((self._slots or ASSUMED_SLOTS) + 1 + (n_jobs or -1), 2)
+                self._threads = 0
+        return max((self._threads or ASSUMED_THREADS) + 1 + (n_jobs or -1), 2)
 
     def compute_batch_size(self) -> int:
         # Batches depend on timing, so their tasks would differ from run to run.
         is_repeatable = self._options.get("reuse") or self._options.get("seed") is not None
-        return 1 if is_repeatable else int(super().compute_batch_size())
+        return 1 if is_repeatable else self._batch_size
 
     def start_call(self) -> None:
         self._functions.clear()
-        self.reset_batch_stats()
+        self._batch_size = 1
         if self._options.get("reuse") and self._options.get("seed") is None:
             warn(SAME_NUMBERS)
 
@@ -100,8 +104,9 @@ class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         try:
             items = [(_portable(function), *arguments) for function, *arguments in func.items]
             function, calls = self._function(getattr(items[0][0], "__name__", "the function"))
-            [future] = function._submit_all(calls, [calls.prepare((items,))])
-            self._running[future] = calls, len(items)
+            call, content = calls.prepare((items,))
+            [future] = function._submit_all(calls, [(call, content)])
+            self._running[future] = calls, len(items), len(content) + call.file_bytes
         except Exception as error:
             future = Future()
             future.set_exception(error)
@@ -111,9 +116,10 @@ class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
     apply_async = submit  # the name before joblib 1.5
 
     def retrieve_result_callback(self, out: Any) -> list[Any]:
-        calls, size = self._running.pop(out, (None, 0))
+        calls, size, sent_bytes = self._running.pop(out, (None, 0, 0))
         match out.result():
             case (list(results), None) if len(results) == size:
+                self._adapt(size, sent_bytes, out._task._completed.data["result"])
                 return results
             case (_, dict(error)) if calls is not None:
                 raise recreate(error, calls.sent_classes, out.id)
@@ -125,6 +131,12 @@ class MeshBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
             self._running.clear()
         mesh = self._mesh
         mesh._loop.clean_up(lambda: mesh._async._work.cancel(tasks))
+
+    def _adapt(self, size: int, sent_bytes: int, result: dict[str, Any]) -> None:
+        """Sizes batches by their time on a node, because the rest is the same for any size."""
+        moved = sent_bytes + len(result["output"])
+        growth = min(2, BATCH_MS / max(result.get("execution_time_ms", 0), 1), BATCH_BYTES / moved)
+        self._batch_size = max(1, min(int(size * growth), BATCH_CALLS))
 
     def _function(self, name: str) -> tuple[Function[Any, Any], Calls]:
         """Returns the function that runs batches. It has the name of the user's, for messages."""
