@@ -5,7 +5,7 @@
 use anyhow::{Context, Error, Result, bail, ensure};
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use serde_json::{Value, from_str};
+use serde_json::{Deserializer, Value, from_str};
 use tokenizers::models::bpe::{BPE, Merges, Vocab};
 use tokenizers::models::unigram::Unigram;
 use tokenizers::models::wordlevel::WordLevel;
@@ -67,7 +67,7 @@ impl Model<'_> {
                     .map(Into::into)
             }
             "WordPiece" => WordPiece::builder()
-                .vocab(from_str::<Vocab>(vocab)?)
+                .vocab(parse_vocabulary(vocab)?)
                 .unk_token(unknown)
                 .continuing_subword_prefix(self.continuing_subword_prefix.unwrap_or("##".into()))
                 .max_input_chars_per_word(self.max_input_chars_per_word.unwrap_or(100))
@@ -98,7 +98,7 @@ impl Model<'_> {
         ensure!(self.dropout.unwrap_or(0.0) == 0.0, "it sets dropout, which makes tokens random");
         let merges = parse_merges(self.merges.context("it has no merges")?.get())?;
         let mut builder = BPE::builder()
-            .vocab_and_merges(from_str::<Vocab>(self.vocab.get())?, merges)
+            .vocab_and_merges(parse_vocabulary(self.vocab.get())?, merges)
             .fuse_unk(self.fuse_unk == Some(true))
             .byte_fallback(self.byte_fallback == Some(true))
             .ignore_merges(self.ignore_merges == Some(true));
@@ -113,6 +113,13 @@ impl Model<'_> {
         }
         Ok(builder)
     }
+}
+
+/// Parses an object of tokens and their ids into a table that need not grow.
+fn parse_vocabulary(json: &str) -> Result<Vocab> {
+    let mut vocabulary = Vocab::with_capacity(json.bytes().filter(|&byte| byte == b':').count());
+    Vocab::deserialize_in_place(&mut Deserializer::from_str(json), &mut vocabulary)?;
+    Ok(vocabulary)
 }
 
 /// Parses a list of pairs or, in older files, of texts with a space between the two tokens.

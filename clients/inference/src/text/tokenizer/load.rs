@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Puts a tokenizer together from a model's files, as `AutoTokenizer` of transformers 5 does.
 
+use std::mem::ManuallyDrop;
+
 use anyhow::{Context, Error, Result, bail};
 use serde::Deserialize;
 use serde_json::Value;
@@ -97,7 +99,7 @@ impl Tokenizer {
             (settings.get("/model_max_length")?, settings.get("/max_len")?);
         let side: Option<Side> = settings.get("/truncation_side")?;
         Ok(Self {
-            inner,
+            inner: ManuallyDrop::new(inner),
             named_tokens: special.named,
             max_length: length.or(older_length).map_or(usize::MAX, |length| length as usize),
             cuts_start: side.map_or(cuts_start, |side| side == Side::Left),

@@ -8,6 +8,7 @@ mod load;
 mod special;
 
 use std::collections::BTreeMap;
+use std::mem::ManuallyDrop;
 use std::ops::Range;
 
 use anyhow::{Context, Error, Result};
@@ -22,7 +23,8 @@ const MARGIN: usize = 1 << 10;
 const PIECE_SIZES: Range<usize> = 1 << 12..1 << 16;
 
 pub struct Tokenizer {
-    inner: tokenizers::Tokenizer,
+    /// Freeing every token of the vocabulary would only delay the end of the task.
+    inner: ManuallyDrop<tokenizers::Tokenizer>,
     /// The text of each token with a role, such as `bos_token`.
     pub named_tokens: BTreeMap<String, String>,
     /// The most tokens that the settings allow a text.
