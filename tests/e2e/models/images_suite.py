@@ -83,6 +83,14 @@ def test_a_published_model_agrees(
         assert found["wide.png"] < UNSCALED_TOLERANCE
 
 
+@pytest.mark.parametrize("name", PUBLISHED)
+def test_an_export_by_optimum_agrees(
+    infer: Infer, exported: Any, images: Any, expected: Any, name: str
+) -> None:
+    found = differences(infer, exported(name, "image-classification"), images, expected[name])
+    assert max(found.values()) < PUBLISHED_TOLERANCE, found
+
+
 def test_newly_saved_models_agree(infer: Infer, models: Path, images: Any, expected: Any) -> None:
     found = {
         model.name: max(differences(infer, model, images, expected[model.name]).values())
