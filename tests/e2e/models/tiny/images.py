@@ -110,7 +110,8 @@ def write_vit(folder: Path) -> None:
 def has_probabilities(*expected: float) -> Callable[[bytes], None]:
     def check(output: bytes) -> None:
         found = {each["label"]: each["probability"] for each in json.loads(output)}
-        assert found == pytest.approx(dict(zip(LABELS, expected, strict=True)), abs=1e-4)
+        # Pillow may round a scaled pixel the other way if it lies halfway between two bytes.
+        assert found == pytest.approx(dict(zip(LABELS, expected, strict=True)), abs=1e-3)
 
     return check
 
