@@ -19,7 +19,7 @@ pub const MAX_RUNNING: usize = 64;
 const MAX_ROWS: usize = 256;
 
 /// The memory for the caches and for what grows with the vocabulary: the tokenizer and the scores.
-const SHARED_BYTES: u64 = 232 << 20;
+const SHARED_BYTES: u64 = 208 << 20;
 const BYTES_PER_WORD: u64 = 512;
 const MIN_CACHE_BYTES: u64 = 32 << 20;
 
