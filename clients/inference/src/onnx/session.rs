@@ -53,27 +53,15 @@ impl Session {
         let shapes: Vec<_> = values.iter().map(|value| value.shape().to_vec()).collect();
         self.inputs.check_shapes(&shapes).map_err(|error| self.explain(error))?;
         let inputs = self.model.input_ids().iter().copied().zip(values.into_iter().map(Into::into));
-        // The optimiser gives equal constants one id, which rten would refuse to compute twice.
         let ids: Vec<_> = outputs.iter().map(|&index| self.model.output_ids()[index]).collect();
-        let mut distinct = ids.clone();
-        distinct.sort();
-        distinct.dedup();
-        let results =
-            self.model.run(inputs.collect(), &distinct, None).map_err(|error| {
-                match error.node_path().last().and_then(|name| (*name)?.split_once(OVERFLOW_CHECK))
-                {
-                    Some((node, _)) => {
-                        anyhow!(
-                            "the result of {node} is too large for the engine's 32-bit integers"
-                        )
-                    }
-                    None => anyhow!("{error}"),
+        self.model.run(inputs.collect(), &ids, None).map_err(|error| {
+            match error.node_path().last().and_then(|name| (*name)?.split_once(OVERFLOW_CHECK)) {
+                Some((node, _)) => {
+                    anyhow!("the result of {node} is too large for the engine's 32-bit integers")
                 }
-            })?;
-        if ids == distinct {
-            return Ok(results);
-        }
-        Ok(ids.iter().map(|id| results[distinct.partition_point(|x| x < id)].clone()).collect())
+                None => anyhow!("{error}"),
+            }
+        })
     }
 
     /// Adds to a complaint about the inputs what they should be.

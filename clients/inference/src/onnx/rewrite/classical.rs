@@ -92,9 +92,8 @@ fn normalise(node: &NodeProto, x: &str, nodes: &mut Nodes) -> Result<String> {
         other => bail!("the engine lacks norm={other}"),
     };
     let (x, last) = (nodes.cast(x, DataType::FLOAT), nodes.ints(&[-1]));
-    let (norm, zero, one) =
-        (nodes.add(reduction, &[&x, &last]), nodes.float(0.0), nodes.float(1.0));
-    let is_zero = nodes.add("Equal", &[&norm, &zero]);
+    let norm = nodes.add(reduction, &[&x, &last]);
+    let (is_zero, one) = (nodes.is_zero(&norm), nodes.float(1.0));
     let divisor = nodes.add("Where", &[&is_zero, &one, &norm]);
     Ok(nodes.divide(&x, &divisor))
 }

@@ -39,10 +39,14 @@ pub fn correct(mut node: NodeProto, opset: i64, values: &Values, nodes: &mut Nod
     let result = match node.operator() {
         // rten's booleans are integers, and so its cast would keep 2 and drop 0.5.
         "Cast" if target_of(&node) == Some(DataType::BOOL) => {
-            let [x] = node.inputs()?;
-            let (number, zero) = (nodes.cast(x, DataType::FLOAT), nodes.float(0.0));
-            let is_zero = nodes.add("Equal", &[&number, &zero]);
+            let is_zero = nodes.is_zero(node.inputs::<1>()?[0]);
             nodes.add("Not", &[&is_zero])
+        }
+        // rten takes zero for positive.
+        "Sign" => {
+            let [x] = node.inputs()?;
+            let (is_zero, sign) = (nodes.is_zero(x), nodes.add("Sign", &[x]));
+            nodes.add("Where", &[&is_zero, x, &sign])
         }
         operator @ ("ArgMax" | "ArgMin") => {
             let (axis, keeps) = (node.int("axis").unwrap_or(0), node.int("keepdims").unwrap_or(1));
@@ -70,6 +74,9 @@ pub fn correct(mut node: NodeProto, opset: i64, values: &Values, nodes: &mut Nod
         {
             check_range(&node, nodes)?
         }
+        "MatMul" | "MatMulInteger" if !values.is_matrix(node.inputs::<2>()?[1]) => {
+            multiply_perhaps_by_vector(&node, nodes)?
+        }
         _ => {
             nodes.list.push(node);
             return Ok(());
@@ -85,6 +92,7 @@ fn refuse_wrong_results(node: &NodeProto) -> Result<()> {
     ensure!(node.ints("kernel_shape").len() <= 2, "the engine lacks kernels with three axes");
     match operator {
         "Resize" if node.text("mode") == Some("cubic") => bail!("the engine lacks mode=cubic"),
+        "BitCast" | "NonMaxSuppression" => bail!("the engine lacks this operator"),
         "GRU" if node.int("linear_before_reset").unwrap_or(0) == 0 => {
             bail!("the engine lacks linear_before_reset=0")
         }
@@ -132,6 +140,21 @@ fn needs_true_division(node: &NodeProto, values: &Values) -> Result<bool> {
     let ([_, divisor], [quotient]) = (node.inputs()?, node.outputs()?);
     let is_norm = values.comes_from(divisor, &["Sqrt", "Add", "ReduceMean"]);
     Ok(values.is_rounded(quotient) || values.varies(divisor) && !is_norm)
+}
+
+/// rten leaves an axis of size 1 on the product of a stack of matrices and a vector.
+fn multiply_perhaps_by_vector(node: &NodeProto, nodes: &mut Nodes) -> Result<String> {
+    let (product, first, one) = (nodes.add_node(node.clone()), nodes.ints(&[0]), nodes.ints(&[1]));
+    let [left_axes, right_axes] = node.inputs()?.map(|name| {
+        let shape = nodes.add("Shape", &[name]);
+        nodes.add("Shape", &[&shape])
+    });
+    let is_vector = nodes.add("Equal", &[&right_axes, &one]);
+    let (fewer, all) = (nodes.add("Sub", &[&left_axes, &one]), nodes.ints(&[i32::MAX]));
+    let end = nodes.add("Where", &[&is_vector, &fewer, &all]);
+    let shape = nodes.add("Shape", &[&product]);
+    let shape = nodes.add("Slice", &[&shape, &first, &end]);
+    Ok(nodes.add_with("Reshape", &[&product, &shape], &[("allowzero", 1)]))
 }
 
 /// rten's integers wrap at 32 bits. This repeats a node with floats, and makes a result that is too

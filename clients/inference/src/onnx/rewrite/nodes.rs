@@ -159,6 +159,11 @@ impl Nodes {
         output
     }
 
+    pub fn is_zero(&mut self, x: &str) -> String {
+        let (number, zero) = (self.cast(x, DataType::FLOAT), self.float(0.0));
+        self.add("Equal", &[&number, &zero])
+    }
+
     /// Divides by two copies of the divisor, since rten would multiply by the reciprocal of one.
     pub fn divide(&mut self, x: &str, divisor: &str) -> String {
         let (new_axis, two, first) = (self.ints(&[-1]), self.ints(&[2]), self.int(0));

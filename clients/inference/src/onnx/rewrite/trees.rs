@@ -124,7 +124,7 @@ impl<'a> Forest<'a> {
         let (rows, one) = (nodes.add_with("Shape", &[x], &[("end", 1)]), nodes.ints(&[1]));
         let column = nodes.add_with("Concat", &[&rows, &one], &[("axis", 0)]);
 
-        let mut total = nodes.float(0.0);
+        let (mut total, mut lost) = (nodes.float(0.0), nodes.float(0.0));
         for group in self.trees.chunks(GROUP) {
             let (roots, depths): (Vec<_>, Vec<_>) = group.iter().copied().unzip();
             let roots = nodes.ints(&roots);
@@ -141,14 +141,18 @@ impl<'a> Forest<'a> {
                 }
                 at = nodes.add("Where", &[&holds, &yes, &no]);
             }
-            // If the trees are added one by one, classes with equal votes get equal sums.
+            // Keeping what each addition rounds away lets a tie of the votes remain a tie.
             for index in 0..group.len() {
                 let index = nodes.int(index as i32);
                 let leaf = nodes.add_with("Gather", &[&at, &index], &[("axis", 1)]);
                 let score = nodes.add("Gather", &[&scores, &leaf]);
-                total = nodes.add("Add", &[&total, &score]);
+                let sum = nodes.add("Add", &[&total, &score]);
+                let added = nodes.add("Sub", &[&sum, &total]);
+                let rest = nodes.add("Sub", &[&score, &added]);
+                (total, lost) = (sum, nodes.add("Add", &[&lost, &rest]));
             }
         }
+        total = nodes.add("Add", &[&total, &lost]);
         if self.averages {
             let count = nodes.float(self.trees.len() as f32);
             total = nodes.divide(&total, &count);

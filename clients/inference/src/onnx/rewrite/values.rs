@@ -17,6 +17,8 @@ pub struct Values {
     varying: HashSet<String>,
     /// Values that will be rounded to whole numbers, perhaps after some arithmetic.
     rounded: HashSet<String>,
+    /// Values that are known to have at least two axes.
+    matrices: HashSet<String>,
     /// The operator that computes each value, and its first input.
     sources: HashMap<String, (String, String)>,
     pub derived_bytes: u64,
@@ -29,6 +31,9 @@ impl Values {
             let tensor = value.r#type.as_mut().and_then(|kind| kind.tensor_type.as_mut());
             let Some(tensor) = tensor else { continue };
             self.types.extend(value.name.clone().zip(tensor.elem_type));
+            if tensor.shape.as_ref().is_some_and(|shape| shape.dim.len() >= 2) {
+                self.matrices.extend(value.name.clone());
+            }
             // These stand for any size, but rten would take two such axes to be equal.
             for axis in tensor.shape.iter_mut().flat_map(|shape| &mut shape.dim) {
                 axis.dim_param.take_if(|name| name.is_empty() || name == "?");
@@ -59,6 +64,7 @@ impl Values {
         self.types.extend(tensor.data_type.map(|data_type| (name.into(), data_type)));
         self.constants.insert(name.into(), elements_of(tensor));
         self.varying.remove(name);
+        self.matrices.extend((tensor.dims.len() >= 2).then(|| name.into()));
     }
 
     pub fn note(&mut self, node: &NodeProto) {
@@ -66,6 +72,13 @@ impl Values {
         let has_subgraph = node.attribute.iter().any(|attribute| attribute.g.is_some());
         let varies = !matches!(operator, "Shape" | "Size")
             && (has_subgraph || node.input.iter().any(|name| self.varies(name)));
+        let is_matrix = match operator {
+            "Transpose" => node.ints("perm").len() >= 2,
+            "Cast" | "DequantizeLinear" | "Div" | "Identity" | "Mul" => {
+                node.input.first().is_some_and(|name| self.is_matrix(name))
+            }
+            _ => false,
+        };
         let sizes = node.input.iter().map(|name| self.constants.get(name).copied());
         let size = sizes.collect::<Option<Vec<_>>>().and_then(|sizes| sizes.into_iter().max());
         for (index, name) in node.output.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
@@ -73,6 +86,7 @@ impl Values {
                 self.types.entry(name.clone()).or_insert(data_type);
             }
             self.varying.extend(varies.then(|| name.clone()));
+            self.matrices.extend(is_matrix.then(|| name.clone()));
             let source = node.input.first().map(|input| (operator.into(), input.clone()));
             self.sources.extend(source.map(|source| (name.clone(), source)));
             if let ("Constant", Some(tensor)) = (operator, value_of(node)) {
@@ -87,14 +101,12 @@ impl Values {
     fn type_of_output(&self, node: &NodeProto, index: usize) -> Option<DataType> {
         let like_input = |index: usize| self.type_of(node.input.get(index)?);
         match node.operator() {
-            "Shape" | "Size" | "ArgMax" | "ArgMin" | "NonZero" | "NonMaxSuppression" => {
-                Some(DataType::INT64)
-            }
+            "Shape" | "Size" | "ArgMax" | "ArgMin" | "NonZero" => Some(DataType::INT64),
             "Equal" | "Less" | "LessOrEqual" | "Greater" | "GreaterOrEqual" | "IsNaN" | "IsInf" => {
                 Some(DataType::BOOL)
             }
             "TopK" if index == 1 => Some(DataType::INT64),
-            "Cast" | "BitCast" => target_of(node),
+            "Cast" => target_of(node),
             "Constant"
                 if node.attribute("value_int").or(node.attribute("value_ints")).is_some() =>
             {
@@ -122,6 +134,10 @@ impl Values {
 
     pub fn varies(&self, name: &str) -> bool {
         self.varying.contains(name)
+    }
+
+    pub fn is_matrix(&self, name: &str) -> bool {
+        self.matrices.contains(name)
     }
 
     pub fn is_rounded(&self, name: &str) -> bool {
