@@ -179,6 +179,7 @@ def test_dimensions_shorten_a_vector_and_keep_its_length(infer: Infer, model: Fo
     assert len(three.json()["vector"]) == 3
     assert three.header["prompt_tokens"] == three.json()["tokens"]
     assert "have only 12" in many.header["error"]
+    assert "have only 12" in infer.refusal(model("modules"), "embed", "--dimensions=13")
 
 
 def test_lines_give_the_results_of_single_texts(infer: Infer, model: Folders) -> None:

@@ -70,6 +70,11 @@ pub fn embed(parser: Parser) -> Result<Job> {
     let is_causal = class.ends_with("ForCausalLM") && config.peek("/is_causal") != false;
     let pooling = Pooling::read(listed, is_causal)?;
     let steps: Vec<_> = modules.map(Step::read).collect::<Result<_>>()?;
+    // Without a list of modules, a graph may have its own, so only its result tells the size.
+    let state_size = config.peek("/hidden_size").as_u64().or(config.peek("/dim").as_u64());
+    if let (Some(wanted), Some(size), Some(_)) = (arguments.dimensions, state_size, listed) {
+        check_dimensions(wanted.get(), pooling.final_size(size as usize, &steps))?;
+    }
     let blueprint = Blueprint::read(&config, Head::None, sentences.modules.is_empty())?;
     let tokenizer = Tokenizer::load(&config)?;
     let limit = blueprint.max_length.min(sentences.max_length.unwrap_or(tokenizer.max_length));
@@ -189,10 +194,15 @@ impl Embedder {
     }
 }
 
+fn check_dimensions(size: usize, full: usize) -> Result<()> {
+    ensure!(size <= full, "dimensions is {size}, but the model's vectors have only {full}");
+    Ok(())
+}
+
 /// Returns the first numbers of a vector. If it had length 1, so have they, as in OpenAI's API.
 fn shortened(vector: Vec<f32>, size: usize) -> Result<Vec<f32>> {
     let full = vector.len();
-    ensure!(size <= full, "dimensions is {size}, but the model's vectors have only {full}");
+    check_dimensions(size, full)?;
     let vector = Tensor::new(vector, &candle_core::Device::Cpu)?;
     let is_unit = (length_of(&vector)?.to_scalar::<f32>()? - 1.0).abs() < 1e-5;
     let start = vector.narrow(0, 0, size)?;

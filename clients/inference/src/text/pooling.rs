@@ -69,6 +69,14 @@ impl Pooling {
         Ok(Self { modes, includes_prompt })
     }
 
+    /// Returns the size of a vector after `steps`, for states of a size.
+    pub fn final_size(&self, size: usize, steps: &[Step]) -> usize {
+        steps.iter().fold(size.saturating_mul(self.modes.len()), |size, step| match step {
+            Step::Dense(_, dense) => dense.outputs,
+            _ => size,
+        })
+    }
+
     /// Returns the vector for all states but the first `skipped`.
     pub fn apply(&self, states: &Tensor, skipped: usize) -> Result<Tensor> {
         let all = states.dim(0)?;
