@@ -16,6 +16,7 @@ from harness.tools.inference import Infer, Item
 
 Arrays = dict[str, np.ndarray]
 TOLERANCE = 1e-5  # absolute and relative
+NARROWING = ("--ignore-setting", "float64")
 TYPES = {
     "F16": "float16",
     "F32": "float32",
@@ -28,7 +29,7 @@ TYPES = {
 }
 SCIKIT_LEARN = """logistic-2 pipeline linear-svc ridge perceptron bayes k-means norm-l1 norm-l2
     norm-max tree stump forest-2 forest-3 forest-regressor forest-missing boosting-2 boosting-3
-    boosting-missing doubles"""
+    boosting-missing"""
 OTHERS = """pytorch torchscript booleans ties old-softmax dropout one-bias floor halves longs bytes
     byte-convolution four-bits-1 four-bits-3"""
 REFUSALS = {
@@ -92,10 +93,17 @@ def own(reference: Callable[..., Any], tmp_path_factory: pytest.TempPathFactory)
 
 @pytest.mark.parametrize("name", [*SCIKIT_LEARN.split(), *OTHERS.split()])
 def test_a_model_agrees_with_onnxruntime(infer: Infer, own: Path, name: str) -> None:
-    [outcome] = infer.batch(own / name, "run", items=[(own / name / "input").read_bytes()])
-    assert "error" not in outcome.header, outcome.header
-    assert not differences(outcome.content, own / name)
-    assert ("computed as float32" in outcome.header.get("warning", "")) == (name == "doubles")
+    output = infer.output(own / name, "run", input=(own / name / "input").read_bytes())
+    assert not differences(output, own / name)
+
+
+def test_doubles_are_narrowed_only_on_request(infer: Infer, own: Path) -> None:
+    model, given = own / "doubles", (own / "doubles/input").read_bytes()
+    plan = infer.plan(model, "run", outlines={"model.onnx": model / "model.onnx"})
+    for ran in (plan, infer.run(model, "run", input=given)):
+        assert ran.returncode == 1
+        assert "accept that with --ignore-setting float64" in ran.stderr.decode()
+    assert not differences(infer.output(model, *NARROWING, "run", input=given), model)
 
 
 def test_the_cases_of_the_standard_are_right(
@@ -104,7 +112,7 @@ def test_the_cases_of_the_standard_are_right(
     reference("tensors_reference.py", tmp_path, "standard")
     cases, wrong = set(), []
     for group in tmp_path.iterdir():
-        output = infer.output(group, "run", input=(group / "input").read_bytes())
+        output = infer.output(group, *NARROWING, "run", input=(group / "input").read_bytes())
         wrong += differences(output, group, 1e-4)
         cases |= {name.partition("/")[0] for name in arrays_of(output)}
     assert not wrong

@@ -157,9 +157,25 @@ impl Settings {
     }
 }
 
+/// What else a model asks for that the program cannot follow, each with its name and a message.
+static UNFOLLOWED: Mutex<Vec<(&str, &str)>> = Mutex::new(Vec::new());
+
+/// Makes `review` refuse the model, unless the user ignores this name like an unknown setting.
+pub fn refuse_unless_ignored(name: &'static str, message: &'static str) {
+    UNFOLLOWED.lock().expect("there is one thread").push((name, message));
+}
+
 /// Returns a warning for each opened file with members that nothing has read, or fails if `policy`
 /// says so. The user accepts that the members `ignored` are not followed.
 pub fn review(policy: Unknown, ignored: &[String]) -> Result<Vec<String>> {
+    for (name, message) in UNFOLLOWED.lock().expect("there is one thread").iter() {
+        if !ignored.iter().any(|each| each == name) {
+            bail!(
+                "unsupported model: {message}, or accept that with --ignore-setting {name} \
+                 (ignore_settings= in Python)"
+            );
+        }
+    }
     let mut findings = Vec::new();
     for (file, (json, readings)) in OPENED.lock().expect("there is one thread").iter() {
         let mut unread = Vec::new();
@@ -227,8 +243,8 @@ fn pointer_to(path: &Path) -> String {
         Path::Root => String::new(),
         Path::Seq { parent, index } => format!("{}/{index}", pointer_to(parent)),
         Path::Map { parent, key } => format!("{}/{}", pointer_to(parent), escaped(key)),
-        Path::Some { parent } | Path::NewtypeStruct { parent } | Path::NewtypeVariant { parent } => {
-            pointer_to(parent)
-        }
+        Path::Some { parent }
+        | Path::NewtypeStruct { parent }
+        | Path::NewtypeVariant { parent } => pointer_to(parent),
     }
 }

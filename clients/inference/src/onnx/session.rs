@@ -13,7 +13,7 @@ pub struct Session {
     model: Model,
     pub(super) inputs: Ports,
     pub(super) outputs: Ports,
-    pub(super) findings: Findings,
+    findings: Findings,
 }
 
 impl Session {

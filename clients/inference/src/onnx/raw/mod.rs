@@ -20,8 +20,6 @@ use crate::model::settings::Unknown;
 /// What a graph needs for its intermediate values cannot be known from the graph alone.
 const WORKING_MB: u64 = 300;
 
-const NARROWED: &str = "the graph has float64 values, which were computed as float32";
-
 /// An item's arrays. One that stands alone has no name.
 type Arrays<'a> = Vec<(Option<String>, Array<'a>)>;
 
@@ -73,8 +71,7 @@ fn run_item(session: &Session, item: &Item) -> Result<Output> {
     }
     drop(results);
     let content = if is_json { json::write(&arrays)? } else { write_safetensors(&arrays)? };
-    let warning = session.findings.has_doubles.then(|| NARROWED.into());
-    Ok(Output { content, warning, ..Output::default() })
+    Ok(Output { content, ..Output::default() })
 }
 
 /// Returns a value for each input of the graph.

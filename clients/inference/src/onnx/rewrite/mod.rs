@@ -17,6 +17,7 @@ use rten_onnx::onnx::{DataType, GraphProto, ModelProto, NodeProto};
 pub use self::corrections::OVERFLOW_CHECK;
 use self::nodes::{Node, Nodes};
 use self::values::Values;
+use crate::model::settings;
 
 /// The versions of the standard operators. A later one could change what an operator means.
 const OPSETS: RangeInclusive<i64> = 7..=29;
@@ -26,8 +27,6 @@ const OPSETS: RangeInclusive<i64> = 7..=29;
 pub struct Findings {
     /// Whether it quantises a tensor by the range of all its rows.
     pub scales_by_batch: bool,
-    /// Whether it has doubles, which rten computes with 32 bits.
-    pub has_doubles: bool,
     /// The size of the values that rten computes from weights alone, and then keeps.
     pub derived_bytes: u64,
 }
@@ -45,8 +44,14 @@ pub fn apply(model: &mut ModelProto) -> Result<Findings> {
     let mut rewriter = Rewriter { opset, ..Rewriter::default() };
     model.graph.iter_mut().try_for_each(|graph| rewriter.graph(graph))?;
     let Rewriter { values, scales_by_batch, .. } = rewriter;
-    let has_doubles = values.has(DataType::DOUBLE);
-    Ok(Findings { scales_by_batch, has_doubles, derived_bytes: values.derived_bytes })
+    if values.has_varying(DataType::DOUBLE) {
+        settings::refuse_unless_ignored(
+            "float64",
+            "its graph has float64 values, which the engine would compute as float32; export it \
+             with an example input of float32",
+        );
+    }
+    Ok(Findings { scales_by_batch, derived_bytes: values.derived_bytes })
 }
 
 fn is_standard(domain: Option<&str>) -> bool {

@@ -128,8 +128,8 @@ impl Values {
         self.types.get(name).copied()
     }
 
-    pub fn has(&self, data_type: DataType) -> bool {
-        self.types.values().any(|&found| found == data_type)
+    pub fn has_varying(&self, data_type: DataType) -> bool {
+        self.varying.iter().any(|name| self.type_of(name) == Some(data_type))
     }
 
     pub fn varies(&self, name: &str) -> bool {
