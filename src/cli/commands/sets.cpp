@@ -4,7 +4,9 @@
 #include <memory>
 
 #include "command.hpp"
+#include "models/vectors.hpp"
 #include "output/print.hpp"
+#include "output/warning.hpp"
 #include "sweep/set_results.hpp"
 #include "sweep/set_waiting.hpp"
 #include "vcp/base/try.hpp"
@@ -18,6 +20,7 @@ struct SetArguments {
   std::string id;
   std::string status;
   SetTarget target;
+  std::string npy;
   ListArguments list;
   bool json = false;
 };
@@ -51,9 +54,16 @@ Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
 }
 
 Result<Exit> write_outputs(Session& session, const SetArguments& arguments) {
+  const std::string& set = arguments.id;
+  const std::uint64_t items = count_batched_items(session, set);
   // The check comes first, so that it cannot miss a set that ends while its outputs are written.
-  VCP_TRY(warn_of_missing_outputs(session, arguments.id));
-  VCP_TRY(collect(session, arguments.id, arguments.target));
+  if (items == 0) VCP_TRY(warn_of_missing_outputs(session, set));
+  VCP_TRY_ASSIGN(const std::uint64_t completed,
+                 collect_with_vectors(session, set, arguments.target, arguments.npy));
+  if (completed < items) {
+    print_warning("outputs are missing: " + std::to_string(completed) + " of " +
+                  std::to_string(items) + " items completed; see `vcp sets show " + set + "`");
+  }
   return Exit::success;
 }
 
@@ -83,10 +93,11 @@ void add_sets(CLI::App& app, Commands& commands) {
        }});
   add_sets_retry(*sets, commands);
   commands.push_back({add_verb("wait", "Wait until a set has ended"),
-                      [arguments](Session& s) { return wait_for_set(s, arguments->id); }});
+                      [arguments](Session& s) { return wait_for_any_set(s, arguments->id); }});
 
   CLI::App* output_app = add_verb("output", "Write the outputs of a set, in order");
   declare(*output_app, arguments->target);
+  declare_npy(*output_app, arguments->npy);
   commands.push_back(
       {output_app, [arguments](Session& s) { return write_outputs(s, *arguments); }});
 

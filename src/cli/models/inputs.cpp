@@ -40,6 +40,10 @@ Result<ModelItems> items_of_table(const std::string& path, const std::string& co
     return fail(Code::invalid,
                 path + " " + flaw + "; its columns are " + plain_text(list_names(csv->names)));
   }
+  if (const std::string name = lower_case(*found); is_evident && name != "text" && name != "path") {
+    print_warning(path + ": the first row, '" + *found +
+                  "', is taken as the header; --column confirms that");
+  }
   const auto index = static_cast<std::size_t>(found - csv->names.begin());
   ModelItems items{.kind = "line"};
   for (std::size_t row = 0; row < csv->rows.size(); ++row) {
@@ -100,15 +104,22 @@ Result<ModelItems> read_items(const std::string& path, const std::string& column
                     .list = {{.name = fs::path(path).filename().string(), .path = path}}};
 }
 
-void treat_as_paths(ModelItems& items, const std::string& table) {
+Result<> treat_as_paths(ModelItems& items, const std::string& table) {
+  if (items.kind == "file") return {};
   for (ModelItem& item : items.list) {
-    if (!item.path.empty() || !item.error.empty()) continue;
+    if (!item.error.empty()) continue;
     if (item.text.empty() || item.text.contains('\0')) {
       item.error = "it names no file";
     } else {
       item.path = (fs::path(table).parent_path() / std::exchange(item.text, {})).string();
     }
   }
+  std::error_code ignored;
+  const auto exists = [&ignored](const ModelItem& item) { return fs::exists(item.path, ignored); };
+  if (std::ranges::any_of(items.list, exists)) return {};
+  return fail(Code::invalid, table +
+                                 " names no file, relative to itself, but the model takes "
+                                 "images or recordings; for texts, choose another with --model");
 }
 
 std::uint64_t item_size(const ModelItems& items, const ModelItem& item) {

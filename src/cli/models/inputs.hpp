@@ -34,8 +34,8 @@ struct ModelItems {
 [[nodiscard]] Result<ModelItems> read_items(const std::string& path, const std::string& column,
                                             bool takes_objects);
 
-/// Takes the texts of a table as the paths of files, relative to the table.
-void treat_as_paths(ModelItems& items, const std::string& table);
+/// Takes the texts of a table as the paths of files, relative to the table. Fails if none is one.
+[[nodiscard]] Result<> treat_as_paths(ModelItems& items, const std::string& table);
 
 /// Returns about how many bytes an item has, without reading it.
 [[nodiscard]] std::uint64_t item_size(const ModelItems& items, const ModelItem& item);

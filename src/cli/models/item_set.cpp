@@ -15,6 +15,7 @@
 #include "sets/items.hpp"
 #include "submit/task_files.hpp"
 #include "sweep/set_waiting.hpp"
+#include "sweep/sweep.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 
@@ -36,10 +37,10 @@ std::string as_item_name(const std::string& name) {
 
 }  // namespace
 
-Result<std::string> ItemSet::submit_singly() {
+Result<std::string> ItemSet::submit_singly(bool has_placeholders) {
   std::vector<Span> spans;
   for (std::size_t i = 0; i < items_.list.size(); ++i) spans.push_back({.first = i, .count = 1});
-  return submit_spans(model_.task, spans, /*as_batches=*/false);
+  return submit_spans(model_.task, spans, has_placeholders ? Form::filled_in : Form::single);
 }
 
 Result<std::string> ItemSet::submit_batches(std::optional<std::uint32_t> per_task) {
@@ -57,11 +58,11 @@ Result<std::string> ItemSet::submit_batches(std::optional<std::uint32_t> per_tas
     ++spans.back().count;
     bytes += size;
   }
-  return submit_spans(model_.task, spans, /*as_batches=*/true);
+  return submit_spans(model_.task, spans, Form::batch);
 }
 
-Result<SetInfo> ItemSet::wait_for_batches(const std::string& set) {
-  VCP_TRY_ASSIGN(SetInfo ended, wait_for_set_end(session_, set));
+Result<SetInfo> ItemSet::wait_for_batches(const std::string& set, const std::string& way_back) {
+  VCP_TRY_ASSIGN(SetInfo ended, wait_for_set_end(session_, set, way_back));
   if (ended.failed == 0 || !ended.given_up.empty()) return ended;
   std::vector<std::string> further;
   VCP_TRY(for_each_task(session_, set, "failed", [&](const TaskInfo& task) -> Result<> {
@@ -77,10 +78,12 @@ Result<SetInfo> ItemSet::wait_for_batches(const std::string& set) {
     for (std::size_t i = 0; i < batch->count; ++i) {
       spans.push_back({.first = batch->first + i, .count = 1});
     }
-    VCP_TRY_ASSIGN(further.emplace_back(), submit_spans(pattern, spans, /*as_batches=*/true));
+    VCP_TRY_ASSIGN(further.emplace_back(), submit_spans(pattern, spans, Form::batch));
     return {};
   }));
-  for (const std::string& singles : further) VCP_TRY(wait_for_set_end(session_, singles));
+  for (const std::string& singles : further) {
+    VCP_TRY(wait_for_set_end(session_, singles, way_back));
+  }
   return ended;
 }
 
@@ -92,7 +95,7 @@ std::size_t ItemSet::default_per_task() {
 }
 
 Result<std::string> ItemSet::submit_spans(const Submission& pattern, const std::vector<Span>& spans,
-                                          bool as_batches) {
+                                          Form form) {
   const ModelLayout& layout = model_layout();
   const std::vector<SentFile> files = sent_blobs(model_.blobs);
   const auto body_of = [&](const std::string& set, std::uint32_t index) -> Result<std::string> {
@@ -100,11 +103,14 @@ Result<std::string> ItemSet::submit_spans(const Submission& pattern, const std::
     task.set_id = set;
     task.set_index = index;
     std::string bytes;
-    if (as_batches) {
+    if (form == Form::batch) {
       bytes = batch_input(spans[index], task);
     } else {
       const ModelItem& item = items_.list[spans[index].first];
       task.parameters.emplace_back(items_.kind, as_item_name(item.name));
+      if (form == Form::filled_in) {
+        VCP_TRY_ASSIGN(task, fill_in(task, task.parameters, index));
+      }
       Result<std::string> content = item_content(items_, item);
       if (!content) {
         return fail(content.error().code, name_of(spans[index]) + ": " + content.error().message);
@@ -149,11 +155,11 @@ std::string ItemSet::batch_input(Span span, Submission& task) {
 }
 
 std::string ItemSet::name_of(Span span) const {
-  const std::string first = std::to_string(span.first);
-  if (span.count > 1)
-    return "items " + first + " to " + std::to_string(span.first + span.count - 1);
-  return "item " + first + " (" + items_.kind + "=" + as_item_name(items_.list[span.first].name) +
-         ")";
+  if (span.count == 1) {
+    return name_of_item(span.first, {{items_.kind, as_item_name(items_.list[span.first].name)}});
+  }
+  return "items " + std::to_string(span.first) + " to " +
+         std::to_string(span.first + span.count - 1);
 }
 
 }  // namespace vcp::cli

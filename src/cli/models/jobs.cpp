@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "jobs.hpp"
 
+#include <algorithm>
 #include <iostream>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "submit/delivery.hpp"
 #include "submit/task_files.hpp"
 #include "sweep/set_waiting.hpp"
+#include "sweep/sweep.hpp"
 #include "sweep/sweep_checks.hpp"
 #include "vcp/base/try.hpp"
 #include "vectors.hpp"
@@ -33,16 +35,30 @@ bool predates_batches(const ModelJob& job) {
 /// Returns an option that such a script expects to apply to each item, or "" if none is given.
 std::string_view option_per_item(const ModelJob& job) {
   const Submission& task = job.request.task;
-  if (job.no_wait) return "--no-wait";
+  if (job.request.no_wait) return "--no-wait";
   if (task.reuse) return "--reuse";
   if (task.gas) return "--gas";
   if (task.max_time_sec) return "--max-time-sec";
   return task.memory_mb ? "--memory-mb" : "";
 }
 
+/// Returns whether an option such as --prefix has a sweep's placeholder, and so differs by file.
+bool differs_by_file(const ModelJob& job, const ModelItems& items) {
+  if (!predates_batches(job) || items.kind != "file") return false;
+  return std::ranges::any_of(templates_of(job.request.task), [](const std::string& text) {
+    return std::ranges::any_of(
+        find_placeholders(text, {{"file", ""}}).names,
+        [](const std::string& name) { return name == "file" || name == "index"; });
+  });
+}
+
 bool runs_in_batches(const ModelJob& job, const PreparedModel& model, const ModelItems& items) {
   if (!model.can_batch) {
     if (job.per_task > 1U) print_warning("--per-task: this program takes one item at a time");
+    return false;
+  }
+  if (differs_by_file(job, items)) {
+    std::cerr << "vcp: with {file} or {index} in an option, each item is a task\n";
     return false;
   }
   const bool classifies_texts =
@@ -61,7 +77,7 @@ bool runs_in_batches(const ModelJob& job, const PreparedModel& model, const Mode
 /// Checks before the work that the results can be written, and will replace none of its inputs.
 Result<> prepare_targets(ModelJob& job, const ModelItems& items) {
   SetTarget& target = job.target;
-  if (job.no_wait) {
+  if (job.request.no_wait) {
     if (!target.folder.empty() || !target.csv.empty()) {
       print_warning("with --no-wait nothing is written; `vcp sets output` takes --out and --csv");
     }
@@ -74,38 +90,20 @@ Result<> prepare_targets(ModelJob& job, const ModelItems& items) {
   return check_target(target, target.inputs);
 }
 
-/// Writes the results, and returns how many items have none.
-Result<std::uint64_t> write_model_results(Session& session, const std::string& set,
-                                          const ModelJob& job, std::size_t count) {
-  if (job.npy.empty()) return collect(session, set, job.target);
-  VectorArray array(count);
-  const VisitItem add = [&array](const SetItem& item) {
-    return is_completed(item.task) ? array.add(item.task.set_index, item.output) : Result<>();
-  };
-  const bool is_only = job.target.folder.empty() && job.target.csv.empty();
-  Result<std::uint64_t> missing =
-      is_only ? for_each_item(session, set, "", add) : collect(session, set, job.target, add);
-  if (missing) VCP_TRY(array.save(job.npy));
-  return missing;
-}
-
 void print_unread_items(const ModelItems& items) {
   for (const ModelItem& item : items.list) {
     if (!item.error.empty()) print_warning(items.kind + " " + item.name + ": " + item.error);
   }
 }
 
-/// Waits for the set, and returns false if something is already known to be missing.
-Result<bool> wait_for_items(Session& session, ItemSet& runner, const std::string& set,
-                            bool has_batches) {
+Result<> wait_for_items(Session& session, ItemSet& runner, const std::string& set, bool has_batches,
+                        const std::string& way_back) {
   if (!has_batches) {
-    VCP_TRY_ASSIGN(const Exit exit, wait_for_set(session, set));
-    return exit == Exit::success;
+    VCP_TRY(wait_for_set(session, set, way_back));
+    return {};
   }
-  VCP_TRY_ASSIGN(const SetInfo ended, runner.wait_for_batches(set));
-  if (ended.cancelled == 0) return true;
-  VCP_TRY(warn_of_missing_outputs(session, set));
-  return false;
+  VCP_TRY_ASSIGN(const SetInfo ended, runner.wait_for_batches(set, way_back));
+  return ended.cancelled == 0 ? Result<>() : warn_of_missing_outputs(session, set);
 }
 
 }  // namespace
@@ -117,38 +115,39 @@ Result<Exit> run_model_job(Session& session, ModelJob& job) {
   if (command != "generate") task.seed = task.seed.value_or(0);
   VCP_TRY_ASSIGN(ModelItems items, read_items(job.inputs, job.column, command == "run"));
   items.query = job.query;
-  // A table's cells can be texts or paths, and only a plan tells which.
-  job.request.may_skip_plan = job.no_wait && predates_batches(job) && items.kind == "file";
+  // For `classify`, a table's cells can be texts or paths, and only a plan tells which.
+  job.request.may_skip_plan = command == "embed" || (command == "classify" && items.kind == "file");
   VCP_TRY_ASSIGN(const bool can_plan, find_inference_program(session, task));
   VCP_TRY_ASSIGN(const PreparedModel model, prepare_model(session, job.request, can_plan));
   for (const std::string& warning : model.plan.warnings) print_warning(warning);
-  if (model.plan.takes_files && command != "run") treat_as_paths(items, job.inputs);
+  if (model.plan.takes_files && command != "run") VCP_TRY(treat_as_paths(items, job.inputs));
   job.target.inputs.insert(model.sources.begin(), model.sources.end());
   VCP_TRY(prepare_targets(job, items));
 
   ItemSet runner(session, model, items);
   const bool has_batches = runs_in_batches(job, model, items);
-  VCP_TRY_ASSIGN(const std::string set,
-                 has_batches ? runner.submit_batches(job.per_task) : runner.submit_singly());
+  VCP_TRY_ASSIGN(const std::string set, has_batches
+                                            ? runner.submit_batches(job.per_task)
+                                            : runner.submit_singly(differs_by_file(job, items)));
   print_unread_items(items);
-  if (job.no_wait) return print(set + "\n");
-  VCP_TRY_ASSIGN(const bool may_be_whole, wait_for_items(session, runner, set, has_batches));
-  const Result<std::uint64_t> missing = write_model_results(session, set, job, items.list.size());
-  if (!missing) {
-    return fail(missing.error().code,
-                missing.error().message + "; `vcp sets output " + set + "` writes the outputs");
-  }
-  if (may_be_whole && *missing == 0) return Exit::success;
+  if (job.request.no_wait) return print(set + "\n");
+  const std::string way_back = "`vcp sets output " + set +
+                               (job.npy.empty() ? "" : " --npy " + job.npy) +
+                               "` writes the outputs";
+  VCP_TRY(wait_for_items(session, runner, set, has_batches, way_back));
+  const Result<std::uint64_t> completed = collect_with_vectors(session, set, job.target, job.npy);
+  if (!completed) return fail(completed.error().code, completed.error().message + "; " + way_back);
+  if (*completed == items.list.size()) return Exit::success;
   if (has_batches) std::cerr << "vcp: the results are those of set " << set << '\n';
   return Exit::failure;
 }
 
 Result<Exit> run_model_task(Session& session, ModelJob& job, std::string prompt, bool as_json) {
-  job.request.may_skip_plan = job.no_wait;
+  job.request.may_skip_plan = true;
   VCP_TRY_ASSIGN(const bool can_plan, find_inference_program(session, job.request.task));
   VCP_TRY_ASSIGN(const PreparedModel model, prepare_model(session, job.request, can_plan));
   // Otherwise the task's log is shown, which has the same warnings.
-  if (job.no_wait || as_json) {
+  if (job.request.no_wait || as_json) {
     for (const std::string& warning : model.plan.warnings) print_warning(warning);
   }
   VCP_TRY_ASSIGN(const Input input, prompt.size() > kMaxInlineInputBytes
@@ -157,7 +156,7 @@ Result<Exit> run_model_task(Session& session, ModelJob& job, std::string prompt,
   const std::string body =
       submission_body(model.task, model.task.module, input, sent_blobs(model.blobs));
   const auto response = session.post("/tasks", body, "application/json");
-  if (!response || job.no_wait) return print_member(response, "task_id", as_json);
+  if (!response || job.request.no_wait) return print_member(response, "task_id", as_json);
   return deliver(session, *response, as_json, "");
 }
 

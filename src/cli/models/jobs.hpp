@@ -21,7 +21,6 @@ struct ModelJob {
   std::optional<std::uint32_t> per_task = {};
   SetTarget target = {};
   std::string npy = {};
-  bool no_wait = false;
 };
 
 /// Runs the job as a set, and writes out its results.

@@ -15,6 +15,7 @@
 #include "sweep/sweep_checks.hpp"
 #include "text_option.hpp"
 #include "vcp/base/try.hpp"
+#include "vectors.hpp"
 
 namespace vcp::cli {
 
@@ -120,7 +121,8 @@ CLI::Option* declare_items(const ModelCommand& command, const std::string& name,
                   "(default: the only column, or the member text)")
       ->type_name("NAME");
   declare(command.app, command.arguments.target);
-  command.app.add_flag("--no-wait", command.arguments.no_wait, "print the set's id and exit");
+  command.app.add_flag("--no-wait", command.arguments.request.no_wait,
+                       "print the set's id and exit");
   return inputs;
 }
 
@@ -143,9 +145,7 @@ void add_embed(CLI::App& models, Commands& commands) {
       ->check(check_utf8);
   add_count(app, "--dimensions", arguments.dimensions, "keep only this many numbers of each vector")
       ->check(CLI::Range(1, 1'000'000));
-  app.add_option("--npy", arguments.npy, "write the vectors to this file, as one array for NumPy")
-      ->type_name("FILE")
-      ->excludes("--no-wait");
+  declare_npy(app, arguments.npy)->excludes("--no-wait");
 }
 
 void add_rerank(CLI::App& models, Commands& commands) {

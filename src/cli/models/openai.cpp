@@ -18,6 +18,7 @@
 #include "output/warning.hpp"
 #include "sets/items.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vectors.hpp"
@@ -123,7 +124,9 @@ Result<> write_embedding(json::Writer& writer, const ApiRequest& request, std::s
   if (request.wants_base64) {
     writer.base64(packed);
   } else {
-    writer.raw(vector.source());
+    std::string numbers(vector.source());
+    std::erase_if(numbers, is_white_space);  // A line break would split the response.
+    writer.raw(numbers);
   }
   if (text_at(result, "truncated") == "true") writer.member("truncated", true);
   return {};
@@ -157,19 +160,23 @@ Result<> add_result(ApiRequest& request, const SetItem& item) {
 Result<> run_api_requests(Session& session, ModelRequest common,
                           const std::vector<ApiRequest*>& requests,
                           std::optional<std::uint32_t> per_task) {
+  const char* const advice =
+      common.model.empty() ? "; --model replaces the model of all requests" : "";
   common.model = requests.front()->model;
   common.task.argv = {requests.front()->is_chat ? "generate" : "embed"};
-  VCP_TRY_ASSIGN(const PreparedModel model, prepare_model(session, common, /*can_plan=*/true));
-  for (const std::string& warning : model.plan.warnings) print_warning(warning);
+  const Result<PreparedModel> model = prepare_model(session, common, /*can_plan=*/true);
+  if (!model) return fail(model.error().code, model.error().message + advice);
+  for (const std::string& warning : model->plan.warnings) print_warning(warning);
   ModelItems items{.kind = "line"};
   std::vector<ApiRequest*> owners;
   for (ApiRequest* const request : requests) {
     owners.insert(owners.end(), request->items.size(), request);
     std::ranges::move(request->items, std::back_inserter(items.list));
   }
-  ItemSet runner(session, model, items);
+  ItemSet runner(session, *model, items);
   VCP_TRY_ASSIGN(const std::string set, runner.submit_batches(per_task));
-  VCP_TRY(runner.wait_for_batches(set));
+  VCP_TRY(runner.wait_for_batches(
+      set, "to keep its work, let it end, and repeat this command with --reuse"));
   VCP_TRY(for_each_item(session, set, "", [&owners](const SetItem& item) -> Result<> {
     if (item.task.set_index >= owners.size()) return {};
     ApiRequest& request = *owners[item.task.set_index];

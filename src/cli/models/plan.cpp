@@ -24,10 +24,6 @@ namespace {
 constexpr std::size_t kMaxPlanBytes = std::size_t{1} << 20;
 constexpr std::size_t kMaxPlanWarnings = 100;
 
-/// How long a command that should not wait gives a node to take its plan, and then to end it.
-constexpr int kPlanStartSeconds = 3;
-constexpr int kPlanEndSeconds = 15;
-
 /// Returns the user's choice of nodes and verification, without limits, names and tags.
 Submission planning_task(const Submission& task) {
   Submission plan{.module = task.module,
@@ -80,19 +76,26 @@ Result<std::string> submit_plan(Session& session, const Submission& task, const 
   return session.post("/tasks", body, "application/json");
 }
 
-/// Returns whether a task ends within a short wait, and cancels it otherwise.
-Result<bool> ends_soon(Session& session, const std::string& submitted) {
+/// Returns whether a task ends in time, and cancels it otherwise.
+Result<bool> ends_in_time(Session& session, const std::string& submitted, PlanPatience patience) {
+  constexpr int kStepSeconds = 3;
   VCP_TRY_ASSIGN(const std::string id, string_member(submitted, "task_id"));
-  const auto wait = [&](int seconds) {
-    return fetch<TaskInfo>(session, "/tasks/" + id + "?wait=" + std::to_string(seconds));
-  };
-  VCP_TRY_ASSIGN(TaskInfo task, wait(kPlanStartSeconds));
-  if (task.status != "pending") {
-    VCP_TRY_ASSIGN(task, wait(kPlanEndSeconds));
+  const std::string target = "/tasks/" + id + "?wait=" + std::to_string(kStepSeconds);
+  TaskInfo task;
+  for (int waited = kStepSeconds;; waited += kStepSeconds) {
+    VCP_TRY_ASSIGN(task, fetch<TaskInfo>(session, target));
+    const int limit = task.status == "pending" ? patience.start_seconds : patience.end_seconds;
+    if (has_ended(task) || waited >= limit) break;
   }
   // The task may end just now. Either way, its answer is no longer needed.
   if (!has_ended(task)) (void)session.post("/tasks/" + id + "/cancel", {}, {});
   return has_ended(task);
+}
+
+/// Returns the program's command, which follows the options for any command.
+std::string command_of(const Submission& task) {
+  return *std::ranges::find_if(task.argv,
+                               [](const std::string& word) { return !word.starts_with('-'); });
 }
 
 std::vector<std::string> strings_at(const json::Value& object, std::string_view name) {
@@ -103,9 +106,22 @@ std::vector<std::string> strings_at(const json::Value& object, std::string_view 
   return strings;
 }
 
+/// Returns whether items are files. The plan decides only where it must, because texts that are
+/// taken for paths would hand local files to a node.
+Result<bool> takes_files(const json::Value& plan, const std::string& command,
+                         const ModelFiles& model) {
+  if (command != "classify") return command == "transcribe" || command == "run";
+  if (text_at(plan, "items") != "files") return false;
+  const bool has_tokenizer =
+      model.small.contains("tokenizer.json") || model.small.contains("tokenizer_config.json");
+  if (!has_tokenizer || model.small.contains("preprocessor_config.json")) return true;
+  return fail(Code::malformed, "it asks for files, but the model takes texts");
+}
+
 /// Reads a plan, which comes from a node that may lie. It can choose only among the model's
 /// weights.
-Result<ModelPlan> read_plan(const std::string& output, const ModelFiles& model) {
+Result<ModelPlan> read_plan(const std::string& output, const std::string& command,
+                            const ModelFiles& model) {
   const ModelLayout& layout = model_layout();
   json::Document document;
   const auto root = document.parse(output);
@@ -116,9 +132,10 @@ Result<ModelPlan> read_plan(const std::string& output, const ModelFiles& model) 
   }
   const std::uint64_t per_task =
       std::clamp<std::uint64_t>(integer_at(*root, "per_task"), 1, layout.max_batch_items);
+  VCP_TRY_ASSIGN(const bool has_files, takes_files(*root, command, model));
   ModelPlan plan{.weights = strings_at(*root, "weights"),
                  .memory_mb = static_cast<std::uint32_t>(memory_mb),
-                 .takes_files = text_at(*root, "items") == "files",
+                 .takes_files = has_files,
                  .per_task = static_cast<std::uint32_t>(per_task),
                  .warnings = strings_at(*root, "warnings")};
   plan.warnings.resize(std::min(plan.warnings.size(), kMaxPlanWarnings));
@@ -141,10 +158,10 @@ std::vector<SentFile> sent_blobs(const TaskBlobs& blobs) {
 
 Result<std::optional<ModelPlan>> plan_model(Session& session, const Submission& task,
                                             const ModelFiles& model, const TaskBlobs& small,
-                                            bool may_give_up) {
+                                            PlanPatience patience) {
   VCP_TRY_ASSIGN(std::string submitted, submit_plan(session, task, model, small));
-  if (may_give_up) {
-    VCP_TRY_ASSIGN(const bool has_answer, ends_soon(session, submitted));
+  if (patience.end_seconds > 0) {
+    VCP_TRY_ASSIGN(const bool has_answer, ends_in_time(session, submitted, patience));
     if (!has_answer) return std::nullopt;
   }
   VCP_TRY_ASSIGN(const ReceivedTask ended, wait_for_end(session, std::move(submitted)));
@@ -156,7 +173,7 @@ Result<std::optional<ModelPlan>> plan_model(Session& session, const Submission& 
                                    (log.empty() ? "" : "\n" + log));
   }
   VCP_TRY_ASSIGN(const std::string output, output_of(ended.info));
-  Result<ModelPlan> plan = read_plan(output, model);
+  Result<ModelPlan> plan = read_plan(output, command_of(task), model);
   if (!plan) return fail(Code::malformed, whose + "gave an invalid plan: " + plan.error().message);
   return std::move(*plan);
 }

@@ -29,11 +29,18 @@ struct ModelPlan {
   std::vector<std::string> warnings = {};
 };
 
+/// How long to wait for a node to take a plan's task, and for its end. Zero is no limit.
+struct PlanPatience {
+  int start_seconds = 0;
+  int end_seconds = 0;
+};
+
 /// Asks the program what it needs, in a small task on the nodes that `task` may use. `small` are
-/// the model's small files. Fails with the program's words if it refuses the model. With
-/// `may_give_up`, returns nullopt unless a node answers within seconds.
+/// the model's small files. Fails with the program's words if it refuses the model. Returns
+/// nullopt unless a node answers in time.
 [[nodiscard]] Result<std::optional<ModelPlan>> plan_model(Session& session, const Submission& task,
                                                           const ModelFiles& model,
-                                                          const TaskBlobs& small, bool may_give_up);
+                                                          const TaskBlobs& small,
+                                                          PlanPatience patience);
 
 }  // namespace vcp::cli

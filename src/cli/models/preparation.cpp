@@ -15,6 +15,8 @@ namespace vcp::cli {
 
 namespace {
 
+constexpr std::uint32_t kUncheckedPerTask = 32;
+
 /// Uploads a file of the model unless the server has it. One hash serves both that and the check.
 Result<> send_model_file(Session& session, const std::string& path,
                          const std::filesystem::path& source, PreparedModel& prepared) {
@@ -50,18 +52,28 @@ Result<ModelPlan> assumed_plan(const ModelRequest& request, const ModelFiles& mo
 Result<ModelPlan> plan_and_fetch(Session& session, const ModelRequest& request, ModelFiles& model,
                                  const PreparedModel& prepared) {
   const std::string& usual = model_layout().unplanned_weights;
-  const bool may_give_up =
+  const bool may_skip =
       request.may_skip_plan && request.weights.empty() && model.weights.contains(usual);
+  // A node's first task takes minutes, because it compiles the program.
+  constexpr PlanPatience kBrief{.start_seconds = 3, .end_seconds = 18};
+  constexpr PlanPatience kLong{.start_seconds = 30, .end_seconds = 300};
+  PlanPatience patience;
+  if (request.no_wait) patience = may_skip ? kBrief : kLong;
   // Weights that have just arrived are checked too, by their outlines. They can name further files.
   constexpr int kMaxPlans = 4;
   for (int number = 0; number < kMaxPlans; ++number) {
-    VCP_TRY_ASSIGN(auto plan,
-                   plan_model(session, prepared.task, model, prepared.blobs, may_give_up));
+    VCP_TRY_ASSIGN(auto plan, plan_model(session, prepared.task, model, prepared.blobs, patience));
+    if (!plan && !may_skip) {
+      return fail(Code::unavailable,
+                  "no node checked the model in time, so nothing is submitted; "
+                  "leave out --no-wait to wait for one");
+    }
     if (!plan) {
       print_warning("no node checked the model in time, so it is submitted unchecked");
       VCP_TRY(fetch_weights(model, {usual}));
       VCP_TRY_ASSIGN(ModelPlan assumed, assumed_plan(request, model));
       assumed.weights = {usual};
+      assumed.per_task = kUncheckedPerTask;
       return assumed;
     }
     VCP_TRY_ASSIGN(const bool has_news, fetch_weights(model, plan->weights));

@@ -21,7 +21,8 @@ struct ModelRequest {
   std::string weights = {};
   std::vector<std::string> ignored_settings = {};
   std::string labels = {};     ///< a file with the names of the classes
-  bool may_skip_plan = false;  ///< whether the command must return even if there are no nodes
+  bool no_wait = false;        ///< whether the command must return even if there are no nodes
+  bool may_skip_plan = false;  ///< whether the needs of its usual weights can then be assumed
 };
 
 /// A model whose files are on the server.

@@ -6,6 +6,7 @@
 #include <bit>
 #include <cmath>
 #include <limits>
+#include <map>
 
 #include "files/output_file.hpp"
 #include "output/warning.hpp"
@@ -31,6 +32,48 @@ std::string npy_header(std::size_t rows, std::size_t columns) {
   return header + '\n';
 }
 
+/// The embeddings of a set, as one array in NumPy's format.
+class VectorArray {
+ public:
+  Result<> add(const SetItem& item) {
+    const std::uint64_t row = item.task.set_index;
+    count_ = std::max({count_, item.total, row + 1});
+    if (!is_completed(item.task)) return {};
+    const auto flaw = [row](const char* what) {
+      return fail(Code::malformed, "the result of item " + std::to_string(row) + what);
+    };
+    json::Document document;
+    const auto result = document.parse(item.output);
+    const auto vector = result ? result->find("vector") : std::nullopt;
+    if (!vector) return flaw(" has no vector");
+    VCP_TRY_ASSIGN(rows_[row], packed_vector(*vector));
+    if (rows_[row].size() != rows_.begin()->second.size()) return flaw(" has another length");
+    return {};
+  }
+
+  [[nodiscard]] Result<> save(const std::string& path) const {
+    if (rows_.empty()) return fail(Code::invalid, path + " is not written: no item has a result");
+    const std::size_t columns = rows_.begin()->second.size() / sizeof(float);
+    std::string missing;
+    for (std::size_t i = 0; i < columns; ++i) {
+      append_float(missing, std::numeric_limits<float>::quiet_NaN());
+    }
+    OutputFile file(path);
+    VCP_TRY(file.write(npy_header(count_, columns)));
+    for (std::uint64_t row = 0; row < count_; ++row) {
+      const auto found = rows_.find(row);
+      VCP_TRY(file.write(found == rows_.end() ? missing : found->second));
+    }
+    if (rows_.size() < count_)
+      print_warning(path + " has a row of NaN for each item without a result");
+    return file.finish();
+  }
+
+ private:
+  std::map<std::uint64_t, std::string> rows_;
+  std::uint64_t count_ = 0;
+};
+
 }  // namespace
 
 Result<std::string> packed_vector(const json::Value& vector) {
@@ -45,31 +88,21 @@ Result<std::string> packed_vector(const json::Value& vector) {
   return bytes;
 }
 
-Result<> VectorArray::add(std::size_t row, std::string_view output) {
-  json::Document document;
-  const auto result = document.parse(output);
-  const auto vector = result ? result->find("vector") : std::nullopt;
-  if (!vector || row >= rows_.size()) {
-    return fail(Code::malformed, "the result of item " + std::to_string(row) + " has no vector");
-  }
-  VCP_TRY_ASSIGN(rows_[row], packed_vector(*vector));
-  if (row_bytes_ == 0) row_bytes_ = rows_[row].size();
-  if (rows_[row].size() == row_bytes_) return {};
-  return fail(Code::malformed, "the vector of item " + std::to_string(row) + " has another length");
+CLI::Option* declare_npy(CLI::App& app, std::string& npy) {
+  return app.add_option("--npy", npy, "write embeddings to this file, as one array for NumPy")
+      ->type_name("FILE");
 }
 
-Result<> VectorArray::save(const std::string& path) const {
-  if (row_bytes_ == 0) return fail(Code::invalid, path + " is not written: no item has a result");
-  std::string missing;
-  while (missing.size() < row_bytes_)
-    append_float(missing, std::numeric_limits<float>::quiet_NaN());
-  OutputFile file(path);
-  VCP_TRY(file.write(npy_header(rows_.size(), row_bytes_ / sizeof(float))));
-  for (const std::string& row : rows_) VCP_TRY(file.write(row.empty() ? missing : row));
-  if (std::ranges::count(rows_, std::string()) > 0) {
-    print_warning(path + " has a row of NaN for each item without a result");
-  }
-  return file.finish();
+Result<std::uint64_t> collect_with_vectors(Session& session, const std::string& set,
+                                           const SetTarget& target, const std::string& npy) {
+  if (npy.empty()) return collect(session, set, target);
+  VectorArray array;
+  const VisitItem add = [&array](const SetItem& item) { return array.add(item); };
+  const bool is_only = target.folder.empty() && target.csv.empty();
+  VCP_TRY_ASSIGN(const std::uint64_t completed, is_only ? for_each_item(session, set, "", add)
+                                                        : collect(session, set, target, add));
+  VCP_TRY(array.save(npy));
+  return completed;
 }
 
 }  // namespace vcp::cli

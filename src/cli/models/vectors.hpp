@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
 #include <string>
-#include <string_view>
-#include <vector>
 
+#include "sweep/set_results.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 
@@ -16,20 +15,12 @@ namespace vcp::cli {
 /// if it is anything else, or empty.
 [[nodiscard]] Result<std::string> packed_vector(const json::Value& vector);
 
-/// The embeddings of a set, as one array in NumPy's format.
-class VectorArray {
- public:
-  explicit VectorArray(std::size_t rows) : rows_(rows) {}
+CLI::Option* declare_npy(CLI::App& app, std::string& npy);
 
-  /// Takes a row from the output of `infer embed`.
-  [[nodiscard]] Result<> add(std::size_t row, std::string_view output);
-
-  /// Writes the array. An item without a result gets a row of NaN, so that no other row moves.
-  [[nodiscard]] Result<> save(const std::string& path) const;
-
- private:
-  std::vector<std::string> rows_;
-  std::size_t row_bytes_ = 0;
-};
+/// Like collect(), but if `npy` names a file, saves the embeddings there instead of printing them.
+/// An item without a result gets a row of NaN, so that no other row moves.
+[[nodiscard]] Result<std::uint64_t> collect_with_vectors(Session& session, const std::string& set,
+                                                         const SetTarget& target,
+                                                         const std::string& npy);
 
 }  // namespace vcp::cli

@@ -31,12 +31,6 @@ TaskInfo task_of_item(const TaskInfo& task, const ItemBatch& batch, std::uint64_
   return item;
 }
 
-std::string name_of_item(const TaskInfo& item) {
-  std::string text = "item " + std::to_string(item.set_index);
-  for (const auto& [kind, name] : item.parameters) text += " (" + kind + "=" + name + ")";
-  return text;
-}
-
 /// Says why a task has no result, with the program's last words.
 std::string why_no_result(const TaskInfo& task) {
   const std::string words = last_log_line(task);
@@ -61,13 +55,13 @@ class ItemReader {
     return expand(task, *batch, output);
   }
 
-  /// Prints the counts, and returns the number of items that have not completed.
+  /// Prints the counts, and returns the number of items that have completed.
   [[nodiscard]] std::uint64_t finish() const {
     if (warnings_ > kMaxListedItems) {
       print_warning(std::to_string(warnings_ - kMaxListedItems) + " more items have warnings");
     }
     if (failures_ > 0) std::cerr << "vcp: " << failures_ << " of " << total_ << " items failed\n";
-    return missing_;
+    return completed_;
   }
 
  private:
@@ -103,11 +97,14 @@ class ItemReader {
         item.output = frame.content;
         item.header = frame.header;
         if (!frame.warning.empty() && ++warnings_ <= kMaxListedItems) {
-          print_warning(name_of_item(own) + ": " + frame.warning);
+          print_warning(name_of_item(own.set_index, own.parameters) + ": " + frame.warning);
         }
       }
-      if (own.status == "failed" && ++failures_ <= kMaxListedItems) {
-        std::cerr << "vcp: " << plain_text(name_of_item(own) + " " + item.error) << '\n';
+      // No task records an item's own error, so this is the only place to see it.
+      const bool has_own_error = is_completed(task) && frames;
+      if (own.status == "failed" && (++failures_ <= kMaxListedItems || has_own_error)) {
+        const std::string name = name_of_item(own.set_index, own.parameters);
+        std::cerr << "vcp: " << plain_text(name + " " + item.error) << '\n';
       }
       VCP_TRY(pass_on(item));
     }
@@ -115,13 +112,13 @@ class ItemReader {
   }
 
   Result<> pass_on(const SetItem& item) {
-    if (!is_completed(item.task)) ++missing_;
+    if (is_completed(item.task)) ++completed_;
     return visit_(item);
   }
 
   Session& session_;
   const VisitItem& visit_;
-  std::uint64_t missing_ = 0;
+  std::uint64_t completed_ = 0;
 
   // These count only the items of batches.
   std::uint64_t total_ = 0;
@@ -143,6 +140,22 @@ Result<> for_each_task(Session& session, const std::string& set, const std::stri
     if (page.next_cursor.empty()) return {};
     cursor = "&cursor=" + client::percent_encode(page.next_cursor);
   }
+}
+
+std::uint64_t count_batched_items(Session& session, const std::string& set) {
+  const auto page =
+      fetch<TaskPage>(session, "/sets/" + client::percent_encode(set) + "/tasks?limit=1");
+  if (!page || !page->items || page->items->empty()) return 0;
+  const std::optional<ItemBatch> batch = batch_of(page->items->front());
+  return batch ? batch->total : 0;
+}
+
+std::string name_of_item(std::uint64_t index, const Members<std::string>& parameters) {
+  std::string text = "item " + std::to_string(index);
+  if (parameters.empty()) return text;
+  const auto& [kind, name] = parameters.front();
+  // A line's number is enough. The lines of one file can run as several sets.
+  return kind == "line" ? "line " + name : text + " (" + kind + "=" + name + ")";
 }
 
 Result<std::uint64_t> for_each_item(Session& session, const std::string& set,

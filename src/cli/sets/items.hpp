@@ -33,9 +33,14 @@ struct SetItem {
 
 using VisitItem = std::function<Result<>(const SetItem&)>;
 
+/// Returns the number of items in a set of batches. Returns 0 for any other set, or on an error.
+[[nodiscard]] std::uint64_t count_batched_items(Session& session, const std::string& set);
+
+/// Returns what messages call an item, given the parameter that names it, if it has one.
+[[nodiscard]] std::string name_of_item(std::uint64_t index, const Members<std::string>& parameters);
+
 /// Like for_each_task(), but expands batches into their items. The set's status says nothing about
-/// those, so their first errors and warnings go to standard error. Returns how many of the visited
-/// items have not completed.
+/// those, so their errors and first warnings go to standard error. Returns how many have completed.
 [[nodiscard]] Result<std::uint64_t> for_each_item(Session& session, const std::string& set,
                                                   const std::string& status,
                                                   const VisitItem& visit);

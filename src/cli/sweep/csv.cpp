@@ -99,11 +99,11 @@ class RowReader {
   [[nodiscard]] bool at_quote() const { return text_.starts_with('"'); }
   [[nodiscard]] std::size_t line() const { return line_; }  ///< where the last row read began
 
-  Result<Cells> next(bool keeps_spaces) {
+  Result<Cells> next(bool is_literal) {
     line_ = next_line_;
     Cells cells;
     do {
-      VCP_TRY_ASSIGN(std::string cell, at_quote() ? quoted() : plain(keeps_spaces));
+      VCP_TRY_ASSIGN(std::string cell, at_quote() ? quoted(is_literal) : plain(is_literal));
       cells.push_back(std::move(cell));
     } while (take(separator_));
     take('\r');
@@ -127,7 +127,7 @@ class RowReader {
     return std::string(keeps_spaces ? cell : trim(cell));
   }
 
-  Result<std::string> quoted() {
+  Result<std::string> quoted(bool is_literal) {
     take('"');
     std::string cell;
     while (true) {
@@ -142,10 +142,14 @@ class RowReader {
     const bool ends = text_.empty() || text_.front() == separator_ || text_.front() == '\n' ||
                       text_.front() == '\r';
     if (ends) return cell;
-    const std::string advice =
-        "; separate cells with commas, not spaces (in R, use write.csv with row.names = FALSE)";
-    return line_error(line_,
-                      "there is text after a closing quote" + (text_.front() == ' ' ? advice : ""));
+    std::string flaw = "there is text after a closing quote";
+    if (is_literal) {
+      flaw += "; put the whole cell in quotes, and double the quotes inside it";
+    } else if (text_.front() == ' ') {
+      flaw +=
+          "; separate cells with commas, not spaces (in R, use write.csv with row.names = FALSE)";
+    }
+    return line_error(line_, flaw);
   }
 
   std::string_view text_;
@@ -237,6 +241,7 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
   const std::optional<char> declared = take_directive(text);
   Csv csv;
   const bool has_texts = kind == CsvCells::texts;
+  if (has_texts) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
   csv.separator =
       declared ? *declared : separator_of(has_texts ? text.substr(0, text.find('\n')) : text);
   for (RowReader rows(text, csv.separator, declared ? 2 : 1); !rows.done();) {
@@ -244,7 +249,8 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
     const bool is_quoted_value = csv.names.size() == 1 && rows.at_quote();
     const bool is_literal = has_texts && !csv.names.empty();
     VCP_TRY_ASSIGN(Cells cells, rows.next(is_literal));
-    if (is_empty(cells) && !is_quoted_value && !(is_literal && cells.size() > 1)) continue;
+    const bool is_text = is_literal && (cells.size() > 1 || csv.names.size() == 1);
+    if (is_empty(cells) && !is_quoted_value && !is_text) continue;
     const bool below_title = !has_texts && csv.names.size() == 1 && are_names(cells) &&
                              std::ranges::all_of(csv.rows, is_empty);
     if (csv.names.empty() || below_title) {

@@ -24,7 +24,8 @@ struct Csv {
 };
 
 /// A table of texts is read literally, because texts have all kinds of punctuation: its first row
-/// is the header, cells keep their spaces, and only blank lines are skipped.
+/// is the header, cells keep their spaces, and only blank lines are skipped. In a single column, a
+/// blank line above the last text is an empty cell.
 enum class CsvCells : std::uint8_t { values, texts };
 
 /// Parses a table written by hand or saved by a spreadsheet. The separator is a comma, semicolon or

@@ -145,6 +145,14 @@ std::string file_name(const TaskInfo& task, std::size_t digits) {
   return read.empty() ? name : name + "-" + read;
 }
 
+/// A model answers an array in .npy with safetensors, so the input's name alone would mislead.
+std::string_view missing_extension(std::string_view name, std::string_view output) {
+  constexpr std::string_view kExtension = ".safetensors";
+  // These begin with the length of a JSON object, in eight bytes.
+  const bool has_tensors = output.size() > 8 && output[7] == '\0' && output[8] == '{';
+  return has_tensors && !name.ends_with(kExtension) ? kExtension : std::string_view();
+}
+
 Result<SetInfo> fetch_set_info(Session& session, const std::string& set) {
   return fetch<SetInfo>(session, "/sets/" + client::percent_encode(set));
 }
@@ -154,7 +162,7 @@ std::size_t index_digits(std::uint64_t count) {
   return std::to_string(std::max<std::uint64_t>(count, 1) - 1).size();
 }
 
-/// Visits the items of one set, and returns how many have not completed.
+/// Visits the items of one set, and returns how many have completed.
 using ReadItems = std::function<Result<std::uint64_t>(const VisitItem&)>;
 
 Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const SetTarget& target,
@@ -167,6 +175,7 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
     const TaskInfo& task = item.task;
     const std::size_t digits = index_digits(item.total > 0 ? item.total : info.tasks);
     std::string name = is_completed(task) ? file_name(task, digits) : "";
+    if (item.total > 0) name += missing_extension(name, item.output);
     table.add(task, name);
     if (!is_completed(task)) return {};
     const std::string_view output = item.output;
@@ -178,7 +187,7 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
     if (!fetched || output.empty()) return fetched;
     return folder.write_file(name.append(kOutputExtension), output);
   };
-  VCP_TRY_ASSIGN(const std::uint64_t missing, read_items(write));
+  VCP_TRY_ASSIGN(const std::uint64_t completed, read_items(write));
   if (!has_results && first_completed && may_have_lost_files(session, *first_completed)) {
     print_warning(std::string(kNoFilesKept) +
                   (keeps_files(*first_completed) ? "" : ", and set out_mb"));
@@ -187,7 +196,7 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
   VCP_TRY(folder.write_file(kIndexFile, index));
   const bool supersedes_earlier = info.status != "running" && first_completed;
   VCP_TRY(folder.finish(supersedes_earlier ? EarlierResults::remove : EarlierResults::keep));
-  return missing;
+  return completed;
 }
 
 Result<std::uint64_t> write_table(const SetTarget& target, const ReadItems& read_items) {
@@ -203,10 +212,10 @@ Result<std::uint64_t> write_table(const SetTarget& target, const ReadItems& read
     table.add(task, std::move(text), /*is_output=*/is_completed(task));
     return {};
   };
-  VCP_TRY_ASSIGN(const std::uint64_t missing, read_items(add));
+  VCP_TRY_ASSIGN(const std::uint64_t completed, read_items(add));
   VCP_TRY_ASSIGN(const std::string text, table.take_text());
   VCP_TRY(write_file(target.csv, text, kFileMode));
-  return missing;
+  return completed;
 }
 
 Result<> print_output(const SetItem& item) {

@@ -31,7 +31,7 @@ void declare(CLI::App& app, SetTarget& target);
 
 /// Writes the outputs of a set's completed tasks, or of their items, to `target`. Removes the
 /// results of an earlier run from the folder only if the set has ended, and at least one has
-/// completed. `observe` sees each item too. Returns how many it has met that have not completed.
+/// completed. `observe` sees each item too. Returns how many have completed.
 [[nodiscard]] Result<std::uint64_t> collect(Session& session, const std::string& set,
                                             const SetTarget& target, const VisitItem& observe = {});
 

@@ -92,6 +92,12 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
   return seen > kMaxListedFailures ? Result<>() : printed;
 }
 
+void print_summary(const std::string& id, const SetInfo& set) {
+  std::cerr << "vcp: set " << id << ' ' << set.status << ": " << set.completed << " of "
+            << set.tasks << " tasks completed, " << set.failed << " failed, " << set.cancelled
+            << " cancelled; `vcp sets retry " << id << "` runs the others again\n";
+}
+
 /// Prints the first failed and cancelled tasks and a summary of the set to standard error.
 Result<> print_failures(Session& session, const std::string& id, const SetInfo& set) {
   if (set.failed > 0) {
@@ -101,17 +107,30 @@ Result<> print_failures(Session& session, const std::string& id, const SetInfo& 
   if (set.cancelled > 0 && set.given_up.empty()) {
     VCP_TRY(print_reasons(session, id, "cancelled"));
   }
-  std::cerr << "vcp: set " << id << ' ' << set.status << ": " << set.completed << " of "
-            << set.tasks << " tasks completed, " << set.failed << " failed, " << set.cancelled
-            << " cancelled; `vcp sets retry " << id << "` runs the others again\n";
+  print_summary(id, set);
   return {};
+}
+
+Result<Exit> report_end_of_set(Session& session, const std::string& id, const SetInfo& set) {
+  if (set.copies_started == 0U) {
+    std::cerr << "vcp: no copies were started; a task gets them if it is slow and two other nodes "
+                 "are idle\n";
+  } else if (set.copies_started) {
+    std::cerr << "vcp: copies started: " << *set.copies_started
+              << "; tasks that they won: " << set.copies_won << '\n';
+  }
+  if (set.status == "completed") return Exit::success;
+  VCP_TRY(print_failures(session, id, set));
+  return Exit::failure;
 }
 
 }  // namespace
 
-Result<SetInfo> wait_for_set_end(Session& session, const std::string& id) {
+Result<SetInfo> wait_for_set_end(Session& session, const std::string& id,
+                                 const std::string& way_back) {
   const std::string detach_hint = "vcp: set " + id + " continues; see `vcp sets show " + id +
-                                  "`, or cancel it with `vcp sets cancel " + id + "`";
+                                  "`, or cancel it with `vcp sets cancel " + id + "`" +
+                                  (way_back.empty() ? "" : "\nvcp: " + way_back);
   const SignalCallback on_signal([text = "\n" + detach_hint + "\n"] {
     (void)!::write(STDERR_FILENO, text.data(), text.size());
   });
@@ -139,17 +158,19 @@ Result<SetInfo> wait_for_set_end(Session& session, const std::string& id) {
   }
 }
 
-Result<Exit> wait_for_set(Session& session, const std::string& id) {
+Result<Exit> wait_for_set(Session& session, const std::string& id, const std::string& way_back) {
+  VCP_TRY_ASSIGN(const SetInfo set, wait_for_set_end(session, id, way_back));
+  return report_end_of_set(session, id, set);
+}
+
+Result<Exit> wait_for_any_set(Session& session, const std::string& id) {
   VCP_TRY_ASSIGN(const SetInfo set, wait_for_set_end(session, id));
-  if (set.copies_started == 0U) {
-    std::cerr << "vcp: no copies were started; a task gets them if it is slow and two other nodes "
-                 "are idle\n";
-  } else if (set.copies_started) {
-    std::cerr << "vcp: copies started: " << *set.copies_started
-              << "; tasks that they won: " << set.copies_won << '\n';
-  }
-  if (set.status == "completed") return Exit::success;
-  VCP_TRY(print_failures(session, id, set));
+  const std::uint64_t items = count_batched_items(session, id);
+  if (items == 0) return report_end_of_set(session, id, set);
+  const VisitItem ignore = [](const SetItem&) { return Result<>(); };
+  VCP_TRY_ASSIGN(const std::uint64_t completed, for_each_item(session, id, "", ignore));
+  if (completed == items) return Exit::success;
+  if (set.status != "completed") print_summary(id, set);
   return Exit::failure;
 }
 

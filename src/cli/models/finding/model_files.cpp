@@ -46,6 +46,19 @@ Result<FileSizes> files_on_disk(const fs::path& folder,
   return fail(Code::io, error.path1().string() + ": " + error.code().message());
 }
 
+/// Downloads a model's small files. Out of reach of the hub, its client may refuse a cache that
+/// lacks any of them, so it is then asked for those that release 0.3.0 downloaded.
+Result<fs::path> download_small_files(const std::string& name,
+                                      const std::vector<std::string>& small) {
+  Result<fs::path> folder = download_model(name, small);
+  if (folder) return folder;
+  const ModelLayout& layout = model_layout();
+  Result<fs::path> earlier = download_model(name, layout.unplanned_small_files);
+  std::error_code ignored;
+  if (earlier && fs::is_regular_file(*earlier / layout.unplanned_weights, ignored)) return earlier;
+  return folder;
+}
+
 /// Sets the folder of a model, and downloads its small files if it is on the hub.
 Result<> locate_model(ModelFiles& model, const std::vector<std::string>& small) {
   std::error_code ignored;
@@ -60,7 +73,7 @@ Result<> locate_model(ModelFiles& model, const std::vector<std::string>& small) 
     model.folder = is_below ? file.parent_path().parent_path() : file.parent_path();
     model.graph = file.lexically_relative(model.folder).string();
   } else if (is_hub_name(name) && !name.ends_with(".onnx")) {
-    VCP_TRY_ASSIGN(model.folder, download_model(name, small));
+    VCP_TRY_ASSIGN(model.folder, download_small_files(name, small));
     model.is_from_hub = true;
   } else {
     return fail(Code::not_found, "'" + name +
@@ -76,6 +89,21 @@ Result<> require_downloaded(const ModelFiles& model, std::vector<std::string> pa
   return fail(Code::unavailable, "the download of '" + model.name +
                                      "' is incomplete, and huggingface.co is out of " +
                                      "reach; the cache lacks " + list_names(std::move(paths)));
+}
+
+/// Like require_downloaded(), but only warns if the cache has all that release 0.3.0 needed.
+Result<> require_small_files(const ModelFiles& model, std::vector<std::string> paths) {
+  const ModelLayout& layout = model_layout();
+  const auto was_missed_then = [&](const std::string& path) {
+    return matches_pattern(path, layout.unplanned_small_files) && !model.has_on_disk(path);
+  };
+  const bool sufficed =
+      model.has_on_disk(layout.unplanned_weights) && std::ranges::none_of(paths, was_missed_then);
+  Result<> whole = require_downloaded(model, std::move(paths));
+  if (whole || !sufficed) return whole;
+  print_warning(whole.error().message +
+                "; the model runs without them, which can change the results");
+  return {};
 }
 
 }  // namespace
@@ -108,7 +136,7 @@ Result<ModelFiles> find_model(const std::string& name, const std::vector<std::st
     if (matches_pattern(path, small)) needed.push_back(path);
     if (matches_pattern(path, weights)) model.weights.emplace(path, size);
   }
-  VCP_TRY(require_downloaded(model, std::move(needed)));
+  VCP_TRY(require_small_files(model, std::move(needed)));
   return model;
 }
 

@@ -24,7 +24,8 @@ struct ModelFiles {
 };
 
 /// Finds the files that match these patterns, and downloads the small ones. Refuses a download that
-/// is known to be incomplete, and warns of one that may be.
+/// is known to be incomplete. Warns of one that may be, or that has only the files of release
+/// 0.3.0.
 [[nodiscard]] Result<ModelFiles> find_model(const std::string& name,
                                             const std::vector<std::string>& small,
                                             const std::vector<std::string>& weights);
