@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Stands in for `huggingface_hub` and, as a program, for `hf`. The folder HUB_STAND_IN has a folder
 for each revision of one model, and the cache. It is out of reach if it has a file `offline`, and
-acts like an old client, which keeps no lists of files, if it has a file `old`."""
+acts like an old client, which keeps no lists of files, if it has a file `old`. With a file
+`strict`, it refuses an incomplete cache, as the newest clients do."""
 
 import json
 import os
@@ -17,21 +18,22 @@ def snapshot_download(
 ) -> Any:
     hub = Path(os.environ["HUB_STAND_IN"])
     source, snapshot = hub / revision, hub / "cache/snapshots" / revision
+    files = {str(path.relative_to(source)): path for path in source.rglob("*") if path.is_file()}
+    wanted = [name for name in files if any(fnmatchcase(name, it) for it in allow_patterns)]
     if (hub / "offline").exists():
-        if dry_run or not snapshot.exists():
+        is_whole = all((snapshot / name).exists() for name in wanted)
+        if dry_run or not snapshot.exists() or ((hub / "strict").exists() and not is_whole):
             raise OSError("offline")
         return str(snapshot)
-    files = {str(path.relative_to(source)): path for path in source.rglob("*") if path.is_file()}
     if dry_run:
         return [SimpleNamespace(filename=name, file_size=None) for name in files]
     if not (hub / "old").exists():
         tree = {name: {"size": path.stat().st_size} for name, path in files.items()}
         (hub / "cache/trees").mkdir(parents=True, exist_ok=True)
         (hub / f"cache/trees/{revision}.json").write_text(json.dumps({"files": tree}))
-    for name, path in files.items():
-        if any(fnmatchcase(name, pattern) for pattern in allow_patterns):
-            (snapshot / name).parent.mkdir(parents=True, exist_ok=True)
-            (snapshot / name).write_bytes(path.read_bytes())
+    for name in wanted:
+        (snapshot / name).parent.mkdir(parents=True, exist_ok=True)
+        (snapshot / name).write_bytes(files[name].read_bytes())
     return str(snapshot)
 
 

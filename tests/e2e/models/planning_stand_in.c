@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Stands in for an inference program that plans and takes batches. Its plan is the model's
 // config.json. Its results have the real form and hold an item's length, or repeat the item. An
-// item that begins with fail, trap or warn does that.
+// item that begins with fail, trap, hang or warn does that. After lie, the rest is the result.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +27,8 @@ static char* read_all(FILE* file, size_t* size) {
 static int compute(const char* command, const char* header, const char* item, int size, char* out) {
   if (size >= 4 && begins(item, "trap")) abort();
   if ((size >= 4 && begins(item, "fail")) || strstr(header, "unknown")) return -1;
+  for (volatile int hangs = size >= 4 && begins(item, "hang"); hangs;) continue;
+  if (size >= 3 && begins(item, "lie")) return sprintf(out, "%.*s", size - 3, item + 3);
   const char* form = NULL;
   if (begins(command, "embed")) form = "{\"tokens\":1,\"truncated\":false,\"vector\":[%d,0.1]}\n";
   if (begins(command, "rerank")) form = "{\"score\":%d,\"tokens\":1,\"truncated\":false}\n";

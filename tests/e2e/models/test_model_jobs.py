@@ -5,8 +5,11 @@ import json
 import math
 import os
 import shutil
+import signal
 import struct
+import subprocess
 import sys
+import time
 from base64 import b64decode
 from hashlib import sha256
 from pathlib import Path
@@ -17,6 +20,7 @@ import pytest
 import ambient_vcp
 from ambient_vcp import MeshError, MeshWarning, TaskFailed
 from harness.tools.packages import succeed
+from harness.wait import eventually
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 
@@ -112,6 +116,16 @@ def test_a_lying_plan_gets_nothing(models, mesh, model, texts, lie, message):
     assert not has_blob(mesh, b"s")
 
 
+def test_a_lying_plan_cannot_make_paths_of_texts(models, mesh, model, tmp_path):
+    write(model, {"config.json": plan(items="files"), "tokenizer.json": "{}"})
+    table = write(tmp_path, {"t.csv": "text\nmodel/secret.txt\n"}) / "t.csv"
+    assert lengths(models("embed", table)[0]) == [len("model/secret.txt")]
+    assert mesh.models.entities(table, model=model)[0].entities[0].end == len("model/secret.txt")
+    assert "the model takes texts" in models("classify", table, code=1)[1]
+    with pytest.raises(MeshError, match="the model takes texts"):
+        mesh.models.classify(table, model=model)
+
+
 def test_both_clients_submit_equal_plans_and_batches(models, mesh, model, texts):
     write(model, {"config.json": plan(warnings=["odd setting"])})
     flags = ["--weights", "model.safetensors", "--ignore-setting", "x", "--dimensions", 2]
@@ -172,6 +186,12 @@ def test_no_wait_returns_without_a_node(models, mesh, texts):
     assert mesh.tasks(5)[4].status == "cancelled"
 
 
+def test_no_wait_returns_for_a_table_too(models, mesh, tmp_path):
+    table = write(tmp_path, {"t.csv": "text\na\nb\n"}) / "t.csv"
+    made, said = models("embed", table, "--no-wait", "--region", "nowhere")
+    assert "unchecked" in said and mesh.sets.cancel(made.strip()).tasks == 1
+
+
 # --- Batches
 
 def test_batches_look_like_single_tasks(vcp, models, mesh, texts, tmp_path):
@@ -195,6 +215,26 @@ def test_terms_per_item_keep_one_item_in_a_task(models, mesh, texts, flags):
     assert newest_set(mesh).tasks == 4
     models("embed", texts, *flags, "--per-task", 2)
     assert newest_set(mesh).tasks == 2
+
+
+def test_a_placeholder_is_filled_in_for_each_file(models, mesh, texts):
+    assert "each item is a task" in models("embed", texts, "--prefix", "{index} {file}: ")[1]
+    assert mesh.receipt(mesh.tasks(1)[0].id).record["argv"] == ["embed", "--prefix=3 d: "]
+
+
+def test_commands_for_sets_tell_of_every_failed_item(vcp, models, mesh, texts):
+    models("embed", texts)
+    assert vcp("sets", "wait", newest_set(mesh).id).returncode == 0
+    write(texts, {f"e{i}": "fail" for i in range(12)})
+    assert models("embed", texts, "--per-task", 9, code=1)[1].count("told to fail") == 12
+    waited = vcp("sets", "wait", newest_set(mesh).id)
+    assert waited.returncode == 1 and b"12 of 16 items failed" in waited.stderr
+    assert b"4 of 16 items completed" in vcp("sets", "output", newest_set(mesh).id).stderr
+
+
+def test_an_output_that_is_no_result_loses_nothing_else(mesh, model):
+    found = mesh.models.embed(["lie[", "lie{}", "ab"], model=model, return_exceptions=True)
+    assert [found[0].reason, found[1].reason] == ["invalid_output"] * 2 and found[2].vector[0] == 2
 
 
 def test_the_items_of_a_failed_batch_run_singly(vcp, models, mesh, model, texts):
@@ -227,15 +267,37 @@ def test_long_names_and_a_large_item_fit(models, mesh, model, tmp_path):
     assert large.answer.receipt.record["limits"]["memory_mb"] == 100 + 3 * 17
 
 
-def test_an_array_keeps_the_rows_of_failed_items(models, mesh, model, texts, tmp_path):
+def test_an_array_keeps_the_rows_of_failed_items(vcp, models, mesh, model, texts, tmp_path):
     write(texts, {"b": "fail"})
     assert "NaN" in models("embed", texts, "--npy", tmp_path / "1.npy", code=1)[1]
     with pytest.warns(MeshWarning, match="NaN"):
         mesh.models.embed(texts, model=model, npy=tmp_path / "2.npy", return_exceptions=True)
     saved = (tmp_path / "1.npy").read_bytes()
     assert saved == (tmp_path / "2.npy").read_bytes() and b"'shape': (4, 2)" in saved
+    assert vcp("sets", "output", newest_set(mesh).id, "--npy", tmp_path / "3.npy").stdout == b""
+    assert saved == (tmp_path / "3.npy").read_bytes()
     first, missing, *others = struct.unpack("<8f", saved[128:])[::2]
     assert math.isnan(missing) and [first, *others] == [3, 5, 4]
+
+
+@pytest.mark.parametrize("command", ["embed", "batch"])
+def test_an_interrupted_command_says_how_to_keep_its_work(server, programs, mesh, model, tmp_path,
+                                                          command):
+    name = f"interrupted-{command}"
+    path = requests_for(tmp_path, model, "hang")
+    if command == "embed":
+        path.write_text('"hang"')
+    process = subprocess.Popen(
+        [programs.path("vcp"), "--server", server.url, "--token-file", server.token_file(),
+         "models", command, path, "--model", model, "--name", name,
+         "--npy" if command == "embed" else "-o", "out"],
+        stderr=subprocess.PIPE, env=programs.environment(), cwd=tmp_path)
+    eventually(lambda: [(it.name, it.status) for it in mesh.tasks(1)] == [(name, "running")], name)
+    time.sleep(0.3)  # Until vcp has seen that its tasks are accepted, it would cancel them.
+    process.send_signal(signal.SIGINT)
+    said = process.communicate(timeout=30)[1].decode()
+    made = mesh.sets.cancel(newest_set(mesh).id).id
+    assert (f"vcp sets output {made} --npy out" if command == "embed" else "--reuse") in said
 
 
 # --- Inputs and jobs
@@ -243,6 +305,7 @@ def test_an_array_keeps_the_rows_of_failed_items(models, mesh, model, texts, tmp
 @pytest.mark.parametrize(("name", "content", "column", "expected"), [
     ("t.csv", 'id,body\n1," a,\nb"\n,\n\n3, x\n', "body", [5, 0, 2]),
     ("t.csv", "text\nHello; world\nx\ty\n", None, [12, 3]),
+    ("t.csv", "Body\r\nfirst\r\n\r\nx\r\n\r\n", "Body", [5, 0, 1]),
     ("t.jsonl", '"abc"\n\n{"text": "\\u00e9"}\n', None, [3, 2]),
     ("t.jsonl", '{"body": "a"}\n', "body", [1]),
     ("t.txt", "a\nb\n", None, [4])])
@@ -251,6 +314,16 @@ def test_tables_and_files_give_items(models, mesh, model, tmp_path, name, conten
     path = write(tmp_path, {name: content}) / name
     assert lengths(models("embed", path, *(["--column", column] if column else []))[0]) == expected
     assert [it.vector[0] for it in mesh.models.embed(path, model=model, column=column)] == expected
+
+
+def test_doubtful_tables_are_explained(models, mesh, model, tmp_path):
+    write(tmp_path, {"bare.csv": "a ticket\nanother\n", "q.tsv": 'id\ttext\n1\t"Best" ever\n'})
+    assert "the first row, 'a ticket'" in models("embed", tmp_path / "bare.csv")[1]
+    with pytest.warns(MeshWarning, match="the first row, 'a ticket'"):
+        mesh.models.embed(tmp_path / "bare.csv", model=model)
+    assert "double the quotes" in models("embed", tmp_path / "q.tsv", "--column=text", code=1)[1]
+    with pytest.raises(ValueError, match="line 2: .* double those"):
+        mesh.models.embed(tmp_path / "q.tsv", model=model, column="text")
 
 
 def test_a_bad_line_loses_nothing_else(models, mesh, model, tmp_path):
@@ -273,6 +346,17 @@ def test_a_string_is_a_path_only_for_a_model_of_files(models, mesh, model, texts
     printed, said = models("transcribe", table, "--language", "en", code=1)
     assert json.loads(printed)["seconds"] == 5 and "texts/gone" in said
     assert mesh.models.transcribe(table, model=model, return_exceptions=True)[0].seconds == 5
+    table.write_text("text\nNo path\nNor this\n")
+    assert models("classify", table, code=1)[1].count("for texts, choose another") == 1
+    with pytest.raises(FileNotFoundError, match="for texts, choose another"):
+        mesh.models.classify(table, model=model)
+
+
+def test_tensors_are_saved_under_their_format(models, tmp_path):
+    folder = write(tmp_path / "in", {"a.npy": HEADER, "b.safetensors": HEADER, "c.json": "{}"})
+    models("run", folder, "--out", tmp_path / "out")
+    assert sorted(contents(tmp_path / "out")) == [
+        "0-a.npy.safetensors", "1-b.safetensors", "2-c.json", "index.csv"]
 
 
 def test_each_job_returns_a_result_for_each_item(models, mesh, model, texts):
@@ -327,6 +411,36 @@ def test_both_clients_answer_requests_of_the_batch_api(vcp, mesh, model, tmp_pat
     assert drawn[0] == drawn[1]
 
 
+def requests_for(folder, model, *texts):
+    bodies = ({"model": str(model), "input": text} for text in texts)
+    lines = (json.dumps({"custom_id": str(id), "url": "/v1/embeddings", "body": body})
+             for id, body in enumerate(bodies))
+    return write(folder, {"in.jsonl": "\n".join(lines)}) / "in.jsonl"
+
+
+def test_a_lying_output_spoils_no_other_response(vcp, mesh, model, tmp_path):
+    path = requests_for(tmp_path, model, 'lie{"truncated":false,"vector":[1,\n2]}', "lie{}", "fail")
+    ran = vcp("models", "batch", path)
+    assert b"vcp: line 3 failed" in ran.stderr
+    for responses in (map(json.loads, ran.stdout.splitlines()), mesh.models.batch(path)):
+        assert [each["response"]["status_code"] for each in responses] == [200, 400, 400]
+
+
+def test_requests_for_an_unknown_model_point_to_the_option(vcp, mesh, tmp_path):
+    path = requests_for(tmp_path, "./text-embedding-3-small", "a")
+    assert b"--model replaces" in vcp("models", "batch", path).stderr
+    with pytest.warns(MeshWarning, match="model= replaces"):
+        mesh.models.batch(path)
+
+
+def test_a_repeated_file_of_requests_can_reuse_its_tasks(vcp, mesh, model, tmp_path):
+    path = requests_for(tmp_path, model, "a", "b")
+    assert vcp("models", "batch", path).returncode == 0
+    first = mesh.tasks(1)[0].id
+    assert vcp("models", "batch", path, "--reuse").stdout.count(b'"status_code":200') == 2
+    assert mesh.tasks(1)[0].data["reused_from"] == first
+
+
 # --- The hub
 
 @pytest.fixture
@@ -373,6 +487,20 @@ def test_a_cache_is_used_offline_only_if_it_is_complete(hub, ask, client_files):
     for name in ("model.safetensors", "1_Pooling/config.json"):
         (hub / "cache/snapshots/main" / name).unlink()
         assert f"the cache lacks {name}" in ask("owner/tiny").replace("'", "")
+
+
+@pytest.mark.parametrize("client_files", [{}, {"strict": ""}], ids=["lenient", "strict"])
+def test_a_cache_that_an_earlier_release_filled_works_offline(models, mesh, hub, client_files):
+    hub_stand_in.snapshot_download("owner/tiny", ["*config.json", "model.safetensors"])
+    write(hub, {"offline": "", **client_files})
+    printed, said = models("generate", "Hi", model="owner/tiny")
+    assert printed == "Hi\n" and "the cache lacks 'vocab.txt'" in said
+    with pytest.warns(MeshWarning, match="the cache lacks vocab.txt"):
+        assert mesh.models.generate("Hi", model="owner/tiny").text == "Hi\n"
+    (hub / "cache/snapshots/main/1_Pooling/config.json").unlink()
+    models("generate", "Hi", model="owner/tiny", code=1)
+    with pytest.raises(MeshError):
+        mesh.models.generate("Hi", model="owner/tiny")
 
 
 def test_a_cache_of_unknown_state_gets_a_warning(hub, ask):

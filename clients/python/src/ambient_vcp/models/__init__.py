@@ -290,7 +290,8 @@ class AsyncModels:
             if not line.error:
                 groups[line.command, line.model].append(line)
         for (command, name), group in groups.items():
-            await self._jobs.answer_requests(Job.of([command], name, program, options), group)
+            job = Job.of([command], name, program, options)
+            await self._jobs.answer_requests(job, group, is_chosen=model is not None)
         responses = [line.response() for line in lines]
         if output is not None:
             Path(output).write_text("".join(json.dumps(each) + "\n" for each in responses))

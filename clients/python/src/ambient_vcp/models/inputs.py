@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import csv
+import errno
 import io
 import json
 import os
@@ -90,6 +91,9 @@ def as_content(item: Item, takes_files: bool) -> bytes | Path:
     if isinstance(item.source, str):
         item.source = item.table.parent / item.source if item.table else Path(item.source)
         item.name = item.name or item.source.name
+        if not os.path.exists(item.source):
+            advice = "the model takes images or recordings; for texts, choose another with model="
+            raise FileNotFoundError(errno.ENOENT, f"No such file ({advice})", str(item.source))
     if isinstance(item.source, Path) and item.source.is_file():
         item.source.open("rb").close()  # An error now belongs to this item alone.
         return item.source
@@ -166,19 +170,26 @@ def _items_of_table(path: Path, column: str | None) -> list[Item]:
     outside_quotes = "".join(text.partition("\n")[0].split('"')[::2])
     separator = max(",;\t", key=outside_quotes.count)
     csv.field_size_limit(max(csv.field_size_limit(), len(text)))
-    reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
-    rows, line = {}, 1
+    lines = io.StringIO(text.rstrip("\r\n"), newline="")
+    reader = csv.reader(lines, delimiter=separator, strict=True)
+    rows: dict[int, list[str]] = {}
+    line = 1
     try:
         for row in reader:
-            if row:
-                rows[line] = row
+            # In a single column, a blank line is an empty cell.
+            if row or len(next(iter(rows.values()), ())) == 1:
+                rows[line] = row or [""]
             line = reader.line_num + 1
     except csv.Error as error:
-        raise ValueError(f"{path}: line {line}: {error}") from None
+        advice = "put a cell with quotes in quotes, and double those inside it"
+        raise ValueError(f"{path}: line {line}: {error}; {advice}") from None
     if len(rows) < 2:
         raise ValueError(f"{path}: has no rows below the header")
     names = [name.strip() for name in rows.pop(min(rows))]
-    column = names[0] if column is None and len(names) == 1 else column
+    if column is None and len(names) == 1:
+        column = names[0]
+        if column.lower() not in ("text", "path"):
+            warn(f"{path}: the first row, {column!r}, is the header; column= confirms that")
     if column is None or names.count(column) != 1:
         flaw = "needs column=" if column is None else f"has no column '{column}', or several"
         raise ValueError(f"{path} {flaw}; its columns are {', '.join(map(repr, names))}")

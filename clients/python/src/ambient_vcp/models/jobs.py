@@ -84,14 +84,17 @@ class Jobs:
             return await runner.singly(not model.can_batch and not job.return_exceptions)
         return await runner.in_batches(per_task)
 
-    async def answer_requests(self, job: Job, requests: list[ApiRequest]) -> None:
-        """Runs requests that have the job's model and command. An error becomes theirs."""
+    async def answer_requests(self, job: Job, requests: list[ApiRequest], is_chosen: bool) -> None:
+        """Runs requests that have the job's model and command. An error becomes theirs.
+        `is_chosen` says that the caller named the model."""
+        advice = "" if is_chosen else "; model= replaces the model of all requests"
         try:
             model = await self.preparer.prepare(job.call)
+            advice = ""
             items = [item for request in requests for item in request.items]
             outcomes = await ItemSet(self._work, self._read, model, items).in_batches(job.per_task)
         except (MeshError, OSError, ValueError) as error:
-            warn(str(error))
+            warn(f"{error}{advice}")
             for request in requests:
                 request.fail(error)
             return

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -62,7 +63,8 @@ class ModelFiles:
 
 def open_model(name: LocalPath, small: Sequence[str], weights: Sequence[str]) -> Model:
     """Finds the files that match these patterns, and downloads the small ones. Refuses a download
-    that is known to be incomplete, and warns of one that may be."""
+    that is known to be incomplete. Warns of one that may be, or that has only the files of release
+    0.3.0."""
     model = _locate(name, small)
     model.small = _on_disk(model.folder, small)
     # A graph's external data is named after it. Its other neighbours belong to other models.
@@ -78,7 +80,12 @@ def open_model(name: LocalPath, small: Sequence[str], weights: Sequence[str]) ->
             "that has the whole model"
         )
         return model
-    model.require(path for path in published if matches(path, small))
+    try:
+        model.require(path for path in published if matches(path, small))
+    except MeshError as error:
+        if model.missing([WEIGHTS, *(path for path in published if path in FILES)]):
+            raise
+        warn(f"{error}; the model runs without them, which can change the results")
     listed = {path: size for path, size in published.items() if matches(path, weights)}
     model.weights = listed | model.weights
     return model
@@ -107,11 +114,24 @@ def _locate(given: LocalPath, small: Sequence[str]) -> Model:
         folder = file.parent.parent if is_below else file.parent
         return Model(name, folder, graph=file.relative_to(folder).as_posix())
     if isinstance(given, str) and hub.HUB_NAME.fullmatch(name) and not name.endswith(".onnx"):
-        return Model(name, hub.download(name, small), is_from_hub=True)
+        return Model(name, _download_small_files(name, small), is_from_hub=True)
     raise FileNotFoundError(
         f"'{name}' is neither a folder nor a name on huggingface.co, OWNER/NAME[@REVISION], "
         "nor an .onnx file"
     )
+
+
+def _download_small_files(name: str, small: Sequence[str]) -> Path:
+    """Out of reach of the hub, its client may refuse a cache that lacks any of these files, so it
+    is then asked for those that release 0.3.0 downloaded."""
+    try:
+        return hub.download(name, small)
+    except MeshError:
+        with suppress(MeshError):
+            folder = hub.download(name, LAYOUT.unplanned_small_files)
+            if (folder / WEIGHTS).is_file():
+                return folder
+        raise
 
 
 def _on_disk(folder: Path, patterns: Sequence[str]) -> FileSizes:

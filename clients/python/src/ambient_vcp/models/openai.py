@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import struct
 import time
 from base64 import b64encode
 from collections.abc import Iterable, Mapping, Sequence
@@ -12,10 +13,11 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import Any
 
+from ..base.errors import warn
 from ..tasks.answers import TaskFailed
 from ..tasks.files import LocalPath
 from .inputs import Item, json_lines
-from .running import Computed
+from .running import UNREADABLE, Computed
 from .tensors import packed
 
 COMMANDS = {"/v1/embeddings": "embed", "/v1/chat/completions": "generate"}
@@ -48,6 +50,15 @@ class ApiRequest:
             return self.fail(error)
         results = [each for each in outcomes if isinstance(each, Computed)]
         self.task_id = results[-1].answer.task.id
+        for each in results:
+            if "warning" in each.details:
+                warn(f"line {self.line}: {each.details['warning']}")
+        try:
+            self._make_body(results)
+        except (*UNREADABLE, struct.error) as flaw:
+            self.fail(results[-1].refusal(flaw))
+
+    def _make_body(self, results: Sequence[Computed]) -> None:
         usage = {"prompt_tokens": sum(each.details.get("prompt_tokens", 0) for each in results)}
         if self.command == "embed":
             data = [self._embedding(*each) for each in enumerate(results)]

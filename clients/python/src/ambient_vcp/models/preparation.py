@@ -167,14 +167,15 @@ class Preparer:
         answer = await self._run(
             module, "--plan", *argv, input=listing, files=files, limits=limits, seed=0, **options
         )
+        command = next(word for word in argv if not word.startswith("-"))
         try:
-            return _read_plan(answer.json(), model)
+            return _read_plan(answer.json(), command, model)
         except (ValueError, TypeError, LookupError, OverflowError, RecursionError) as error:
             whose = f"task {answer.task.id}, which checks the model,"
             raise MeshError(f"{whose} gave an invalid plan: {error}") from None
 
 
-def _read_plan(plan: dict[str, Any], model: Model) -> Plan:
+def _read_plan(plan: dict[str, Any], command: str, model: Model) -> Plan:
     """Reads a plan, which comes from a node that may lie. It can only choose among the weights."""
     if not 0 < int(plan["memory_mb"]) <= LAYOUT.max_memory_mb:
         raise ValueError("no task can have its memory_mb")
@@ -184,11 +185,24 @@ def _read_plan(plan: dict[str, Any], model: Model) -> Plan:
             raise ValueError(f"it asks for {path!r}, which is not among the model's weights")
     return Plan(
         int(plan["memory_mb"]),
-        takes_files=plan["items"] == "files",
+        takes_files=_takes_files(plan, command, model),
         per_task=min(max(int(plan["per_task"]), 1), LAYOUT.max_batch_items),
         weights=weights,
         warnings=[str(warning) for warning in plan["warnings"][:MAX_WARNINGS]],
     )
+
+
+def _takes_files(plan: dict[str, Any], command: str, model: Model) -> bool:
+    """The plan decides only where it must, because texts that are taken for paths would hand local
+    files to a node."""
+    if command != "classify":
+        return command in ("transcribe", "run")
+    if plan["items"] != "files":
+        return False
+    has_tokenizer = "tokenizer.json" in model.small or "tokenizer_config.json" in model.small
+    if has_tokenizer and "preprocessor_config.json" not in model.small:
+        raise ValueError("it asks for files, but the model takes texts")
+    return True
 
 
 def _arguments(call: Call, graph: str) -> list[str]:

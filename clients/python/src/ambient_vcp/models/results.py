@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 from ..base.errors import MeshError, warn
 from ..tasks.answers import Answer, TaskFailed
 from .inputs import Item
-from .running import Computed
+from .running import UNREADABLE, Computed
 
 T = TypeVar("T")
 
@@ -107,13 +107,19 @@ def read_results(
     results: list[Any] = []
     warnings = []
     for index, (item, outcome) in enumerate(zip(items, outcomes, strict=True)):
-        if isinstance(outcome, MeshError):
-            outcome.index = index
-        if isinstance(outcome, TaskFailed):
-            outcome._mention(item.label(index))
+        result: Any = outcome
+        if isinstance(outcome, Computed):
+            try:
+                result = read(item.name, outcome)
+            except UNREADABLE as error:
+                result = outcome.refusal(error)
+        if isinstance(result, MeshError):
+            result.index = index
+        if isinstance(result, TaskFailed):
+            result._mention(item.label(index))
         if isinstance(outcome, Computed) and "warning" in outcome.details:
             warnings.append(f"{item.label(index)}: {outcome.details['warning']}")
-        results.append(read(item.name, outcome) if isinstance(outcome, Computed) else outcome)
+        results.append(result)
     if warnings:
         more = f"; {len(warnings) - 1} more items have warnings" if warnings[1:] else ""
         warn(warnings[0] + more)

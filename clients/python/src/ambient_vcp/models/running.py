@@ -33,6 +33,9 @@ from .preparation import PreparedModel
 MAX_COUNTED_NODES = 100
 MAX_TAGS = 16
 
+# The errors from reading an output that does not have the expected form.
+UNREADABLE = (ValueError, TypeError, LookupError, AttributeError, OverflowError, RecursionError)
+
 
 @dataclass(frozen=True)
 class Computed:
@@ -40,6 +43,12 @@ class Computed:
 
     answer: Answer
     details: dict[str, Any]
+
+    def refusal(self, error: Exception) -> TaskFailed:
+        """Returns the item's failure, for an output that could not be read."""
+        task = self.answer.task
+        failure = {"reason": "invalid_output", "detail": f"its output is no result: {error!r}"}
+        return TaskFailed(replace(task, status="failed", data={**task.data, "failure": failure}))
 
 
 @dataclass(frozen=True)
