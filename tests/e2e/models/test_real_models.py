@@ -8,7 +8,6 @@ import json
 import os
 import platform
 import shutil
-import sys
 from pathlib import Path
 
 import pytest
@@ -16,8 +15,10 @@ import pytest
 import ambient_vcp
 from ambient_vcp import TaskFailed
 from ambient_vcp.models import model_files
+from ambient_vcp.models.layout import LAYOUT
 from harness.programs import NodeAgent
-from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
+from harness.tools.inference import SECONDS
+from harness.tools.packages import succeed
 from manual.pages import ROOT
 
 HERE = Path(__file__).parent
@@ -25,10 +26,6 @@ PROGRAM = ROOT / "build/inference/infer.wasm"
 MINILM = "sentence-transformers/all-MiniLM-L6-v2"
 SMOLLM = "HuggingFaceTB/SmolLM2-135M-Instruct"
 RESNET = "timm/resnet18.a1_in1k"
-PACKAGES = [*FOR_THE_PACKAGE, "huggingface_hub==2.8.0", "onnxruntime==1.32.0",
-            "scikit-learn==1.9.1", "timm==1.0.32", "torch==2.14.1", "torchvision==0.29.1",
-            "transformers==5.27.1"]
-SECONDS = 3600
 
 # The tolerances that the manual states.
 VECTOR_TOLERANCE = 1e-5
@@ -39,22 +36,9 @@ TEXTS = {"cat": "The cat sleeps on the sofa.", "empty": "", "long": LICENSE,
 
 
 @pytest.fixture(scope="module")
-def tools():
-    """Returns the folder with `hf` and with a Python that has PyTorch, and puts it on the PATH."""
-    place = CACHE / "model-references"
-    installed(place, PACKAGES, [sys.executable, "-m", "venv", "venv"],
-              [place / "venv/bin/pip", "install", "--quiet", "--no-compile", *PACKAGES])
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("PATH", f"{place / 'venv/bin'}{os.pathsep}{os.environ['PATH']}")
-        yield place / "venv/bin"
-
-
-@pytest.fixture(scope="module")
-def folders(tools):
+def folders(downloaded):
     """Returns the folder of each model in Hugging Face's cache."""
-    includes = [f"--include={name}" for name in model_files.FILES]
-    return {name: Path(succeed("hf", "download", name, "--quiet", *includes).strip())
-            for name in (MINILM, SMOLLM, RESNET)}
+    return {name: downloaded(name) for name in (MINILM, SMOLLM, RESNET)}
 
 
 @pytest.fixture(scope="module")
@@ -204,9 +188,10 @@ def test_another_processor_gives_the_same_bits(mesh, emulated_run, folders, chan
     answer = run_briefly(mesh, name, model, image, seed=1)
     record = answer.receipt.record
     (tmp_path / "input").write_bytes(mesh.request("GET", f"/tasks/{answer.task.id}/input").content)
-    files = [f"--file={path}={source}"
-             for path, source in model_files.find_model(model).files.items()]
-    assert answer.text == emulated_run(
+    names = [*model_files.open_model(model, LAYOUT.small_files, ()).small, "model.safetensors"]
+    files = [f"--file=model/{name}={model / name}" for name in names]
+    output = mesh.request("GET", f"/tasks/{answer.task.id}/output").text
+    assert output == emulated_run(
         *files, "--input", tmp_path / "input", "--seed", 1, "--gas", record["gas_used"],
         "--memory-mb", record["limits"]["memory_mb"], "--", *record["argv"])
 

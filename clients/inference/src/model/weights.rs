@@ -95,11 +95,6 @@ impl Weights {
         Footprint { files: self.files.clone(), loaded_mb }
     }
 
-    /// Returns a tensor's shape, or `None` if it is missing or a plan lacks the header.
-    pub fn shape_of(&self, name: &str) -> Option<&[usize]> {
-        Some(&self.tensors.get(name)?.shape)
-    }
-
     /// Returns a source of `f32` tensors, which reads each when it is first asked for.
     pub fn load(&self) -> Result<VarBuilder<'static>> {
         let tensors = Tensors::new(self.tensors.clone(), self.footprint().loaded_mb);

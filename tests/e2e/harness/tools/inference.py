@@ -16,6 +16,7 @@ SECONDS = 3600
 REFERENCES = [
     *FOR_THE_PACKAGE,
     "huggingface_hub==2.8.0",
+    "jsonschema==4.17.3",  # for the harness, in benchmarks
     "onnx==1.24.0",
     "onnxruntime==1.32.0",
     "onnxscript==0.7.2",
