@@ -356,7 +356,7 @@ def test_tensors_are_saved_under_their_format(models, tmp_path):
     folder = write(tmp_path / "in", {"a.npy": HEADER, "b.safetensors": HEADER, "c.json": "{}"})
     models("run", folder, "--out", tmp_path / "out")
     assert sorted(contents(tmp_path / "out")) == [
-        "0-a.npy.safetensors", "1-b.safetensors", "2-c.json", "index.csv"]
+        ".vcp-results", "0-a.npy.safetensors", "1-b.safetensors", "2-c.json", "index.csv"]
 
 
 def test_each_job_returns_a_result_for_each_item(models, mesh, model, texts):
