@@ -229,8 +229,8 @@ void add_generate(CLI::App& models, Commands& commands) {
       ->capture_default_str();
   auto* system =
       app.add_option("--system", arguments.system, "the chat's system message")->check(check_utf8);
-  app.add_option("--date", arguments.date, "the day for chat templates that mention today's date")
-      ->type_name("YYYY-MM-DD")
+  app.add_option("--date", arguments.date, "today's date for chat templates, as YYYY-MM-DD")
+      ->type_name("DATE")
       ->check(check_utf8);
   app.add_flag("--raw", arguments.is_raw, "continue the prompt, without the chat template")
       ->excludes(system);

@@ -7,7 +7,7 @@
 
 namespace vcp::wasm {
 
-/// What has become of the memory that bytes were to be mapped into.
+/// The state of a memory after an attempt to map bytes into it.
 enum class FilePlacement : std::uint8_t {
   done,       ///< it holds the bytes
   unchanged,  ///< they must be copied
