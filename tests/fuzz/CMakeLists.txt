@@ -32,7 +32,7 @@ vcp_fuzz(kept_log lib/kept_log.cpp LINKS vcp::base)
 vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv_values.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/sweep/json_cells.cpp" LINKS vcp::base)
 vcp_fuzz(placeholders placeholders.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/submit/submission.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/sweep.cpp"
-         "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base CLI11::CLI11 nlohmann_json::nlohmann_json)
+         "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::config vcp::model CLI11::CLI11 nlohmann_json::nlohmann_json)
 vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/result_record.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(python_imports python_imports.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/python_imports.cpp" LINKS vcp::base)
