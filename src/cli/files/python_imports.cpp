@@ -72,9 +72,15 @@ std::set<std::string> python_imports(std::string_view source) {
   std::set<std::string> names;
   PythonTokens tokens(source);
   std::string_view before_last;
-  std::string_view last;
+  std::string_view last = "\n";
+  bool always_runs = false;
   for (auto token = tokens.next(); !token.empty(); token = tokens.next()) {
-    if (token == "import") {
+    if (last == "\n") {
+      const auto start = static_cast<std::size_t>(token.data() - source.data());
+      const bool is_indented = start > 0 && source[start - 1] != '\n';
+      always_runs = !is_indented && (token == "import" || token == "from");
+    }
+    if (always_runs && token == "import") {
       std::string prefix;
       if (before_last == "from" && is_dotted_name(last)) {
         prefix = *names.emplace(last).first + (last.ends_with('.') ? "" : ".");

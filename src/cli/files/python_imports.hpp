@@ -7,8 +7,9 @@
 
 namespace vcp::cli {
 
-/// Returns the dotted names that the import statements of a Python file can load as modules. For
-/// `from .a import b` these are ".a" and ".a.b". Comments and strings do not count.
+/// Returns the dotted names that a Python file's unconditional imports can load as modules. For
+/// `from .a import b` these are ".a" and ".a.b". A script may well run without what it imports in a
+/// function or a `try`, such as a module of passwords, so those imports do not count.
 [[nodiscard]] std::set<std::string> python_imports(std::string_view source);
 
 }  // namespace vcp::cli

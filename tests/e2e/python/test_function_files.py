@@ -197,6 +197,7 @@ def script(tmp_path):
     """A script that prints 6, in a folder with its modules and with files that it does not use."""
     files = {
         "fit.py": "'''\nimport secret\n'''  # import secret\nimport os, helper as h\n"
+                  "try: import secret\nexcept ImportError: pass\ndef unused():\n  import secret\n"
                   "print(h.SIX, *sorted(os.listdir('study')))",
         "helper.py": "from lab import (\n  units as u,\n)\nSIX = 2 * u.THREE",
         "lab/__init__.py": "", "lab/units.py": "from .three import THREE",

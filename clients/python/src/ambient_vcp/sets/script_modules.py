@@ -24,7 +24,8 @@ def _imports(file: Path, importer: PurePosixPath) -> Iterator[PurePosixPath]:
         tree = ast.parse(file.read_bytes())
     except (SyntaxError, ValueError):  # The node will report it.
         return
-    for node in ast.walk(tree):
+    # A script may well run without what it imports in a function or a `try`, such as passwords.
+    for node in tree.body:
         if isinstance(node, ast.Import):
             start, names = PurePosixPath(), [alias.name for alias in node.names]
         elif isinstance(node, ast.ImportFrom) and node.level < len(importer.parts):
