@@ -33,7 +33,10 @@ def described(program: Path) -> tuple[dict[str, Any], list[str]]:
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: program.stem)
 def test_the_program_passes_with_pauses(programs: Any, tmp_path: Path, program: Path) -> None:
     expected, arguments = described(program)
-    ending, states = LocalRun(programs, tmp_path, [program, *arguments]).check_pauses(8)
+    run = LocalRun(programs, tmp_path, [program, *arguments])
+    ending, states = run.check_pauses(8)
+    if states == 0:  # A short program has few pause sites, which eight points can miss.
+        ending, states = run.check_pauses(100)
     assert bool(ending.code) == bool(expected.get("exit_code"))
     # The programs in C and AssemblyScript may be too short to pass a pause site.
     assert states > 0 or program.parents[2].name != "rust"

@@ -280,6 +280,7 @@ def test_an_array_keeps_the_rows_of_failed_items(vcp, models, mesh, model, texts
     assert math.isnan(missing) and [first, *others] == [3, 5, 4]
 
 
+@pytest.mark.clock
 @pytest.mark.parametrize("command", ["embed", "batch"])
 def test_an_interrupted_command_says_how_to_keep_its_work(server, programs, mesh, model, tmp_path,
                                                           command):
@@ -287,16 +288,22 @@ def test_an_interrupted_command_says_how_to_keep_its_work(server, programs, mesh
     path = requests_for(tmp_path, model, "hang")
     if command == "embed":
         path.write_text('"hang"')
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)  # It may have been ignored.
     process = subprocess.Popen(
         [programs.path("vcp"), "--server", server.url, "--token-file", server.token_file(),
          "models", command, path, "--model", model, "--name", name,
          "--npy" if command == "embed" else "-o", "out"],
         stderr=subprocess.PIPE, env=programs.environment(), cwd=tmp_path)
+    signal.signal(signal.SIGINT, before)
     eventually(lambda: [(it.name, it.status) for it in mesh.tasks(1)] == [(name, "running")], name)
-    time.sleep(0.3)  # Until vcp has seen that its tasks are accepted, it would cancel them.
-    process.send_signal(signal.SIGINT)
-    said = process.communicate(timeout=30)[1].decode()
-    made = mesh.sets.cancel(newest_set(mesh).id).id
+    made = newest_set(mesh).id
+    try:
+        time.sleep(1)  # Until vcp has seen that its tasks are accepted, it would cancel them.
+        process.send_signal(signal.SIGINT)
+        said = process.communicate(timeout=30)[1].decode()
+    finally:
+        process.kill()
+        mesh.sets.cancel(made)  # The task would otherwise keep the node from the other tests.
     assert (f"vcp sets output {made} --npy out" if command == "embed" else "--reuse") in said
 
 
