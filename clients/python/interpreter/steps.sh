@@ -3,13 +3,15 @@
 # Runs the steps of a build in the directory $work, and fetches from PyPI. ./build sources this file.
 
 # once NAME FUNCTION [FILE...]: runs a step unless it has already succeeded with the same code and
-# files. Shows the end of its log if it fails.
-once() {
+# files. Waits if another build is running it. Shows the end of its log if it fails.
+once() (
   local record=$work/steps/$1 recipe
+  mkdir -p "$work/steps"
+  exec 7>"$record.lock" && flock 7
   recipe=$({ declare -f "$2" && cat /dev/null "${@:3}"; } | sha256sum)
   [ "$(cat "$record" 2>/dev/null)" != "$recipe" ] || return 0
   say "Building $1" >&2
-  mkdir -p "$work/steps" && rm -f "$record"
+  rm -f "$record"
   # In the background, because a function that is part of a condition ignores errors.
   "$2" >"$record.log" 2>&1 &
   if ! wait $!; then
@@ -17,6 +19,21 @@ once() {
     die "building $1 failed; the whole log is $record.log"
   fi
   echo "$recipe" >"$record"
+)
+
+# edit SCRIPT FILE...: changes foreign files with `sed -E`, and fails if one of them stays the same.
+edit() {
+  local file before
+  for file in "${@:2}"; do
+    before=$(cksum <"$file")
+    sed -i -E "$1" "$file"
+    [ "$(cksum <"$file")" != "$before" ] || die "this edit no longer matches $file: $1"
+  done
+}
+
+# update FROM TO [KEPT...]: moves a folder's contents to another, as update.py describes.
+update() {
+  "$python" -B "$here/update.py" "$@"
 }
 
 make_environment() {

@@ -3,9 +3,16 @@
 # Compiles packages that use Meson for wasm64, and links them into an interpreter.
 # ../build sources this file.
 
+# Sets $cc for wasm64. $compiler_flags are its arguments.
 use_wasm64() {
-  cc="clang-19 --target=wasm64-wasi --sysroot=$work/sysroot -resource-dir=$work/sysroot/clang"
-  cc+=" -ffile-prefix-map=$work=. -ffile-prefix-map=$root=."
+  compiler_flags="--target=$triple --sysroot=$work/sysroot -resource-dir=$work/sysroot/clang"
+  compiler_flags+=" -ffile-prefix-map=$work=. -ffile-prefix-map=$root=."
+  if [ $version != 3.11 ]; then
+    # Without the bulk instructions, small copies go to memory.c, which is faster than the host.
+    compiler_flags+=' -mno-bulk-memory -mno-bulk-memory-opt -ffp-contract=off --no-wasm-opt'
+    compiler_flags+=' -mllvm -wasm-enable-sjlj -mllvm -wasm-use-legacy-eh=false -Wno-unused-command-line-argument'
+  fi
+  cc="${ccache}clang-$llvm $compiler_flags"
   PATH=$work/environment/bin:$PATH
 }
 
@@ -13,16 +20,26 @@ install_tools() {
   from_pypi install "$here/with_numpy/requirements.txt" --only-binary :all:
 }
 
-# fetch_package NAME VERSION SHA256: unpacks a source archive from PyPI into ./NAME.
+# fetch_package NAME[:ARCHIVE] VERSION SHA256 [FUNCTION]: unpacks a source archive from PyPI into
+# ./NAME. The function edits the sources first, in their top folder. Files that are as they were keep
+# their dates, so only what has changed is compiled again.
 fetch_package() {
-  echo "$1==$2 --hash=sha256:$3" >"$1.txt"
-  PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$here/with_numpy from_pypi download "$1.txt" --no-binary :all: --no-build-isolation
-  rm -rf "$1" && tar -xf "$1-$2.tar.gz" && mv "$1-$2" "$1"
+  local name=${1%:*} project=${1#*:}
+  local archive=$project-$2.tar.gz
+  if ! sha256sum --check --status <<<"$3 $archive" 2>/dev/null; then
+    echo "$project==$2 --hash=sha256:$3" >"$name.txt"
+    PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$here/with_numpy from_pypi download "$name.txt" \
+      --no-binary :all: --no-build-isolation --ignore-requires-python
+  fi
+  rm -rf "$name.new" && mkdir "$name.new"
+  tar -xf "$archive" -C "$name.new" --strip-components=1 --no-same-owner
+  (cd "$name.new" && "${4:-true}")
+  update "$name.new" "$name" build cross.ini
 }
 
 # Describes the compilers to Meson. Our Python headers must come before those of this machine.
 print_cross_file() {
-  local flags="${cc#* } -msimd128 -I$work/wasm64 -I$work/python/Include -iquote $here/with_numpy
+  local flags="$compiler_flags -msimd128 -I$work/wasm64 -I$work/python/Include -iquote $here/with_numpy
     -Wno-unused-command-line-argument"
   mkdir -p pkgconfig
   printf '%s\n' 'Name: host' 'Description: the functions in cblas.c' 'Version: 1' >pkgconfig/host.pc
@@ -76,7 +93,7 @@ link_packages() {
   for source in "$here"/main.c "$here"/with_numpy/*.c; do
     flags=-msimd128
     [ "${source##*/}" != memory.c ] || flags='-fno-builtin -mbulk-memory'
-    $cc -O2 -DNDEBUG $flags -Wno-{c23-extensions,macro-redefined} "--embed-dir=$target" "-I$target" -Ipython/Include \
+    CCACHE_DISABLE=1 $cc -O2 -DNDEBUG $flags -Wno-{c23-extensions,macro-redefined} "--embed-dir=$target" "-I$target" -Ipython/Include \
       "-I$root/clients/c" -Inumpy/{build/numpy/_core,numpy/_core/include} \
       -c "$source" -o "$target/own/$(basename "$source" .c).o"
   done
