@@ -33,9 +33,7 @@ choose_interpreter() {
     llvm=19 triple=$target-wasi SOURCE_DATE_EPOCH=1675814400
   else
     llvm=22 triple=$target-wasip1 SOURCE_DATE_EPOCH=1749600000
-    # Debian keeps the C library under the target's old name.
-    cc="${ccache}clang-22 --target=$triple -isystem /usr/include/wasm32-wasi"
-    cc+=' -B /usr/lib/wasm32-wasi -L /usr/lib/wasm32-wasi --no-wasm-opt -Wno-unused-command-line-argument'
+    use_wasm32
   fi
   export SOURCE_DATE_EPOCH
   cpython=() python_inputs=()
@@ -43,11 +41,17 @@ choose_interpreter() {
 
 require_tools() {
   local tool remedy='run scripts/install-dependencies --build on Debian'
-  [ $version = 3.11 ] ||
-    remedy='run scripts/install-dependencies --interpreters on Debian, which adds clang 22 to what --build installs'
-  for tool in apt-get cc clang-$llvm llvm-ar-19 make ninja pkg-config tclsh wasm-ld-$llvm xz; do
-    command -v $tool >/dev/null || die "$tool is missing: $remedy"
+  local tools=(apt-get cc "clang-$llvm" llvm-ar-19 make ninja pkg-config tclsh "wasm-ld-$llvm" xz)
+  if [ $version != 3.11 ]; then
+    remedy='run scripts/install-dependencies --interpreters on Debian. To what --build installs, it adds'
+    remedy+=' clang-22, lld-22, libclang-rt-22-dev-wasm32 and f2c'
+    [ $target = wasm32 ] || tools+=(f2c)
+  fi
+  for tool in "${tools[@]}"; do
+    command -v "$tool" >/dev/null || die "$tool is missing: $remedy"
   done
+  [[ $version == 3.11 || -f $(clang-22 --target=wasm32-wasip1 -print-libgcc-file-name) ]] ||
+    die "libclang-rt-22-dev-wasm32 is missing: $remedy"
 }
 
 # enter_directory DIRECTORY: enters $work, where this version of Python is built.

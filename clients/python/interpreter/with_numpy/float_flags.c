@@ -24,6 +24,22 @@ int feraiseexcept(int flags) {
 
 int fetestexcept(int flags) { return float_flags & flags; }
 
+// The C library has the following in one object with the functions above, so all must be replaced.
+
+int fegetenv(fenv_t* environment) {
+  environment->__cw = float_flags;
+  return 0;
+}
+
+int fesetenv(const fenv_t* environment) {
+  float_flags = environment == FE_DFL_ENV ? 0 : environment->__cw;
+  return 0;
+}
+
+int fegetround(void) { return FE_TONEAREST; }
+
+int __fesetround(int mode) { return 0; }  // fesetround has refused all other modes.
+
 void watch_underflow(void) { underflow_is_watched = true; }
 
 /// The operands for which an infinite result is a division by zero, and not an overflow.

@@ -20,24 +20,28 @@ WRAP, EXTEND_SIGNED, SELECT, I64_BELOW = b"\xa7", b"\xac", b"\x1b", b"\x54"
 GET, SET, TEE = b"\x20", b"\x21", b"\x22"
 BR_TABLE, CALL_INDIRECT, MEMORY_SIZE, MEMORY_GROW = b"\x0e", b"\x11", b"\x3f", b"\x40"
 MEMORY_COPY, MEMORY_FILL = b"\xfc\x0a", b"\xfc\x0b"
+TRY_TABLE, CATCH, CATCH_REF = b"\x1f", b"\x00", b"\x01"
 IS_64_BIT = 4  # A flag in the limits of a memory or table.
 
 LOADS = {bytes([code]) for code in range(0x28, 0x36)}
 LOADS |= {bytes([0xFD, code]) for code in [*range(0x0B), 0x5C, 0x5D]}
+ADDRESS_ON_TOP = {opcode: WRAP + opcode for opcode in (*LOADS, CALL_INDIRECT)}
 LANE_ACCESSES = {bytes([0xFD, code]) for code in range(0x54, 0x5C)}
 # The accesses that have an operand above the address, and the type of that operand.
 STORES = dict.fromkeys([b"\xfd\x0b", *LANE_ACCESSES], V128) | {
     bytes([0x36 + i]): kind for i, kind in enumerate([I32, I64, F32, F64, I32, I32, I64, I64, I64])
 }
 
-# Matches a run of instructions that take no address.
-UNCHANGED = re.compile(
-    rb"""(?: [\x02-\x04\x0c\x0d\x10\x20-\x24\x41\x42] [\x80-\xff]* [\x00-\x7f]  # with a number
-           | [\x00\x01\x05\x0b\x0f\x1a\x1b\x45-\xc4] | \xfc [\x00-\x07]         # without one
-           | \x43 .{4} | \x44 .{8}                                              # float constants
-           | \xfd (?: [\x0c\x0d] .{16} | [\x15-\x22] .                          # vectors
-                    | [\x0e-\x14\x23-\x53\x5e-\x7f] | [\x80-\xff] \x01 )
-         )*+""",
+# Matches a run of instructions that take no address, and then a scalar load or store or an indirect
+# call, if one follows. A large module has millions of those.
+STEP = re.compile(
+    rb"""((?: [\x02-\x04\x08\x0c\x0d\x10\x20-\x24\x41\x42\xd0] [\x80-\xff]* [\x00-\x7f]  # a number
+            | [\x00\x01\x05\x0a\x0b\x0f\x1a\x1b\x45-\xc4\xd1] | \xfc [\x00-\x07]         # none
+            | \x43 .{4} | \x44 .{8}                                                      # a float
+            | \xfd (?: [\x0c\x0d] .{16} | [\x15-\x22] .                                  # vectors
+                     | [\x0e-\x14\x23-\x53\x5e-\x7f] | [\x80-\xff] \x01 )
+         )*+)
+         (?: ([\x11\x28-\x3e]) ([\x80-\xff]* [\x00-\x7f] [\x80-\xff]* [\x00-\x7f]) )?""",
     re.VERBOSE | re.DOTALL,
 )
 
@@ -50,27 +54,37 @@ class Function:
         self._groups = [(reader.number(), reader.take(1)) for _ in range(reader.number())]
         self._locals = parameters + sum(count for count, _ in self._groups)
         self._spares: dict[bytes, bytes] = {}
+        self._accesses = dict(ADDRESS_ON_TOP)
 
     def lowered(self) -> bytes:
-        reader, code = self._reader, bytearray()
-        while run := UNCHANGED.match(reader.content, reader.position):
-            code += reader.take(run.end() - run.start())
-            if reader.position == len(reader.content):
-                break
-            code += self._instruction()
+        reader, code, accesses = self._reader, [], self._accesses
+        while reader.position < len(reader.content):
+            for step in STEP.finditer(reader.content, reader.position):
+                run, opcode, operands = step.groups()
+                if not opcode:
+                    break
+                code += run, accesses.get(opcode) or self._access(opcode), operands
+            reader.position = step.end()
+            code.append(run)
+            if reader.position < len(reader.content):
+                code.append(self._instruction())
         groups = [*self._groups, *((1, kind) for kind in self._spares)]
-        return vector(number(count) + kind for count, kind in groups) + code
+        return vector(number(count) + kind for count, kind in groups) + b"".join(code)
+
+    def _access(self, opcode: bytes) -> bytes:
+        """Returns the opcode of an instruction that takes an address, after code that wraps it."""
+        if opcode not in self._accesses:
+            self._accesses[opcode] = self._below(STORES[opcode], WRAP) + opcode
+        return self._accesses[opcode]
 
     def _instruction(self) -> bytes:
         reader = self._reader
         opcode = reader.take(2 if reader.content[reader.position] >= 0xFC else 1)
-        if opcode in LOADS:
-            return WRAP + opcode + self._numbers(2)
-        if opcode in STORES:
-            access = opcode + self._numbers(3 if opcode in LANE_ACCESSES else 2)
-            return self._below(STORES[opcode], WRAP) + access
-        if opcode == CALL_INDIRECT:
-            return WRAP + opcode + self._numbers(2)
+        if opcode in LOADS or opcode in STORES:
+            return self._access(opcode) + self._numbers(3 if opcode in LANE_ACCESSES else 2)
+        if opcode == TRY_TABLE:
+            block_type = self._block_type()
+            return opcode + block_type + vector(self._handler() for _ in range(reader.number()))
         if opcode == BR_TABLE:
             count = reader.number()
             return opcode + number(count) + self._numbers(count + 1)
@@ -85,6 +99,17 @@ class Function:
         if opcode == MEMORY_FILL:
             return self._below(I64, self._below(I32, WRAP)) + WRAP + opcode + self._numbers(1)
         raise ValueError(f"cannot lower the instruction {opcode.hex()}")
+
+    def _block_type(self) -> bytes:
+        """Copies a block's type. It is a signed number, so it may end in a byte of zeros."""
+        start = self._reader.position
+        self._reader.number()
+        return self._reader.content[start : self._reader.position]
+
+    def _handler(self) -> bytes:
+        """Copies a clause of try_table: its kind, its tag unless it catches all, and its label."""
+        kind = self._reader.take(1)
+        return kind + self._numbers(2 if kind in (CATCH, CATCH_REF) else 1)
 
     def _numbers(self, count: int) -> bytes:
         """Copies the instruction's immediate operands."""

@@ -28,35 +28,73 @@ raise_flags() {
   sed -i '/errmask |= under_mode/a if (under_mode != UFUNC_ERR_IGNORE) watch_underflow();' umath/extobj.c
 }
 
-fetch_numpy() {
-  fetch_package numpy 2.4.6 f3a3570c4a2a16746ac2c31a7c7c7b0c186b95ce902e33db6f28094ed7387dda
-  cd numpy/numpy/_core/src
+# numpy declares LAPACK's subroutines as functions that return a number, as its own copies do.
+declare_subroutines() {
+  sed -i -z -E 's/(extern "C"|extern) fortran_int(\s+FNAME\([sdcz])/\1 void\2/g
+    s/return ((FNAME|LAPACK)\(\w+\)\([^)]*\));/\1; return 0;/g
+    s/(lapack_lite_status =)(\s+FNAME)/\1 0;\2/g' numpy/linalg/{umath_linalg.cpp,lapack_litemodule.c}
+}
+
+edit_numpy() {
+  [ "$version" = 3.11 ] || declare_subroutines
+  cd numpy/_core/src
   correct_types
   raise_flags
 }
 
+fetch_numpy() {
+  fetch_package numpy 2.4.6 f3a3570c4a2a16746ac2c31a7c7c7b0c186b95ce902e33db6f28094ed7387dda edit_numpy
+}
+
 configure_numpy() {
-  configure_package numpy -Doptimization=2 -Dblas=host -Dlapack=none -Dallow-noblas=true \
+  local lapack=host
+  [ "$version" != 3.11 ] || lapack=none
+  describe_library host 1
+  configure_package numpy -Doptimization=2 -Dblas=host -Dlapack=$lapack -Dallow-noblas=true \
     -Dcpu-baseline=none -Dcpu-dispatch=none -Ddisable-{threading,highway,svml,intel-sort}=true
+}
+
+# Gives other packages the files of numpy that they need to be compiled, as they would be installed.
+install_numpy_headers() {
+  local new=$target/headers.new/numpy generated=(numpy/_core/__{multiarray,ufunc}_api.h)
+  ninja -C numpy/build "${generated[@]}"
+  rm -rf "$new" && mkdir -p "$new"
+  (cd numpy/numpy && cp -r --parents ./*.pxd random/*.pxd _core/include f2py/src "$work/$new")
+  cp "${generated[@]/#/numpy/build/}" numpy/build/numpy/_core/_numpyconfig.h "$new/_core/include/numpy"
+  update "$new" "$target/headers/numpy"
+  describe_library numpy 2.4.6 "-I$work/$target/headers/numpy/_core/include"
+  # Cython looks for its headers among Python's modules.
+  echo "$work/$target/headers" >"$(echo environment/lib/python*/site-packages)/headers.pth"
 }
 
 compile_numpy() {
   compile_package numpy
-  rm -r "$target"/numpy/site/numpy/{distutils,_pyinstaller}
+  rm -rf "$target"/numpy/site/numpy/{distutils,_pyinstaller}
   # Nothing about this machine may enter the interpreter.
   sed -i -E 's/("(commands|path|pc file directory)": ).*/\1"",/; s/"(x86_64|aarch64)"/""/' \
     "$target/numpy/site/numpy/__config__.py"
 }
 
-build_numpy() {
+# Builds what is needed to configure and compile a package that uses numpy.
+build_numpy_headers() {
   use_wasm64
   build_sysroot
+  configure_for_target
+  once tools install_tools "$here/with_numpy/tools-$version.txt" steps/environment
+  once numpy-source fetch_numpy <(declare -f edit_numpy declare_subroutines correct_types raise_flags)
+  once numpy-configure configure_numpy steps/numpy-source <(print_cross_file)
+  once numpy-headers install_numpy_headers steps/{numpy-configure,tools}
+}
+
+build_numpy() {
+  build_numpy_headers
   build_python
-  once tools install_tools "$here/with_numpy/requirements.txt"
-  once numpy-source fetch_numpy <(declare -f correct_types raise_flags)
-  once numpy-configure configure_numpy steps/numpy-source <(declare -f configure_package print_cross_file)
-  once numpy compile_numpy steps/numpy-configure "$here"/with_numpy/{collect.py,float_flags.h}
-  numpy_inputs=(steps/numpy "${python_inputs[@]}" "$here"/with_numpy/{*.{c,h,py,sh,txt},library/*.py})
+  once numpy compile_numpy steps/numpy-configure "$target/pyconfig.h" \
+    "$here"/with_numpy/{collect.py,isolate.py,float_flags.h}
+  numpy_inputs=(steps/{numpy,libcxx} "${python_inputs[@]}" "$here"/with_numpy/{*.{c,h,py,sh,txt},library*/*.py})
+  [ "$version" != 3.11 ] || return 0
+  build_lapack
+  numpy_inputs+=("$target/liblapack.a")
 }
 
 link_with_numpy() {

@@ -17,7 +17,7 @@ use_wasm64() {
 }
 
 install_tools() {
-  from_pypi install "$here/with_numpy/requirements.txt" --only-binary :all:
+  from_pypi install "$here/with_numpy/tools-$version.txt" --only-binary :all:
 }
 
 # fetch_package NAME[:ARCHIVE] VERSION SHA256 [FUNCTION]: unpacks a source archive from PyPI into
@@ -37,20 +37,31 @@ fetch_package() {
   update "$name.new" "$name" build cross.ini
 }
 
+# describe_library NAME VERSION [FLAG...]: lets Meson find a library that is linked in later.
+describe_library() {
+  mkdir -p pkgconfig
+  printf '%s\n' "Name: $1" "Description: $1" "Version: $2" "Cflags: ${*:3}" >"pkgconfig/$1.pc"
+}
+
 # Describes the compilers to Meson. Our Python headers must come before those of this machine.
 print_cross_file() {
+  # The modules are linked statically, so they need no position-independent code.
+  local start="env CCC_OVERRIDE_OPTIONS=#x-fPIC CCACHE_DEPEND=1 $ccache" c='' cpp=-Drestrict=__restrict
   local flags="$compiler_flags -msimd128 -I$work/wasm64 -I$work/python/Include -iquote $here/with_numpy
     -Wno-unused-command-line-argument"
-  mkdir -p pkgconfig
-  printf '%s\n' 'Name: host' 'Description: the functions in cblas.c' 'Version: 1' >pkgconfig/host.pc
+  if [ $version != 3.11 ]; then
+    flags+=' -D_WASI_EMULATED_PROCESS_CLOCKS -D_WASI_EMULATED_SIGNAL'
+    c=-Wno-error=incompatible-pointer-types cpp=-fwasm-exceptions
+  fi
   cat <<END
 [binaries]
-c = [$(printf "'%s', " clang-19 $flags)]
-cpp = [$(printf "'%s', " clang++-19 $flags -Drestrict=__restrict)]
+c = [$(printf "'%s', " $start clang-$llvm $flags $c)]
+cpp = [$(printf "'%s', " $start clang++-$llvm $flags $cpp)]
 ar = 'llvm-ar-19'
 pkg-config = 'pkg-config'
 [properties]
 longdouble_format = 'IEEE_QUAD_LE'
+numpy-include-dir = '$work/wasm64/headers/numpy/_core/include'
 pkg_config_libdir = '$work/pkgconfig'
 [host_machine]
 system = 'wasi'
@@ -60,19 +71,37 @@ endian = 'little'
 END
 }
 
-# configure_package NAME OPTION...: runs the Meson that comes with numpy.
+# configure_package NAME OPTION...: runs $meson, which by default is the one that comes with numpy.
+# What has been compiled stays.
 configure_package() {
-  print_cross_file >"$1/cross.ini" # Writing a shared file would make Ninja configure the others again.
-  rm -rf "$1/build"
-  environment/bin/python numpy/vendored-meson/meson/meson.py setup "$1/build" "$1" \
+  local option cross
+  cross=$(print_cross_file && for option in "${@:2}"; do
+    echo "# $option"
+    [ ! -f "$option" ] || echo "# $(cksum <"$option")"
+  done)
+  # Meson would remember the old compilers and options.
+  if [ "$cross" != "$(cat "$1/cross.ini" 2>/dev/null)" ]; then
+    rm -rf "$1/build/meson-private"
+    echo "$cross" >"$1/cross.ini" # Writing a shared file would make Ninja configure the others again.
+  fi
+  environment/bin/python "${meson:-numpy/vendored-meson/meson/meson.py}" setup --reconfigure "$1/build" "$1" \
     --cross-file "$1/cross.ini" -Dbuildtype=plain -Db_ndebug=true "${@:2}"
-  # The modules are linked statically, so they need no position-independent code.
-  sed -i 's/ -fPIC//g' "$1/build/build.ninja"
 }
 
 # compile_package NAME: fills the directory $target/NAME, as collect.py describes.
 compile_package() {
-  environment/bin/python "$here/with_numpy/collect.py" "$1/build" "$target/$1" "$jobs"
+  local linker=()
+  [ $version = 3.11 ] || linker=("wasm-ld-$llvm")
+  PYTHONPATH=$here${PYTHONPATH:+:$PYTHONPATH} environment/bin/python -B "$here/with_numpy/collect.py" \
+    "$1/build" "$target/$1" "$jobs" "${linker[@]}"
+  [ $version = 3.11 ] || install_metadata "$1"
+}
+
+# install_metadata NAME: tells importlib.metadata about a package.
+install_metadata() {
+  local release
+  release=$(sed -n '/^$/q; s/-/_/g; s/^\(Name\|Version\): //p' "$1/PKG-INFO" | paste -s -d -)
+  install -D -m 644 "$1/PKG-INFO" "$target/$1/site/$release.dist-info/METADATA"
 }
 
 # wraps FILE...: prints the linker's options for the functions that the files wrap.
@@ -80,27 +109,46 @@ wraps() {
   llvm-nm-19 --defined-only "$@" | sed -n 's/.* __wrap_/-Wl,--wrap=/p'
 }
 
-# link_packages NAME...: makes the interpreter that contains these packages.
-link_packages() {
-  local name folders=() objects=() source flags
-  rm -rf "$target"/{own,extensions.inc} && mkdir "$target/own"
-  for name; do
-    folders+=("$here/with_$name/library" "$target/$name/site")
-    objects+=("@$target/$name/objects")
-    cat "$target/$name/extensions.inc" >>"$target/extensions.inc"
-  done
-  freeze "$target" "${folders[@]}"
+# Compiles main.c and the C files of this folder into $out/own.
+compile_own_sources() {
+  local source flags
   for source in "$here"/main.c "$here"/with_numpy/*.c; do
     flags=-msimd128
-    [ "${source##*/}" != memory.c ] || flags='-fno-builtin -mbulk-memory'
-    CCACHE_DISABLE=1 $cc -O2 -DNDEBUG $flags -Wno-{c23-extensions,macro-redefined} "--embed-dir=$target" "-I$target" -Ipython/Include \
-      "-I$root/clients/c" -Inumpy/{build/numpy/_core,numpy/_core/include} \
-      -c "$source" -o "$target/own/$(basename "$source" .c).o"
+    case $version/${source##*/} in
+      3.11/memory.c) flags='-fno-builtin -mbulk-memory' ;;
+      3.13/memory.c) flags='-fno-builtin -mbulk-memory -mbulk-memory-opt' ;;
+      3.13/exceptions.c | 3.13/lapack*.c) continue ;; # The complete libraries take their place.
+    esac
+    # ccache would not notice that an embedded file has changed.
+    CCACHE_DISABLE=1 $cc -O2 -DNDEBUG $flags -Wno-{c23-extensions,macro-redefined} "--embed-dir=$out" \
+      "-I$out" "-I$target" -Ipython/Include "-I$root/clients/c" "-I$target/headers/numpy/_core/include" \
+      -c "$source" -o "$out/own/$(basename "$source" .c).o"
   done
+}
+
+lower_module() {
+  PYTHONPATH=$here environment/bin/python -B "$here/with_numpy/lower.py" "$out"/{wide,narrow}.wasm
+}
+
+# link_packages NAME...: makes the interpreter that contains these packages.
+link_packages() {
+  local out=$target/${module%.wasm} name folder folders=() objects=() frozen=()
+  rm -rf "$out"/{own,extensions.inc} && mkdir -p "$out/own"
+  for name; do
+    for folder in "$here/with_$name"/library{,-$version}; do
+      [ ! -d "$folder" ] || folders+=("$folder")
+    done
+    folders+=("$target/$name/site")
+    objects+=("@$target/$name/objects")
+    cat "$target/$name/extensions.inc" >>"$out/extensions.inc"
+  done
+  [ $version = 3.11 ] || objects+=("$target/liblapack.a") frozen=("$out/frozen.bin")
+  freeze "$out" "${folders[@]}"
+  compile_own_sources
   # shellcheck disable=SC2046
-  $cc "$target"/own/*.o "${objects[@]}" $(wraps "$target"/own/*.o) \
-    -lc-printscan-long-double "${cpython[@]}" -lc++ -lc++abi -o "$target/wide.wasm" \
-    -Wl,-z,stack-size=8388608,--strip-debug,--compress-relocations,--fatal-warnings
-  PYTHONPATH=$here environment/bin/python -B "$here/with_numpy/lower.py" "$target"/{wide,narrow}.wasm
-  take_snapshot "$target/narrow.wasm"
+  $cc "$out"/own/*.o "${objects[@]}" $(wraps "$out"/own/*.o) \
+    -lc-printscan-long-double "${cpython[@]}" -lc++ -lc++abi -o "$out/wide.wasm" \
+    -Wl,-z,stack-size=8388608,--strip-debug,--compress-relocations,--fatal-warnings,--error-limit=0
+  once "$module-lowered" lower_module "$out/wide.wasm" "$here/with_numpy/lower.py"
+  take_snapshot "$out/narrow.wasm" "${frozen[@]}"
 }

@@ -16,21 +16,23 @@ compile_into() {
 
 # The library is portable except for its limits, and for the system calls that wasi64.c adapts.
 build_libc() {
+  local name flags=
+  [ "$llvm" = 19 ] || flags='-mno-bulk-memory -mno-bulk-memory-opt -Wno-incompatible-pointer-types'
   source_of bookworm wasi-libc wasi-libc
   sed -i '/^_Static_assert/d; s/ifndef __wasm32__/ifndef __wasm64__/' \
     wasi-libc/libc-bottom-half/headers/public/wasi/api.h
   sed -i -E '/PTR|SIZE_MAX/s/INT32/INT64/' wasi-libc/libc-top-half/musl/arch/wasm32/bits/stdint.h
   echo '#define a_cas_p(p, t, s) __sync_val_compare_and_swap((void**)(p), t, s)' \
     >>wasi-libc/libc-top-half/musl/arch/wasm32/atomic_arch.h
-  make --quiet -j "$jobs" -C wasi-libc startup_files libc CC=clang-19 AR=llvm-ar-19 \
-    TARGET_TRIPLE=wasm64-wasi MULTIARCH_TRIPLE=wasm64-wasi SYSROOT="$work/sysroot" \
-    EXTRA_CFLAGS="-O2 -DNDEBUG -w -ffile-prefix-map=$work=."
-  local name
+  make --quiet -j "$jobs" -C wasi-libc startup_files libc CC="clang-$llvm" AR=llvm-ar-19 \
+    TARGET_TRIPLE="$triple" MULTIARCH_TRIPLE="$triple" SYSROOT="$work/sysroot" \
+    EXTRA_CFLAGS="-O2 -DNDEBUG -w -ffile-prefix-map=$work=. $flags"
   for name in m dl; do llvm-ar-19 rcsD "$lib/lib$name.a"; done
   # float_flags.c keeps these flags in a variable.
   sed -i '/FE_ALL_EXCEPT/d' sysroot/include/bits/fenv.h
   printf '#define FE_%s\n' 'INVALID 1' 'DIVBYZERO 4' 'OVERFLOW 8' 'UNDERFLOW 16' 'ALL_EXCEPT 29' \
     >>sysroot/include/bits/fenv.h
+  [ "$llvm" = 19 ] || echo '#define FE_INEXACT 32' >>sysroot/include/bits/fenv.h # It is never raised.
 }
 
 # Arithmetic on 128-bit and complex numbers. clang looks for it in its resource directory.
@@ -39,12 +41,13 @@ build_builtins() {
   rm -f $from/*xf*.c # These are for x86's 80-bit floats.
   sed -i 's/typedef long CMP_RESULT/typedef int CMP_RESULT/' $from/fp_compare_impl.inc # as clang expects
   mkdir -p sysroot/clang/lib/wasi
-  ln -sfn "$(clang-19 -print-resource-dir)/include" sysroot/clang/include
+  ln -sfn "$("clang-$llvm" -print-resource-dir)/include" sysroot/clang/include
   compile_into sysroot/clang/lib/wasi/libclang_rt.builtins-wasm64.a '-O2 -fno-builtin' \
-    $from/*{tf,ti}*.c $from/{mul,div}{s,d,t}c3.c $from/{fp_mode,int_util}.c
+    $from/*{tf,ti}*.c $from/{mul,div}{s,d,t}c3.c $from/{fp_mode,int_util,powi{s,d}f2}.c
 }
 
-build_libcxx() {
+# This is the little that numpy and pandas need, without exceptions.
+build_small_libcxx() {
   local include=sysroot/include/c++/v1 from=$work/llvm
   mkdir -p $include
   cp -r llvm/libcxx/include/* llvm/libcxxabi/include/*.h $include
@@ -61,11 +64,42 @@ build_libcxx() {
     llvm/libcxxabi/src/stdlib_{exception,new_delete,stdexcept,typeinfo}.cpp
 }
 
-build_sysroot() {
-  local lib=sysroot/lib/wasm64-wasi
-  source_of bookworm llvm-toolchain-19 llvm '*/compiler-rt/lib/builtins' \
-    '*/libcxx/'{include,src,vendor} '*/libcxxabi/'{include,src}
+# add_runtime LIBRARY HEADERS: adds a library that C and C++ programs get too, with its headers.
+add_runtime() {
+  rm -rf runtime
+  # shellcheck disable=SC2086
+  "$root/clients/c/runtime/build" "$1" runtime $compiler_flags
+  mkdir -p "$2" && cp -r runtime/include/* "$2"
+  mv runtime/*.a "$lib"
+  rm -r runtime
+}
+
+# As a part of the C library, setjmp needs no option for the linker.
+build_setjmp() {
+  add_runtime setjmp sysroot/include
+  llvm-ar-19 qLsD "$lib/libc.a" "$lib/libsetjmp.a"
+}
+
+build_full_libcxx() {
+  add_runtime c++ sysroot/include/c++/v1
+}
+
+# Builds what programs in C need.
+build_c_sysroot() {
+  local lib=sysroot/lib/$triple
   once libc build_libc
+  source_of bookworm llvm-toolchain-19 llvm '*/compiler-rt/lib/builtins' \
+    '*/libcxx/'{include,src,vendor} '*/'{libcxxabi,libunwind}/{include,src}
   once builtins build_builtins
-  once libcxx build_libcxx
+  [ "$llvm" = 19 ] || once setjmp build_setjmp steps/libc
+}
+
+build_sysroot() {
+  local lib=sysroot/lib/$triple
+  build_c_sysroot
+  if [ "$llvm" = 19 ]; then
+    once libcxx build_small_libcxx steps/libc
+  else
+    once libcxx build_full_libcxx steps/libc "$root"/clients/c/runtime/*
+  fi
 }

@@ -2,7 +2,7 @@
 """The interpreters for Python and JavaScript, built from Debian's sources.
 
 Each is cached under a hash of its build files, so a test never gets a stale build. The first build
-takes a few minutes.
+takes a few minutes, and hours with SciPy.
 """
 
 import filecmp
@@ -16,9 +16,13 @@ from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, locked, su
 ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
 NOT_THE_PINNED_BYTES = 3  # The exit status of a successful build with tools other than Debian 12's.
-BUILD_SECONDS = 3600
+BUILD_SECONDS = 6 * 3600
 PLAIN_INPUTS = ["*", "library/**/*", "../src/*/guest.py", "../src/*/calls/*.py"]
 NUMPY_INPUTS = [*PLAIN_INPUTS, "with_numpy/**/*", "../../c/*"]
+PYTHON313_INPUTS = [*PLAIN_INPUTS, "python313/**/*", "with_numpy/memory.c"]
+NUMPY313_INPUTS = [*NUMPY_INPUTS, "python313/**/*", "lapack/**/*", "../../c/runtime/*"]
+SCIPY_INPUTS = [*NUMPY313_INPUTS, "with_scipy/**/*"]
+SKLEARN_INPUTS = [*SCIPY_INPUTS, "with_pandas/**/*", "with_sklearn/**/*"]
 
 
 def python_interpreter():
@@ -40,9 +44,30 @@ def pandas_interpreter():
     return _build_python("python-pandas.wasm", [*NUMPY_INPUTS, "with_pandas/**/*"], "--pandas")
 
 
-def package_sources(name):
-    """Returns the folder with the Python files and tests of an interpreter's numpy or pandas."""
-    return CACHE / "interpreter" / "wasm64" / name / "site" / name
+def python313_interpreter():
+    """Does the same for CPython 3.13."""
+    return _build_python("python313.wasm", PYTHON313_INPUTS, "--3.13")
+
+
+def numpy313_interpreter():
+    """Does the same for CPython 3.13 with numpy."""
+    return _build_python("python313-numpy.wasm", NUMPY313_INPUTS, "--3.13-numpy")
+
+
+def scipy_interpreter():
+    """Does the same for CPython 3.13 with numpy and SciPy."""
+    return _build_python("python-scipy.wasm", SCIPY_INPUTS, "--scipy")
+
+
+def sklearn_interpreter():
+    """Does the same for CPython 3.13 with numpy, SciPy, pandas and scikit-learn."""
+    return _build_python("python-sklearn.wasm", SKLEARN_INPUTS, "--sklearn")
+
+
+def package_sources(name, version="3.11"):
+    """Returns the folder with the Python files and tests of a package in this version's interpreters."""
+    work = CACHE / "interpreter" / ("" if version == "3.11" else version)
+    return work / "wasm64" / name / "site" / name
 
 
 def native_numpy():
@@ -73,7 +98,8 @@ def _build_python(name, inputs, *options):
 
 
 def _build(sources, inputs, work, name, *options, statuses=(0,)):
-    built = work / "built" / _hash_of(sources, inputs) / name
+    compiler = "clang-22" if "python313/**/*" in inputs else "clang-19"
+    built = work / "built" / _hash_of(sources, inputs, compiler) / name
     if not built.exists():
         (work / name).unlink(missing_ok=True)
         succeed(sources / "build", *options, work, statuses=statuses, timeout=BUILD_SECONDS)
@@ -82,11 +108,11 @@ def _build(sources, inputs, work, name, *options, statuses=(0,)):
     return built
 
 
-def _hash_of(sources, inputs):
+def _hash_of(sources, inputs, compiler):
     """Hashes the inputs of a build: the files that match these patterns, and the compiler."""
     matches = sorted(file for pattern in inputs for file in sources.glob(pattern))
     files = [file for file in matches if file.is_file() and file.suffix not in (".md", ".pyc")]
-    digest = hashlib.sha256(succeed("clang-19", "--version").encode())
+    digest = hashlib.sha256(succeed(compiler, "--version").encode())
     for file in [*files, ROOT / "scripts" / "wasi.sh"]:
         digest.update(file.name.encode() + hashlib.sha256(file.read_bytes()).digest())
     return digest.hexdigest()[:16]
