@@ -50,6 +50,8 @@ print_cross_file() {
   local flags="$compiler_flags -msimd128 -I$work/wasm64 -I$work/python/Include -iquote $here/with_numpy
     -Wno-unused-command-line-argument"
   if [ $version != 3.11 ]; then
+    # Meson's checks would fail on an option that only the linker uses.
+    flags="--start-no-unused-arguments $flags --end-no-unused-arguments"
     flags+=' -D_WASI_EMULATED_PROCESS_CLOCKS -D_WASI_EMULATED_SIGNAL'
     c=-Wno-error=incompatible-pointer-types cpp=-fwasm-exceptions
   fi
