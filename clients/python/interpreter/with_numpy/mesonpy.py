@@ -11,7 +11,8 @@ from pathlib import Path
 
 def prepare_metadata_for_build_wheel(directory: str, config_settings: object = None) -> str:
     """Copies the metadata that the archive contains, and returns the name of their folder."""
-    folder = Path(directory, f"{Path.cwd().name.partition('_')[0]}.dist-info")
+    name = Path.cwd().name.rpartition("_")[0].replace("-", "_")  # pip unpacks into NAME_RANDOM.
+    folder = Path(directory, f"{name}.dist-info")
     folder.mkdir()
     shutil.copy("PKG-INFO", folder / "METADATA")
     return folder.name

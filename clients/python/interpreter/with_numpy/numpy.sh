@@ -71,8 +71,8 @@ compile_numpy() {
   compile_package numpy
   rm -rf "$target"/numpy/site/numpy/{distutils,_pyinstaller}
   # Nothing about this machine may enter the interpreter.
-  sed -i -E 's/("(commands|path|pc file directory)": ).*/\1"",/; s/"(x86_64|aarch64)"/""/' \
-    "$target/numpy/site/numpy/__config__.py"
+  sed -i -E 's/("(commands|path|pc file directory)": ).*/\1"",/; s/"(x86_64|aarch64)"/""/
+    /"Python Information"/,/}/s/("version": ).*/\1"'"$version"'",/' "$target/numpy/site/numpy/__config__.py"
 }
 
 # Builds what is needed to configure and compile a package that uses numpy.

@@ -11,7 +11,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, locked, succeed
+from harness.tools.packages import CACHE, FOR_THE_PACKAGE, from_conda_forge, installed, locked, succeed
 
 ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
@@ -73,10 +73,14 @@ def package_sources(name, version="3.11"):
 def native_numpy():
     """Returns a Python for this machine with the same version of numpy."""
     wanted = [package for package in FOR_THE_PACKAGE if package.startswith("numpy==")]
-    place = CACHE / "native-numpy"
-    installed(place, wanted, [sys.executable, "-m", "venv", "."],
-              [place / "bin" / "pip", "install", "--quiet", *wanted])
-    return place / "bin" / "python"
+    return _environment("native-numpy", sys.executable, wanted)
+
+
+def native_science():
+    """Returns a Python 3.13 for this machine with the packages of sklearn_interpreter."""
+    python = from_conda_forge("python3.13", "python=3.13.5") / "python"
+    wanted = [*FOR_THE_PACKAGE, "scipy==1.18.1", "scikit-learn==1.10.0", "pandas==3.1.2", "joblib==1.6.0"]
+    return _environment("native-science", python, wanted)
 
 
 def javascript_interpreter():
@@ -84,6 +88,13 @@ def javascript_interpreter():
     work = CACHE / "javascript"
     with locked(work):
         return _build(ROOT / "examples" / "javascript", ["*"], work, "js.wasm")
+
+
+def _environment(name, python, wanted):
+    place = CACHE / name
+    installed(place, wanted, [python, "-m", "venv", "."],
+              [place / "bin" / "pip", "install", "--quiet", *wanted])
+    return place / "bin" / "python"
 
 
 def _build_python(name, inputs, *options):
