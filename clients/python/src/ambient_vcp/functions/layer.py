@@ -11,7 +11,7 @@ from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ..calls.encoding import PLAIN, Encoder, expand
+from ..calls.encoding import PLAIN, Encoder, Node, expand
 from ..calls.rebuilding import STAGES
 from .habits import Habits
 from .origins import Origin, Origins, top_level
@@ -63,10 +63,10 @@ class Context:
     terms: Terms
     returnable: dict[str, Any] = field(default_factory=dict)  # classes and sentinels, by key
 
-    def key_of(self, value: object) -> str:
-        """Returns the key by which results name a class or a sentinel. It stays the same in all
-        calls, although each may bring other classes."""
-        name, count = getattr(value, "__qualname__", "object"), 0
+    def key_of(self, value: object, prefix: str = "") -> str:
+        """Returns the key by which results name a class, a sentinel or an estimator's function. It
+        stays the same in all calls, although each may bring other classes."""
+        name, count = prefix + getattr(value, "__qualname__", "object"), 0
         while self.returnable.setdefault(f"{name}#{count}", value) is not value:
             count += 1
         return f"{name}#{count}"
@@ -97,16 +97,16 @@ class Layer(Encoder):
         self._names: dict[int, tuple[str, object]] = dict(below._names) if below else {}
         self._steps: dict[str, list[Any]] = {stage: [] for stage in STAGES}
         self._pending: deque[tuple[tuple[str, ...], Callable[[], None]]] = deque()
+        self._last: deque[tuple[tuple[str, ...], Callable[[], None]]] = deque()
 
     def write(self, value: Any, **more: Any) -> bytes:
         """Returns the document for a value. Raises Unsendable."""
         try:
             tree = self.encode(value)
-            while self._pending:
-                self.trail, work = self._pending.popleft()
+            while self._pending or self._last:
+                self.trail, work = (self._pending or self._last).popleft()
                 work()
-            if self._has_own_habits:
-                self.provide_for_habits()
+            self.add_riders()
             parts = {**self._steps, "shared": self.shared, **more}
             document = {"value": tree, **{name: part for name, part in parts.items() if part}}
             text = json.dumps(document, default=expand, separators=(",", ":"), check_circular=False)
@@ -122,8 +122,8 @@ class Layer(Encoder):
             self.habits, self._has_own_habits = self.habits.copy(), True
         return self.habits
 
-    def provide_for_habits(self) -> None:
-        """Adds the steps that the complete code of the layer calls for."""
+    def add_riders(self) -> None:
+        """Adds the steps that the complete code and values of the layer call for."""
 
     def step(self, stage: str, *parts: Any) -> None:
         self._steps[stage].append(parts)
@@ -131,6 +131,12 @@ class Layer(Encoder):
     def later(self, work: Callable[[], None], name: str | None = None) -> None:
         """Queues work until the current value is complete, since code may refer to itself."""
         self._pending.append(((*self.trail, name) if name else self.trail, work))
+
+    def at_last(self, encode: Callable[[], Any]) -> Node:
+        """Returns a tree that is filled in when the modules that the layer needs are known."""
+        node = Node(None)
+        self._last.append((self.trail, lambda: setattr(node, "tree", encode())))
+        return node
 
     def assign(self, target: Any, name: str, value: Any, shown: str | None = None) -> None:
         """Sets an attribute on the node. `target` is a tree, and `shown` extends the trail."""

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..calls.decoding import Decoder, expect
+from ..science import building, catalog
 
 # Everything but hashing and comparing is linear in the size of a result. Those two have a budget,
 # in units of about one visited value.
@@ -16,6 +17,8 @@ BASE_BUDGET = 4_000_000
 BUDGET_PER_BYTE = 8
 CHARACTERS_PER_UNIT = 64
 MESSAGE_CHARACTERS = 200
+COPY_FACTOR = 4  # Checking an object of SciPy or scikit-learn may copy what it shares with others.
+SLOW_KEYS = "its keys and set members would take too long to compare"
 
 
 def decode_result(content: bytes, sent: Mapping[str, Any]) -> Any:
@@ -26,18 +29,29 @@ def decode_result(content: bytes, sent: Mapping[str, Any]) -> Any:
             shared, tree = tree["__shared__"]
         budget = BASE_BUDGET + BUDGET_PER_BYTE * len(content)
         return _BoundedDecoder(sent, expect(list, shared), budget).decode(tree)
+    except building.Refused as error:
+        raise ValueError(str(error)) from error.__cause__
     except Exception as error:  # Each constructor has its own way to reject its arguments.
         reason = f"{type(error).__name__}: {error}"[:MESSAGE_CHARACTERS]
         raise ValueError(f"the result cannot be decoded: {reason!r}") from error
 
 
+def is_array_hook(attribute: str) -> bool:
+    """Returns whether numpy would take an attribute for the address of an array's data."""
+    return attribute.startswith("__array")
+
+
 class _BoundedDecoder(Decoder):
-    """Refuses keys that all have one hash, or that repeat shared objects exponentially often."""
+    """Refuses keys that all have one hash, or that repeat shared objects exponentially often. Also
+    decodes the objects of SciPy and scikit-learn, for the calls that use them."""
 
     def __init__(self, sent: Mapping[str, Any], shared: list[Any], budget: int) -> None:
         super().__init__(sent, shared)
         self._budget = budget
         self._costs: dict[int, int] = {}
+        self._unfinished: set[int] = set()  # the shared objects that are being decoded
+        self._has_cycle = False
+        self._depth = 0  # in objects of SciPy and scikit-learn
 
     def keys(self, trees: Any) -> list[Any]:
         if set(map(type, expect(list, trees))) <= {str}:  # Their hashes cannot be predicted.
@@ -50,10 +64,53 @@ class _BoundedDecoder(Decoder):
         self._spend(sum(cost * (equal[each] - 1) for cost, each in zip(costs, hashes, strict=True)))
         return keys
 
-    def _spend(self, cost: int) -> None:
+    def _tagged(self, tag: str, content: Any, index: int | None) -> Any:
+        if tag == catalog.TAG and tag in self.sent:
+            return self._scientific(*expect(list, content))
+        match tag, content:
+            case "__instances__", [_, _, dict(state)] if any(map(is_array_hook, state)):
+                raise ValueError("an instance poses as an array")
+        return super()._tagged(tag, content, index)
+
+    def _same(self, index: int) -> Any:
+        if index in self._unfinished:
+            self._has_cycle = True
+            return super()._same(index)
+        self._unfinished.add(index)
+        value = super()._same(index)
+        self._unfinished.remove(index)
+        return value
+
+    def _scientific(self, name: str, version: Any, trees: Any) -> Any:
+        if catalog.FORMS.get(name) in building.INNER_FORMS and not self._depth:
+            raise ValueError("it has a function or a part of an estimator on its own")
+        cost = self._cost(trees)
+        self._spend(COPY_FACTOR * cost, "its objects share too much of their data")
+        self._depth += 1
+        parts = {
+            part: self._attributes(tree) if part == "state" else self.decode(tree)
+            for part, tree in expect(dict, trees).items()
+        }
+        self._depth -= 1
+        if self._has_cycle:  # A container that is not yet full would pass any check.
+            raise ValueError("it has both a cycle and an object of SciPy or scikit-learn")
+        return building.build(name, version, parts, self.sent, CHARACTERS_PER_UNIT * cost)
+
+    def _attributes(self, trees: Any) -> dict[str, Any]:
+        """Decodes attributes. Each may have a function that the caller sent in one of that name."""
+        state = {}
+        for name, tree in expect(dict, trees).items():
+            match tree:
+                case {catalog.TAG: [str(key)]} if key.startswith(f"{name}="):
+                    state[name] = self.sent[key]
+                case _:
+                    state[name] = self.decode(tree)
+        return state
+
+    def _spend(self, cost: int, fault: str = SLOW_KEYS) -> None:
         self._budget -= cost
         if self._budget < 0:
-            raise ValueError("its keys and set members would take too long to compare")
+            raise ValueError(fault)
 
     def _cost(self, tree: Any) -> int:
         """Estimates the work of hashing a value, or of comparing it with another."""

@@ -13,12 +13,12 @@ from types import FunctionType, MethodType, ModuleType
 from typing import Any
 
 from ..calls.encoding import PLAIN, type_name
-from . import sending_classes, sending_functions
+from . import sending_classes, sending_functions, sending_science
 from .habits import GLOBS, dotted_name, is_notable
 from .layer import Layer
 from .origins import Origin, is_ours, top_level
 from .reducing import Result, has_own_recipe, reduced
-from .riders import watch
+from .riders import science, watch
 from .riding import is_rider, run_first, send_rider
 from .sent_paths import SentPath
 from .storing import stored
@@ -67,7 +67,10 @@ class Sender(Layer):
             return [_float_tree(tree) if type(tree) is float else tree for tree in trees]
         return trees
 
-    def provide_for_habits(self) -> None:
+    def add_riders(self) -> None:
+        sending_science.provide_for_results(self)
+        if not self._has_own_habits:
+            return
         terms, habits = self.context.terms, self.habits
         if terms.has_scratch or habits.needs_scratch or habits.may_overlook_files:
             run_first(self, watch.install, terms.keeps_files)
@@ -86,6 +89,8 @@ class Sender(Layer):
         is_function = type(value) is FunctionType
         if is_function and is_rider(value):
             return send_rider(self, value)
+        if is_function and (method := sending_science.unwrapped(value)) is not value:
+            return self.encode(method)
         home = value.__globals__.get("__name__") if is_function else None
         if not (home and self.origins.of(home) is Origin.LOCAL):
             if id(value) not in self.keys and (tree := self._imported(value)):
@@ -126,6 +131,8 @@ class Sender(Layer):
                 return self._with_packages(tree, value)
         if tree := self._imported(value):
             return tree
+        if science.is_scientific(kind):
+            return self._scientific(value, package)
         is_installed = self.origins.of(package) is Origin.PACKAGE
         is_unavailable = is_installed and not self.context.has_packages
         if (is_unavailable or kind is memoryview) and (tree := self._as_base(value)) is not None:
@@ -135,6 +142,20 @@ class Sender(Layer):
         if RANDOM_GENERATORS.fullmatch(type_name(kind)):
             self.random_generators.append((value, self.trail))
         return self.reduce(*reduced(value))
+
+    def _scientific(self, value: Any, package: str) -> Any:
+        """Encodes an object of SciPy or scikit-learn. One that is also a dictionary or a tuple does
+        not select their interpreter, because release 0.2.0 sent it as that."""
+
+        def as_needed() -> Any:
+            needed = {*self.required, *self.wanted}
+            is_there = package in needed or (package == "scipy" and "sklearn" in needed)
+            return sending_science.send(self, value) if is_there else self._as_base(value)
+
+        is_plain = isinstance(value, (dict, tuple)) and not hasattr(type(value), "tocoo")
+        if is_plain and self.origins.is_imported(package) and not self.context.has_packages:
+            return self.at_last(as_needed)
+        return sending_science.send(self, value)
 
     def _with_packages(self, tree: dict[str, Any], value: Any) -> Any:
         if isinstance(value, Decimal):
