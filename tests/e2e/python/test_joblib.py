@@ -7,13 +7,14 @@ import json
 import os
 import sys
 import time
+import warnings
 from pathlib import Path
 
 import pytest
 
 import ambient_vcp
+from ambient_vcp import interpreter
 from ambient_vcp.parallel.exceptions import recreate
-from harness.calls.modules import users_folder
 from harness.tools.interpreters import python_interpreter
 from harness.tools.packages import CACHE, installed, succeed
 from harness.wait import eventually
@@ -139,12 +140,27 @@ def test_warnings_name_the_function(run):
         run(stamp, [1])
 
 
-def test_a_function_that_needs_scipy_is_told_so(run, tmp_path, monkeypatch):
-    (tmp_path / "site-packages").mkdir()
-    (tmp_path / "site-packages/scipy.py").touch()
-    monkeypatch.syspath_prepend(tmp_path / "site-packages")
-    with users_folder(tmp_path) as load, pytest.raises(TypeError, match="No interpreter .* SciPy"):
-        run(load("def f(_): import scipy").f, [1])
+def test_the_warnings_of_calls_are_shown_once(run):
+    def complain(_):
+        warnings.warn("slow\x1b", RuntimeWarning, stacklevel=1)
+
+    with pytest.warns(RuntimeWarning) as shown:
+        run(complain, range(3), {"batch_size": 1})
+    assert [str(it.message) for it in shown] == ["slow?"]
+
+
+def test_a_function_that_imports_scipy_selects_its_interpreter(joblib, server, monkeypatch):
+    def fit(_):
+        import scipy  # noqa: F401
+
+    def unbuilt(self):
+        raise interpreter.Unavailable(f"{self.name} has not been built")
+
+    monkeypatch.setattr(interpreter.Interpreter, "read", unbuilt)
+    with (ambient_vcp.Mesh(server.url, server.token("submitter"), ca_file=server.ca_file) as mesh,
+          joblib.parallel_config(backend="vcp", mesh=mesh),
+          pytest.raises(ambient_vcp.MeshError, match="build --scipy")):
+        joblib.Parallel()([joblib.delayed(fit)(1)])
 
 
 def test_a_forged_exception_runs_no_code():

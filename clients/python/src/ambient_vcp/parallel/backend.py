@@ -4,11 +4,10 @@
 from __future__ import annotations
 
 import concurrent.futures
-import copy
 import dataclasses
 import functools
 import os
-import sys
+import warnings
 from collections.abc import Callable
 from typing import Any
 
@@ -17,11 +16,12 @@ from joblib.parallel import ParallelBackendBase
 from ..base.errors import ApiError, warn
 from ..blocking import Function, Mesh, Task
 from ..functions import Calls
-from ..functions.origins import top_level
+from ..functions.origins import Origins
 from ..functions.riders import batch
 from ..tasks.arguments import SAME_NUMBERS
 from ..tasks.files import repeatable
-from .exceptions import recreate
+from .exceptions import recreate, recreate_warning
+from .sklearn_calls import portable, stays_here
 
 # What joblib passes to every backend. It concerns processes and their shared memory.
 JOBLIBS_OPTIONS = {
@@ -36,7 +36,6 @@ JOBLIBS_OPTIONS = {
 ASSUMED_THREADS = 8  # if no node is online yet, or the token may not list them
 # A batch grows until it reaches one of these.
 BATCH_MS, BATCH_BYTES, BATCH_CALLS = 500, 16 << 20, 1000
-WITH_SKLEARN = {"numpy", "scipy", "sklearn"}
 
 Future = concurrent.futures.Future[Any]
 
@@ -59,6 +58,8 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
         self._threads: int | None = None
         self._functions: dict[str, tuple[Function[Any, Any], Calls]] = {}
         self._running: dict[Future, tuple[Calls, int, int]] = {}  # with their calls and bytes
+        self._origins = Origins({})
+        self._shown: set[tuple[type, str]] = set()  # the warnings from nodes
         self._batch_size = 1
 
     @property
@@ -94,21 +95,20 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
 
     def start_call(self) -> None:
         self._functions.clear()
+        self._shown.clear()
         self._batch_size = 1
         if self._options.get("reuse") and self._options.get("seed") is None:
             warn(SAME_NUMBERS)
 
     def submit(self, func: Any, callback: Callable[[Future], None]) -> Future:
         """Never raises, because joblib also calls this from the callbacks of earlier batches."""
-        future: Future
+        future = Future()
         try:
-            items = [(_portable(function), *arguments) for function, *arguments in func.items]
-            function, calls = self._function(getattr(items[0][0], "__name__", "the function"))
-            call, content = calls.prepare((items,))
-            [future] = function._submit_all(calls, [(call, content)])
-            self._running[future] = calls, len(items), len(content) + call.file_bytes
+            if all(stays_here(function) for function, _, _ in func.items):
+                future.set_result(func())
+            else:
+                future = self._submit([portable(it, self._origins) for it in func.items])
         except Exception as error:
-            future = Future()
             future.set_exception(error)
         future.add_done_callback(callback)
         return future
@@ -116,12 +116,16 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
     apply_async = submit  # the name before joblib 1.5
 
     def retrieve_result_callback(self, out: Any) -> list[Any]:
+        if not hasattr(out, "id"):  # It ran here, or could not be sent.
+            return list(out.result())
         calls, size, sent_bytes = self._running.pop(out, (None, 0, 0))
         match out.result():
-            case (list(results), None) if len(results) == size:
+            case (list(results), None, list(shown)) if calls and len(results) == size:
+                self._show(shown, calls, out.id)
                 self._adapt(size, sent_bytes, out._task._completed.data["result"])
                 return results
-            case (_, dict(error)) if calls is not None:
+            case (_, dict(error), list(shown)) if calls:
+                self._show(shown, calls, out.id)
                 raise recreate(error, calls.sent_classes, out.id)
         raise ValueError(f"the result of task {out.id} is not that of its calls")
 
@@ -131,6 +135,21 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
             self._running.clear()
         mesh = self._mesh
         mesh._loop.clean_up(lambda: mesh._async._work.cancel(tasks))
+
+    def _submit(self, items: list[tuple[Any, Any, Any]]) -> Future:
+        function, calls = self._function(getattr(items[0][0], "__name__", "the function"))
+        call, content = calls.prepare((items,), called=[it for it, _, _ in items])
+        [future] = function._submit_all(calls, [(call, content)])
+        self._running[future] = calls, len(items), len(content) + call.file_bytes
+        return future
+
+    def _show(self, described: list[Any], calls: Calls, task_id: str) -> None:
+        """Shows each warning that passed a node's filters once, as a worker process would."""
+        for each in described[: batch.WARNINGS]:
+            warning = recreate_warning(each, calls.sent_classes, task_id)
+            if (key := (type(warning), str(warning))) not in self._shown:
+                self._shown.add(key)
+                warnings.showwarning(warning, type(warning), f"task {task_id}", 0, line="")
 
     def _adapt(self, size: int, sent_bytes: int, result: dict[str, Any]) -> None:
         """Sizes batches by their time on a node, because the rest is the same for any size."""
@@ -155,20 +174,3 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
 def _default_mesh(process: int, settings: frozenset[tuple[str, str]]) -> Mesh:
     """Returns one mesh for all uses of the backend, because joblib never closes a backend."""
     return Mesh()
-
-
-def _portable(function: Any) -> Any:
-    """scikit-learn gives each call all of the caller's filters for warnings. Those for the warnings
-    of other packages would make the call need these packages."""
-    if top_level(type(function).__module__) != "sklearn" or not hasattr(
-        function, "warning_filters"
-    ):
-        return function
-    known = WITH_SKLEARN | sys.stdlib_module_names
-    function = copy.copy(function)
-    function.warning_filters = [
-        it
-        for it in function.warning_filters
-        if top_level(getattr(it[2], "__module__", "")) in known
-    ]
-    return function
