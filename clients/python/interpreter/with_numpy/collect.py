@@ -70,7 +70,8 @@ def isolate_modules(build: Path, modules: Modules, linker: str) -> Objects:
         record = result.with_suffix(".json")
         if not record.exists() or record.read_text() != state:
             record.unlink(missing_ok=True)
-            options = ["-mwasm64", "--relocatable", "--fatal-warnings", f"--undefined={entry}"]
+            # The export makes the linker look for the function in archives too.
+            options = ["-mwasm64", "--relocatable", "--fatal-warnings", f"--export={entry}"]
             subprocess.run([linker, *options, *names, "-o", result], cwd=build, check=True)
             result.write_bytes(isolated(result.read_bytes(), entry, functions[-1]))
             record.write_text(state)

@@ -144,7 +144,10 @@ link_packages() {
     objects+=("@$target/$name/objects")
     cat "$target/$name/extensions.inc" >>"$out/extensions.inc"
   done
-  [ $version = 3.11 ] || objects+=("$target/liblapack.a") frozen=("$out/frozen.bin")
+  if [ $version != 3.11 ]; then
+    objects+=("$target/liblapack.a" numpy/build/numpy/_core/libnpymath.a) # float_kinds.c uses the latter.
+    frozen=("$out/frozen.bin")
+  fi
   freeze "$out" "${folders[@]}"
   compile_own_sources
   # shellcheck disable=SC2046
