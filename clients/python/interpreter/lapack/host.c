@@ -9,7 +9,7 @@
 #include "routines.h"
 
 // Below these numbers of multiplications, a call of the host costs more than it saves.
-enum { GEMV_WORK = 1024, GEMM_WORK = 512, TRIANGLE_WORK = 4096 };
+enum { GEMV_WORK = 1024, GEMM_WORK = 512, SYRK_WORK = 4096, HALVING_WORK = 16384 };
 
 // Triangular matrices are halved until they have at most this many rows.
 enum { SMALL = 8 };
@@ -132,7 +132,7 @@ int host_gemm_(char* type, char* transpose_a, char* transpose_b, int* m, int* n,
 static int update_triangle(struct Scalar scalar, enum Shape shape, char* triangle, char* transpose,
                            int n, int k, Number alpha, void* a, int* lda, void* b, int* ldb,
                            Number beta, void* c, int* ldc) {
-  if ((double)n * n * k < TRIANGLE_WORK || alpha == 0) return 0;
+  if ((double)n * n * k < SYRK_WORK || alpha == 0) return 0;
   struct Matrix left = matrix(transpose, a, lda), right = matrix(transpose, b, ldb);
   struct Matrix upper = matrix("N", c, ldc);
   if (shape == UPPER_HERMITIAN) right = conjugated(right);
@@ -197,7 +197,7 @@ static int halve(bool solves, Triangular* routine, struct Scalar scalar, char* s
   const bool is_left = lsame_(side, "L");
   const int size = is_left ? *m : *n, others = is_left ? *n : *m;
   const Number factor = load(scalar, alpha);
-  if (size <= SMALL || (double)size * size * others < TRIANGLE_WORK || factor == 0) return 0;
+  if (size <= SMALL || (double)size * size * others < HALVING_WORK || factor == 0) return 0;
   struct Matrix system = matrix(transpose, a, lda), x = matrix("N", b, ldb);
   // Transposing X A = B brings it into the form A X = B.
   if (!is_left) system = transposed(system), x = transposed(x);
