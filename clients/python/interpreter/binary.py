@@ -4,8 +4,8 @@
 from collections.abc import Iterable
 
 HEADER = b"\0asm\1\0\0\0"
-CUSTOM, TYPE, IMPORT, FUNCTION, TABLE, MEMORY, GLOBAL, EXPORT, START, ELEMENT, CODE, DATA = range(12)
-DATA_COUNT = 12
+CUSTOM, TYPE, FUNCTION, TABLE, MEMORY, EXPORT = 0, 1, 3, 4, 5, 7
+ELEMENT, CODE, DATA, DATA_COUNT = 9, 10, 11, 12
 I32_CONST, I64_CONST, END = b"\x41", b"\x42", b"\x0b"
 
 Sections = list[tuple[int, bytes]]

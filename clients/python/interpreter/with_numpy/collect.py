@@ -5,8 +5,8 @@
 
 Meson would link shared libraries, which WASI lacks. This writes three things into OUT instead:
 `objects` lists the linker's inputs, `extensions.inc` names the modules for packages.c, and `site/`
-has the package's Python files and tests. With a linker, each module becomes one object whose symbols
-are its own. Without one, the modules share all symbols.
+has the package's Python files and tests. With a linker, each module becomes one object whose
+symbols are its own. Without one, the modules share all symbols.
 """
 
 import json

@@ -57,7 +57,8 @@ class Function:
         self._accesses = dict(ADDRESS_ON_TOP)
 
     def lowered(self) -> bytes:
-        reader, code, accesses = self._reader, [], self._accesses
+        reader, accesses = self._reader, self._accesses
+        code: list[bytes] = []
         while reader.position < len(reader.content):
             for step in STEP.finditer(reader.content, reader.position):
                 run, opcode, operands = step.groups()

@@ -11,7 +11,14 @@ import shutil
 import sys
 from pathlib import Path
 
-from harness.tools.packages import CACHE, FOR_THE_PACKAGE, from_conda_forge, installed, locked, succeed
+from harness.tools.packages import (
+    CACHE,
+    FOR_THE_PACKAGE,
+    from_conda_forge,
+    installed,
+    locked,
+    succeed,
+)
 
 ROOT = Path(__file__).resolve().parents[4]
 PACKAGE = ROOT / "clients" / "python" / "src" / "ambient_vcp"
@@ -65,7 +72,7 @@ def sklearn_interpreter():
 
 
 def package_sources(name, version="3.11"):
-    """Returns the folder with the Python files and tests of a package in this version's interpreters."""
+    """Returns the folder with the Python files and tests of a package for this Python."""
     work = CACHE / "interpreter" / ("" if version == "3.11" else version)
     return work / "wasm64" / name / "site" / name
 
@@ -79,7 +86,8 @@ def native_numpy():
 def native_science():
     """Returns a Python 3.13 for this machine with the packages of sklearn_interpreter."""
     python = from_conda_forge("python3.13", "python=3.13.5") / "python"
-    wanted = [*FOR_THE_PACKAGE, "scipy==1.18.1", "scikit-learn==1.10.0", "pandas==3.1.2", "joblib==1.6.0"]
+    wanted = [*FOR_THE_PACKAGE, "scipy==1.18.1", "scikit-learn==1.10.0", "pandas==3.1.2",
+              "joblib==1.6.0"]
     return _environment("native-science", python, wanted)
 
 
