@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs some test files of numpy or pandas inside the sandbox, for numpy_suite.py.
+"""Runs some test files of a package inside the sandbox, for package_suite.py.
+
+  python package_suite_guest.py PACKAGE PART PARTS FILE...
 
 Standard input lists the tests to leave out. Each report is a line on standard output.
 """
@@ -8,6 +10,8 @@ import importlib
 import json
 import os
 import sys
+import zlib
+from pathlib import Path
 
 sys.path += ["/tools", "/site"]
 
@@ -15,13 +19,25 @@ import numpy.testing._private.utils  # noqa: E402
 import pytest  # noqa: E402
 
 DONE = set(json.load(sys.stdin))
-PACKAGE = sys.argv[1]
-FILES = [f"/site/{PACKAGE}/{file}" for file in sys.argv[2:]]
-# The packages that have a folder of tests, and the options for pytest.
+PACKAGE, PART, PARTS = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
+SITE = Path("/site", PACKAGE)
+FILES = [str(SITE / file) for file in sys.argv[4:]]
+STRICT = ["-Werror", "-Wignore::pytest.PytestWarning"]
+
+
+def parents_of_tests():
+    places = (folder.parent.relative_to(SITE).parts for folder in SITE.rglob("tests"))
+    return sorted(".".join(parts) for parts in places if not {"tests", "odr"} & {*parts})
+
+
+# The packages that have a folder of tests, and the options for pytest, which follow the package's.
 PARENTS, OPTIONS = {
     "numpy": (["", *"_core fft lib linalg ma matrixlib polynomial random testing".split()],
-              ["-Wignore:the matrix subclass is not", "-Wignore:Importing from numpy.matlib"]),
-    "pandas": ([""], ["--no-strict-data-files"]),
+              [*STRICT, "-Wignore:the matrix subclass is not",
+               "-Wignore:Importing from numpy.matlib"]),
+    "pandas": ([""], [*STRICT, "--no-strict-data-files"]),
+    "scipy": (None, [*STRICT, "-Wignore:LAPACK bug 0038"]),
+    "sklearn": (None, []),
 }[PACKAGE]
 
 
@@ -31,6 +47,7 @@ def tell(name, outcome, message=""):
 
 class Reporter:
     def pytest_collection_modifyitems(self, items):
+        items[:] = [item for item in items if zlib.crc32(item.nodeid.encode()) % PARTS == PART - 1]
         # Once capfd has failed, pytest fails all later tests too.
         unable = {item.nodeid for item in items if "capfd" in item.fixturenames}
         for name in unable:
@@ -57,18 +74,18 @@ sys.modules.setdefault("mmap", type(sys)("mmap"))  # Some files import it for a 
 # On WebAssembly numpy skips its tests of floating-point errors, which should pass here.
 numpy.testing.IS_WASM = numpy.testing._private.utils.IS_WASM = False
 # The interpreter has no tests, so its packages must find them among the files.
-for parent in PARENTS:
+for parent in PARENTS or ["", *parents_of_tests()]:
     module = importlib.import_module(f"{PACKAGE}.{parent}".rstrip("."))
-    module.__path__.append(f"/site/{PACKAGE}/{parent}".rstrip("/"))
+    module.__path__.append(str(SITE.joinpath(*parent.split("."))))
     module.__file__ = f"{module.__path__[-1]}/__init__.py"
 sys.modules[f"{PACKAGE}.conftest"] = conftest = type(sys)(f"{PACKAGE}.conftest")
 importlib.import_module("numpy.core").__file__ = "core.py"  # hypothesis asks every module for it.
-conftest.__file__ = f"/site/{PACKAGE}/conftest.py"
+conftest.__file__ = str(SITE / "conftest.py")
 exec(compile(open(conftest.__file__).read(), conftest.__file__, "exec"), vars(conftest))
 
 status = pytest.main(
-    [*FILES, f"--rootdir=/site/{PACKAGE}", "-m", "not slow", "-qq", "--capture=sys",
-     "--assert=plain", "--tb=native", "--no-summary", "-Werror", "-Wignore::pytest.PytestWarning",
-     *OPTIONS, "--continue-on-collection-errors", "--log-file=/tmp/log", "--basetemp=/tmp/pytest",
+    [*FILES, f"--rootdir={SITE}", "-m", "not slow", "-qq", "--capture=sys",
+     "--assert=plain", "--tb=native", "--no-summary", *OPTIONS,
+     "--continue-on-collection-errors", "--log-file=/tmp/log", "--basetemp=/tmp/pytest",
      "-p", "no:cacheprovider", "-p", "no:faulthandler", "--disable-plugin-autoload"], [Reporter()])
 sys.exit(status if status in (pytest.ExitCode.INTERNAL_ERROR, pytest.ExitCode.USAGE_ERROR) else 0)
