@@ -246,6 +246,19 @@ def test_the_items_of_a_failed_batch_run_singly(vcp, models, mesh, model, texts)
     assert "input" not in found[0].answer.receipt.check().not_compared
 
 
+def test_python_names_the_tag_that_the_items_of_a_failed_batch_lose(mesh, model):
+    tags = {f"tag{number}": "a" for number in range(1, 17)}
+    with pytest.warns(MeshWarning, match="without the tag tag16"):
+        found = mesh.models.embed(["a", "trap"], model=model, tags=tags, return_exceptions=True)
+    assert tags.keys() - found[0].answer.task.tags.keys() == {"tag16"}
+
+
+def test_a_tag_that_the_single_items_lose_is_named(models, texts):
+    tags = [word for number in range(16) for word in ("--tag", f"k{number}=v")]
+    _, said = models("embed", write(texts, {"b": "trap"}), *tags, code=1)
+    assert "lack the tag k15=v" in said
+
+
 def test_python_names_a_bad_item_and_keeps_the_others(mesh, model, texts):
     with pytest.raises(TaskFailed, match=r"(?s)item 1: b.*told to fail") as raised:
         mesh.models.classify(write(texts, {"b": "fail"}), model=model)

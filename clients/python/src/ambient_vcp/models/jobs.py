@@ -18,7 +18,7 @@ from ..tasks.work import Work
 from .inputs import Item, as_content, convert
 from .openai import ApiRequest
 from .preparation import Call, PreparedModel, Preparer
-from .running import Computed, ItemSet
+from .running import Computed, ItemSet, with_unreadable
 
 # The texts in a task of `embed`, unless a plan chooses their number.
 TEXTS_PER_TASK: int = _Default(32)
@@ -121,5 +121,4 @@ class Jobs:
                 continue
             printed = zip(group, outcome.answer.text.splitlines(), strict=True)
             found += [Computed(outcome.answer, {"line": line}) for _, line in printed]
-        rest = iter(found)
-        return [item.error or next(rest) for item in items]
+        return with_unreadable(items, found)

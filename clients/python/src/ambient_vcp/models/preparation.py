@@ -24,6 +24,7 @@ from .outline import outline_of
 # A plan gets the user's choice of nodes and verification, without limits, names and tags.
 PLAN_OPTIONS = ("verify", "verification", "priority", "strategy", "reuse")
 NOT_FOR_PLANS = ("min_nodes", "max_execution_time_sec")  # among the requirements
+TAKE_FILES = ("classify", "run", "transcribe")  # A plan can say that `classify` takes texts.
 MAX_PLAN_BYTES = 1 << 20
 MAX_WARNINGS = 100
 MAX_PLANS = 4  # for one call, because weights that have just arrived can name further files
@@ -106,7 +107,7 @@ class Preparer:
             found = await asyncio.to_thread(find_model, call.model)
             argv = _arguments(call, "")
             files |= await self._load(found.files)
-            plan = Plan(found.memory_mb, takes_files=call.argv[0] in ("classify", "transcribe"))
+            plan = Plan(found.memory_mb, takes_files=call.argv[0] in TAKE_FILES)
         for warning in plan.warnings:
             warn(warning)
         limits = call.options.get("limits") or {}
@@ -196,7 +197,7 @@ def _takes_files(plan: dict[str, Any], command: str, model: Model) -> bool:
     """The plan decides only where it must, because texts that are taken for paths would hand local
     files to a node."""
     if command != "classify":
-        return command in ("transcribe", "run")
+        return command in TAKE_FILES
     if plan["items"] != "files":
         return False
     has_tokenizer = "tokenizer.json" in model.small or "tokenizer_config.json" in model.small

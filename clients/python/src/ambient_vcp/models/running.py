@@ -4,12 +4,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
-from ..base.errors import ApiError, MeshError, logger
+from ..base.errors import ApiError, MeshError, logger, warn
 from ..receipts.claims import Request
 from ..sets import AsyncSets
 from ..sets.batches import (
@@ -59,6 +59,14 @@ class _Frames:
 
     def read(self) -> bytes:
         return b"".join(frame(read_input(item.source), item.options) for item in self.items)
+
+
+def with_unreadable(
+    items: list[Item], outcomes: Iterable[Computed | Exception]
+) -> list[Computed | Exception]:
+    """Returns an outcome for each item. `outcomes` are of the items that have no error yet."""
+    rest = iter(outcomes)
+    return [item.error or next(rest) for item in items]
 
 
 class ItemSet:
@@ -124,8 +132,7 @@ class ItemSet:
             found = await self._collect(id)
         if found.keys() != set(range(len(self._items))):
             raise MeshError("the set does not have a task for each item")
-        outcomes = (found[index] for index in range(len(found)))
-        return [item.error or next(outcomes) for item in self._given]
+        return with_unreadable(self._given, (found[index] for index in range(len(found))))
 
     async def _submit(
         self, spans: list[range], as_batches: bool, options: dict[str, Any], on_failure: str
@@ -159,11 +166,16 @@ class ItemSet:
 
     async def _split_failed(self, id: str, options: dict[str, Any]) -> None:
         """Runs the items of failed batches again singly, in further sets."""
-        tags = dict(list(options.get("tags", {}).items())[: MAX_TAGS - 1])
+        tags = dict(options.get("tags", {}))
         further = []
         for task in [task async for task in self._sets.tasks(id, "failed")]:
             if needs_splitting(task):
                 logger.warning("task %s failed: %s; its items run singly", task.id, task.reason)
+                if len(tags) == MAX_TAGS:
+                    warn(
+                        f"the items of failed batches run without the tag {tags.popitem()[0]}, "
+                        f"because they need one of their own and a task has at most {MAX_TAGS}"
+                    )
                 spans = [range(index, index + 1) for index in items_in(task) or ()]
                 tagged = {**options, "tags": {**tags, SPLIT_TAG: split_tag(task)}}
                 further.append(await self._submit(spans, True, tagged, "continue"))
