@@ -14,7 +14,7 @@ In a `console` block, a line that begins with `$ ` is a command, and the lines u
 command are what it prints, on standard output and standard error together.
 
 In shown output, `…` stands for any omitted text. Ids, times and durations match any other of the
-same shape (see SHAPES). Colours, vcp's progress notes and the amount of white space do not matter,
+same shape (see SHAPES). Colours, progress notes and the amount of white space do not matter,
 and JSON may be broken into lines. Everything else must be as shown.
 """
 
@@ -36,8 +36,9 @@ SHAPES = [
     r'_ms":\d+(?:\.\d+)?',  # a duration in JSON
     r"^id: \d+$",  # the id of a server-sent event
 ]
-# Colours, and the notes that vcp prints only if a machine is slow enough to keep it waiting.
-IGNORED = re.compile(r"\x1b\[[0-9;]*m|^vcp: (?:pending|running|verifying)\b.*\n", re.MULTILINE)
+# Colours, and the notes that clients print only if a machine is slow enough to keep them waiting.
+IGNORED = re.compile(r"\x1b\[[0-9;]*m|^vcp: (?:pending|running|verifying)\b.*\n"
+                     r"|^task \S+ is waiting: .*compiling.*\n", re.MULTILINE)
 
 
 @dataclass(frozen=True)

@@ -98,7 +98,7 @@ def _make_checkout(checkout, build):
     (checkout / "build").mkdir(parents=True)
     (checkout / "build/release").symlink_to(build)
     shutil.copytree(ROOT / "clients", checkout / "clients",
-                    ignore=shutil.ignore_patterns("python.wasm*", "__pycache__", ".*"))
+                    ignore=shutil.ignore_patterns("python*.wasm*", "__pycache__", ".*"))
     for name in ("CMakeLists.txt", "LICENSE", "README.md"):
         shutil.copy(ROOT / name, checkout)
     for name in ("cmake", "docs", "examples", "include", "src"):

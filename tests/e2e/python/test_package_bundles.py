@@ -33,12 +33,24 @@ def test_dependencies_are_those_of_the_sandbox(index):
     assert (bundle.modules, bundle.linked) == ({"top", "here"}, {"numpy"})
 
 
+def test_python_3_13_has_its_own_markers_and_versions(index):
+    make_wheel(index, "top", metadata=["Requires-Dist: new; python_full_version == '3.13.5'",
+                                       "Requires-Dist: old; python_version < '3.12'",
+                                       "Requires-Dist: scikit-learn", "Requires-Dist: joblib"])
+    make_wheel(index, "new", "2.0", metadata=["Requires-Python: >=3.13"])
+    make_wheel(index, "joblib", "99.0")
+    bundle = prepare(["top"], "3.13")
+    assert bundle.versions == {"top": "1.0", "new": "2.0", "scikit-learn": LINKED["scikit-learn"],
+                               "joblib": WITH_PANDAS["3.13"]["joblib"]}
+    assert (bundle.modules, bundle.linked) == ({"top", "new"}, {"sklearn"})
+
+
 def test_pandas_and_its_dateutil_come_from_the_interpreter(index):
     make_wheel(index, "top", metadata=["Requires-Dist: pandas>=2",
                                        "Requires-Dist: python-dateutil"])
     make_wheel(index, "python_dateutil", "99.0", files={"dateutil.py": ""})
     bundle = prepare(["top"])
-    assert bundle.versions == {"top": "1.0", "pandas": LINKED["pandas"], **WITH_PANDAS}
+    assert bundle.versions == {"top": "1.0", "pandas": LINKED["pandas"], **WITH_PANDAS["3.11"]}
     assert (bundle.modules, bundle.linked) == ({"top"}, {"pandas"})
     assert prepare(["python-dateutil"]).modules == {"dateutil"}
 

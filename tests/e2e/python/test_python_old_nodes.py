@@ -131,7 +131,7 @@ def test_a_client_that_may_not_list_nodes_reaches_old_ones(mesh, join, refused_l
 @pytest.fixture
 def submit_with_numpy(access, monkeypatch):
     """Submits a call that imports numpy, through a client that chooses its interpreter."""
-    monkeypatch.setattr(interpreter.Interpreter, "read", lambda self: PROGRAM)
+    monkeypatch.setattr(interpreter.Interpreter, "pinned_copy", lambda self: PROGRAM)
 
     def needs_numpy():
         import numpy  # noqa: F401

@@ -10,7 +10,7 @@ import pytest
 from ambient_vcp import Mesh
 from harness import modules, tasks
 from harness.expect import ok
-from harness.node import FakeNode
+from harness.node import TELEMETRY, FakeNode
 from harness.offences import QUORUM
 from harness.programs import Process
 from harness.wait import eventually
@@ -111,3 +111,31 @@ def test_python_says_why_a_set_stands_still(daemon: Any, mesh: Mesh, caplog: Any
             mesh.sets.cancel(set_id)
         assert waited.result().status == "cancelled"
     assert caplog.messages == [f"task {task} is waiting: no node has joined yet"]
+
+
+@pytest.mark.parametrize("kind", ["task", "set"])
+def test_python_says_once_that_a_node_compiles(
+    daemon: Any, mesh: Mesh, caplog: Any, kind: str
+) -> None:
+    node = FakeNode(daemon, "slow")
+    set_id = mesh.sets.submit(ECHO, inputs=[b"leased", b"pending"]).id
+    lease = node.lease_one()
+    named = {"task_id": lease["task_id"], "epoch": lease["epoch"], "preparing": True}
+
+    def goes_on_compiling() -> bool:
+        body = {"telemetry": TELEMETRY, "leases": [named]}
+        ok(node.client.put("nodes/slow/heartbeat", json=body))
+        return bool(caplog.messages)
+
+    with ThreadPoolExecutor() as pool:
+        if kind == "set":
+            pool.submit(mesh.sets.wait, set_id)
+        else:
+            mesh.task(lease["task_id"])
+        try:
+            eventually(goes_on_compiling, "the notice", 30, 0.5)
+            await_two_more_questions(daemon)
+        finally:
+            mesh.sets.cancel(set_id)
+    [message] = caplog.messages
+    assert "compiling" in message and "minutes" in message

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 from collections.abc import Iterable, Iterator
@@ -13,14 +14,18 @@ from importlib import metadata
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from .base.errors import MeshError
+from .base.errors import MeshError, warn
 
 PACKAGE = Path(__file__).parent
 OTHER_HASH = 3  # The build script's exit status if other tools than Debian 12's built the module.
+DEFAULT_VERSION = "3.11"
+
+# The top-level modules with native code. They select an interpreter, and are never sent.
+LINKED = frozenset({"numpy", "pandas", "scipy", "sklearn"})
 
 
 class Unavailable(MeshError):
-    """This installation has no copy of an interpreter, and cannot build one."""
+    """This installation has no copy of an interpreter, and does not build one."""
 
 
 @dataclass(frozen=True)
@@ -31,23 +36,55 @@ class Interpreter:
     sha256: str
     provides: frozenset[str] = frozenset()  # packages beyond the standard library
     build_options: tuple[str, ...] = ()
+    version: str = DEFAULT_VERSION  # of Python
+    memory_mb: int | None = None  # for its tasks, if the coordinator's default is too little
+
+    @property
+    def id(self) -> str:
+        return f"sha256:{self.sha256}"
 
     @property
     def file(self) -> Path:
         """Returns where a wheel has the module."""
         return PACKAGE / f"{self.name}.wasm"
 
+    @property
+    def advice(self) -> str:
+        """Says how to get the module."""
+        build = " ".join(["clients/python/interpreter/build", *self.build_options])
+        return (
+            f"To build it, run `{build}` in a checkout. To give it to everyone on the mesh, an "
+            "administrator then runs `vcp modules publish "
+            f"clients/python/src/ambient_vcp/{self.file.name} --name {self.name}`"
+        )
+
+    def copies(self) -> list[Path]:
+        """Returns the files that have the module's name, in the package and in its checkout."""
+        built = (self._built_in(checkout) for checkout in _checkouts())
+        return [file for file in dict.fromkeys([self.file, *built]) if file.is_file()]
+
+    def pinned_copy(self) -> bytes | None:
+        """Returns the module, if this machine has it with the expected hash."""
+        contents = map(Path.read_bytes, self.copies())
+        return next((it for it in contents if sha256(it).hexdigest() == self.sha256), None)
+
     def read(self) -> bytes:
-        """Returns the module. If the package comes from a checkout, builds it when necessary,
-        which takes minutes."""
-        checkouts = list(_checkouts())
-        built = [folder / "src" / PACKAGE.name / self.file.name for folder in checkouts]
-        for file in [self.file, *built]:
-            if file.exists() and sha256(content := file.read_bytes()).hexdigest() == self.sha256:
-                return content
-        if checkouts:
-            self._build(checkouts[0])
-            return built[0].read_bytes()
+        """Returns the module. If the package comes from a checkout, builds an interpreter of the
+        default version when necessary, which takes minutes. The others can take hours."""
+        if (content := self.pinned_copy()) is not None:
+            return content
+        if checkout := next(_checkouts(), None):
+            built = self._built_in(checkout)
+            if self.version == DEFAULT_VERSION:
+                self._build(checkout)
+            elif built.exists():
+                warn(
+                    f"{built} does not have the hash that this package pins; build it again if the "
+                    "checkout has changed since, or ignore this if the tools are not Debian 12's"
+                )
+            else:
+                raise Unavailable(f"{self.name} has not been built, which takes long")
+            return built.read_bytes()
         if self.file.exists():
             raise Unavailable(
                 f"{self.file} is not the interpreter that this version of the package expects"
@@ -56,6 +93,9 @@ class Interpreter:
             f"this installation has no interpreter {self.file.name}: install the package from a "
             "checkout or a wheel that has it, or name an interpreter with Mesh(python=...)"
         )
+
+    def _built_in(self, checkout: Path) -> Path:
+        return checkout / "src" / PACKAGE.name / self.file.name
 
     def _build(self, checkout: Path) -> None:
         command = [str(checkout / "interpreter" / "build"), *self.build_options]
@@ -73,29 +113,74 @@ NUMPY = Interpreter(
     frozenset({"numpy"}),
     ("--numpy",),
 )
-# The usual wheel lacks this one.
+# The usual wheel lacks the following ones.
 PANDAS = Interpreter(
     "python-pandas",
     "a7f6f67d2cb5ba326246a2a5124efeba7143bef258a866bd9e0974ec629b2a4b",
     frozenset({"numpy", "pandas", "dateutil"}),
     ("--pandas",),
 )
+PLAIN_313 = Interpreter(
+    "python313",
+    "0000000000000000000000000000000000000000000000000000000000000001",
+    build_options=("--3.13",),
+    version="3.13",
+)
+NUMPY_313 = Interpreter(
+    "python313-numpy",
+    "0000000000000000000000000000000000000000000000000000000000000002",
+    NUMPY.provides,
+    ("--3.13-numpy",),
+    version="3.13",
+)
+SCIPY = Interpreter(
+    "python-scipy",
+    "0000000000000000000000000000000000000000000000000000000000000003",
+    NUMPY.provides | {"scipy"},
+    ("--scipy",),
+    version="3.13",
+    memory_mb=512,
+)
+SKLEARN = Interpreter(
+    "python-sklearn",
+    "0000000000000000000000000000000000000000000000000000000000000004",
+    PANDAS.provides | {"scipy", "sklearn", "cloudpickle", "joblib", "narwhals", "threadpoolctl"},
+    ("--sklearn",),
+    version="3.13",
+    memory_mb=512,
+)
+ALL = (PLAIN, NUMPY, PANDAS, PLAIN_313, NUMPY_313, SCIPY, SKLEARN)  # in the order of preference
 
 # The names from the time when there was one interpreter.
 SHA256, FILE, read = PLAIN.sha256, PLAIN.file, PLAIN.read
 
 
-def choose(imports: Iterable[str]) -> Interpreter:
-    """Returns the interpreter for code that imports these top-level modules. The smallest is
-    preferred: it compiles sooner, and nodes of release 0.2.0 can run only the plain one."""
-    names = set(imports)
-    return PANDAS if "pandas" in names else NUMPY if "numpy" in names else PLAIN
+def choose(imports: Iterable[str], version: str | None = None) -> Interpreter:
+    """Returns the interpreter for code that imports these top-level modules. It has this version of
+    Python unless the modules need another. The smallest is preferred: it compiles sooner, and nodes
+    of release 0.2.0 can run only the plain one."""
+    needed = LINKED.intersection(imports)
+    able = [it for it in ALL if needed <= it.provides]
+    return next((it for it in able if it.version == version), able[0])
+
+
+def named(program: str | os.PathLike[str]) -> Interpreter | None:
+    """Returns the interpreter that has this id, name or file name, if there is one."""
+    name = os.path.basename(program).removesuffix(".wasm")
+    return next((it for it in ALL if name in (it.name, it.id)), None)
 
 
 def installed(name: str) -> Path | None:
     """Returns the file of the interpreter with this name, if the package has it."""
-    files = (it.file for it in (PLAIN, NUMPY, PANDAS) if it.name == name)
-    return next(filter(Path.is_file, files), None)
+    return next((file for it in ALL if it.name == name for file in it.copies()), None)
+
+
+def checked_version(given: object) -> str | None:
+    """Returns the value of the option `python_version`. Raises ValueError if nodes lack it."""
+    versions = sorted({it.version for it in ALL})
+    if given is not None and str(given) not in versions:
+        raise ValueError(f"python_version is {' or '.join(versions)}, not {given!r}")
+    return None if given is None else str(given)
 
 
 def _checkouts() -> Iterator[Path]:

@@ -75,7 +75,11 @@ class AsyncMesh:
 
     `ca_file` or VCP_CA_FILE is a PEM file of certificate authorities to trust in addition to the
     system's. `log_key` or VCP_LOG_KEY is the verifier key of the transparency log, or a file with
-    it. `python` or VCP_PYTHON replaces the package's interpreter for functions.
+    it.
+
+    Functions run in Python 3.11, or in 3.13 if they need SciPy or scikit-learn. `python_version` or
+    VCP_PYTHON_VERSION is "3.13" to run all of them in that. `python` or VCP_PYTHON replaces the
+    package's interpreters.
 
     `witnesses` are the keys of the log's witnesses, one per line, or a file with them. A receipt is
     then valid only if `required_witnesses` of them, by default all, have cosigned its checkpoint.
@@ -90,13 +94,18 @@ class AsyncMesh:
         ca_fingerprint: str | None = None,
         log_key: Keys | None = None,
         python: Program | None = None,
+        python_version: str | None = None,
         witnesses: Keys | None = None,
         required_witnesses: int | None = None,
     ) -> None:
         trusted = read_witnesses(witnesses, required_witnesses)
         self._api = Api(server, token, ca_file, ca_fingerprint)
         self._work = Work(self._api)
-        self._environments = Environments(self._work, python or os.environ.get("VCP_PYTHON"))
+        self._environments = Environments(
+            self._work,
+            python or os.environ.get("VCP_PYTHON"),
+            python_version or os.environ.get("VCP_PYTHON_VERSION") or None,
+        )
         self.sets = AsyncSets(self._work)
         self.blobs = AsyncBlobs(self._api)
         self.models = AsyncModels(self._work, self.run, self._answer)
@@ -259,6 +268,7 @@ class AsyncMesh:
     ) -> Any:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
         `run`. With `exact=True`, results keep their tuples and dictionary keys.
+        `python_version` is as for the mesh.
 
         An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
         With `out=FOLDER`, the files that a call writes are in that folder when it returns."""
@@ -268,7 +278,7 @@ class AsyncMesh:
 
     async def upload(self, /, program: Program) -> str:
         """Uploads a module, once per client, and returns its id."""
-        return await self._work.upload_for_user(program)
+        return await self._work.modules.upload_for_user(program)
 
     # --- Inspecting the mesh
 

@@ -123,6 +123,7 @@ class Mesh(_Blocking[AsyncMesh]):
         ca_fingerprint: str | None = None,
         log_key: Keys | None = None,
         python: Program | None = None,
+        python_version: str | None = None,
         witnesses: Keys | None = None,
         required_witnesses: int | None = None,
     ) -> None:
@@ -133,6 +134,7 @@ class Mesh(_Blocking[AsyncMesh]):
             ca_fingerprint=ca_fingerprint,
             log_key=log_key,
             python=python,
+            python_version=python_version,
             witnesses=witnesses,
             required_witnesses=required_witnesses,
         )
@@ -213,6 +215,7 @@ class Mesh(_Blocking[AsyncMesh]):
     ) -> Any:
         """A decorator that runs a function on nodes: see Function. `time_limit` and `options`
         are as for `run`. With `exact=True`, results keep their tuples and dictionary keys.
+        `python_version` is as for the mesh.
 
         An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
         With `out=FOLDER`, the files that a call writes are in that folder when it returns."""

@@ -16,6 +16,7 @@ from typing import Any, Generic, ParamSpec, TypeVar
 from .. import guest
 from ..base.errors import warn
 from ..calls.runtime import arguments, preamble
+from ..interpreter import checked_version
 from ..many.copies import with_copy_group
 from ..many.maps import Map, Plan, Prepare, take_return_exceptions
 from ..tasks.answers import Answer, TaskInfo
@@ -23,6 +24,7 @@ from ..tasks.arguments import side_by_side, warn_of_replicates
 from ..tasks.files import repeatable
 from ..tasks.result_folder import ResultFolder
 from ..tasks.saving import save_files
+from ..tasks.scratch import preferred
 from ..tasks.submission import Prepared, submission
 from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
@@ -34,7 +36,8 @@ from .layer import Terms
 # Matches the last log line if serialization changed the result. The log is untrusted.
 CHANGES = re.compile(re.escape(guest.CHANGED) + r"([\w ,]{1,1000})\n\Z")
 
-SCRATCH_BYTES = 256 << 20  # for calls that need scratch space, unless `limits` gives its size
+# For calls that need scratch space, unless `limits` gives its size or the coordinator allows less.
+SCRATCH_BYTES = 256 << 20
 
 # An executor decorates its function again for every call.
 _CHECKED: weakref.WeakSet[FunctionType] = weakref.WeakSet()
@@ -57,6 +60,7 @@ class AsyncFunction(Generic[P, T]):
         self._options = {**options}
         self._exact = bool(self._options.pop("exact", False))
         self._packages = self._options.pop("packages", None) or ()
+        self._version = checked_version(self._options.pop("python_version", None))
         files = options.get("files")
         self._options["files"] = [] if files is None else repeatable(files)
         out = self._options.pop("out", None)
@@ -65,10 +69,10 @@ class AsyncFunction(Generic[P, T]):
         self._out = None if out is None else Path(out).absolute()
         limits = options.get("limits") or {}
         if out is not None:
-            size = limits.get("scratch_bytes") or limits.get("files_bytes") or SCRATCH_BYTES
+            size = limits.get("scratch_bytes") or limits.get("files_bytes")
             limits = self._options["limits"] = {
-                "scratch_bytes": size,
-                "files_bytes": size,
+                "scratch_bytes": size or preferred(SCRATCH_BYTES, least=1),
+                "files_bytes": size or SCRATCH_BYTES,
                 **limits,
             }
         has_scratch = bool(self._packages or limits.get("scratch_bytes"))
@@ -155,8 +159,9 @@ class Calls:
         )
         self._files, self._preamble = (files, b"") if uses_files else ({}, preamble(files))
 
-    def prepare(self, args: tuple[Any, ...]) -> tuple[Call, bytes]:
-        call = self._definition.call(args)
+    def prepare(self, args: tuple[Any, ...], called: Iterable[Any] = ()) -> tuple[Call, bytes]:
+        """Encodes a call. `called` are those of its arguments that the function always calls."""
+        call = self._definition.call(args, called)
         return call, self._preamble + call.input
 
     async def finish(self, batch: Iterable[tuple[Call, Any]]) -> list[Prepared]:
@@ -167,7 +172,7 @@ class Calls:
             if (needs := (call.imports, call.needs_scratch)) not in self._submissions:
                 self._submissions[needs] = await self._submission(call)
             found, body = self._submissions[needs]
-            self._definition.check(call, found.provides)
+            self._definition.check(call, found.provides, found.version)
             if call.files:
                 with_files.append((len(prepared), call))
             prepared.append((body, content))
@@ -190,9 +195,9 @@ class Calls:
     async def _submission(self, call: Call) -> tuple[Environment, dict[str, Any]]:
         function = self._function
         work, options = function._work, self._options
-        needs = options.get("requirements") or {}
-        found = await function._envs.prepare(function._packages, call.imports, needs)
-        self._definition.check(call, found.provides)
+        needs, version = options.get("requirements") or {}, function._version
+        found = await function._envs.prepare(function._packages, call.imports, needs, version)
+        self._definition.check(call, found.provides, found.version)
         limits = options.get("limits") or {}
         if call.needs_scratch and "scratch_bytes" not in limits:
             # No old node could take the task, even if the call never makes a temporary file.
@@ -201,7 +206,8 @@ class Calls:
                     f"{self._definition.name} runs without /tmp until a node is upgraded from 0.2.0"
                 )
             else:
-                options = {**options, "limits": {**limits, "scratch_bytes": SCRATCH_BYTES}}
+                size = preferred(SCRATCH_BYTES, least=0)
+                options = {**options, "limits": {**limits, "scratch_bytes": size}}
         files = [*options["files"], *self._definition.sent_files.items(), *self._files.items()]
         terms = await work.with_files(found.added_to({**options, "files": files}))
         if self._definition.sent_files:

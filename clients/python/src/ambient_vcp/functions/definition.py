@@ -15,11 +15,13 @@ from .. import guest
 from ..base.errors import warn
 from ..calls.encoding import PLAIN
 from ..calls.runtime import FILE, runtime
-from ..tasks.answers import WITHOUT_SCIPY
+from ..interpreter import DEFAULT_VERSION, LINKED, PANDAS
+from ..tasks.answers import NEWER_SYNTAX
 from ..tasks.uploads.content import Content
+from .certain_imports import certain_imports
 from .habits import Habits
 from .layer import Context, Layer, Terms, Unsendable, describe
-from .origins import LINKED, Origin, Origins, top_level
+from .origins import Origin, Origins, top_level
 from .random_generators import SentGenerators
 from .results import decode_result
 from .sender import Sender
@@ -28,7 +30,7 @@ from .settings import lost_settings
 
 SHARED_BYTES = 4096  # Larger keyword arguments are stored once, in a file.
 PROJECT = re.compile(r"\w+(-[A-Za-z]\w*)*")  # the start of a requirement or of a wheel's name
-SCIPY = ("sklearn", "scipy")
+WITH_SCIPY = LINKED - PANDAS.provides
 
 
 @dataclass(frozen=True)
@@ -40,6 +42,7 @@ class Call:
     required: Mapping[str, Sequence[str]]  # each with the names through which it is used
     optional: Mapping[str, Sequence[str]]
     needs_scratch: bool
+    new_syntax: str  # why the default version of Python cannot compile its code, or ""
     files: Mapping[str, Content]  # those that its own arguments bring along
 
     @property
@@ -118,9 +121,10 @@ class Definition:
         elif small:
             self._snapshot = _Snapshot(small, *self._arguments(small))
 
-    def call(self, args: Sequence[Any]) -> Call:
+    def call(self, args: Sequence[Any], called: Iterable[Any] = ()) -> Call:
         """Encodes a call. Small keyword arguments are encoded with the positional ones, because
-        they may refer to the same objects. Once they have changed, their snapshot replaces them."""
+        they may refer to the same objects. Once they have changed, their snapshot replaces them.
+        `called` are the arguments that the function always calls."""
         keywords, below, captured = self._keywords, self._layer, []
         if self._snapshot and self._has_changed(self._snapshot):
             keywords = {**keywords, **dict.fromkeys(self._snapshot.values)}
@@ -134,17 +138,23 @@ class Definition:
         )
         imports = frozenset({*layer.required, *layer.wanted})
         self._examine(layer, imports)
+        # This machine lacks these, so a call that need not reach their import may work without
+        # them, and must not change to another version of Python.
+        if doubtful := WITH_SCIPY.intersection(layer.wanted).difference(layer.required):
+            functions = [self._context.function, *called]
+            imports -= doubtful - certain_imports(functions, self._context.origins)
         files: dict[str, Content] = {}
         for place, source in layer.files.items():
             if self._shared_paths.get(place) != source:
                 files.update(contents_of(place, source))
-        return Call(content, imports, layer.required, layer.optional, self._needs_scratch, files)
+        needs = layer.required, layer.optional, self._needs_scratch, layer.habits.new_syntax
+        return Call(content, imports, *needs, files)
 
-    def check(self, call: Call, provided: Collection[str]) -> None:
-        """Raises TypeError unless nodes will have the modules that a call needs."""
-        for module in SCIPY:
-            if module in call.required and module not in provided:
-                raise TypeError(f"{self.name} cannot be sent: it needs {module}. {WITHOUT_SCIPY}")
+    def check(self, call: Call, provided: Collection[str], version: str = DEFAULT_VERSION) -> None:
+        """Raises TypeError unless nodes will have the modules and the Python that a call needs."""
+        if call.new_syntax and version == DEFAULT_VERSION:
+            reason = f"nodes run Python {version}: {call.new_syntax}. {NEWER_SYNTAX}"
+            raise TypeError(f"{self.name} cannot be sent: {reason}")
         for module, trail in call.required.items():
             if module not in provided:
                 advice = (
@@ -155,7 +165,10 @@ class Definition:
                 user = f"it uses {describe(trail)}, which" if trail else "an argument"
                 raise TypeError(f"{self.name} cannot be sent: {user} needs {module}; {advice}")
         for module in call.optional.keys() - provided:
-            warn(f"{self.name} runs without {module} on nodes, so its results may differ")
+            warn(
+                f"{self.name} runs without {module} on nodes, so its results may differ; to bring "
+                "it along, name its package in @mesh.function(packages=[...])"
+            )
 
     def result(self, output: bytes) -> Any:
         return decode_result(output, self._context.returnable)
@@ -173,7 +186,7 @@ class Definition:
         self._needs_scratch = habits.needs_scratch
         packages = {*imports, *layer.optional}
         for message in (
-            *habits.warnings(self.name, env, has_packages=bool(packages.difference(LINKED))),
+            *habits.warnings(self.name, env, has_packages=bool(packages - {"numpy", "pandas"})),
             *lost_settings(self.name, habits, packages, env),
         ):
             if message not in self._warned:

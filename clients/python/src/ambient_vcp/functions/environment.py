@@ -8,8 +8,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..base.errors import ApiError, MeshError, warn
-from ..interpreter import PANDAS, PLAIN, Interpreter, Unavailable, choose
+from ..base.errors import MeshError, warn
+from ..interpreter import (
+    DEFAULT_VERSION,
+    LINKED,
+    NUMPY,
+    PANDAS,
+    PLAIN,
+    Interpreter,
+    checked_version,
+    choose,
+)
 from ..packages.bundle import FOLDER, INSTALLER
 from ..packages.remote import Packages
 from ..packages.resolver import WITH_PANDAS
@@ -26,6 +35,7 @@ class Environment:
     """Everything that a call finds on a node, apart from its own code and values."""
 
     module: str  # the interpreter's id
+    version: str  # of Python
     files: list[Any] = field(default_factory=list)  # more items for the option `files`
     path: list[str] = field(default_factory=list)  # entries for sys.path
     provides: frozenset[str] = frozenset()  # top-level modules beyond the standard library
@@ -45,32 +55,48 @@ class Environment:
 class Environments:
     """The state that one client's functions share."""
 
-    def __init__(self, work: Work, python: Program | None) -> None:
+    def __init__(self, work: Work, python: Program | None, version: str | None) -> None:
         self.work = work
         self.delivery = Delivery(work.api)
         self.downloads = asyncio.Semaphore(DOWNLOADS)
         self.generators = SentGenerators()
         self._packages = Packages(work)
         self._python = python
+        self._version = checked_version(version)
 
     async def prepare(
-        self, packages: Sequence[str], imports: frozenset[str], requirements: Mapping[str, Any]
+        self,
+        packages: Sequence[str],
+        imports: frozenset[str],
+        requirements: Mapping[str, Any],
+        version: str | None,
     ) -> Environment:
         """Returns the environment for calls with the option `packages`, whose code and arguments
         need the top-level modules `imports`. The caller reports those that are not provided.
-        `requirements` is the calls' option of that name."""
+        `requirements` and `version` are the calls' options `requirements` and `python_version`."""
+        named = None if self._python is None else await self.work.upload(self._python)
+        known = self.work.modules.interpreters.get(named or "")
+        version = version or self._version
+
+        def select(imports: frozenset[str]) -> Interpreter:
+            return _select(imports, version, known)
+
+        interpreter = select(imports)
         if not packages:
-            interpreter = choose(imports)
-            return Environment(await self._interpreter(interpreter), provides=interpreter.provides)
-        bundle = await self._packages.resolve(packages)
-        interpreter = choose(imports | bundle.linked)
-        if interpreter is PANDAS and bundle.versions.keys() & WITH_PANDAS.keys():
-            # The interpreter's own version will be imported, so the packages must accept that one.
-            bundle = await self._packages.resolve(packages, "pandas")
-        module = await self._interpreter(interpreter)
+            module = named or await self._module(interpreter)
+            return Environment(module, interpreter.version, provides=interpreter.provides)
+        bundle = await self._packages.resolve(packages, interpreter.version)
+        interpreter = select(imports | bundle.linked)
+        # The interpreter's own pure packages will be imported, so the others must accept those.
+        clashes = bundle.versions.keys() & WITH_PANDAS[interpreter.version].keys()
+        more = ["pandas"] if "pandas" in interpreter.provides and clashes else []
+        if more or bundle.python != interpreter.version:
+            bundle = await self._packages.resolve(packages, interpreter.version, *more)
+        module = named or await self._module(interpreter)
         files = await self._packages.files(bundle, module, requirements)
         return Environment(
             module,
+            interpreter.version,
             files=[*files.items()],
             path=[f"/{FOLDER}"],
             provides=bundle.modules | interpreter.provides,
@@ -78,43 +104,24 @@ class Environments:
             scratch_bytes=bundle.unpacked_mb << 20,
         )
 
-    async def _interpreter(self, wanted: Interpreter) -> str:
-        """Returns the module that runs functions. Uploads it if the coordinator does not have
-        it. An installation without a copy uses the module that the mesh has under its name."""
-        if self._python is not None:
-            return await self.work.upload(self._python)
-        if wanted is not PLAIN and await self.delivery.has_only_old_nodes():
+    async def _module(self, wanted: Interpreter) -> str:
+        if wanted in (NUMPY, PANDAS) and await self.delivery.has_only_old_nodes():
             # No node could take these tasks, even those that never execute the import.
             missing = ", ".join(sorted(wanted.provides))
             warn(f"functions run without {missing} until a node is upgraded from release 0.2.0")
             wanted = PLAIN
-        id = f"sha256:{wanted.sha256}"
+        return await self.work.modules.interpreter(wanted)
 
-        async def upload() -> str:
-            # An administrator also sees the modules of other owners, but cannot run them.
-            if await self.work.uploader.exists(f"/modules/{id}", own="true"):
-                return id
-            try:
-                content = await asyncio.to_thread(wanted.read)
-            except Unavailable as error:
-                return await self._published_interpreter(wanted, error)
-            try:
-                return await self.work.upload(content)
-            except ApiError as error:
-                if error.status == 413:
-                    needed = f"max_module_mb of at least {(len(content) >> 20) + 1}"
-                    error.args = (f"{error}; for {wanted.name}, the coordinator needs a {needed}",)
-                raise
 
-        return await self.work.upload_once(wanted.name.encode(), upload)
-
-    async def _published_interpreter(self, wanted: Interpreter, error: Unavailable) -> str:
-        try:
-            return await self.work.find(wanted.name)
-        except FileNotFoundError:
-            build = " ".join(["clients/python/interpreter/build", *wanted.build_options])
-            raise MeshError(
-                f"{error}\nThe mesh has no module called {wanted.name} either. Its operator can "
-                f"run `{build}` and then `vcp modules publish "
-                f"clients/python/src/ambient_vcp/{wanted.file.name} --name {wanted.name}`"
-            ) from None
+def _select(imports: frozenset[str], version: str | None, named: Interpreter | None) -> Interpreter:
+    """Returns the interpreter for these modules. One of the default version that the user has
+    `named` is assumed to have numpy and pandas, because a call may never execute their import."""
+    chosen = choose(imports, version)
+    needs = " and ".join(sorted(imports & LINKED - PANDAS.provides)) or f"Python {version}"
+    if version not in (None, chosen.version):
+        raise MeshError(f"{needs} cannot run with python_version={version!r}; leave that out")
+    if named is None or named.version == chosen.version == DEFAULT_VERSION:
+        return chosen
+    if named.version == DEFAULT_VERSION or version not in (None, named.version):
+        raise MeshError(f"python= or VCP_PYTHON names {named.name}, which does not have {needs}")
+    return named

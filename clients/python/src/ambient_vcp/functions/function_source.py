@@ -17,7 +17,7 @@ from importlib.machinery import SourceFileLoader
 from types import CodeType, FunctionType
 
 LAZY_ANNOTATIONS = __future__.annotations.compiler_flag
-NODES_PYTHON = (3, 11)
+DEFAULT_PYTHON, NEWEST_PYTHON = (3, 11), (3, 13)  # on nodes
 FILLERS = {"EXTENDED_ARG", "NOP", "PUSH_NULL"}
 TIMED_CELL = "<timed exec>"  # the file name of code that IPython runs under %%time
 
@@ -56,6 +56,18 @@ class Source:
             code = [part for part in code.co_consts if isinstance(part, CodeType)][-1]
         return code
 
+    @functools.cached_property
+    def new_syntax(self) -> str:
+        """Why the default version of Python cannot compile it, or "" if no reason is known."""
+        return self.syntax_error(DEFAULT_PYTHON)
+
+    def syntax_error(self, version: tuple[int, int]) -> str:
+        try:
+            ast.parse(self.head + self.text + self.tail, feature_version=version)
+        except SyntaxError as error:
+            return error.msg
+        return ""
+
     @property
     def defaults(self) -> dict[str, ast.expr]:
         """The expressions for the default values, by parameter."""
@@ -86,10 +98,8 @@ def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
         source = next(_candidates(code, lines))
     except (OSError, SyntaxError, StopIteration) as error:
         raise TypeError("its source cannot be read") from error
-    try:
-        ast.parse(source.head + source.text + source.tail, feature_version=NODES_PYTHON)
-    except SyntaxError as error:
-        raise TypeError(f"nodes run Python 3.11: {error.msg}") from None
+    if source.new_syntax and (reason := source.syntax_error(NEWEST_PYTHON)):
+        raise TypeError(f"nodes run Python 3.13 at most: {reason}")
     return source
 
 
@@ -124,6 +134,7 @@ def _candidates(code: CodeType, lines: list[str]) -> Iterator[Source]:
         else:
             text = "".join(lines[node.lineno - 1 : node.end_lineno]).removesuffix("\n")
             head, depth = _scopes(code, owner, text[: node.col_offset])
+            depth += bool(getattr(node, "type_params", ()))  # They have a scope of their own.
             yield Source(node, head, text, "\n", depth, _flags(code, node))
 
 

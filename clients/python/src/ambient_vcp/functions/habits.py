@@ -57,6 +57,7 @@ class Habits:
     modules: dict[str, str] = field(default_factory=dict)  # the files of the caller's modules
     catches: bool = False  # whether it handles exceptions
     imports_files: bool = False  # whether it imports a module that is sent as a file
+    new_syntax: str = ""  # why the default version of Python cannot compile it
 
     def copy(self) -> Habits:
         return Habits(**{name: copy.copy(value) for name, value in vars(self).items()})
@@ -96,6 +97,7 @@ class Habits:
         self.names |= usage.mentioned | syntax.names
         self.variables |= syntax.texts
         self.catches |= syntax.catches
+        self.new_syntax = self.new_syntax or source.new_syntax
         self.imports_files |= any(it.partition(".")[0] in files for it in syntax.imported.values())
 
     def refers_to(self, pattern: str) -> bool:

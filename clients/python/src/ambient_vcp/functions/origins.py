@@ -14,7 +14,8 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 THIS_PACKAGE = __name__.partition(".")[0]
-LINKED = ("numpy", "pandas")  # These come with an interpreter, not with `packages`.
+# The modules that export compiled functions which do not tell where they come from.
+WITH_NAMELESS_FUNCTIONS = ("scipy.special", "scipy.linalg.blas", "scipy.linalg.lapack")
 
 
 class Origin(enum.Enum):
@@ -72,6 +73,7 @@ class Origins:
         if callable(value):
             owner = type(getattr(value, "__self__", None))  # as for random.random
             homes = [getattr(value, "__module__", None), owner.__module__, *homes, "types"]
+            homes += filter(sys.modules.__contains__, WITH_NAMELESS_FUNCTIONS)
         if isinstance(value, FunctionType):
             homes.append(value.__globals__.get("__name__"))
         for home in homes:

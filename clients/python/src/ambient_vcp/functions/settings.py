@@ -13,14 +13,15 @@ import sys
 from collections.abc import Collection, Iterator
 from importlib import metadata
 
+from ..interpreter import LINKED
 from .habits import ENVIRONMENT, Habits
-from .origins import LINKED, top_level
+from .origins import top_level
 from .top_level import Change, changes_of
 
 # The settings that matter only to some users of their module, with the names that those use.
 AFFECTED = {
     r"random\.(seed|setstate)": r"random\.[a-z].*",
-    r"numpy\.random\.(seed|set_state)": r"numpy\.random\.(?!default_rng)[a-z].*",
+    r"numpy\.random\.(seed|set_state)": r"numpy\.random\.(?!default_rng)[a-z].*|rvs",
     r"numpy\.set_printoptions": r"str|repr|format|array(2string|_str|_repr)",
     r"os\.(environ|putenv)": ENVIRONMENT,
     r"sys\.setrecursionlimit": r"RecursionError|getrecursionlimit",
@@ -109,13 +110,9 @@ def _users_of(change: Change) -> str | None:
     if not change.is_named_so and (is_known or change.in_script):
         return None
     # A script seeds generators and filters warnings for its own work. No pool's workers get those.
-    if (
-        change.in_script
-        and is_known
-        and package != "pandas"
-        and (change.is_call or package == "os")
-    ):
-        return None
+    if change.in_script and (is_standard or package == "numpy"):
+        if change.is_call or package == "os":
+            return None
     for setting, users in AFFECTED.items():
         if re.fullmatch(setting, change.name):
             return users

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The archives in which packages travel. As a program, compiles one archive into another:
 
-    python3.11 archive.py SOURCES BYTECODE
+    python3 archive.py SOURCES BYTECODE
 
 An archive is one line of JSON that maps sorted paths to sizes, followed by the files' contents. It
 has no times and no compression, so equal files give equal bytes, and the sandbox reads it quickly.
@@ -19,9 +19,9 @@ from importlib.util import MAGIC_NUMBER, cache_from_source, source_hash
 # The folder in which tasks find the packages' files.
 SITE = "/.packages/site-packages"
 
-# The magic number of Python 3.11's bytecode, and the flag of a file that is valid whatever the
-# time of its source (PEP 552).
-MAGIC = b"\xa7\r\r\n"
+# The magic numbers of the bytecode of Python 3.11 and 3.13, and the flag of a file that is valid
+# whatever the time of its source (PEP 552).
+MAGICS = (b"\xa7\r\r\n", b"\xf3\r\r\n")
 UNCHECKED_HASH = (1).to_bytes(4, "little")
 
 
@@ -50,14 +50,14 @@ def compiled(sources: Mapping[str, bytes]) -> dict[str, bytes]:
             code = compile(source, f"{SITE}/{path}", "exec", dont_inherit=True, optimize=0)
         except (SyntaxError, ValueError, RecursionError):
             continue
-        header = MAGIC + UNCHECKED_HASH + source_hash(source)
+        header = MAGIC_NUMBER + UNCHECKED_HASH + source_hash(source)
         bytecode[cache_from_source(path).replace("\\", "/")] = header + marshal.dumps(code)
     return bytecode
 
 
 def main(sources: str, bytecode: str) -> None:
-    if MAGIC_NUMBER != MAGIC:
-        sys.exit(f"packages are compiled by Python 3.11, but this is {sys.version}")
+    if MAGIC_NUMBER not in MAGICS:
+        sys.exit(f"packages are compiled by Python 3.11 or 3.13, but this is {sys.version}")
     warnings.simplefilter("ignore")
     with open(bytecode, "wb") as file:
         file.write(pack(compiled(unpack(sources))))

@@ -17,6 +17,7 @@ from urllib.request import url2pathname
 
 from . import archive
 from .resolver import (
+    DEFAULT_PYTHON,
     LINKED,
     WITH_PANDAS,
     Distribution,
@@ -48,6 +49,7 @@ class Bundle:
     """Resolved packages in the cache."""
 
     folder: Path
+    python: str  # the version that they are for
     versions: dict[str, str]
     modules: frozenset[str]  # the top-level modules that they provide
     unpacked_mb: int  # a bound on the space that they take in a task
@@ -55,8 +57,9 @@ class Bundle:
 
     @property
     def linked(self) -> frozenset[str]:
-        """The packages that the interpreter must contain."""
-        return frozenset(self.versions.keys() & LINKED.keys())
+        """The top-level modules that the interpreter must contain."""
+        names = self.versions.keys() & LINKED.keys()
+        return frozenset("sklearn" if name == "scikit-learn" else name for name in names)
 
     def files(self) -> dict[str, Path]:
         """Returns the files of a task that imports the packages. BYTECODE is missing unless they
@@ -69,16 +72,16 @@ class Bundle:
         return {COMPILER: self.folder / "archive.py", SOURCES: self.folder / "sources"}
 
 
-def prepare(requirements: Sequence[str]) -> Bundle:
-    """Returns the bundle for the requirements, and makes it if the cache has no intact one. The
-    same requirements therefore keep their versions. Raises PackageError."""
+def prepare(requirements: Sequence[str], python: str = DEFAULT_PYTHON) -> Bundle:
+    """Returns the bundle for the requirements and a version of Python, and makes it if the cache
+    has no intact one. The same requirements therefore keep their versions. Raises PackageError."""
     for requirement in requirements:
         check_requirement(requirement)
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "ambient-vcp/packages")
     try:
-        folder = cache / _key(requirements)
+        folder = cache / _key(requirements, python)
         if (bundle := _load(folder)) is None:
-            _store(resolve(requirements), folder)
+            _store(resolve(requirements, python), python, folder)
             bundle = _load(folder)
     except OSError as error:
         raise PackageError(f"cannot prepare the packages: {error}") from error
@@ -94,7 +97,7 @@ def _compiles_locally() -> bool:
     return where == "locally"
 
 
-def _key(requirements: Sequence[str]) -> str:
+def _key(requirements: Sequence[str], python: str) -> str:
     """Hashes what a bundle depends on, other than the state of remote indexes."""
     settings = {name: text for name, text in os.environ.items() if name.startswith(("PIP_", "UV_"))}
     links = settings.get("PIP_FIND_LINKS", "").split()
@@ -107,7 +110,8 @@ def _key(requirements: Sequence[str]) -> str:
         settings,
         [(wheel.name, wheel.stat().st_size, wheel.stat().st_mtime_ns) for wheel in offered],
         sorted(_hash(file) for file in [*named, *SCRIPTS.values()] if file.is_file()),
-        LINKED | WITH_PANDAS,
+        python,
+        LINKED | WITH_PANDAS[python],
         _compiles_locally(),
     ]
     return sha256(json.dumps(inputs, sort_keys=True).encode()).hexdigest()[:32]
@@ -130,18 +134,19 @@ def _load(folder: Path) -> Bundle | None:
         if any(_hash(folder / name) != pinned for name, pinned in lock["sha256"].items()):
             return None
         modules, is_compiled = frozenset(lock["modules"]), "bytecode" in lock["sha256"]
-        return Bundle(folder, lock["versions"], modules, lock["unpacked_mb"], is_compiled)
+        python, versions = lock["python"], lock["versions"]
+        return Bundle(folder, python, versions, modules, lock["unpacked_mb"], is_compiled)
     except (OSError, ValueError, KeyError):
         return None
 
 
-def _store(distributions: Sequence[Distribution], folder: Path) -> None:
+def _store(distributions: Sequence[Distribution], python: str, folder: Path) -> None:
     """Writes a bundle. Its folder appears as a whole, because processes share the cache."""
     folder.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="unfinished-", dir=folder.parent) as temporary:
         draft = Path(temporary, "bundle")
         draft.mkdir()
-        _write(distributions, draft)
+        _write(distributions, python, draft)
         if folder.exists() and _load(folder) is None:
             shutil.rmtree(folder, ignore_errors=True)
         try:
@@ -151,14 +156,17 @@ def _store(distributions: Sequence[Distribution], folder: Path) -> None:
                 raise
 
 
-def _write(distributions: Sequence[Distribution], folder: Path) -> None:
+def _write(distributions: Sequence[Distribution], python: str, folder: Path) -> None:
     files = {path: content for each in distributions for path, content in each.files.items()}
     size = (folder / "sources").write_bytes(archive.pack(files))
     for name, script in SCRIPTS.items():
         shutil.copyfile(script, folder / name)
-    if _compiles_locally():
-        _compile(folder)
+    if not any(path.endswith(".py") for path in files):  # They are all part of the interpreter.
+        (folder / "bytecode").write_bytes(archive.pack({}))
+    elif _compiles_locally():
+        _compile(python, folder)
     lock = {
+        "python": python,
         "versions": {each.name: each.version for each in distributions},
         "modules": _top_level_modules(files),
         "unpacked_mb": 16 + (8 * size >> 20),  # Bytecode can be several times its source.
@@ -172,9 +180,10 @@ def _top_level_modules(paths: Iterable[str]) -> list[str]:
     return sorted(filter(str.isidentifier, names))
 
 
-def _compile(folder: Path) -> None:
-    """Compiles the sources if this machine has a working Python 3.11."""
-    python = sys.executable if sys.version_info[:2] == (3, 11) else shutil.which("python3.11")
+def _compile(version: str, folder: Path) -> None:
+    """Compiles the sources if this machine has a working Python of this version."""
+    is_running = sys.version.startswith(f"{version}.")
+    python = sys.executable if is_running else shutil.which(f"python{version}")
     if not python:
         return
     # The bytes that marshal writes depend on the state of the process, so start a fresh one.

@@ -4,11 +4,16 @@
 from __future__ import annotations
 
 import json
+import os
 import sys
 from pathlib import Path
 
 from . import bundle
-from .resolver import PackageError
+from .resolver import DEFAULT_PYTHON, NEWEST_PYTHON, PackageError
+
+# The names of the interpreters, by version of Python.
+OLDEST = ("python", "python-numpy", "python-pandas")
+NEWEST = ("python313", "python313-numpy", "python-scipy", "python-sklearn")
 
 
 def describe(packages: bundle.Bundle) -> dict[str, object]:
@@ -32,8 +37,21 @@ def _as_flags(files: dict[str, Path]) -> list[str]:
     return [f"{name}={path}" for name, path in files.items()]
 
 
+def _prepare(interpreter: str, requirements: list[str]) -> bundle.Bundle:
+    """`interpreter` is a module's name or file. For others than ours, VCP_PYTHON_VERSION counts."""
+    name = Path(interpreter).name.removesuffix(".wasm")
+    python = NEWEST_PYTHON if name in NEWEST else os.environ.get("VCP_PYTHON_VERSION")
+    if name in OLDEST or python != NEWEST_PYTHON:
+        return bundle.prepare(requirements, DEFAULT_PYTHON)
+    # With this requirement, the packages must accept the pure ones that the interpreter contains.
+    more = ["scikit-learn"] if name == "python-sklearn" else []
+    return bundle.prepare([*requirements, *more], python)
+
+
 def main() -> None:
+    words = sys.argv[1:]
+    interpreter = words.pop(0).partition("=")[2] if words[0].startswith("--interpreter=") else ""
     try:
-        print(json.dumps(describe(bundle.prepare(sys.argv[1:]))))
+        print(json.dumps(describe(_prepare(interpreter, words))))
     except PackageError as error:
         print(json.dumps({"error": str(error)}))

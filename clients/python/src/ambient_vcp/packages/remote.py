@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -14,7 +15,7 @@ from ..tasks.uploads.content import Content
 from ..tasks.work import Work
 from . import bundle
 from .bundle import Bundle
-from .resolver import PackageError, without_extras
+from .resolver import NEWEST_PYTHON, WITH_SCIPY, PackageError, without_extras
 
 Requirement = str | os.PathLike[str]
 
@@ -28,20 +29,23 @@ class Packages:
     def __init__(self, work: Work) -> None:
         self._work = work
         self._lock = asyncio.Lock()  # Concurrent calls must not all resolve and compile.
-        self._bundles: dict[tuple[str | int, ...], Bundle] = {}
+        self._bundles: dict[tuple[object, ...], Bundle] = {}
         self._files: dict[str, dict[str, Content]] = {}
 
-    async def resolve(self, packages: Requirement | Iterable[Requirement], *more: str) -> Bundle:
-        """Returns the bundle for one requirement or several, and any more."""
+    async def resolve(
+        self, packages: Requirement | Iterable[Requirement], python: str, *more: str
+    ) -> Bundle:
+        """Returns the bundle for one requirement or several, and any more. It is for this version
+        of Python, unless the packages require SciPy and exist only for the newest."""
         each = [packages] if isinstance(packages, (str, os.PathLike)) else packages
         requirements = tuple(os.fspath(requirement) for requirement in (*each, *more))
         # A notebook may outlast several builds of the user's own wheel.
         wheels = filter(os.path.isfile, map(without_extras, requirements))
-        key: tuple[str | int, ...] = (*requirements, *(os.stat(at).st_mtime_ns for at in wheels))
+        key = (python, *requirements, *(os.stat(at).st_mtime_ns for at in wheels))
         if key not in self._bundles:
             async with self._lock:
                 if key not in self._bundles:
-                    self._bundles[key] = await asyncio.to_thread(_prepare, requirements)
+                    self._bundles[key] = await asyncio.to_thread(_prepare, requirements, python)
         return self._bundles[key]
 
     async def files(
@@ -84,8 +88,15 @@ class Packages:
         return (await self._work.api.request("GET", path)).content
 
 
-def _prepare(requirements: tuple[str, ...]) -> Bundle:
+def _prepare(requirements: tuple[str, ...], python: str) -> Bundle:
     try:
-        return bundle.prepare(requirements)
+        return bundle.prepare(requirements, python)
     except PackageError as error:
-        raise MeshError(str(error)) from None
+        problem = str(error)
+    if python != NEWEST_PYTHON:
+        with contextlib.suppress(PackageError):
+            newer = bundle.prepare(requirements, NEWEST_PYTHON)
+            if newer.versions.keys() & WITH_SCIPY:
+                return newer
+            problem += f'\nThey can run with python_version="{NEWEST_PYTHON}".'
+    raise MeshError(problem)

@@ -18,12 +18,21 @@ from email.parser import BytesHeaderParser
 from importlib.util import find_spec
 from pathlib import Path
 
-from .run_pip import SANDBOX
+DEFAULT_PYTHON, NEWEST_PYTHON = "3.11", "3.13"
 
-# The packages with native code that are part of an interpreter.
-LINKED = {"numpy": "2.4.6", "pandas": "3.1.2"}
-# The interpreter with pandas has already imported this package too.
-WITH_PANDAS = {"python-dateutil": "4.0.0"}
+# The packages with native code that are part of an interpreter, and those that need the newest.
+LINKED = {"numpy": "2.4.6", "pandas": "3.1.2", "scipy": "1.18.1", "scikit-learn": "1.10.0"}
+WITH_SCIPY = frozenset({"scipy", "scikit-learn"})
+# The pure packages that the interpreter with pandas has already imported, by version of Python. The
+# newer one is also the interpreter with scikit-learn.
+WITH_PANDAS = {DEFAULT_PYTHON: {"python-dateutil": "4.0.0"}}
+WITH_PANDAS[NEWEST_PYTHON] = {
+    **WITH_PANDAS[DEFAULT_PYTHON],
+    "cloudpickle": "3.1.3",
+    "joblib": "1.6.0",
+    "narwhals": "2.31.0",
+    "threadpoolctl": "3.8.0",
+}
 
 # Versions are chosen as on a Linux desktop. Among pure wheels alone, a resolver would silently go
 # back to a version from before a package, or one of its dependencies, gained native code.
@@ -68,49 +77,54 @@ def check_requirement(requirement: str) -> None:
         )
 
 
-def resolve(requirements: Sequence[str]) -> list[Distribution]:
-    """Returns the required packages and their dependencies, sorted by name. Those that the
-    interpreter contains have only their metadata."""
-    optional = filter(_can_run, _extras_of_linked(requirements))
+def resolve(requirements: Sequence[str], python: str) -> list[Distribution]:
+    """Returns the required packages and their dependencies for a version of Python, sorted by name.
+    Those that an interpreter contains have only their metadata."""
+    optional = (it for it in _extras_of_linked(requirements, python) if _can_run(it, python))
     bare = (EXTRAS.sub("", it) if _name_in(it) in LINKED else it for it in requirements)
     requirements = [*bare, *optional]
-    found = _solve(requirements, LINKED)
-    if {"pandas", *WITH_PANDAS} <= {each.name for each in found}:
-        found = _solve(requirements, LINKED | WITH_PANDAS)
-    return [each if each.is_pure else _pure_variant(each, found) for each in found]
+    found = _solve(requirements, LINKED, python)
+    names = {each.name for each in found}
+    if names & {"pandas", "scikit-learn"} and names & WITH_PANDAS[python].keys():
+        found = _solve(requirements, LINKED | WITH_PANDAS[python], python)
+    return [each if each.is_pure else _pure_variant(each, found, python) for each in found]
 
 
 def without_extras(requirement: str) -> str:
     return re.sub(rf"(?<=\.whl){EXTRAS.pattern}$", "", requirement)
 
 
-def _extras_of_linked(requirements: Sequence[str]) -> Iterator[str]:
+def _extras_of_linked(requirements: Sequence[str], python: str) -> Iterator[str]:
     """Yields what requirements such as pandas[excel] add, which their stand-ins do not know."""
     for requirement in requirements:
         name, extras = _name_in(requirement), EXTRAS.search(requirement)
         if name not in LINKED or extras is None:
             continue
         try:
-            [real] = _fetch(["--no-deps", f"{name}=={LINKED[name]}"], pure=False)
+            [real] = _fetch(["--no-deps", f"{name}=={LINKED[name]}"], python, pure=False)
         except subprocess.CalledProcessError as error:
-            raise PackageError(_unresolved([requirement], {}, error)) from None
+            raise PackageError(_unresolved([requirement], {}, python, error)) from None
         wanted = {_name_in(extra.strip()) for extra in extras[1].split(",")}
-        metadata = real.files[f"{name}-{real.version}.dist-info/METADATA"]
+        metadata = real.files[f"{name.replace('-', '_')}-{real.version}.dist-info/METADATA"]
         for line in BytesHeaderParser().parsebytes(metadata).get_all("Requires-Dist", []):
             added = re.fullmatch(r"([^;]+);\s*extra == .([\w.-]+).", str(line))
             if added and _name_in(added[2]) in wanted:
                 yield added[1].strip()
 
 
-def _can_run(optional: str) -> bool:
-    """Returns whether a package is pure. pandas names one that it misses when it needs it."""
+def _can_run(optional: str, python: str) -> bool:
+    """Returns whether a package is pure, and leaves the version of Python as it is. pandas names
+    one that it misses when it needs it."""
     try:
-        return bool(resolve([optional]))
+        names = {each.name for each in resolve([optional], python)}
     except PackageError:
         return False
+    return bool(names) and (python == NEWEST_PYTHON or not names & WITH_SCIPY)
 
 
-def _solve(requirements: Sequence[str], given: Mapping[str, str]) -> list[Distribution]:
+def _solve(
+    requirements: Sequence[str], given: Mapping[str, str], python: str
+) -> list[Distribution]:
     """Fetches the packages, except for those whose versions are given."""
     with tempfile.TemporaryDirectory(prefix="vcp-packages-") as folder:
         constraints = Path(folder, "constraints.txt")
@@ -119,28 +133,33 @@ def _solve(requirements: Sequence[str], given: Mapping[str, str]) -> list[Distri
         constraints.write_text("".join(lines), encoding="utf-8")
         try:
             # The option is a URL, because uv splits a path at its spaces.
-            return _fetch(["--constraint", constraints.as_uri(), *requirements], pure=False)
+            return _fetch(["--constraint", constraints.as_uri(), *requirements], python, pure=False)
         except subprocess.CalledProcessError as error:
-            raise PackageError(_unresolved(requirements, given, error)) from None
+            raise PackageError(_unresolved(requirements, given, python, error)) from None
 
 
 def _unresolved(
-    requirements: Sequence[str], given: Mapping[str, str], error: subprocess.CalledProcessError
+    requirements: Sequence[str],
+    given: Mapping[str, str],
+    python: str,
+    error: subprocess.CalledProcessError,
 ) -> str:
-    lines = [f"cannot find wheels of {', '.join(requirements)} for Python 3.11"]
+    lines = [f"cannot find wheels of {', '.join(requirements)} for Python {python}"]
     # pip explains a conflict on its standard output.
     _, heading, conflict = error.stdout.partition("The conflict is caused by:")
     lines += [error.stderr.strip(), heading + conflict.partition("To fix this")[0].rstrip()]
     for name, version in given.items():
-        if any(name in line for line in lines):
+        if any(name in line.replace("_", "-") for line in lines):
             lines.append(f"The interpreter contains {name} {version}, which cannot be replaced.")
     return "\n".join(filter(None, lines))
 
 
-def _pure_variant(native: Distribution, others: Sequence[Distribution]) -> Distribution:
+def _pure_variant(
+    native: Distribution, others: Sequence[Distribution], python: str
+) -> Distribution:
     """Returns the same version without native code, which some packages offer as well."""
     try:
-        [variant] = _fetch(["--no-deps", f"{native.name}=={native.version}"], pure=True)
+        [variant] = _fetch(["--no-deps", f"{native.name}=={native.version}"], python, pure=True)
         if variant.is_pure:
             return variant
     except subprocess.CalledProcessError:
@@ -148,8 +167,8 @@ def _pure_variant(native: Distribution, others: Sequence[Distribution]) -> Distr
     users = [other.name for other in others if native.name in other.requires]
     raise PackageError(
         f"{native.name} {native.version}{f' (needed by {users[0]})' if users else ''} has native "
-        f"code, which cannot run on the mesh; only pure-Python packages, "
-        f"{' and '.join(LINKED)} can"
+        "code, which cannot run on the mesh; only pure-Python packages can, and those of the "
+        f"interpreters: {', '.join(LINKED)}"
     )
 
 
@@ -168,12 +187,12 @@ def _stand_in(name: str, version: str, folder: Path) -> Path:
     return path
 
 
-def _fetch(arguments: list[str], pure: bool) -> list[Distribution]:
+def _fetch(arguments: list[str], python: str, pure: bool) -> list[Distribution]:
     """Runs pip, or else uv. Raises CalledProcessError if that finds no solution."""
-    arguments = ["--only-binary=:all:", f"--python-version={SANDBOX['python_version']}", *arguments]
+    arguments = ["--only-binary=:all:", f"--python-version={python}", *arguments]
     with tempfile.TemporaryDirectory(prefix="vcp-packages-") as folder:
         if find_spec("pip"):
-            contents = _with_pip(arguments, pure, Path(folder))
+            contents = _with_pip(arguments, python, pure, Path(folder))
         elif shutil.which("uv"):
             contents = _with_uv(arguments, pure, Path(folder))
         else:
@@ -193,9 +212,12 @@ def _run(*command: str) -> None:
     )
 
 
-def _with_pip(arguments: list[str], pure: bool, folder: Path) -> Iterator[dict[str, bytes]]:
-    pip = [sys.executable, str(Path(__file__).with_name("run_pip.py"))]
-    options = ["--disable-pip-version-check", "--no-input", "--implementation=cp", "--abi=cp311"]
+def _with_pip(
+    arguments: list[str], python: str, pure: bool, folder: Path
+) -> Iterator[dict[str, bytes]]:
+    pip = [sys.executable, str(Path(__file__).with_name("run_pip.py")), python]
+    abi = f"--abi=cp{python.replace('.', '')}"
+    options = ["--disable-pip-version-check", "--no-input", "--implementation=cp", abi]
     platforms = [f"--platform={platform}" for platform in (["any"] if pure else DESKTOP)]
     _run(*pip, "download", f"--dest={folder}", *options, *platforms, *arguments)
     for path in folder.glob("*.whl"):

@@ -21,8 +21,9 @@ from ..tasks.answers import TaskInfo
 from ..tasks.arguments import rows, warn_of_replicates
 from ..tasks.obstacles import CHECK_SECONDS, Obstacles
 from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
+from ..tasks.uploads.modules import NAME
 from ..tasks.uploads.uploader import for_each
-from ..tasks.work import BATCH, NAME, Stream, Work
+from ..tasks.work import BATCH, Stream, Work
 from .batches import items_of_set
 from .parameters import Parameters
 from .results import result_rows
@@ -193,7 +194,8 @@ class AsyncSets:
         return SetInfo.read((await self._api.request("GET", f"/sets/{id}")).json())
 
     async def wait(self, /, id: str) -> SetInfo:
-        """Waits until a set has ended. Logs a warning if it stands still for lack of nodes."""
+        """Waits until a set has ended. Logs a warning if it stands still for lack of nodes, or
+        while they compile."""
         obstacles = Obstacles(self._api)
         ended_before = 0
         while True:
@@ -203,7 +205,8 @@ class AsyncSets:
             if (info := SetInfo.read(answer.json())).ended:
                 return info
             if info.completed + info.failed == ended_before:
-                await obstacles.check_set(info.id, "pending" if info.data["pending"] else "running")
+                statuses = [it for it in ("pending", "running") if info.data[it]]
+                await obstacles.check_set(info.id, statuses or ["running"])
             ended_before = info.completed + info.failed
 
     async def cancel(self, /, id: str) -> SetInfo:

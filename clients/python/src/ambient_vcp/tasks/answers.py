@@ -22,10 +22,7 @@ from .logs import with_cut_shown
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
-WITHOUT_SCIPY = (
-    "No interpreter for nodes has SciPy or scikit-learn, and `packages` cannot add their native "
-    "code. Use numpy instead, or run these calls on this machine"
-)
+NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'
 # Advice for the user, keyed by the reason of a failure or by a limit that its detail names.
 ADVICE_ON_LIMITS = {
     "out_of_memory": MORE_MEMORY,
@@ -50,10 +47,14 @@ ADVICE = {
         'For temporary files, use limits={"scratch_bytes": ...}.'
     ),
     r"RecursionError: ": "Nodes lack your settings. Call sys.setrecursionlimit in the function.",
-    r"ModuleNotFoundError: No module named '(scipy|sklearn)'": f"{WITHOUT_SCIPY}.",
+    r"ModuleNotFoundError: No module named '(scipy|sklearn)'": (
+        'If the import does not select its interpreter, give the function packages=["scipy"] or '
+        'packages=["scikit-learn"]. A script runs in python-scipy or python-sklearn.'
+    ),
     r"ModuleNotFoundError: (?!.*'(scipy|sklearn)')": (
         "A function gets pure-Python packages with packages=[...]."
     ),
+    r"SyntaxError: .*\(nodes run Python 3\.11": f"{NEWER_SYNTAX}.",
 }
 
 

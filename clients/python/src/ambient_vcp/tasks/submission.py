@@ -87,7 +87,7 @@ def submission(
         if arguments[name] and arguments[name] != options[name]:
             raise TypeError(f"{name}= would replace the program or the arguments that are given")
     requirements = {"min_nodes": 1}
-    has_checkpoints = options.get("checkpoints") or "checkpoint_gas" in options
+    has_checkpoints = options.get("checkpoints") or options.get("checkpoint_gas") is not None
     if not (has_checkpoints and isinstance(time_limit, _Default)):
         requirements["max_execution_time_sec"] = time_limit
     return {
@@ -124,13 +124,18 @@ def with_input(body: dict[str, Any], content: bytes) -> dict[str, Any]:
     return {**body, "input": b64encode(content).decode()} if content else body
 
 
+def encoded(body: dict[str, Any]) -> bytes:
+    """Returns a submission as a line of NDJSON."""
+    return json.dumps(body).encode() + b"\n"
+
+
 def batches(bodies: Iterable[dict[str, Any]]) -> Iterator[list[bytes]]:
-    """Encodes submissions as lines of NDJSON, and groups them into requests of a bounded size.
-    Every line repeats the options, so all of them together can be huge."""
+    """Encodes submissions, and groups them into requests of a bounded size. Every line repeats the
+    options, so all of them together can be huge."""
     lines: list[bytes] = []
     size = 0
     for body in bodies:
-        lines.append(json.dumps(body).encode() + b"\n")
+        lines.append(encoded(body))
         size += len(lines[-1])
         if size >= BATCH_BYTES:
             yield lines

@@ -10,7 +10,6 @@ from base64 import b64encode
 from collections.abc import (
     AsyncGenerator,
     AsyncIterator,
-    Awaitable,
     Callable,
     Coroutine,
     Iterable,
@@ -18,21 +17,19 @@ from collections.abc import (
     Sequence,
 )
 from copy import deepcopy
-from hashlib import sha256
-from pathlib import Path
 from typing import Any, Generic, TypeVar
-from urllib.parse import quote
 
-from .. import interpreter
 from ..base.errors import ApiError, MeshError, warn
 from ..net.transport import BUSY, LATER, SOON, Api, once
+from ..receipts.checks.basics import Json
 from ..receipts.claims import Request
-from . import waiting
+from . import scratch, waiting
 from .answers import TaskInfo
 from .arguments import names_a_file
 from .files import listed
-from .submission import INLINE_BYTES, Input, Program, batches, read_program, with_input
+from .submission import INLINE_BYTES, Input, batches, encoded, with_input
 from .uploads.content import Content
+from .uploads.modules import IdFromServer, Modules
 from .uploads.shared_files import SharedFiles
 from .uploads.uploader import Uploader, for_each
 from .waiting import AsyncTask, Waiting
@@ -40,18 +37,12 @@ from .waiting import AsyncTask, Waiting
 BATCH = 1000  # tasks that are submitted together
 INLINE_FILE_BYTES = 4096  # per file; a submission may contain thousands
 INLINE_FILES_BYTES = 8 << 20  # of all files of a submission, whose size the server limits
-NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")  # a module name
 FILE_BLOB = re.compile(r"/files/\d+/blob_id")  # a JSON pointer
 
 T = TypeVar("T")
 
 Submitted = tuple[dict[str, Any], Input | Content]  # like Prepared; the input may have been read
 Ready = tuple[dict[str, Any], Request]  # the body to send, and the client's record of it
-
-
-class _IdFromServer(str):
-    """The id of a module that was given by name or as text, so that only the server vouches for it.
-    Another call may give the same id as the user's own, so the id's value cannot tell."""
 
 
 class Stream(AsyncIterator[T], Generic[T]):
@@ -80,70 +71,8 @@ class Work:
         self.api = api
         self.uploader = Uploader(api)
         self._shared_files = SharedFiles(self.uploader)
-        self._modules: dict[bytes, asyncio.Future[str]] = {}
-        self._passed_on: set[str] = set()  # ids that the user got from the server through `upload`
-
-    async def upload_for_user(self, program: Program) -> str:
-        """Like `upload`, but returns a plain string, and remembers if only the server vouches for
-        it."""
-        id = await self.upload(program)
-        if isinstance(id, _IdFromServer):
-            self._passed_on.add(id)
-        return str(id)
-
-    async def upload(self, program: Program) -> str:
-        """Returns the id of a module given by id, name or content. Uploads it once per client."""
-        if isinstance(program, str) and program.startswith("sha256:"):
-            return _IdFromServer(program) if program in self._passed_on else program
-        if isinstance(program, str) and NAME.fullmatch(program) and not Path(program).is_file():
-            try:
-                return await self.find(program)
-            except FileNotFoundError:
-                # Functions upload the package's interpreters without their names.
-                if (file := interpreter.installed(program)) is None:
-                    raise
-                program = file
-        media_type, content = read_program(program)
-        name = b"" if isinstance(program, bytes) else Path(program).name.encode(errors="replace")
-
-        async def upload() -> str:
-            module = Content.of(content)
-            id = str((await self._post_module(module, media_type, name))["module_id"])
-            if media_type != "application/wasm":
-                return _IdFromServer(id)
-            if id != module.id:
-                raise module.mismatch(id)
-            return id
-
-        return await self.upload_once(sha256(content).digest() + name, upload)
-
-    async def _post_module(self, module: Content, media_type: str, file_name: bytes) -> Any:
-        if file_name:
-            try:
-                path = f"/modules?file_name={quote(file_name)}"
-                return await self.uploader.post(path, module, media_type)
-            except ApiError as error:
-                # The name is only for display, and servers up to release 0.3.0 refuse it.
-                if "?file_name" not in error.fields:
-                    raise
-        return await self.uploader.post("/modules", module, media_type)
-
-    async def find(self, name: str) -> str:
-        try:
-            module = await self.api.request("GET", f"/modules/{name}")
-        except ApiError as error:
-            if error.status != 404:
-                raise
-            missing = f"there is neither a file nor a module called {name!r}"
-            raise FileNotFoundError(missing) from error
-        return _IdFromServer(module.json()["module_id"])
-
-    async def upload_once(self, key: bytes, upload: Callable[[], Awaitable[str]]) -> str:
-        """Runs an upload once. Concurrent and later callers get the same id."""
-        known = self._modules.get(key)
-        if known is None or (known.done() and (known.cancelled() or known.exception())):
-            known = self._modules[key] = asyncio.ensure_future(upload())
-        return await asyncio.shield(known)
+        self.modules = Modules(api, self.uploader)
+        self.upload = self.modules.upload
 
     async def with_files(self, options: dict[str, Any]) -> dict[str, Any]:
         """Returns the submission options with `files` in the API's form. Large files are uploaded
@@ -180,6 +109,7 @@ class Work:
 
     async def with_inputs(self, batch: Sequence[Submitted]) -> list[Ready]:
         """Adds inputs to submissions. Large inputs are uploaded, equal ones only once."""
+        batch = [(self.modules.with_memory(body), input) for body, input in batch]
         if all(input is None for _, input in batch):
             return [(body, self._request(body, None)) for body, _ in batch]
         if name := next((input for _, input in batch if names_a_file(input)), None):
@@ -203,7 +133,7 @@ class Work:
         return await for_each(range(len(batch)), ready)
 
     def _request(self, body: dict[str, Any], input: Content | None) -> Request:
-        knows_module = not isinstance(body["module_id"], _IdFromServer)
+        knows_module = not isinstance(body["module_id"], IdFromServer)
         return Request(body, input.described() if input and input.size else None, knows_module)
 
     async def _create(
@@ -234,16 +164,25 @@ class Work:
         first = 0
         for lines in batches(bodies):
             outcomes = await self._post_lines(lines)
-            refused = [place for place, outcome in enumerate(outcomes) if _lacks_blob(outcome)]
-            files = (file for place in refused for file in bodies[first + place]["files"])
-            if await self.uploader.restore({file.get("blob_id") for file in files}):
-                again = await self._post_lines([lines[place] for place in refused])
-                for place, outcome in zip(refused, again, strict=False):
-                    outcomes[place] = outcome
+            sent = bodies[first : first + len(lines)]
+            for mend in (self._restore_blobs, self._shrink_scratch):
+                if mended := await mend(sent, outcomes):
+                    again = await self._post_lines([encoded(sent[place]) for place in mended])
+                    for place, outcome in zip(mended, again, strict=False):
+                        outcomes[place] = outcome
             yield outcomes
             if any("problem" in outcome for outcome in outcomes):
                 return
             first += len(lines)
+
+    async def _restore_blobs(self, sent: list[Json], outcomes: list[Json]) -> list[int]:
+        """Uploads deleted files again, and returns the places of the submissions to repeat."""
+        refused = [place for place, outcome in enumerate(outcomes) if _lacks_blob(outcome)]
+        ids = {file.get("blob_id") for place in refused for file in sent[place]["files"]}
+        return refused if await self.uploader.restore(ids) else []
+
+    async def _shrink_scratch(self, sent: list[Json], outcomes: list[Json]) -> list[int]:
+        return [place for place, it in enumerate(outcomes) if scratch.shrink(sent[place], it)]
 
     async def _post_lines(self, lines: list[bytes]) -> list[dict[str, Any]]:
         headers = {"Content-Type": "application/x-ndjson", **once()}

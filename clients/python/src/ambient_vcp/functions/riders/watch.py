@@ -18,6 +18,7 @@ REPORTED = 50  # paths of each kind
 CASUAL = {"updatecache", "checkcache", "getsourcefile", "realpath", "resolve", "makedirs", "mkdir"}
 CASUAL |= {"children", "iter_modules"}  # They search sys.path for packages.
 GLOBBING = {"_iterdir", "_select_from", "_iterate_directories"}
+GLOBBING |= {"select_wildcard", "select_recursive_step"}  # since Python 3.13
 
 missing: set[str] = set()
 unmatched: set[str] = set()
@@ -71,8 +72,8 @@ def watch_globs() -> None:
         iglob(pathname, **more), more.get("root_dir") or "", pathname
     )
     path: Any = pathlib.Path
-    path.glob = lambda self, pattern: matches(path_glob(self, pattern), self, pattern)
-    path.rglob = lambda self, pattern: matches(rglob(self, pattern), self, "**", pattern)
+    path.glob = lambda self, pattern, **k: matches(path_glob(self, pattern, **k), self, pattern)
+    path.rglob = lambda self, pattern, **k: matches(rglob(self, pattern, **k), self, "**", pattern)
 
 
 def _is_called_by(functions: set[str]) -> bool:

@@ -74,9 +74,10 @@ class Uploader:
         """Streams content to a collection, and returns the response."""
         headers = {"Content-Type": media_type, "Content-Length": str(content.size)}
         body = content if content.size > PART_BYTES else content.read()
+        timeout = 300 + (content.size >> 20)  # The coordinator first validates a module.
         try:
             answer = await self._api.request(
-                "POST", path, content=body, headers=headers, timeout=300
+                "POST", path, content=body, headers=headers, timeout=timeout
             )
         except ApiError as error:
             if error.status in NO_ROOM:
