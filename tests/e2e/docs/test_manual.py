@@ -149,7 +149,7 @@ def test_files_that_a_page_names_exist(programs, page):
     """Covers the paths in blocks that are not run, and in the text."""
     text = (ROOT / page).read_text(encoding="utf-8")
     missing = [path for path in SOURCE_PATH.findall(text) if not any(ROOT.glob(path))
-               and not path.endswith(("python.wasm", "python-pandas.wasm"))]  # These are built.
+               and not re.search(r"/python[\w-]*\.wasm$", path)]  # These are built.
     missing += [path for path in re.findall(r"build/release/(examples/[\w.]*\w)", text)
                 if not (programs.bin_dir.parent / path).exists()]
     assert not missing
