@@ -62,6 +62,7 @@ install_numpy_headers() {
   (cd numpy/numpy && cp -r --parents ./*.pxd random/*.pxd _core/include f2py/src "$work/$new")
   cp "${generated[@]/#/numpy/build/}" numpy/build/numpy/_core/_numpyconfig.h "$new/_core/include/numpy"
   update "$new" "$target/headers/numpy"
+  [ "$version" != 3.11 ] || return 0 # Only SciPy and scikit-learn look in the following places.
   describe_library numpy 2.4.6 "-I$work/$target/headers/numpy/_core/include"
   # Cython looks for its headers among Python's modules.
   echo "$work/$target/headers" >"$(echo environment/lib/python*/site-packages)/headers.pth"
@@ -79,7 +80,7 @@ compile_numpy() {
 build_numpy_headers() {
   use_wasm64
   build_sysroot
-  configure_for_target
+  if [ "$version" = 3.11 ]; then build_python; else configure_for_target; fi
   once tools install_tools "$here/with_numpy/tools-$version.txt" steps/environment
   once numpy-source fetch_numpy <(declare -f edit_numpy declare_subroutines correct_types raise_flags)
   once numpy-configure configure_numpy steps/numpy-source <(print_cross_file)
