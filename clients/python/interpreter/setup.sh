@@ -44,7 +44,8 @@ require_tools() {
   local tools=(apt-get cc "clang-$llvm" llvm-ar-19 make ninja pkg-config tclsh "wasm-ld-$llvm" xz)
   if [ $version != 3.11 ]; then
     remedy='run scripts/install-dependencies --interpreters on Debian. To what --build installs, it adds'
-    remedy+=' clang-22, lld-22, libclang-rt-22-dev-wasm32 and f2c'
+    remedy+=' clang-22, lld-22, llvm-22, libclang-rt-22-dev-wasm32 and f2c'
+    tools+=(llvm-profdata-22)
     [ $target = wasm32 ] || tools+=(f2c)
   fi
   for tool in "${tools[@]}"; do
