@@ -21,6 +21,7 @@ GET, SET, TEE = b"\x20", b"\x21", b"\x22"
 BR_TABLE, CALL_INDIRECT, MEMORY_SIZE, MEMORY_GROW = b"\x0e", b"\x11", b"\x3f", b"\x40"
 MEMORY_COPY, MEMORY_FILL = b"\xfc\x0a", b"\xfc\x0b"
 TRY_TABLE, CATCH, CATCH_REF = b"\x1f", b"\x00", b"\x01"
+MAX_OFFSET = 2**32 - 1  # Code that never runs may have larger ones. An access traps with either.
 IS_64_BIT = 4  # A flag in the limits of a memory or table.
 
 LOADS = {bytes([code]) for code in range(0x28, 0x36)}
@@ -41,7 +42,10 @@ STEP = re.compile(
             | \xfd (?: [\x0c\x0d] .{16} | [\x15-\x22] .                                  # vectors
                      | [\x0e-\x14\x23-\x53\x5e-\x7f] | [\x80-\xff] \x01 )
          )*+)
-         (?: ([\x11\x28-\x3e]) ([\x80-\xff]* [\x00-\x7f] [\x80-\xff]* [\x00-\x7f]) )?""",
+         (?: ([\x11\x28-\x3e])
+             ([\x80-\xff]* [\x00-\x7f]
+              (?: [\x80-\xff]{0,3} [\x00-\x7f] | [\x80-\xff]{4} [\x00-\x0f] )) )?        # 32 bits
+     """,
     re.VERBOSE | re.DOTALL,
 )
 
@@ -82,7 +86,10 @@ class Function:
         reader = self._reader
         opcode = reader.take(2 if reader.content[reader.position] >= 0xFC else 1)
         if opcode in LOADS or opcode in STORES:
-            return self._access(opcode) + self._numbers(3 if opcode in LANE_ACCESSES else 2)
+            alignment = self._numbers(1)
+            offset = number(min(reader.number(), MAX_OFFSET))
+            lane = self._numbers(1 if opcode in LANE_ACCESSES else 0)
+            return self._access(opcode) + alignment + offset + lane
         if opcode == TRY_TABLE:
             block_type = self._block_type()
             return opcode + block_type + vector(self._handler() for _ in range(reader.number()))

@@ -60,6 +60,8 @@ remove_scipy_threads() {
 
   edit "s/^fft_deps = /duccfft_args += '-DDUCC0_NO_LOWLEVEL_THREADING'\n&/" scipy/fft/_duccfft/meson.build
   edit "s/'-DBOOST_MATH_STANDALONE=1',/& '-DBOOST_MATH_DISABLE_THREADS',/" scipy/special/meson.build
+  # SuperLU takes the interpreter's lock back with numpy's macros, which do nothing without threads.
+  edit 's/^(#define SLU_BEGIN_THREADS) .*/\1/' scipy/sparse/linalg/_dsolve/_superluobject.h
   edit 's/n_jobs = min\(n, n_jobs\)/n_jobs = 1/; /py_safe_once_flag/d
     s/py_safe_call_once.*/if self._python_tree is None: init_pytree(self_v)/' scipy/spatial/_ckdtree.pyx
   edit '/^ +from multiprocessing import \($/,/# user supplies a number/d

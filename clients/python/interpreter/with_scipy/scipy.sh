@@ -25,6 +25,7 @@ configure_scipy() {
 compile_scipy() {
   with_scipy_tools ninja -C scipy/build build.ninja # This configures again only if an edit requires it.
   with_scipy_tools compile_package scipy
+  touch "$target"/scipy/site/scipy/_external/{,packaging_version/}__init__.py # A frozen package needs one.
 }
 
 prepare_scipy() {
