@@ -155,9 +155,9 @@ void require_features(TaskSpec& spec) {
   if (proof && proof->call) features.emplace_back(kProvedCallsFeature);
   if (features.empty()) return;
   Constraints wanted = *spec.requirements.constraints;
-  // The module's feature was set at submission, and cannot be derived from the task.
-  if (std::ranges::count(wanted.features, kMatrixProductFeature) > 0) {
-    features.emplace_back(kMatrixProductFeature);
+  // The module's features were set at submission, and cannot be derived from the task.
+  for (const std::string_view feature : {kMatrixProductFeature, kLargeModulesFeature}) {
+    if (std::ranges::count(wanted.features, feature) > 0) features.emplace_back(feature);
   }
   wanted.features = std::move(features);
   spec.requirements.constraints = std::move(wanted);

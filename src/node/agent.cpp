@@ -11,6 +11,7 @@
 #include "content/disk_cache.hpp"
 #include "content/fetcher.hpp"
 #include "content/kept_states.hpp"
+#include "content/preparer.hpp"
 #include "content/shared_downloads.hpp"
 #include "heartbeats.hpp"
 #include "leases/lease_table.hpp"
@@ -35,6 +36,9 @@ using std::chrono::seconds;
 using Steady = std::chrono::steady_clock;
 
 constexpr seconds kWatchInterval{2};
+
+/// Once a lease has been downloading or compiling for this long, the coordinator is told at once.
+constexpr seconds kNoticeablePreparation{1};
 
 /// A prefetched lease that has waited this long for a thread is handed back for other nodes to run.
 constexpr seconds kMaxQueueTime{5};
@@ -109,6 +113,7 @@ class Agent::Impl {
   Heartbeats heartbeats_;
   LeaseTable lease_table_;
   Fetcher fetcher_;
+  Preparer preparer_;
   Poller poller_;
   Reporter reporter_;
   LogSharing log_sharing_;
@@ -152,6 +157,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
                     .file_bytes = options_.cache_bytes}),
       fetcher_(executor_, link_, *cache_, states_, shared_.get(), lease_table_, random_,
                [this](std::size_t leases) { on_fetch_done(leases); }),
+      preparer_(options_, *cache_, fetcher_, lease_table_),
       poller_(executor_, link_, random_, options_.poll_wait,
               {.load = [this] { return load(); },
                .wanted = [this] { return admitted(); },
@@ -356,11 +362,14 @@ void Agent::Impl::apply(const HeartbeatReply& reply) {
   }
   if (!reply.cancelled.empty()) poller_.notify();
   if (is_drained(reply.node_status)) hand_over_stretches();
+  preparer_.offer(reply.to_prepare);
 }
 
 // Monitoring the machine and its owner's limits
 
 Async<void> Agent::Impl::watch() {
+  std::size_t preparing = 0;
+  std::uint64_t results = 0;
   while (stage_ == Stage::running) {
     if (machine_.sample()) pause_changed();
     if (!machine_.paused().empty()) hand_over_stretches();
@@ -369,6 +378,15 @@ Async<void> Agent::Impl::watch() {
     lease_table_.hand_back_ready_before(now - kMaxQueueTime);
     states_.drop_kept_before(now - kMaxKeptTime);
     if (lease_table_.has_finished()) reporter_.notify();
+    // Clients that wait should learn why their task has not started, and when it has.
+    const std::size_t preparing_now =
+        lease_table_.preparing_since_before(now - kNoticeablePreparation);
+    if (std::exchange(preparing, preparing_now) != preparing_now) heartbeat_wakeup_.notify();
+    // Short tasks come and go between two looks.
+    const bool has_worked = std::exchange(results, reporter_.accepted()) != reporter_.accepted();
+    preparer_.step(now, {.may_work = registered_ && machine_.paused().empty() &&
+                                     heartbeats_.block_reason().empty(),
+                         .is_busy = has_worked || lease_table_.size() > 0});
     co_await watch_wakeup_.wait(kWatchInterval);
   }
 }

@@ -140,7 +140,6 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
   const vcp::wasm::CacheOptions cache_options{
       .directory = shared.compiled.empty() ? data_dir / "compiled" : shared.compiled,
       .disk_bytes = options.cache_bytes,
-      .compilations = static_cast<int>(std::min(options.registration.threads, 2U)),
       .shape = {.module_bytes = settings.max_module_mb << 20},
       .is_shared = !shared.compiled.empty()};
   vcp::wasm::CompileLimits limits{.cpu = std::chrono::seconds(settings.max_compile_sec)};
@@ -148,6 +147,7 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
       std::min(limits.threads, static_cast<int>(options.registration.capabilities.cpu_cores));
   const vcp::wasm::Compiler compiler(compiler_program, limits);
   VCP_TRY_ASSIGN(auto modules, vcp::wasm::ModuleCache::open(engine, compiler, cache_options));
+  options.modules = &modules;
   const vcp::wasm::SandboxUse use{.threads = options.registration.threads,
                                   .directories = data.directories};
   VCP_TRY(vcp::wasm::test_sandbox(engine, compiler, use));

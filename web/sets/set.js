@@ -19,9 +19,9 @@ import {
 import { commandOf } from "../tasks/call.js";
 import {
   idColumn,
+  isHeldUp,
   kCancelsLaterStages,
   kStatuses,
-  lacksNodes,
   nodesOf,
   outcomeOf,
   taskState,
@@ -81,21 +81,29 @@ function changes(set) {
 }
 
 /**
- * Returns why the first unfinished task of a set waits, if it lacks nodes or no task runs.
+ * Returns why the first unfinished task of a set waits, if it is held up or no task runs.
  * @param {Api.Set} set
  */
 async function readObstacle(set) {
-  if (set.running + set.pending === 0) return null;
+  const ofPending = set.pending > 0 ? await readObstacleOfFirst(set, "pending") : null;
+  return ofPending ?? (set.running > 0 ? readObstacleOfFirst(set, "running") : null);
+}
+
+/**
+ * @param {Api.Set} set
+ * @param {"pending" | "running"} status
+ */
+async function readObstacleOfFirst(set, status) {
   /** @type {Api.TaskList} */
   const { items } = await get(path("sets", set.set_id, "tasks"), {
-    status: set.pending > 0 ? "pending" : "running",
+    status,
     limit: 1,
     outputs: "false",
   });
   if (items.length === 0) return null;
   /** @type {Api.Explanation | null} */
   const explained = await find(path("tasks", items[0].task_id, "explain"));
-  if (!explained || (set.running > 0 && !lacksNodes(explained))) return null;
+  if (!explained || (set.running > 0 && !isHeldUp(explained))) return null;
   return `Task #${items[0].set_index}: ${explained.explanation}`;
 }
 

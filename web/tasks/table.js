@@ -44,11 +44,13 @@ export function nameOf(work) {
 export const taskState = (task) => [state(task.status), task.suspect && [" ", state("suspect")]];
 
 /**
- * Returns whether the task needs a further node that the mesh does not have.
+ * Returns whether the task needs a further node that the mesh does not have, or waits for a node to
+ * download or compile its program.
  * @param {Api.Explanation} explained
  */
-export const lacksNodes = ({ waiting_for: reason, nodes_missing: missing }) =>
-  reason === "eligible_nodes" || (reason === "result" && missing !== undefined);
+export const isHeldUp = ({ waiting_for: reason, nodes_missing: missing, preparing }) =>
+  reason === "eligible_nodes" ||
+  (reason === "result" && (missing !== undefined || preparing !== undefined));
 
 /** @param {Api.TaskInfo} task */
 export function nodesOf(task) {

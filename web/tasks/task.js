@@ -36,9 +36,9 @@ import { findOtherView, isAmbiguous, readByShortId } from "./search.js";
 import {
   hasEnded,
   idOf,
+  isHeldUp,
   isSet,
   kindOf,
-  lacksNodes,
   nameOf,
   outcomeOf,
   programOf,
@@ -140,14 +140,14 @@ const suspicion = ({ retry_id: retryId }) =>
   );
 
 /**
- * Returns why a task is waiting, or null if it is running on all the nodes that it needs.
+ * Returns why a task is waiting, or null if it has started on all the nodes that it needs.
  * @param {Api.TaskInfo} task
  */
 async function readExplanation({ task_id: id, status }) {
   if (status !== "pending" && status !== "running") return null;
   /** @type {Api.Explanation} */
   const explained = await get(path("tasks", id, "explain"));
-  return status === "pending" || lacksNodes(explained) ? explained : null;
+  return status === "pending" || isHeldUp(explained) ? explained : null;
 }
 
 /** @type {(task: Api.TaskInfo, gasLimit: number) => Content} */

@@ -18,6 +18,10 @@
 #include "vcp/node/machine.hpp"
 #include "vcp/node/schedule.hpp"
 
+namespace vcp::wasm {
+class ModuleCache;
+}
+
 namespace vcp::node {
 
 /// The resources that a node offers, and the timing of its requests to the coordinator.
@@ -35,6 +39,10 @@ struct AgentOptions {
   std::filesystem::path shared_downloads = {};
   /// When the node will hand back its tasks. It is only declared: the caller must call stop().
   std::optional<std::chrono::steady_clock::time_point> work_ends = {};
+  /// The total size of the published modules that the node compiles while it is idle.
+  std::uint64_t prepare_bytes = 0;
+  /// The cache that they are compiled into. It must outlive the agent. If null, none are.
+  wasm::ModuleCache* modules = nullptr;
 };
 
 /// A node's current state.

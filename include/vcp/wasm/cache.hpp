@@ -46,6 +46,10 @@ class ModuleCache {
   [[nodiscard]] std::shared_ptr<const CompiledModule> find(const Digest& digest,
                                                            Variant variant = Variant::ordinary);
 
+  /// Returns the module if it is in memory, or null. Never blocks for long.
+  [[nodiscard]] std::shared_ptr<const CompiledModule> find_in_memory(const Digest& digest,
+                                                                     Variant variant);
+
   /// Returns the module, compiling it if necessary. Concurrent calls for the same module compile it
   /// once, and modules that exceeded this machine's limits are not retried. Blocks, but returns
   /// promptly if a stop is requested. Fails like `inspect` and `Compiler::compile`, or with
@@ -53,6 +57,17 @@ class ModuleCache {
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> get(
       const Digest& digest, std::string_view binary, const std::stop_token& stop = {},
       Variant variant = Variant::ordinary);
+
+  /// Returns whether the module's machine code is on disk.
+  [[nodiscard]] bool is_prepared(const Digest& digest) const;
+
+  /// Returns whether a module of this size is allowed, and is likely to fit the free disk budget.
+  [[nodiscard]] bool can_prepare(std::uint64_t module_bytes) const;
+
+  /// Compiles a module that nobody needs yet, like `get`, whose callers join the compilation. It
+  /// evicts nothing: the result is kept only on disk, and only if there is room.
+  [[nodiscard]] Result<> prepare(const Digest& digest, std::string_view binary,
+                                 const std::stop_token& stop);
 
  private:
   struct State;

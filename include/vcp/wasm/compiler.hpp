@@ -20,8 +20,9 @@ struct CompileLimits {
   std::chrono::seconds cpu{0};     ///< CPU time across all threads; 0 uses compile_time()
   std::chrono::seconds wall{0};    ///< wall-clock time; 0 derives it from `cpu`
   std::uint64_t memory_bytes = 0;  ///< the child's address space; 0 derives it from the module size
-  std::size_t artifact_bytes = std::size_t{1} << 30;  ///< maximum size of the output
-  std::size_t wat_bytes = std::size_t{16} << 20;      ///< maximum size of a text-format input
+  std::size_t artifact_bytes = std::size_t{1}
+                               << 30;             ///< by how much the output may exceed the input
+  std::size_t wat_bytes = std::size_t{16} << 20;  ///< maximum size of a text-format input
   int threads = 4;  ///< maximum number of threads, capped at the number of cores
 };
 

@@ -56,6 +56,9 @@ struct Export {
   std::optional<FunctionType> type;  ///< set only for functions
 };
 
+/// A larger module takes minutes to compile, may have more functions, and does not run in browsers.
+inline constexpr std::size_t kLargeModuleBytes = std::size_t{64} << 20;
+
 struct ModuleInfo {
   Abi abi = Abi::scalar;
   std::vector<Import> imports;
@@ -63,6 +66,8 @@ struct ModuleInfo {
   bool has_memory = false;
   std::uint64_t memory_min_bytes = 0;
   bool has_initialize = false;  ///< exports `_initialize`, which must be called first
+  bool is_large = false;        ///< see kLargeModuleBytes
+  std::size_t defined_functions = 0;
 
   /// Returns the type of an exported function, or null if there is no such function.
   [[nodiscard]] const FunctionType* function(std::string_view name) const;
@@ -71,11 +76,11 @@ struct ModuleInfo {
 /// Limits on the shape of a module. Exceeding any of these can make even a small module
 /// very expensive to compile. The defaults are far above what compilers generate.
 struct ShapeLimits {
-  std::size_t module_bytes = std::size_t{64} << 20;
+  std::size_t module_bytes = kLargeModuleBytes;
   std::size_t types = 10'000;
-  std::size_t params = 255;  ///< parameters of a function or block
-  std::size_t results = 32;  ///< results of a function or block
-  std::size_t functions = 100'000;
+  std::size_t params = 255;         ///< parameters of a function or block
+  std::size_t results = 32;         ///< results of a function or block
+  std::size_t functions = 100'000;  ///< a large module may have 400,000
   std::size_t function_bytes = std::size_t{4} << 20;
   std::size_t locals = 10'000;            ///< per function, including parameters
   std::size_t br_table_targets = 20'000;  ///< per function, summed over all br_tables

@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <filesystem>
 #include <memory>
 
 #include "command.hpp"
 #include "files/files.hpp"
 #include "ids.hpp"
+#include "interpreters.hpp"
 #include "output/print.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/child_process.hpp"
@@ -40,13 +42,15 @@ Result<std::string> upload(Session& session, const std::string& path,
   const std::string_view type = is_binary ? "application/wasm" : "text/wat";
   const std::string target = "/modules" + query;
   const std::string name = plain_text(std::filesystem::path(path).filename().string());
+  // The server validates the whole module before it responds.
+  const auto timeout = std::chrono::minutes(1) + std::chrono::seconds(bytes.size() >> 20);
   auto added = session.post(
       target + (query.empty() ? "?" : "&") + "file_name=" + client::percent_encode(name), bytes,
-      type);
+      type, timeout);
   // The name is only for display, and servers up to release 0.3.0 refuse it.
   const auto blames_name = [](const auto& field) { return field.pointer == "?file_name"; };
   if (added || std::ranges::none_of(added.error().fields, blames_name)) return added;
-  return session.post(target, bytes, type);
+  return session.post(target, bytes, type, timeout);
 }
 
 std::string naming_query(const ModuleArguments& arguments) {
@@ -78,8 +82,9 @@ constexpr auto kModuleColumns = std::to_array<Column>({
 
 /// Looks up one of the interpreters that come with the Python package, which uploads them without
 /// a name. `missing` begins the message if this machine does not have it either.
-Result<std::string> get_interpreter(Session& session, const std::string& name,
+Result<std::string> get_interpreter(Session& session, const Interpreter& interpreter,
                                     const std::string& missing) {
+  const std::string name(interpreter.name);
   // The current folder is taken off the path, because the user's files could hide modules.
   const auto folder = output_of_program(
       {"python3", "-c",
@@ -91,7 +96,8 @@ Result<std::string> get_interpreter(Session& session, const std::string& name,
   if (!folder || folder->empty() || !std::filesystem::is_regular_file(file, ignored)) {
     return fail(Code::not_found, missing + ", and python3 has no package ambient_vcp with this " +
                                      "interpreter; build it with clients/python/interpreter/build" +
-                                     (name == "python" ? "" : " --" + name.substr(7)) +
+                                     (interpreter.build_option.empty() ? "" : " ") +
+                                     std::string(interpreter.build_option) +
                                      ", then run `vcp modules add " + name + ".wasm --name " +
                                      name + "`");
   }
@@ -110,8 +116,8 @@ Result<std::string> get_module(Session& session, const std::string& module) {
   const bool is_hash = module.find_first_not_of("0123456789abcdef", prefix) == std::string::npos;
   if (!is_hash) {
     const std::string missing = "there is neither a file nor a module called '" + module + "'";
-    if (module == "python" || module == "python-numpy" || module == "python-pandas") {
-      return get_interpreter(session, module, missing);
+    if (const Interpreter* const interpreter = find_interpreter(module)) {
+      return get_interpreter(session, *interpreter, missing);
     }
     return fail(Code::not_found, missing);
   }

@@ -72,7 +72,12 @@ Result<SetInfo> ItemSet::wait_for_batches(const std::string& set, const std::str
     std::cerr << "vcp: the task of " << plain_text(name + " " + outcome_of(task))
               << "; they run again singly\n";
     Submission pattern = model_.task;
-    pattern.tags.resize(std::min(pattern.tags.size(), kMaxTaskTags - 1));
+    if (pattern.tags.size() >= kMaxTaskTags) {
+      print_warning("their tasks lack the tag " + plain_text(pattern.tags.back()) +
+                    ", because one of the " + std::to_string(kMaxTaskTags) +
+                    " tags must link them to their batch; use fewer tags to keep all");
+      pattern.tags.pop_back();
+    }
     pattern.tags.push_back(split_batch_tag(task));
     std::vector<Span> spans;
     for (std::size_t i = 0; i < batch->count; ++i) {

@@ -11,10 +11,12 @@
 #include <type_traits>
 #include <utility>
 
+#include "cache_directory.hpp"
 #include "files.hpp"
 #include "files/files.hpp"
 #include "intervals.hpp"
 #include "json/exact.hpp"
+#include "submit/compilation.hpp"
 #include "submit/task_files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
@@ -218,10 +220,13 @@ Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
   std::filesystem::create_directory(storage, directory, ignored);
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
   VCP_TRY(allow_for_rules(claimed, engine, intervals));
-  VCP_TRY_ASSIGN(
-      auto modules,
-      wasm::ModuleCache::open(engine, wasm::Compiler(program),
-                              {.directory = storage, .shape = {.module_bytes = kMaxModuleBytes}}));
+  // A replay leaves nothing behind, except machine code that has taken minutes to make.
+  const bool keeps_code = module.size() > wasm::kLargeModuleBytes && cache_directory();
+  VCP_TRY_ASSIGN(auto modules,
+                 open_module_cache(engine, wasm::Compiler(program), keeps_code ? "" : storage));
+  announce_long_compilation(
+      modules, inputs.module_id, module,
+      claimed.lease.limits.checkpoint_interval ? wasm::Variant::pausable : wasm::Variant::ordinary);
   const node::Execute execute = node::wasm_execute(engine, modules, storage);
   const node::Job job{.lease = claimed.lease,
                       .module = module,

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "advice.hpp"
 
+#include <string>
+
+#include "interpreters.hpp"
+
 namespace vcp::cli {
 
 std::string_view advice_for(std::string_view reason, std::string_view detail, std::string_view log,
@@ -29,11 +33,9 @@ std::string_view advice_for(std::string_view reason, std::string_view detail, st
   }
   if (exception.contains("MemoryError")) return "; to allow more, use --memory-mb";
   if (exception.contains("/dev/null")) return "; for /dev/null, use --dev-null";
-  if (exception.contains("No module named 'numpy'")) {
-    return "; for numpy, use the interpreter python-numpy in place of python";
-  }
-  if (exception.contains("No module named 'pandas'")) {
-    return "; for pandas, use the interpreter python-pandas";
+  for (const Interpreter& interpreter : kInterpreters) {
+    const std::string missing = "No module named '" + std::string(interpreter.package) + "'";
+    if (!interpreter.package.empty() && exception.contains(missing)) return interpreter.advice;
   }
   if (exception.starts_with("ModuleNotFoundError")) {
     return "; send a module of your own with --file, and a package with --package";

@@ -11,6 +11,7 @@
 #include "bundler_files.hpp"
 #include "files/output_file.hpp"
 #include "files/temporary_folder.hpp"
+#include "interpreters.hpp"
 #include "json/text.hpp"
 #include "text_option.hpp"
 #include "vcp/base/system/child_process.hpp"
@@ -38,8 +39,10 @@ struct PackageBundle {
   std::optional<Compilation> compilation;  ///< absent if the packages are compiled already
 };
 
-/// Runs the embedded bundler with the user's Python, which has the user's settings for pip.
-Result<std::string> run_bundler(const std::vector<std::string>& requirements) {
+/// Runs the embedded bundler with the user's Python, which has the user's settings for pip. It
+/// tells the interpreter's version of Python from the name or path `program`.
+Result<std::string> run_bundler(const std::vector<std::string>& requirements,
+                                const std::string& program) {
   return with_temporary_folder(
       "vcp-bundler", [&](const std::string& folder) -> Result<std::string> {
         VCP_TRY(make_folder(folder + "/packages"));
@@ -52,14 +55,15 @@ Result<std::string> run_bundler(const std::vector<std::string>& requirements) {
             "python3", "-c",
             "import sys; sys.path[:] = [sys.argv.pop(1), *filter(None, sys.path)]; "
             "import packages.command; packages.command.main()",
-            folder};
+            folder, "--interpreter=" + program};
         words.insert(words.end(), requirements.begin(), requirements.end());
         return output_of_program(words);
       });
 }
 
-Result<PackageBundle> bundle_packages(const std::vector<std::string>& requirements) try {
-  const Result<std::string> output = run_bundler(requirements);
+Result<PackageBundle> bundle_packages(const std::vector<std::string>& requirements,
+                                      const std::string& program) try {
+  const Result<std::string> output = run_bundler(requirements, program);
   if (!output) {
     return fail(output.error().code,
                 "--package needs Python 3.10 or newer: " + output.error().message);
@@ -91,6 +95,7 @@ Result<std::string> compile_on_mesh(Session& session, const Compilation& compila
   // Private packages must not reach nodes that the user has ruled out.
   const Submission task{.argv = compilation.argv,
                         .verify = "recheck",
+                        .memory_mb = memory_mb_for(user.module),
                         .max_time_sec = compilation.time_limit_sec,
                         .regions = user.regions,
                         .node_type = user.node_type,
@@ -130,7 +135,7 @@ Result<> add_packages(Session& session, const std::vector<std::string>& requirem
                       const std::string& interpreter, Submission& task,
                       std::vector<LocalFile>& files) {
   if (requirements.empty()) return {};
-  VCP_TRY_ASSIGN(const auto bundle, bundle_packages(requirements));
+  VCP_TRY_ASSIGN(const auto bundle, bundle_packages(requirements, task.module));
   if (const auto& compilation = bundle.compilation) {
     VCP_TRY_ASSIGN(const auto id,
                    compile_on_mesh(session, *compilation, bundle.unpacked_mb, interpreter, task));

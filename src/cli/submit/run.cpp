@@ -8,12 +8,13 @@
 #include <set>
 
 #include "advice.hpp"
-#include "cache_directory.hpp"
 #include "command.hpp"
+#include "compilation.hpp"
 #include "count_option.hpp"
 #include "duration_option.hpp"
 #include "files/files.hpp"
 #include "files/result_files.hpp"
+#include "interpreters.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
 #include "saved_run.hpp"
@@ -44,7 +45,7 @@ struct RunArguments {
   bool dev_null = false;
   std::uint64_t seed = 0;
   std::uint64_t gas = UINT64_MAX;
-  std::uint64_t memory_mb = 256;
+  std::optional<std::uint64_t> memory_mb;
   std::uint64_t output_bytes = std::uint64_t{64} << 20;
   std::optional<std::uint32_t> max_time_sec;
   bool checkpoints = false;
@@ -62,7 +63,6 @@ struct LoadedProgram {
 /// Compiles the program to machine code, or loads it from the cache.
 Result<LoadedProgram> load(wasm::Engine& engine, const RunArguments& arguments,
                            const wasm::CompilerProgram& program) {
-  VCP_TRY_ASSIGN(const auto cache, cache_directory());
   auto binary = read_file(arguments.module, kMaxModuleBytes);
   VCP_TRY(binary);
   const wasm::Compiler compiler(program);
@@ -70,10 +70,7 @@ Result<LoadedProgram> load(wasm::Engine& engine, const RunArguments& arguments,
     binary = compiler.wat_to_wasm(*binary);
     VCP_TRY(binary);
   }
-  VCP_TRY_ASSIGN(auto modules,
-                 wasm::ModuleCache::open(engine, compiler,
-                                         {.directory = cache / "compiled",
-                                          .shape = {.module_bytes = kMaxModuleBytes}}));
+  VCP_TRY_ASSIGN(auto modules, open_module_cache(engine, compiler));
   if (arguments.is_saved()) {
     VCP_TRY_ASSIGN(const auto info, wasm::inspect(*binary, {.module_bytes = kMaxModuleBytes}));
     if (info.abi != wasm::Abi::wasi_command) {
@@ -82,6 +79,7 @@ Result<LoadedProgram> load(wasm::Engine& engine, const RunArguments& arguments,
   }
   const Digest hash = sha256(*binary);
   const auto variant = arguments.is_saved() ? wasm::Variant::pausable : wasm::Variant::ordinary;
+  announce_long_compilation(modules, hash, *binary, variant);
   VCP_TRY_ASSIGN(auto module, modules.get(hash, *binary, {}, variant));
   return LoadedProgram{.module = std::move(module), .hash = hash};
 }
@@ -153,11 +151,13 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     return usage_error(fine.error().message);
   }
 
+  const std::uint64_t memory_mb = arguments.memory_mb.value_or(
+      memory_mb_for(arguments.module).value_or(model::Limits().memory_mb));
   wasm::Invocation invocation{.argv = arguments.argv,
                               .input = input,
                               .seed = node::program_seed(std::to_string(arguments.seed)),
                               .limits = {.gas = arguments.gas,
-                                         .memory_bytes = arguments.memory_mb << 20,
+                                         .memory_bytes = memory_mb << 20,
                                          .output_bytes = arguments.output_bytes,
                                          .time = run_time_limit(arguments)}};
   for (const std::string& pair : arguments.env) {
@@ -237,7 +237,7 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->default_str("");
   add_count(*verb, "--memory-mb", arguments->memory_mb, "memory limit in MiB")
       ->check(CLI::Range(1U, 4096U))
-      ->capture_default_str();
+      ->default_str(std::to_string(model::Limits().memory_mb));
   add_count(*verb, "--output-bytes", arguments->output_bytes, "limit on the output, in bytes")
       ->capture_default_str();
   add_seconds(*verb, "--max-time-sec", arguments->max_time_sec,

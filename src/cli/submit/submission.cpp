@@ -8,6 +8,7 @@
 
 #include "count_option.hpp"
 #include "duration_option.hpp"
+#include "interpreters.hpp"
 #include "json/text.hpp"
 #include "text_option.hpp"
 #include "vcp/base/ids.hpp"
@@ -149,7 +150,8 @@ Json::object_t requirements_of(const Submission& submission) {
 Json::object_t limits_of(const Submission& submission) {
   Json::object_t limits;
   add_if_set(limits, "gas", submission.gas);
-  add_if_set(limits, "memory_mb", submission.memory_mb);
+  add_if_set(limits, "memory_mb",
+             submission.memory_mb ? submission.memory_mb : memory_mb_for(submission.module));
   add_if_set(limits, "output_bytes", submission.output_bytes);
   if (submission.out_mb) limits["files_bytes"] = *submission.out_mb << 20;
   if (submission.scratch_mb) limits["scratch_bytes"] = *submission.scratch_mb << 20;

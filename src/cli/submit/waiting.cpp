@@ -78,6 +78,7 @@ void show_reason(Session& session, const TaskInfo& task, Progress& progress,
   if ((progress.visible() || !runs) && !last_reason.empty()) {
     text.append(text.empty() ? "" : "; ").append(last_reason);
   }
+  if (explanation.preparing) return progress.show_obstacle(stage_of(task), share_done(task), text);
   progress.show(stage_of(task), share_done(task), text);
 }
 

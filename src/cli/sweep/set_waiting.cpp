@@ -48,17 +48,15 @@ std::string state_of_set(const SetInfo& set, double done, bool interactive) {
   return text;
 }
 
-/// Asks why no node can run the set's first pending task or, if there is none, its first running
-/// one. Returns "" if one can, or on an error.
-std::string ask_for_obstacle(Session& session, const std::string& set, const SetInfo& counts) {
-  const bool has_pending = counts.pending > 0;
+/// Asks whether the set's first task with this status lacks nodes, or waits for a node to compile
+/// its program. Returns the reason, or "" if there is none or on an error.
+std::string ask_for_obstacle(Session& session, const std::string& set, const std::string& status) {
   const auto page = fetch<TaskPage>(
-      session, "/sets/" + client::percent_encode(set) +
-                   "/tasks?limit=1&status=" + (has_pending ? "pending" : "running"));
+      session, "/sets/" + client::percent_encode(set) + "/tasks?limit=1&status=" + status);
   if (!page || !page->items || page->items->empty()) return {};
   const std::string task = client::percent_encode(page->items->front().task_id);
   const auto explanation = fetch<TaskExplanation>(session, "/tasks/" + task + "/explain");
-  if (!explanation || !lacks_nodes(*explanation)) return {};
+  if (!explanation || (!lacks_nodes(*explanation) && !explanation->preparing)) return {};
   return reason_of(*explanation);
 }
 
@@ -148,7 +146,9 @@ Result<SetInfo> wait_for_set_end(Session& session, const std::string& id,
     const double done = static_cast<double>(set.completed + set.failed + set.cancelled) /
                         static_cast<double>(std::max<std::uint64_t>(set.tasks, 1));
     const bool is_stuck = std::exchange(done_before, done) == done;
-    const std::string obstacle = is_stuck ? ask_for_obstacle(session, id, set) : "";
+    std::string obstacle =
+        is_stuck && set.pending > 0 ? ask_for_obstacle(session, id, "pending") : "";
+    if (is_stuck && obstacle.empty()) obstacle = ask_for_obstacle(session, id, "running");
     std::string state = state_of_set(set, done, progress.visible());
     if (obstacle.empty()) {
       progress.show(set.status, done, state);

@@ -74,6 +74,16 @@ std::shared_ptr<const MappedFile> DiskCache::find(const Digest& id) {
   return entry->mapped;
 }
 
+bool DiskCache::contains(const Digest& id) {
+  const std::scoped_lock lock(mutex_);
+  return index_.contains(id);
+}
+
+bool DiskCache::has_room(std::uint64_t bytes) {
+  const std::scoped_lock lock(mutex_);
+  return bytes_ + *lent_ + bytes <= max_bytes_;
+}
+
 Result<DiskCache::Incoming> DiskCache::begin() const {
   SystemRandom random;
   VCP_TRY_ASSIGN(TemporaryFile file,

@@ -30,6 +30,12 @@ class DiskCache {
   /// Returns the content, or null if it is not cached. It remains readable after it is evicted.
   [[nodiscard]] std::shared_ptr<const MappedFile> find(const Digest& id);
 
+  /// Returns whether the content is cached, without verifying it or marking it as used.
+  [[nodiscard]] bool contains(const Digest& id);
+
+  /// Returns whether content of this size could be admitted without evicting any.
+  [[nodiscard]] bool has_room(std::uint64_t bytes);
+
   /// A file that is being written to the cache. It is deleted unless it is passed to admit().
   class Incoming {
    public:

@@ -76,12 +76,17 @@ void Fetcher::provide(const LeaseEntryPtr& held) {
     on_done_(0);
     return;
   }
+  enqueue(std::move(*missing), held);
+}
+
+/// Queues a download, unless it is under way. `waiter` may be null.
+void Fetcher::enqueue(Wanted wanted, const LeaseEntryPtr& waiter) {
   std::unique_lock lock(mutex_);
   if (stopped_) return;
-  auto [waiting, first] = waiting_.try_emplace(missing->id);
-  waiting->second.push_back(held);
+  auto [waiting, first] = waiting_.try_emplace(wanted.id);
+  if (waiter) waiting->second.push_back(waiter);
   if (!first) return;
-  wanted_.push_back(std::move(*missing));
+  wanted_.push_back(std::move(wanted));
   if (active_ == kMaxDownloads) return;
   ++active_;
   lock.unlock();

@@ -33,6 +33,9 @@ class Fetcher {
   /// fetched.
   void provide(const LeaseEntryPtr& held);
 
+  /// Starts to download content that no lease needs yet.
+  void fetch_ahead(const Digest& content) { enqueue({.id = content}, nullptr); }
+
   /// Returns the number of downloads in progress.
   [[nodiscard]] std::size_t active() const;
 
@@ -51,6 +54,7 @@ class Fetcher {
   };
 
   [[nodiscard]] std::optional<Wanted> attach_what_is_here(const LeaseEntryPtr& held);
+  void enqueue(Wanted wanted, const LeaseEntryPtr& waiter);
   [[nodiscard]] Async<void> process_queue();
   [[nodiscard]] Async<Result<>> obtain(const Wanted& wanted);
   [[nodiscard]] Async<Result<>> fetch(const Wanted& wanted, Claim& claim);

@@ -172,6 +172,21 @@ void LeaseTable::set_preparing(LeaseEntry& held, bool preparing) {
   held.preparing_since = preparing ? std::optional(now) : std::nullopt;
 }
 
+std::size_t LeaseTable::preparing_since_before(LeaseEntry::Clock::time_point time) const {
+  std::scoped_lock lock(mutex_);
+  return static_cast<std::size_t>(std::ranges::count_if(held_, [time](const auto& each) {
+    const LeaseEntry& held = *each.second;
+    if (held.state == LeaseEntry::State::fetching) return held.since < time;
+    return held.state == LeaseEntry::State::running && held.preparing_since.value_or(time) < time;
+  }));
+}
+
+bool LeaseTable::needs_module(const Digest& module) const {
+  std::scoped_lock lock(mutex_);
+  return std::ranges::any_of(
+      held_, [&module](const auto& each) { return each.second->lease.module_id == module; });
+}
+
 bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds thread_time) {
   std::scoped_lock lock(mutex_);
   std::erase(running_, held);

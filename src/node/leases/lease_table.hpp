@@ -98,6 +98,12 @@ class LeaseTable {
   /// Marks the start or end of preparation, which does not count towards the lease's time limit.
   void set_preparing(LeaseEntry& held, bool preparing);
 
+  /// Returns how many leases have been downloading or compiling since before `time`.
+  [[nodiscard]] std::size_t preparing_since_before(LeaseEntry::Clock::time_point time) const;
+
+  /// Returns whether any lease has this module.
+  [[nodiscard]] bool needs_module(const Digest& module) const;
+
   /// Records the result of a lease from take(). `thread_time` is how long it occupied its thread.
   /// Returns true if no other result was waiting; only then does the reporter need to be woken.
   bool finish(const LeaseEntryPtr& held, Report report, Load::Seconds thread_time);

@@ -132,6 +132,10 @@ void declare(CLI::App& app, Settings& s) {
          "CPU time limit for compiling one module (default: derived from the module's size and the "
          "machine's speed)",
          Range(1, 86'400));
+  option("--prepare-mb", s.prepare_mb,
+         "total size of the published modules to download and compile while there is no work; 0 "
+         "prepares none",
+         Range(std::uint64_t{0}, std::uint64_t{100'000}));
   repeated("--only-when", s.only_when,
            "accept tasks only while a condition holds: idle, mains (not on battery), or local "
            "hours such as 22:00-06:30; can be repeated");
@@ -219,6 +223,12 @@ Result<AgentOptions> to_options(const Settings& settings, const Machine& machine
       return fail(Code::invalid, "--only-when: " + added.error().message);
     }
   }
+  // A compilation cannot be throttled, and looks to the rule `idle` like another program's load.
+  const bool is_restricted =
+      settings.cpu_percent < 100 || std::ranges::count(settings.only_when, "idle") > 0;
+  const bool is_short_lived = settings.ephemeral || !settings.time_limit.empty() ||
+                              !settings.idle_exit.empty() || !slurm::job_id(std::getenv).empty();
+  if (!is_restricted && !is_short_lived) options.prepare_bytes = settings.prepare_mb * kMiB;
 
   options.registration = {
       .region = settings.region,

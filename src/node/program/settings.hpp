@@ -46,6 +46,7 @@ struct Settings {
   std::uint64_t disk_mb = 4096;
   std::uint64_t max_module_mb = 1024;
   std::uint32_t max_compile_sec = 0;
+  std::uint64_t prepare_mb = 1024;
   std::vector<std::string> only_when;
   std::vector<std::string> fl_data;
   std::vector<std::string> fl_owners;

@@ -74,12 +74,11 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
   return invocation;
 }
 
-/// Returns the module from the cache, compiling it if necessary. Compilation does not count towards
-/// the time limit.
+/// Returns the module, loading or compiling it if necessary. Neither counts towards the time limit.
 Result<std::shared_ptr<const wasm::CompiledModule>> ready_module(wasm::ModuleCache& modules,
                                                                  const Job& job) {
   const auto variant = job.lease.stretch ? wasm::Variant::pausable : wasm::Variant::ordinary;
-  if (auto module = modules.find(job.lease.module_id, variant)) return module;
+  if (auto module = modules.find_in_memory(job.lease.module_id, variant)) return module;
   job.on_preparing(true);
   auto module = modules.get(job.lease.module_id, job.module, job.stop, variant);
   job.on_preparing(false);

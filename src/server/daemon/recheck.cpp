@@ -14,8 +14,6 @@
 namespace vcp::daemon {
 namespace {
 
-constexpr std::uint64_t kCompiledBytes = std::uint64_t{512} << 20;
-
 /// The memory limit for a proof, which equals the most that a program can request.
 constexpr std::uint64_t kMaxProofMb = 4'096;
 
@@ -48,7 +46,6 @@ Result<std::unique_ptr<Recheck>> Recheck::create(wasm::Compiler compiler,
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
   std::unique_ptr<Recheck> made(new Recheck(std::move(engine), files));
   const wasm::CacheOptions compiled{.directory = directory,
-                                    .disk_bytes = kCompiledBytes,
                                     .shape = {.module_bytes = module_bytes}};
   VCP_TRY_ASSIGN(auto modules, wasm::ModuleCache::open(made->engine_, compiler, compiled));
   made->modules_ = std::make_unique<wasm::ModuleCache>(std::move(modules));

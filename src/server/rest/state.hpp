@@ -26,7 +26,7 @@ namespace vcp::rest {
 /// Limits that the operator can change.
 struct Limits {
   std::uint64_t body_bytes = 16ULL << 20;
-  std::uint64_t module_bytes = 64ULL << 20;
+  std::uint64_t module_bytes = 512ULL << 20;
   std::uint64_t batch_bytes = 256ULL << 20;
   std::uint64_t blob_bytes = 1ULL << 30;
   std::uint64_t scratch_bytes = 1ULL << 30;   ///< for one task

@@ -98,7 +98,8 @@ class Catalog {
         page.push_back(at->second);
       }
     };
-    if (kCanBePublished && owner) append(std::string(kPublisher));  // It sorts before all owners.
+    // The publisher sorts before all owners.
+    if (kCanBePublished && owner && *owner != kPublisher) append(std::string(kPublisher));
     append(owner);
     return page;
   }

@@ -158,7 +158,7 @@ def test_a_body_that_says_it_is_too_long_is_413_before_it_is_sent(server):
 
 
 def test_a_module_that_says_it_is_too_long_is_413_before_it_is_sent(server):
-    length = f"Content-Length: {64 * 2**20 + 1}"
+    length = f"Content-Length: {512 * 2**20 + 1}"
     answer, _ = exchange(server, authorized(server, length, "Content-Type: application/wasm",
                                             method="POST", target="/api/v1/modules"))
     problem(answer, 413)

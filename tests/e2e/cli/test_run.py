@@ -53,7 +53,7 @@ def test_a_program_runs_without_a_server(run):
     assert (failed.returncode, failed.stdout) == (1, b"partial") and b"code 3" in failed.stderr
 
 
-def test_a_program_may_be_larger_than_a_coordinator_accepts_by_default(programs, tmp_path):
+def test_a_program_may_be_larger_than_64_mib(programs, tmp_path):
     module = tmp_path / "large.wasm"
     module.write_bytes(modules.padded(64 * 2**20 + 1))
     ran = programs.run("vcp", "run", module, env={"XDG_CACHE_HOME": str(tmp_path)})

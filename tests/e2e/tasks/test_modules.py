@@ -187,9 +187,9 @@ def test_a_shape_that_is_hostile_to_the_compiler_is_refused(client, source, name
     refused(client, source)
 
 
-def test_a_module_of_more_than_64_mib_is_413(client):
-    answer = upload(client, modules.padded(64 * 2**20 + 1))
-    problem(answer, 413)
+def test_a_module_above_the_limit_is_413(start_daemon):
+    client = start_daemon(args=["--max-module-mb", 1]).submitter()
+    problem(upload(client, modules.padded(2**20 + 1)), 413)
 
 
 def test_refused_modules_are_not_kept(client):

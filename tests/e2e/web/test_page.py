@@ -239,6 +239,15 @@ def test_a_new_task_shows_by_itself_and_can_be_cancelled(page, server):
     page.sees("cancelled")
 
 
+def test_a_task_shows_that_its_node_is_compiling(page, server, node):
+    lease = node.leased(server.admin)
+    held = {"task_id": lease["task_id"], "epoch": lease["epoch"], "preparing": True}
+    ok(node.client.put(f"nodes/{node.node_id}/heartbeat", json={"telemetry": {}, "leases": [held]}))
+    page.open(f"tasks/{lease['task_id']}")
+    page.sees("is still downloading and compiling")
+    ok(node.result(lease))
+
+
 def test_a_log_shows_as_it_grows_and_stays_text(page, server):
     module = tasks.upload(server.admin, modules.slow_log(HOSTILE, " the end"))
     page.open(f"tasks/{tasks.park(server.admin)['task_id']}")  # This loads the view's code.

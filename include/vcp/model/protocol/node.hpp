@@ -90,6 +90,20 @@ void describe(Visitor& visit, Is<LeaseRef> auto& r) {
   visit(r.epoch, {.name = "epoch", .required = true});
 }
 
+/// A module that all owners can run, and that an idle node may therefore compile in advance.
+struct PublishedModule {
+  Digest module_id = {};
+  std::uint64_t size = 0;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<PublishedModule> auto& r) {
+  visit(r.module_id, {.name = "module_id", .required = true});
+  visit(r.size, {.name = "size", .required = true});
+}
+
+inline constexpr std::uint32_t kMaxModulesToPrepare = 16;
+
 struct HeartbeatReply {
   double health_score = 0;
   std::string node_status = {};
@@ -97,6 +111,7 @@ struct HeartbeatReply {
   std::vector<LeaseRef> cancelled = {};  ///< Leases that the node has lost and should stop.
   std::string version = {};
   std::chrono::milliseconds interval{0};  ///< 0 from coordinators of releases up to 0.3.0.
+  std::vector<PublishedModule> to_prepare = {};
 };
 
 template <class Visitor>
@@ -113,6 +128,10 @@ void describe(Visitor& visit, Is<HeartbeatReply> auto& r) {
                     .greatest = 64});
   visit(r.interval, {.name = "interval_ms",
                      .help = "The node should send its heartbeats at least this often."});
+  visit(r.to_prepare,
+        {.name = "to_prepare",
+         .help = "Published modules that take long to compile, smallest first. The node may "
+                 "download them like blobs without a lease, to compile them while it is idle."});
 }
 
 /// The next part of what a program writes to standard error.

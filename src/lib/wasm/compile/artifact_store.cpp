@@ -121,13 +121,14 @@ Result<ArtifactStore> ArtifactStore::open(fs::path directory, std::uint64_t budg
 
 std::optional<ArtifactStore::Entry> ArtifactStore::load(const Digest& name) const {
   const fs::path path = files_.path(name);
-  const auto file = read_private_file(path);
-  if (!file) return std::nullopt;
+  auto read = read_private_file(path);
+  if (!read) return std::nullopt;
+  auto file = std::make_unique<const std::string>(std::move(*read));
   const std::string_view bytes = *file;
   std::uint64_t binary_size = 0;
   const bool whole =
       bytes.size() >= kMacBytes + kSizeBytes &&
-      equal_constant_time(bytes.substr(0, kMacBytes), mac(name, bytes.substr(kMacBytes)));
+      equal_constant_time(bytes.substr(0, kMacBytes), mac(name, {bytes.substr(kMacBytes)}));
   if (!whole) {
     spdlog::warn("compiled module {} was modified after it was written; recompiling it",
                  path.string());
@@ -137,18 +138,32 @@ std::optional<ArtifactStore::Entry> ArtifactStore::load(const Digest& name) cons
   std::memcpy(&binary_size, bytes.data() + kMacBytes, kSizeBytes);
   ::utimensat(AT_FDCWD, path.c_str(), nullptr, AT_SYMLINK_NOFOLLOW);  // marks it as recently used
   const std::string_view content = bytes.substr(kMacBytes + kSizeBytes);
-  return Entry{std::string(content.substr(0, binary_size)),
-               std::string(content.substr(binary_size))};
+  return Entry{std::move(file), content.substr(0, binary_size), content.substr(binary_size)};
+}
+
+bool ArtifactStore::contains(const Digest& name) const {
+  std::error_code ignored;
+  return fs::exists(files_.path(name), ignored);
+}
+
+bool ArtifactStore::has_room(std::uint64_t bytes) const {
+  std::uint64_t total = kMacBytes + kSizeBytes + bytes;
+  const Result<> listed = files_.for_each([&total](const Digest&, const fs::path& file) {
+    std::error_code error;
+    const std::uint64_t size = fs::file_size(file, error);
+    if (!error) total += size;
+  });
+  return listed && total <= budget_bytes_;
 }
 
 void ArtifactStore::save(const Digest& name, std::string_view binary,
                          std::string_view artifact) const {
   const std::uint64_t binary_size = binary.size();
-  std::string content(kSizeBytes, '\0');
-  std::memcpy(content.data(), &binary_size, kSizeBytes);
-  content.append(binary).append(artifact);
-  if (content.size() > budget_bytes_) return;
-  const auto file = write_temporary(files_, {mac(name, content), content});
+  std::string size(kSizeBytes, '\0');
+  std::memcpy(size.data(), &binary_size, kSizeBytes);
+  if (kSizeBytes + binary.size() + artifact.size() > budget_bytes_) return;
+  const auto file =
+      write_temporary(files_, {mac(name, {size, binary, artifact}), size, binary, artifact});
   const Result<> saved = file ? files_.publish(file->path(), name) : std::unexpected(file.error());
   if (!saved) {
     spdlog::warn("compiled module {} cannot be saved: {}", name.hex(), saved.error().message);
@@ -166,7 +181,8 @@ Claim ArtifactStore::claim(const Digest& name, std::chrono::seconds patience,
 
 /// Covers the name as well as the content, so that one file cannot be substituted for another.
 /// This is keyed BLAKE2b, because HMAC-SHA-256 would take most of the time of loading a module.
-std::string ArtifactStore::mac(const Digest& name, std::string_view content) const {
+std::string ArtifactStore::mac(const Digest& name,
+                               std::initializer_list<std::string_view> content) const {
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
   };
@@ -174,7 +190,9 @@ std::string ArtifactStore::mac(const Digest& name, std::string_view content) con
   crypto_generichash_state state;
   crypto_generichash_init(&state, key_.data(), key_.size(), kMacBytes);
   crypto_generichash_update(&state, bytes(hex), hex.size() + 1);
-  crypto_generichash_update(&state, bytes(content), content.size());
+  for (const std::string_view part : content) {
+    crypto_generichash_update(&state, bytes(part), part.size());
+  }
   std::array<unsigned char, kMacBytes> tag;
   crypto_generichash_final(&state, tag.data(), tag.size());
   return std::string(tag.begin(), tag.end());

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <initializer_list>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -24,8 +26,9 @@ class ArtifactStore {
  public:
   /// The contents of one file.
   struct Entry {
-    std::string binary;
-    std::string artifact;
+    std::unique_ptr<const std::string> file;  ///< owns the bytes of the other members
+    std::string_view binary;
+    std::string_view artifact;
   };
 
   /// Creates the directory and the key if missing. Fails with `io` if other users have access.
@@ -35,6 +38,12 @@ class ArtifactStore {
   /// Returns the named entry, or nullopt if it is missing or fails authentication. An entry that
   /// fails authentication is logged and deleted.
   [[nodiscard]] std::optional<Entry> load(const Digest& name) const;
+
+  /// Returns whether there is a file of this name, without authenticating it.
+  [[nodiscard]] bool contains(const Digest& name) const;
+
+  /// Returns whether an entry of this size could be saved without evicting another.
+  [[nodiscard]] bool has_room(std::uint64_t bytes) const;
 
   /// Stores an entry, then evicts the least recently used entries to stay within the budget. A
   /// failure is only logged, and causes a cache miss later.
@@ -50,7 +59,8 @@ class ArtifactStore {
   ArtifactStore(DigestDirectory files, std::uint64_t budget_bytes, const Key& key)
       : files_(std::move(files)), budget_bytes_(budget_bytes), key_(key) {}
 
-  [[nodiscard]] std::string mac(const Digest& name, std::string_view content) const;
+  [[nodiscard]] std::string mac(const Digest& name,
+                                std::initializer_list<std::string_view> content) const;
 
   DigestDirectory files_;
   std::uint64_t budget_bytes_;

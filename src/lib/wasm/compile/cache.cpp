@@ -32,10 +32,18 @@ constexpr std::chrono::milliseconds kStopPollInterval{50};
 constexpr std::chrono::seconds kBasePatience{30};
 constexpr std::chrono::seconds kPatiencePerMiB{10};
 
+/// A module counts for at most this much of the budget in memory. Otherwise a large one would be
+/// evicted by any other, and loading it again takes seconds.
+constexpr std::size_t kMaxCountedBytes = std::size_t{192} << 20;
+
+/// About how many times larger than a typical module its file in the cache is.
+constexpr std::uint64_t kUsualFileGrowth = 3;
+
 /// The module that a caller asks for.
 struct WantedModule {
   Digest digest;
   Variant variant;
+  bool may_evict = true;
   /// Stands for both in memory and on disk.
   Digest key =
       variant == Variant::ordinary ? digest : sha256(std::string(digest.view()) + "/pausable");
@@ -57,14 +65,18 @@ class RecentModules {
     if (find(digest) != nullptr) return;
     order_.emplace_front(digest, module);
     index_[digest] = order_.begin();
-    bytes_ += module->image_bytes();
+    bytes_ += counted_bytes(*module);
     while (bytes_ > budget_bytes_ && order_.size() > 1) drop_oldest();
   }
 
  private:
+  static std::size_t counted_bytes(const CompiledModule& module) {
+    return std::min(module.image_bytes(), kMaxCountedBytes);
+  }
+
   void drop_oldest() {
     const auto& [digest, module] = order_.back();
-    bytes_ -= module->image_bytes();
+    bytes_ -= counted_bytes(*module);
     index_.erase(digest);
     order_.pop_back();
   }
@@ -110,7 +122,7 @@ struct ModuleCache::State {
     return [own = compiler, store = disk, suffix = engine.name() + "/second copy"](
                std::string_view binary, const std::stop_token& stop) -> Result<std::string> {
       const Digest name = sha256(std::string(binary) + suffix);
-      if (auto entry = store.load(name)) return std::move(entry->artifact);
+      if (const auto entry = store.load(name)) return std::string(entry->artifact);
       auto code = own.compile_second_copy(binary, stop);
       if (code) store.save(name, {}, *code);
       return code;
@@ -139,7 +151,9 @@ struct ModuleCache::State {
     VCP_TRY_ASSIGN(auto info, inspect(binary, options.shape, options.host));
     VCP_TRY_ASSIGN(auto artifact, compile_throttled(binary, wanted.variant, stop));
     auto module = load(wanted.variant, std::move(info), binary, artifact);
-    if (module) disk.save(file_name(wanted.key), binary, artifact);
+    if (module && (wanted.may_evict || disk.has_room(binary.size() + artifact.size()))) {
+      disk.save(file_name(wanted.key), binary, artifact);
+    }
     return module;
   }
 
@@ -172,9 +186,38 @@ struct ModuleCache::State {
       loaded =
           options.is_shared ? compile_once(wanted, binary, stop) : compile(wanted, binary, stop);
     }
-    if (loaded) remember(wanted.key, *loaded);
+    if (loaded && wanted.may_evict) remember(wanted.key, *loaded);
     if (!loaded && loaded.error().code == Code::too_large) refuse(wanted.key, loaded.error());
     return loaded;
+  }
+
+  Loaded get(const WantedModule& wanted, std::string_view binary, const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      std::promise<Loaded> promise;
+      std::unique_lock lock(mutex);
+      if (auto module = recent.find(wanted.key)) return module;
+      if (const auto known = refused.find(wanted.key); known != refused.end()) {
+        return std::unexpected(known->second);
+      }
+      const Work own{.result = promise.get_future().share(), .stop = stop};
+      const auto [entry, first] = in_flight.try_emplace(wanted.key, own);
+      const Work work = entry->second;
+      lock.unlock();
+      if (first) {
+        const std::shared_ptr<void> end(nullptr, [&](void*) { forget_work(wanted.key); });
+        Loaded loaded = load_or_compile(wanted, binary, stop);
+        promise.set_value(loaded);
+        return loaded;
+      }
+      while (work.result.wait_for(kStopPollInterval) != std::future_status::ready) {
+        if (stop.stop_requested()) return stopped();
+      }
+      const Loaded& loaded = work.result.get();
+      if (loaded && wanted.may_evict) remember(wanted.key, *loaded);
+      // If the compiling caller was stopped, loop and take over the compilation.
+      if (loaded || !work.stop.stop_requested()) return loaded;
+    }
+    return stopped();
   }
 
   void refuse(const Digest& digest, const Error& why) {
@@ -227,33 +270,29 @@ CompiledPtr ModuleCache::find(const Digest& digest, Variant variant) {
   return module;
 }
 
+CompiledPtr ModuleCache::find_in_memory(const Digest& digest, Variant variant) {
+  return state_->find_in_memory(WantedModule{digest, variant}.key);
+}
+
 Result<CompiledPtr> ModuleCache::get(const Digest& digest, std::string_view binary,
                                      const std::stop_token& stop, Variant variant) {
-  const WantedModule wanted{digest, variant};
-  while (!stop.stop_requested()) {
-    std::promise<State::Loaded> promise;
-    std::unique_lock lock(state_->mutex);
-    if (auto module = state_->recent.find(wanted.key)) return module;
-    if (const auto known = state_->refused.find(wanted.key); known != state_->refused.end()) {
-      return std::unexpected(known->second);
-    }
-    const State::Work own{.result = promise.get_future().share(), .stop = stop};
-    const auto [entry, first] = state_->in_flight.try_emplace(wanted.key, own);
-    const State::Work work = entry->second;
-    lock.unlock();
-    if (first) {
-      const std::shared_ptr<void> end(nullptr, [&](void*) { state_->forget_work(wanted.key); });
-      State::Loaded loaded = state_->load_or_compile(wanted, binary, stop);
-      promise.set_value(loaded);
-      return loaded;
-    }
-    while (work.result.wait_for(kStopPollInterval) != std::future_status::ready) {
-      if (stop.stop_requested()) return State::stopped();
-    }
-    // If the compiling caller was stopped, loop and take over the compilation.
-    if (work.result.get() || !work.stop.stop_requested()) return work.result.get();
-  }
-  return State::stopped();
+  return state_->get({digest, variant}, binary, stop);
+}
+
+bool ModuleCache::is_prepared(const Digest& digest) const {
+  return state_->disk.contains(state_->file_name(digest));
+}
+
+bool ModuleCache::can_prepare(std::uint64_t module_bytes) const {
+  return module_bytes <= state_->options.shape.module_bytes &&
+         state_->disk.has_room(kUsualFileGrowth * module_bytes);
+}
+
+Result<> ModuleCache::prepare(const Digest& digest, std::string_view binary,
+                              const std::stop_token& stop) {
+  const WantedModule wanted{.digest = digest, .variant = Variant::ordinary, .may_evict = false};
+  VCP_TRY(state_->get(wanted, binary, stop));
+  return {};
 }
 
 }  // namespace vcp::wasm

@@ -166,7 +166,8 @@ Result<std::string> run(const CompilerProgram& program, const CompileLimits& ask
                       .environment = child_environment(limits),
                       .input = input,
                       .timeout = limits.wall,
-                      .output_bytes = limits.artifact_bytes},
+                      // The output also holds the module's data.
+                      .output_bytes = limits.artifact_bytes + input.size()},
                      stop);
   };
   auto result = attempt();

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -17,12 +18,17 @@ namespace {
 
 constexpr std::string_view kMagic{"\0asm", 4};
 
+constexpr std::size_t kFunctionsOfLargeModule = 400'000;
+
 /// Reads a module section by section (Core 2.0, section 5.5).
 class SectionDecoder {
  public:
   SectionDecoder(std::string_view binary, const ShapeLimits& limits)
       : reader_(binary), limits_(limits) {
     module_.binary = binary;
+    if (binary.size() > kLargeModuleBytes) {
+      limits_.functions = std::max(limits.functions, kFunctionsOfLargeModule);
+    }
   }
 
   DecodedModule run() {
@@ -355,7 +361,7 @@ class SectionDecoder {
   }
 
   Reader reader_;
-  const ShapeLimits& limits_;
+  ShapeLimits limits_;
   DecodedModule module_;
   std::size_t elements_ = 0;  // summed over all element segments
   std::uint8_t last_rank_ = 0;

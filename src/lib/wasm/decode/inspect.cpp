@@ -73,6 +73,8 @@ ModuleInfo interface_of(const DecodedModule& module) {
   }
   info.has_memory = module.memory.has_value();
   info.memory_min_bytes = module.memory_min_bytes();
+  info.is_large = module.binary.size() > kLargeModuleBytes;
+  info.defined_functions = module.bodies.size();
   return info;
 }
 

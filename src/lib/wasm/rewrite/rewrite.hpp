@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -14,9 +15,14 @@
 
 namespace vcp::wasm {
 
-/// Limits on the result of rewriting. The first is the largest function that engines accept.
+/// The largest function that engines accept.
 inline constexpr std::size_t kMaxRewrittenFunctionBytes = 7'654'321;
-inline constexpr std::size_t kMaxRewrittenBytes = std::size_t{256} << 20;
+
+/// Returns how large the code of a module of this size may become by rewriting.
+[[nodiscard]] constexpr std::size_t max_rewritten_bytes(std::size_t module_bytes) {
+  constexpr std::size_t kGrowth = 4;
+  return kGrowth * std::clamp(module_bytes, kLargeModuleBytes, 3 * kLargeModuleBytes);
+}
 
 /// A module that counts its own gas and call depth, and whose NaNs are canonical. Its last memory
 /// holds the Counters. Before it is instantiated, the host must charge `instantiation_gas`, and

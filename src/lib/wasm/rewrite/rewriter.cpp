@@ -114,7 +114,7 @@ void Rewriter::write_code(std::size_t first, std::size_t count) {
     body.finish();
     check_rewritten_size(fmt::format("function {}", function_), body.size(),
                          kMaxRewrittenFunctionBytes);
-    check_rewritten_size("the module", out_.size(), kMaxRewrittenBytes);
+    check_rewritten_size("the module", out_.size(), max_rewritten_bytes(module_.binary.size()));
   }
   section.finish();
 }

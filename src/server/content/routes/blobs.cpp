@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <array>
 
 #include "compressed_modules.hpp"
@@ -74,8 +75,13 @@ struct Readable {
   std::vector<std::pair<std::string, std::string>> headers = {};
 };
 
+bool is_to_prepare(const State& api, const Digest& digest) {
+  const std::vector<protocol::PublishedModule> modules = modules_to_prepare(api);
+  return std::ranges::count(modules, digest, &protocol::PublishedModule::module_id) > 0;
+}
+
 /// Finds the blob named in the path, if the caller may see it. A node may instead read any content
-/// that one of its leases needs.
+/// that one of its leases needs, and the modules that it is asked to prepare.
 Async<Result<Readable>> find_readable_blob(State& api, const http::Request& request) {
   if (request.principal.role != Role::node) {
     VCP_CO_TRY_ASSIGN(const auto blob, find_in_path(api.views.blobs, request, "blob"));
@@ -86,7 +92,7 @@ Async<Result<Readable>> find_readable_blob(State& api, const http::Request& requ
   if (!digest) co_return not_found("blob");
   VCP_CO_TRY_ASSIGN(const auto held,
                     co_await holds_lease_for(api, request.principal.subject, *digest));
-  if (!held) co_return not_found("blob");
+  if (!held && !is_to_prepare(api, *digest)) co_return not_found("blob");
   const auto size = api.contents.size(*digest);
   if (!size) co_return std::unexpected(unreadable(size.error()));
   co_return Readable{.digest = *digest, .size = *size};

@@ -216,6 +216,21 @@ Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest)
   return api.coordinator.send(server::NeedsContent{.node = {std::move(node)}, .content = digest});
 }
 
+std::vector<protocol::PublishedModule> modules_to_prepare(const State& api) {
+  constexpr std::uint64_t kQuicklyCompiledBytes = 1 << 20;
+  constexpr std::size_t kMaxConsidered = 1'000;
+  std::vector<protocol::PublishedModule> modules;
+  const std::string publisher(server::kPublisher);
+  for (const auto& module : api.views.modules.list(publisher, std::nullopt, kMaxConsidered)) {
+    // A published module that has lost its name was replaced by a newer one.
+    if (module->name.empty() || module->size < kQuicklyCompiledBytes) continue;
+    modules.push_back({.module_id = module->digest, .size = module->size});
+  }
+  std::ranges::sort(modules, {}, &protocol::PublishedModule::size);
+  modules.resize(std::min<std::size_t>(modules.size(), protocol::kMaxModulesToPrepare));
+  return modules;
+}
+
 Async<Result<std::string>> read_payload(State& api, const model::Payload& payload) {
   if (!payload.content) co_return payload.bytes;
   const auto kept = co_await server::keep_local(api, *payload.content);

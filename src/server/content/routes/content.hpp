@@ -2,10 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <vector>
 
 #include "rest/state.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/http/route.hpp"
+#include "vcp/model/protocol/node.hpp"
 
 namespace vcp::rest {
 
@@ -65,6 +67,9 @@ using CheckPart = std::function<Result<>(std::string_view)>;
 /// Returns whether `node` holds a lease that refers to the content. Fails with `unavailable` if the
 /// coordinator cannot be queried right now.
 [[nodiscard]] Async<Result<bool>> holds_lease_for(State& api, std::string node, Digest digest);
+
+/// Returns the published modules that idle nodes should compile, and that any node may read.
+[[nodiscard]] std::vector<protocol::PublishedModule> modules_to_prepare(const State& api);
 
 /// Returns all bytes of a payload, reading them from the content store if necessary.
 [[nodiscard]] Async<Result<std::string>> read_payload(State& api, const model::Payload& payload);

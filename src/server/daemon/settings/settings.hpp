@@ -51,7 +51,7 @@ struct Settings {
   std::uint32_t pool_queue = 1'000;
 
   std::uint64_t max_body_mb = 16;
-  std::uint64_t max_module_mb = 64;
+  std::uint64_t max_module_mb = 512;
   std::uint32_t max_compile_sec = 0;
   std::uint64_t max_batch_mb = 256;
   std::uint64_t max_blob_mb = 1'024;
@@ -100,7 +100,7 @@ struct Settings {
 
   std::uint32_t local_slots = 0;
   std::uint64_t local_memory_mb = 1'024;
-  std::uint64_t local_disk_mb = 1'024;
+  std::uint64_t local_disk_mb = 4'096;
 
   std::string log_format = "text";
   std::string log_level = "info";

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 
 #include "content/routes/compressed_modules.hpp"
 #include "content/routes/content.hpp"
@@ -16,6 +17,7 @@
 #include "rest/pagination.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -29,6 +31,9 @@ using server::StoredResponse;
 namespace {
 
 constexpr std::string_view kWasmText = "text/wat";
+
+/// A longer upload goes to disk as it arrives, so that many at once cannot exhaust the memory.
+constexpr std::uint64_t kMaxBufferedModuleBytes = 16 << 20;
 
 /// The name of a module. Names never look like ids and need no URL escaping.
 struct ModuleName {
@@ -128,17 +133,93 @@ bool is_text(std::string_view content_type) {
   return std::ranges::equal(content_type.substr(0, kWasmText.size()), kWasmText, {}, lower);
 }
 
-/// Returns the module in the request body as a binary, translating it from text if necessary.
-Async<Result<std::string>> binary_of(State& api, const http::Request& request) {
-  if (!is_text(request.header("Content-Type"))) co_return std::string(request.body);
-  co_return co_await api.pools.quick.run([&] { return api.compiler.wat_to_wasm(request.body); });
+/// The body of a request that uploads a module, either in memory or in the content store.
+struct ModuleUpload {
+  struct OnDisk {
+    Contents::Pin pin;
+    MappedFile file;
+  };
+
+  std::string buffer = {};
+  std::optional<OnDisk> on_disk = {};
+
+  [[nodiscard]] std::string_view bytes() const { return on_disk ? on_disk->file.bytes() : buffer; }
+  [[nodiscard]] Digest digest() const { return on_disk ? on_disk->pin.digest() : sha256(buffer); }
+};
+
+/// Reads the body into memory. Returns nothing, and reads nothing, unless it is known to be short.
+Async<Result<std::optional<ModuleUpload>>> receive_if_short(State& api, http::Exchange& exchange) {
+  const http::Request& request = exchange.request();
+  const std::string_view header = request.header("Content-Length");
+  std::uint64_t length = 0;
+  std::from_chars(header.data(), header.data() + header.size(), length);
+  if (request.has_header("Transfer-Encoding") || length > kMaxBufferedModuleBytes) {
+    co_return std::nullopt;
+  }
+  ModuleUpload upload;
+  while (true) {
+    VCP_CO_TRY_ASSIGN(const auto part, co_await exchange.read());
+    if (part.empty()) break;
+    upload.buffer += part;
+  }
+  VCP_CO_TRY(check_token(api, request.principal));
+  co_return std::move(upload);
 }
 
-/// Validates and stores the module in the request body.
-Async<Result<PutModule>> receive_module(State& api, const http::Request& request, std::string owner,
-                                        PutModule::Naming naming) {
-  VCP_CO_TRY_ASSIGN(auto binary, co_await binary_of(api, request));
-  auto stored = co_await store_module(api, std::move(owner), std::move(binary));
+Async<Result<ModuleUpload>> receive_on_disk(State& api, http::Exchange& exchange,
+                                            std::string owner) {
+  CheckPart anything = [](std::string_view) { return Result<>(); };
+  VCP_CO_TRY_ASSIGN(auto received,
+                    co_await receive_content(api, exchange, std::move(owner), std::move(anything)));
+  const Digest digest = received.pin.digest();
+  VCP_CO_TRY_ASSIGN(const auto kept, co_await server::keep_local(api, digest));
+  VCP_CO_TRY_ASSIGN(auto file, MappedFile::open(api.contents.files().path(digest)));
+  ModuleUpload upload;
+  upload.on_disk.emplace(std::move(received.pin), std::move(file));
+  co_return std::move(upload);
+}
+
+/// Checks that a module can run here. Blocks.
+Result<wasm::ModuleInfo> validate_module(State& api, std::string_view binary) {
+  VCP_TRY_ASSIGN(auto info, wasm::inspect(binary, {.module_bytes = api.limits.module_bytes}));
+  VCP_TRY(api.compiler.validate(binary));
+  return info;
+}
+
+StoredModule stored_module(State& api, std::string owner, Contents::Pin pin, std::uint64_t size,
+                           wasm::ModuleInfo info) {
+  Module record{.digest = pin.digest(),
+                .owner = std::move(owner),
+                .size = size,
+                .description = rest::describe(info),
+                .created_at = api.now()};
+  ModuleInfoCache::Ptr cached = api.modules.put(record.digest, std::move(info));
+  return {.record = std::move(record), .pin = std::move(pin), .info = std::move(cached)};
+}
+
+/// Validates and stores an uploaded module, translating it from text if necessary.
+Async<Result<StoredModule>> store_upload(State& api, const http::Request& request,
+                                         ModuleUpload upload, std::string owner) {
+  const std::string_view bytes = upload.bytes();
+  if (is_text(request.header("Content-Type"))) {
+    VCP_CO_TRY_ASSIGN(
+        auto binary, co_await api.pools.quick.run([&] { return api.compiler.wat_to_wasm(bytes); }));
+    co_return co_await store_module(api, std::move(owner), std::move(binary));
+  }
+  if (!upload.on_disk) {
+    co_return co_await store_module(api, std::move(owner), std::move(upload.buffer));
+  }
+  VCP_CO_TRY_ASSIGN(auto info,
+                    co_await api.pools.quick.run([&] { return validate_module(api, bytes); }));
+  co_return stored_module(api, std::move(owner), std::move(upload.on_disk->pin), bytes.size(),
+                          std::move(info));
+}
+
+/// Stores an uploaded module, and returns the command that records it.
+Async<Result<PutModule>> accept_module(State& api, const http::Request& request,
+                                       ModuleUpload upload, std::string owner,
+                                       PutModule::Naming naming) {
+  auto stored = co_await store_upload(api, request, std::move(upload), std::move(owner));
   if (!stored && stored.error().code == Code::malformed) stored.error().code = Code::invalid;
   VCP_CO_TRY(stored);
   co_return PutModule{.module = std::move(stored->record),
@@ -209,8 +290,9 @@ Async<Result<ModulePtr>> find_readable_module(State& api, const http::Request& r
   co_return module;
 }
 
-Async<Handled> post_module(State& api, http::Request& request, Query query) {
-  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
+Async<Handled> post_module(State& api, http::Exchange& exchange, Query query) {
+  const http::Request& request = exchange.request();
+  VCP_CO_TRY_ASSIGN(auto upload, co_await receive_if_short(api, exchange));
   VCP_CO_TRY_ASSIGN(const bool replaces, query.get(kReplaceName));
   VCP_CO_TRY_ASSIGN(const auto name, query.get(kModuleName));
   VCP_CO_TRY_ASSIGN(const bool published, query.get(kPublishModule));
@@ -220,7 +302,13 @@ Async<Handled> post_module(State& api, http::Request& request, Query query) {
   PutModule::Naming naming{.name = std::string(name.value_or("")),
                            .replaces = replaces,
                            .file_name = std::string(file_name.value_or(""))};
-  auto command = co_await receive_module(api, request, std::move(owner), std::move(naming));
+  if (!upload) {
+    VCP_CO_TRY_ASSIGN(auto received, co_await receive_on_disk(api, exchange, owner));
+    upload.emplace(std::move(received));
+  }
+  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request, upload->digest()));
+  auto command =
+      co_await accept_module(api, request, std::move(*upload), std::move(owner), std::move(naming));
   VCP_CO_TRY_ASSIGN(const auto created,
                     co_await api.coordinator.create(command, render_stored_module,
                                                     token_of(request.principal), idempotency_key));
@@ -310,29 +398,26 @@ Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module) {
 }
 
 std::vector<std::string> features_for(const wasm::ModuleInfo& info) {
-  if (!wasm::imports_matrix_product(info)) return {};
-  return {std::string(model::kMatrixProductFeature)};
+  std::vector<std::string> features;
+  if (wasm::imports_matrix_product(info)) features.emplace_back(model::kMatrixProductFeature);
+  // Nodes up to release 0.3.0 do not declare the feature, but must keep the large modules they can
+  // run.
+  const bool suits_old_nodes =
+      features.empty() && info.defined_functions <= wasm::ShapeLimits{}.functions;
+  if (info.is_large && !suits_old_nodes) features.emplace_back(model::kLargeModulesFeature);
+  return features;
 }
 
 Async<Result<StoredModule>> store_module(State& api, std::string owner, std::string binary) {
   const auto check = [&]() -> Result<wasm::ModuleInfo> {
-    VCP_TRY_ASSIGN(auto info, wasm::inspect(binary, {.module_bytes = api.limits.module_bytes}));
-    VCP_TRY(api.compiler.validate(binary));
+    VCP_TRY_ASSIGN(auto info, validate_module(api, binary));
     VCP_TRY(check_storage(api, owner, binary));
     return info;
   };
   VCP_CO_TRY_ASSIGN(auto checked, co_await api.pools.quick.run(check));
   VCP_CO_TRY_ASSIGN(auto pin,
                     co_await api.pools.for_content().run([&] { return api.contents.put(binary); }));
-
-  Module record{.digest = pin.digest(),
-                .owner = std::move(owner),
-                .size = binary.size(),
-                .description = describe(checked),
-                .created_at = api.now()};
-  ModuleInfoCache::Ptr info = api.modules.put(record.digest, std::move(checked));
-  StoredModule stored{.record = std::move(record), .pin = std::move(pin), .info = std::move(info)};
-  co_return stored;
+  co_return stored_module(api, std::move(owner), std::move(pin), binary.size(), std::move(checked));
 }
 
 void add_module_endpoints(Endpoints& endpoints) {

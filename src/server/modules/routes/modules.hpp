@@ -24,7 +24,7 @@ struct StoredModule {
 /// Returns the exports and imports of a stored module.
 [[nodiscard]] Async<Result<ModuleInfoCache::Ptr>> module_info(State& api, Digest module);
 
-/// Returns the features that a node needs in order to provide the module's imports.
+/// Returns the features that a node needs in order to run the module.
 [[nodiscard]] std::vector<std::string> features_for(const wasm::ModuleInfo& info);
 
 /// Renders `abi`, `exports`, `functions` and `imports` as JSON members, without enclosing braces.

@@ -7,6 +7,7 @@
 #include <array>
 #include <charconv>
 
+#include "content/routes/content.hpp"
 #include "nodes/node_protocol.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
@@ -236,6 +237,7 @@ Async<Handled> put_heartbeat(State& api, Request& request) {
 
   VCP_CO_TRY_ASSIGN(auto reply, co_await server::handle_heartbeat(api, id, beat));
   reply.version = kVersion;
+  reply.to_prepare = modules_to_prepare(api);
   co_return json_response(protocol::to_json(reply));
 }
 

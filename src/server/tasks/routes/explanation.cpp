@@ -61,7 +61,13 @@ std::string failing(std::string_view constraint, const model::Constraints& wante
   if (constraint == "min_memory_gb") {
     return "below " + number(wanted.min_memory_gb) + " GB of memory";
   }
-  if (constraint == "features") return "too old for tasks with " + list(wanted.features);
+  if (constraint == "features") {
+    // Browser tabs lack this feature, however new they are.
+    if (std::ranges::count(wanted.features, model::kLargeModulesFeature) > 0) {
+      return "unable to run so large a module";
+    }
+    return "too old for tasks with " + list(wanted.features);
+  }
   return "ruled out by " + std::string(constraint);
 }
 

@@ -35,7 +35,7 @@ Result<> resolve_module_name(State& api, const http::Principal& who, Submission&
   return {};
 }
 
-/// Checks the task's call, and restricts the task to nodes that provide the module's imports.
+/// Checks the task's call, and restricts the task to nodes that can run the module.
 Result<> bind_to_module(const wasm::ModuleInfo& info, model::TaskSpec& spec) {
   if (auto features = features_for(info); !features.empty()) {
     model::Constraints wanted = *spec.requirements.constraints;

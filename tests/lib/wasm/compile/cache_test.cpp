@@ -70,6 +70,28 @@ void write(const fs::path& path, const std::string& bytes) {
   std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
 }
 
+TEST_F(Cache, PreparesAModuleOnDiskOnly) {
+  const std::string binary = module_number(7);
+  ModuleCache cache = open();
+  EXPECT_FALSE(cache.is_prepared(sha256(binary)));
+  ASSERT_TRUE(cache.prepare(sha256(binary), binary, {}));
+  EXPECT_TRUE(cache.is_prepared(sha256(binary)));
+  EXPECT_EQ(cache.find_in_memory(sha256(binary), Variant::ordinary), nullptr);
+  EXPECT_NE(open_without_compiler().find(sha256(binary)), nullptr);
+}
+
+TEST_F(Cache, EvictsNothingToPrepareAModule) {
+  const std::string used = module_number(1);
+  const std::string other = module_number(2);
+  ASSERT_TRUE(open().get(sha256(used), used));
+  const std::uint64_t bytes = fs::file_size(files().at(0));
+  ModuleCache cache = open(compiler(), {.disk_bytes = bytes + bytes / 2});
+  EXPECT_FALSE(cache.can_prepare(bytes / 2));
+  ASSERT_TRUE(cache.prepare(sha256(other), other, {}));
+  EXPECT_TRUE(cache.is_prepared(sha256(used)));
+  EXPECT_FALSE(cache.is_prepared(sha256(other)));
+}
+
 TEST_F(Cache, KeepsThePausableVariantAndItsSecondCopiesApart) {
   const std::string binary =
       assemble(R"((module (func $f (loop)) (func (export "_start") (call $f))))");
