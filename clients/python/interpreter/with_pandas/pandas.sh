@@ -8,30 +8,33 @@ look_for_pytz_later() {
     /utc_pytz =/d
     s/utc_pytz (.*) utc_pytz/pytz \1 modules["pytz"].UTC/
     s/pytz is (not )?None/modules.get("pytz") is \1None/
-    s/pytz(\.tzinfo\.|\.timezone\(str)/modules["pytz"]\1/' pandas/pandas/_libs/tslibs/timezones.pyx
+    s/pytz(\.tzinfo\.|\.timezone\(str)/modules["pytz"]\1/' pandas/_libs/tslibs/timezones.pyx
 }
 
 # pandas has changed copies of some of numpy's functions, and here both are in one program.
 rename_copies() {
   local name
   for name in add_minutes_to_datetimestruct get_datetime{_metadata_from_dtype,struct_days} is_leapyear; do
-    sed -i "1i #define $name pandas_$name" pandas/pandas/_libs/src/{,vendored/numpy/}datetime/*.c
+    sed -i "1i #define $name pandas_$name" pandas/_libs/src/{,vendored/numpy/}datetime/*.c
   done
 }
 
-fetch_pandas() {
-  fetch_package pandas 3.1.2 66c6613dbc2b5e47c1e716d8b74e78849e19ec8ef61b60d4752e725bf61e758b
+edit_pandas() {
   # The archive knows its version, and numpy's headers are ours instead of this machine's.
-  sed -i '/^import versioneer/d' pandas/generate_version.py
+  sed -i '/^import versioneer/d' generate_version.py
   sed -i "/^incdir_numpy/,/^).stdout/c incdir_numpy = ['$work/numpy/numpy/_core/include', '$work/numpy/build/numpy/_core']" \
-    pandas/pandas/meson.build
-  mkdir pandas/numpy && cp numpy/numpy/*.pxd pandas/numpy # for Cython
+    pandas/meson.build
+  mkdir numpy && cp "$work"/numpy/numpy/*.pxd numpy # for Cython
   # numpy's Meson fails on subprojects. This one has only headers.
-  mv pandas/subprojects/fast_float-*/include pandas/pandas/_libs/fast_float
+  mv subprojects/fast_float-*/include pandas/_libs/fast_float
   sed -i "/^fast_float = /d; /^fast_float_dep/s/= .*/= declare_dependency(include_directories: 'fast_float')/" \
-    pandas/pandas/_libs/meson.build
+    pandas/_libs/meson.build
   look_for_pytz_later
   rename_copies
+}
+
+fetch_pandas() {
+  fetch_package pandas 3.1.2 66c6613dbc2b5e47c1e716d8b74e78849e19ec8ef61b60d4752e725bf61e758b edit_pandas
 }
 
 # Optimising for size saves time here and on each node, which must compile the module.
@@ -46,14 +49,21 @@ compile_pandas() {
     --target "$target/pandas/site"
 }
 
+# Compiles pandas after numpy, and sets $pandas_inputs to the files that an interpreter depends on.
+build_pandas() {
+  once pandas-source fetch_pandas <(declare -f edit_pandas look_for_pytz_later rename_copies)
+  once pandas-configure configure_pandas steps/pandas-source <(print_cross_file)
+  once pandas compile_pandas steps/{numpy-headers,pandas-configure} "$here"/with_numpy/{collect,isolate}.py \
+    "$here/with_pandas/requirements.txt"
+  pandas_inputs=(steps/pandas "$here"/with_pandas/{*.sh,library*/*.py})
+}
+
 link_with_pandas() {
   link_packages numpy pandas
 }
 
 build_with_pandas() {
   build_numpy
-  once pandas-source fetch_pandas <(declare -f look_for_pytz_later rename_copies)
-  once pandas-configure configure_pandas steps/pandas-source <(declare -f configure_package print_cross_file)
-  once pandas compile_pandas steps/{numpy,pandas-configure} "$here/with_pandas/requirements.txt"
-  once "$module" link_with_pandas "${numpy_inputs[@]}" steps/pandas "$here"/with_pandas/{*.sh,library/*.py}
+  build_pandas
+  once "$module" link_with_pandas "${numpy_inputs[@]}" "${pandas_inputs[@]}"
 }
