@@ -59,7 +59,7 @@ def _printable(text: str) -> str:
 
 def _nearest(classes: Any, sent: Iterable[Any]) -> Any:
     own = {(it.__module__, it.__qualname__): it for it in sent if isinstance(it, type)}
-    kinds = (own.get((home, name)) or _loaded(home, name) for home, name in expect(list, classes))
+    kinds = (own.get((home, name)) or _loaded(home, name) for home, name in classes)
     return next(filter(_is_safe, kinds))
 
 
