@@ -9,23 +9,32 @@ require_version() {
 }
 
 fetch_sources() {
-  source_of bookworm python3.11 python
+  if [ "$version" = 3.11 ]; then
+    source_of bookworm python3.11 python
+    require_version python/Include/patchlevel.h '"3.11.2"'
+  else
+    source_of trixie python3.13 python
+    require_version python/Include/patchlevel.h '"3.13.5"'
+    once python-source edit_cpython313
+  fi
   source_of bookworm zlib zlib
   source_of bookworm bzip2 bzip2
   source_of bookworm xz-utils xz
   source_of bookworm sqlite3 sqlite
-  require_version python/Include/patchlevel.h '"3.11.2"'
   require_version zlib/zlib.h '"1.2.13"'
   require_version bzip2/bzlib_private.h '"1.0.8,'
   require_version xz/configure "PACKAGE_VERSION='5.4.1'"
   require_version sqlite/VERSION 3.40.1
 }
 
-# Cross-compiling needs a Python of the same version, which only Debian 12 has.
+# Builds a Python of the same version for this machine, to cross-compile and to make bytecode. It has
+# only the extension modules that those need.
 build_native_python() {
-  mkdir -p native && cd native
-  CFLAGS='-O0 -g0' ../python/configure --quiet --disable-test-modules --without-ensurepip
-  make --quiet -j "$jobs"
+  mkdir -p native/Modules && cd native
+  printf '%s\n' '*static*' 'unicodedata unicodedata.c' '_struct _struct.c' >Modules/Setup.local
+  OPT='-O1 -DNDEBUG' ../python/configure --quiet --disable-test-modules --without-ensurepip \
+    --without-computed-gotos --without-mimalloc
+  make --quiet -j "$jobs" python
 }
 
 # Generates SQLite's parser, and joins its sources into one file.
@@ -56,16 +65,22 @@ build_libraries() {
   llvm-ar-19 rcsD ../libraries.a ./*.o
 }
 
-# The modules that are disabled are of no use on nodes, or their libraries are unavailable.
-build_cpython() {
-  mkdir -p "$target" && cd "$target"
-  CC=$cc CPP="$cc -E" CXX=clang++-19 LDSHARED=wasm-ld-19 AR=llvm-ar-19 RANLIB=llvm-ranlib-19 \
+# configure_cpython [OPTION...]: disables the modules that are of no use on nodes, or whose libraries
+# are unavailable.
+configure_cpython() {
+  mkdir -p "$target/Modules" && cd "$target"
+  printf '%s\n' '*disabled*' _crypt _uuid _xxsubinterpreters _interp{reters,channels,queues} audioop \
+    >Modules/Setup.local
+  CC=$cc CPP="$cc -E" CXX=clang++-$llvm LDSHARED=wasm-ld-$llvm AR=llvm-ar-19 RANLIB=llvm-ranlib-19 \
     CFLAGS='-g0 -Wno-int-conversion -Wno-unused-command-line-argument' PKG_CONFIG=false \
     CPPFLAGS='-I../zlib -I../bzip2 -I../xz/src/liblzma/api -I../sqlite/joined' \
     CONFIG_SITE=$here/config.site \
     ../python/configure --quiet --host="$target-unknown-wasi" --build=x86_64-linux-gnu \
-    --with-build-python="$native" --disable-test-modules --without-doc-strings
-  printf '%s\n' '*disabled*' _crypt _uuid _xxsubinterpreters audioop >Modules/Setup.local
+    --with-build-python="$native" --disable-test-modules "$@"
+}
+
+build_cpython311() {
+  configure_cpython --without-doc-strings
   make --quiet -j "$jobs" libpython3.11.a
 }
 
@@ -80,27 +95,32 @@ install_engine() {
 
 # freeze OUT [FOLDER...]: compiles the standard library and the folders' modules for main.c.
 freeze() {
-  "$native" "$here/freeze.py" "$1" python/Lib tzdata-*.whl "$here/library" "$target/calls" "${@:2}"
+  if [ "$version" = 3.11 ]; then
+    "$native" "$here/freeze.py" "$1" python/Lib tzdata-*.whl "$here/library" "$target/calls" "${@:2}"
+  else
+    pack "$1" "$here/library" "$target/calls" "$here/python313/library" "${@:2}"
+  fi
 }
 
 # The package itself needs libraries, so this imports only its folder `calls`.
 write_call_runtime() {
   mkdir -p "$target/calls"
-  "$native" -B -c 'import sys; sys.path.append(sys.argv[1])
+  "$python" -B -c 'import sys; sys.path.append(sys.argv[1])
 from calls.runtime import runtime
-sys.stdout.buffer.write(runtime())' "$package" >"$target/calls/_ambient_vcp.py"
+sys.stdout.buffer.write(runtime())' "$package" >"$target/calls/$$.part"
+  mv "$target/calls/$$.part" "$target/calls/_ambient_vcp.py" # Another build may be reading it.
 }
 
-# take_snapshot MODULE: initialises the linked module, which gives the finished interpreter.
+# take_snapshot MODULE [INPUT]: initialises the linked module, which gives the finished interpreter.
 take_snapshot() {
-  environment/bin/python -B "$here/snapshot.py" "$1" "$target/$module"
+  environment/bin/python -B "$here/snapshot.py" "$1" "$target/$module" "${@:2}"
 }
 
 # Gets the sources and tools that all interpreters need.
 prepare_python() {
   fetch_sources
   native=/usr/bin/python3.11
-  if [ ! -x $native ]; then
+  if [ $version != 3.11 ] || [ ! -x $native ]; then
     native=$work/native/python
     once native build_native_python
   fi
@@ -110,19 +130,34 @@ prepare_python() {
   once sqlite join_sqlite
 }
 
-# Sets $cpython to the arguments with which $cc compiles and links a program that embeds CPython,
-# and $python_inputs to the files that such a program depends on.
-build_python() {
-  # CPython's configure script leaves the other cores idle.
+# build_dependencies COMMAND...: makes what a program needs beside CPython, and meanwhile runs the
+# command, because CPython's configure script leaves the other cores idle.
+build_dependencies() {
   once "$target-libraries" build_libraries "$here/sqlite.h" &
   local libraries=$!
   [ "$jobs" != 1 ] || wait $libraries
-  once "$target-cpython" build_cpython "$here/config.site"
+  "$@"
   wait $libraries
   write_call_runtime
+}
+
+# Sets $cpython to the arguments with which $cc compiles and links a program that embeds CPython,
+# and $python_inputs to the files that such a program depends on.
+build_python() {
+  python_inputs=()
+  if [ "$version" = 3.11 ]; then
+    build_dependencies once "$target-cpython" build_cpython311 "$here/config.site" <(declare -f configure_cpython)
+    embed "$target"/{libpython3.11.a,Modules/expat/*.o,Modules/_decimal/libmpdec/*.o}
+  else
+    build_cpython313
+  fi
+  python_inputs+=("$here"/*.{c,h,py,sh,txt} "$here"/library/{,*/}*.py "$target"/calls/*.py)
+}
+
+# embed FILE...: sets $cpython, given the files that CPython was compiled to.
+embed() {
   cpython=(-Wno-c23-extensions -Wno-unused-command-line-argument "-I$target" -Ipython/Include
-    "$target"/{libpython3.11.a,Modules/expat/*.o,Modules/_decimal/libmpdec/*.o,libraries.a}
-    -lwasi-emulated-{signal,getpid,process-clocks} -ldl -lm -nostartfiles
+    "$@" "$target/libraries.a" -lwasi-emulated-{signal,getpid,process-clocks} -ldl -lm -nostartfiles
     "-Wl,--stack-first,--export=__stack_high,--wrap=Py_FinalizeEx")
-  python_inputs=("$here"/*.{c,h,py,sh,txt} "$here"/library/{,*/}*.py "$target"/calls/*.py)
+  [ "$version" = 3.11 ] || cpython+=("-Wl,--wrap=Py_Exit,--wrap=_Py_IsValidFD")
 }

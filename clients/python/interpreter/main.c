@@ -13,6 +13,11 @@ int __main_void(void);
 PyStatus _PyConfig_Copy(PyConfig* to, const PyConfig* from);
 int _PySys_UpdateConfig(PyThreadState* thread);
 
+#define IS_3_13 (PY_MINOR_VERSION == 13)
+
+#if IS_3_13
+#include "python313/startup.h"
+#else
 static const unsigned char CODE[] = {
 #embed "frozen.bin"
 };
@@ -20,6 +25,9 @@ static const unsigned char CODE[] = {
 static const struct _frozen MODULES[] = {
 #include "frozen.inc"
     {0, 0, 0, 0, 0}};
+
+static const struct _frozen* frozen_modules(void) { return MODULES; }
+#endif
 
 static PyObject* snapshot;
 
@@ -51,16 +59,22 @@ static void configure_python(PyConfig* config, int argc, char** argv) {
 
 static void start_python(void) {
   char* argv[] = {"task", NULL};
-  PyImport_FrozenModules = MODULES;
+  PyImport_FrozenModules = frozen_modules();
   PyPreConfig encoding;
   PyPreConfig_InitPythonConfig(&encoding);
   encoding.utf8_mode = 1;
   exit_unless_ok(Py_PreInitializeFromBytesArgs(&encoding, 1, argv));
   PyConfig config;
   configure_python(&config, 1, argv);
+#if IS_3_13
+  exit_unless_ok(name_library(&config));
+#endif
   exit_unless_ok(Py_InitializeFromConfig(&config));
   PyConfig_Clear(&config);
   Py_SetRecursionLimit(1000);  // The default for WASI is 600, and 1,000 on other platforms.
+#if IS_3_13
+  require(PyImport_ImportModule("_frozen_packages") != NULL);
+#endif
 }
 
 /// Allocates the gaps in the heap. A task that used them would copy a page for each small object.
@@ -71,6 +85,9 @@ static void fill_heap(void) {
     while ((block = malloc(size)) < end) require(block != NULL);
     free(block);
   }
+#if IS_3_13
+  fill_pools(end);
+#endif
 }
 
 __attribute__((export_name("prepare"))) void prepare(void) {
@@ -129,6 +146,9 @@ __attribute__((export_name("_start"))) void _start(void) {
 
 /// Replaces Py_FinalizeEx, which would take longer to free the snapshot than most tasks run.
 int __wrap_Py_FinalizeEx(void) {
+#if IS_3_13
+  PySys_SetObject("last_exc", NULL);  // Its traceback keeps the task's objects alive.
+#endif
   if (PyObject_CallMethod(snapshot, "finish", NULL)) return 0;
   PyErr_WriteUnraisable(NULL);
   return -1;
