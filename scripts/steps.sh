@@ -8,7 +8,7 @@ plain_steps=(build quick)
 # The sanitizers come early, so that a slow machine reaches them within the time limit.
 all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package inference)
 long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
-  science buckets surviving toolchain clusters release asan-api tsan-api pgo)
+  science scipy buckets surviving toolchain clusters release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick)
 
@@ -32,6 +32,7 @@ declare -A titles=(
   [peers]='Proofs compared with snarkjs, arkworks and gnark'
   [calls]='Python calls compared with Dask and Ray'
   [science]='numpy and pandas in the sandbox, beside the native ones'
+  [scipy]='Python 3.13, SciPy and scikit-learn in the sandbox, with their own test suites'
   [buckets]='Content in the buckets of SeaweedFS and Garage'
   [surviving]='Tasks with checkpoints on nodes that are killed, stopped and drained'
   [toolchain]='C++ with exceptions, and Lua with setjmp'
@@ -152,10 +153,9 @@ checkout() {
   printf '%s\n' "$directory"
 }
 
-# Builds the Python interpreter unless it is cached, and prints its path.
-built_interpreter() {
-  PYTHONPATH=$root/tests/e2e "$python" -B -c \
-    'from harness.tools.interpreters import python_interpreter; print(python_interpreter())'
+# from_interpreters FUNCTION: builds or installs a Python unless it is cached, and prints its path.
+from_interpreters() {
+  PYTHONPATH=$root/tests/e2e "$python" -B -c "from harness.tools.interpreters import $1; print($1())"
 }
 
 # Runs the rewriting pass beside its oracle on the core suite, generated modules, CPython and Go.
@@ -164,7 +164,7 @@ compare_with_oracle() {
   cargo build --quiet --locked --jobs "$jobs" --target-dir "$cache/smith" \
     --manifest-path "$root/tests/lib/wasm/rewrite/smith/Cargo.toml"
   "$cache/smith/debug/smith" "$work/smith" 1000
-  interpreter=$(built_interpreter)
+  interpreter=$(from_interpreters python_interpreter)
   if [[ $(go tool dist list) == *wasip1/wasm* ]]; then
     "$root/examples/build" --go "$work"
   else
@@ -237,7 +237,7 @@ step_calls() {
   fi
   peers=$(environment_with call-peers "$root/bench/peers/calls.txt")
   build release vcpd vcp-node
-  interpreter=$(built_interpreter)
+  interpreter=$(from_interpreters python_interpreter)
   "$peers/bin/python" -B "$root/bench/peers/calls.py" --python "$interpreter"
 }
 
@@ -245,9 +245,21 @@ step_science() {
   local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin")
   build release vcpd vcp vcp-node
   "$python" -B -m pytest -q "$tests"/test_{numpy,pandas}.py "${programs[@]}"
-  "$python" -B "$tests/numpy_suite.py" "${programs[@]}"
-  "$python" -B "$tests/numpy_suite.py" --pandas "${programs[@]}"
+  "$python" -B "$tests/package_suite.py" numpy "${programs[@]}"
+  "$python" -B "$tests/package_suite.py" pandas "${programs[@]}"
   "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
+}
+
+step_scipy() {
+  local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin") native
+  build release vcpd vcp vcp-node
+  "$python" -B -m pytest -q "$tests"/test_{python313,scipy,sklearn}.py "${programs[@]}"
+  "$python" -B -m pytest -q "$root/tests/e2e/docs/scipy_guide_suite.py" "${programs[@]}"
+  native=$(from_interpreters native_science)
+  OMP_NUM_THREADS=1 "$native" -B -m pytest -q "$root"/tests/e2e/science/*_suite.py "${programs[@]}"
+  "$python" -B "$tests/package_suite.py" scipy "${programs[@]}"
+  "$python" -B "$tests/package_suite.py" sklearn "${programs[@]}"
+  "$python" -B "$root/bench/peers/scipy_speed.py" "${programs[@]}"
 }
 
 step_buckets() {

@@ -33,7 +33,8 @@ x, y = rng.random((2, 100_000))
 """
 
 # Each statement, and how often to repeat it.
-WORK = {
+Work = dict[str, tuple[str, int]]
+WORK: Work = {
     "matmul, 400 x 400": ("a @ b", 200),
     "solve, 400 x 400": ("np.linalg.solve(a, b[0])", 200),
     "elementwise, 100,000": ("x * y + x", 4000),
@@ -65,8 +66,8 @@ def process_seconds(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def start_seconds(bin_dir: Path, interpreter: Path) -> float:
-    """Returns all that a node spends on a task that only imports numpy."""
+def start_seconds(bin_dir: Path, interpreter: Path, code: str, memory_mb: int = 256) -> float:
+    """Returns all that a node spends on a task that runs this code."""
     programs = Programs(bin_dir, None)
     with tempfile.TemporaryDirectory() as folder:
         try:
@@ -74,14 +75,29 @@ def start_seconds(bin_dir: Path, interpreter: Path) -> float:
             daemon.start()
             node = NodeAgent(programs, Path(folder, "node"), daemon, threads=1).start()
             with Mesh(daemon.url, daemon.token("submitter")) as mesh:
-                module, arguments = mesh.upload(interpreter), ["-c", "import numpy"]
-                mesh.run(module, *arguments)  # The node compiles the interpreter.
+                module, arguments = mesh.upload(interpreter), ["-c", code]
+                mesh.run(module, *arguments, memory_mb=memory_mb)  # The node compiles the module.
                 before = process_seconds(node.process.pid)
-                list(mesh.map(module, [arguments] * STARTS))
+                list(mesh.map(module, [arguments] * STARTS, memory_mb=memory_mb))
                 return (process_seconds(node.process.pid) - before) / STARTS
         finally:
             for process in list(programs.started):
                 programs.end(process)
+
+
+def compare(
+    pythons: Sequence[Sequence[str | Path]], setup: str, work: Work, rounds: int
+) -> list[float]:
+    """Prints a row for each statement, and returns the ratios of the sandbox to native code."""
+    print(f"{'':24}{'native ms':>10}{'sandbox ms':>12}{'ratio':>8}")
+    idle = least_seconds(pythons, setup, rounds + 1)  # The first run may compile.
+    ratios = []
+    for title, (statement, count) in work.items():
+        busy = least_seconds(pythons, f"{setup}for _ in range({count}): {statement}", rounds)
+        native, sandbox = ((full - empty) / count for full, empty in zip(busy, idle, strict=True))
+        print_row(title, native, sandbox)
+        ratios.append(sandbox / native)
+    return ratios
 
 
 def print_row(title: str, native: float, sandbox: float) -> None:
@@ -97,15 +113,9 @@ def main() -> None:
     sandbox = [options.bin_dir / "vcp", "run", interpreter, "--"]
     pythons: list[Sequence[str | Path]] = [[native_numpy()], sandbox]
 
-    print(f"{'':24}{'native ms':>10}{'sandbox ms':>12}{'ratio':>8}")
-    idle = least_seconds(pythons, SETUP, options.rounds + 1)  # The first run may compile.
-    for title, (statement, count) in WORK.items():
-        busy = least_seconds(
-            pythons, f"{SETUP}for _ in range({count}): {statement}", options.rounds
-        )
-        print_row(title, *((full - empty) / count for full, empty in zip(busy, idle, strict=True)))
+    compare(pythons, SETUP, WORK, options.rounds)
     [native] = least_seconds(pythons[:1], "import numpy", options.rounds)
-    print_row("start", native, start_seconds(options.bin_dir, interpreter))
+    print_row("start", native, start_seconds(options.bin_dir, interpreter, "import numpy"))
 
 
 if __name__ == "__main__":

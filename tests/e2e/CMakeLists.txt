@@ -22,7 +22,8 @@ set(lifetimes abandoned_waits blobs modules stopping takeover webhook_delivery w
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.
-set(long numpy pandas function_data function_files joblib real_models real_packages surviving)
+set(long numpy pandas python313 scipy sklearn function_data function_files joblib real_models
+         real_packages surviving)
 
 # api_test(NAME LABELS label... SUBJECTS subject... [OPTIONS option...])
 function(api_test name)

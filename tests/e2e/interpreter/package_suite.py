@@ -26,7 +26,8 @@ from harness.tools.packages import CACHE, installed  # noqa: E402
 
 TOOLS = ["pytest==8.4.2", "hypothesis==6.142.2"]
 # These test tools for compilers and type checkers, ctypes, and wrappers for vector instructions.
-LEFT_OUT = ("f2py/*", "typing/*", "tests/test_ctypeslib.py", "*/test_simd*")
+LEFT_OUT = ("f2py/*", "typing/*", "tests/test_ctypeslib.py", "*/test_cython_abi.py",
+            "*/test_simd*")
 # All of pandas' tests would take hours. These files use its larger extension modules.
 PANDAS_SAMPLE = [f"tests/{name}.py" for name in """
     arrays/sparse/test_libsparse frame/test_query_eval groupby/test_groupby groupby/test_libgroupby

@@ -36,7 +36,8 @@ PARENTS, OPTIONS = {
               [*STRICT, "-Wignore:the matrix subclass is not",
                "-Wignore:Importing from numpy.matlib"]),
     "pandas": ([""], [*STRICT, "--no-strict-data-files"]),
-    "scipy": (None, [*STRICT, "-Wignore:LAPACK bug 0038"]),
+    "scipy": (None, [*STRICT, "-Wignore:LAPACK bug 0038",
+                     "-Wignore:the sandbox has no floating-point flags"]),
     "sklearn": (None, []),
 }[PACKAGE]
 
