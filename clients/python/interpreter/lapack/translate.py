@@ -37,6 +37,9 @@ EDITS = [
     (r"[sd]laqz2", r"^H =", "H( 1:2, 1:3 ) ="),
     # This array holds a column of one block, and ilaenv's blocks have at most 240 rows.
     (r".trsyl3", r"WNRM\( MAX\( M, N \) \)", "WNRM( 256 )"),
+    # A long sum in single precision would lose far more digits than in a tuned BLAS.
+    (r"sc?nrm2|sdot|sc?asum", r"^REAL(\(WP\) ::)? (?=ABIG|STEMP$)", "DOUBLE PRECISION "),
+    (r"cdot[cu]|cgemv", r"^COMPLEX (?=C?TEMP$)", "COMPLEX*16 "),
     # SciPy expects the character as the result, and not in an argument.
     (r"chla_transtype", r"^CHARACTER\*1", "INTEGER"),
     (r"chla_transtype", r"'.'", r"ICHAR(\g<0>)"),
