@@ -71,7 +71,7 @@ remove_scipy_threads() {
 
 # SciPy passes the addresses of arrays to its own C functions with ctypes, which cannot work here.
 remove_scipy_ctypes() {
-  edit '/^# Ctypes declarations/,$d' scipy/_lib/_ccallback_c.pyx
+  edit '/^# Ctypes declarations/,$c sine_ctypes = None' scipy/_lib/_ccallback_c.pyx # The tests of quad import it.
   edit 's/^import ctypes/from ._address import Address/; s/^(PyCFuncPtr =).*/\1 ()/
     s/(isinstance\(user_data,) ctypes.c_void_p/\1 Address/; s/= _get_ctypes_data\(user_data\)/= user_data.value/' \
     scipy/_lib/_ccallback.py
@@ -105,6 +105,8 @@ edit_scipy() {
   remove_scipy_threads
   remove_scipy_ctypes
   correct_scipy_types
+  edit 's/^import numpy as np/&\nfrom scipy.special._float_flags import warn_about_flags/
+    s/^    for error, action in kwargs.items/    warn_about_flags(kwargs)\n&/' scipy/special/_ufuncs_extra_code.pxi
   # There is only one rounding mode, so fesetround refuses these.
   edit 's/^#include <fenv.h>/&\n#define FE_UPWARD -1\n#define FE_DOWNWARD -1/' scipy/special/_round.h
   edit "s/^_superlu_lib_c_args = \[/&'-DNO_TIMER=1', /" scipy/sparse/linalg/_dsolve/meson.build
