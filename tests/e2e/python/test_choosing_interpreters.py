@@ -14,6 +14,7 @@ import pytest
 from ambient_vcp import ApiError, Mesh, MeshError, MeshWarning, interpreter
 from ambient_vcp.functions import function_source, origins
 from ambient_vcp.packages import command
+from ambient_vcp.packages.resolver import LINKED
 from harness import modules
 from harness.calls.modules import users_folder
 from harness.tools.wheels import make_wheel, use_only_wheels_in
@@ -79,9 +80,8 @@ def chosen(connect, published, load):
     """Returns the name of the interpreter that a function gets."""
 
     def chosen(source, *args, mesh=None, **options):
-        mesh = mesh or connect()
-        return published[settings(mesh, mesh.function(**options)(load(source)).submit(*args).id)
-                         ["module_id"]]
+        task = (mesh or connect()).function(**options)(load(source)).submit(*args)
+        return published[task.info().data["module_id"]]
 
     return chosen
 
@@ -120,7 +120,8 @@ def test_a_function_that_can_run_without_scipy_stays_where_it_is(chosen, source,
 
 @pytest.fixture
 def scipy(tmp_path):
-    (tmp_path / "site-packages/scipy.py").write_text("class Spline: pass\ndef fit(): pass")
+    source = f"__version__ = {LINKED['scipy']!r}\nclass Spline: pass\ndef fit(): pass"
+    (tmp_path / "site-packages/scipy.py").write_text(source)
     yield __import__("scipy")
     del sys.modules["scipy"]
 
@@ -192,7 +193,7 @@ def test_options_that_cannot_be_followed_are_refused(chosen, connect):
         with pytest.raises(MeshError, match=error):
             chosen("def f(): import scipy", mesh=connect(**options))
     with pytest.raises(MeshError, match=r"names python, which does not have Python 3\.13"):
-        chosen("def f(): import scipy", mesh=connect(python="python"), python_version="3.13")
+        connect(python="python").function(python_version="3.13")(lambda: None)()
 
 
 def test_a_named_interpreter_runs_every_function(chosen, connect):

@@ -53,6 +53,24 @@ def test_missing_a_file_that_exists_here_gets_a_warning(mesh, load, source):
         mesh.function(load(source))()
 
 
+@pytest.mark.parametrize("source", [
+    "def f(): open('a.csv', 'a').close()",
+    "def f(): sqlite3.connect('a.csv').execute('create table a(b)')",
+])
+def test_continuing_a_file_that_exists_only_here_gets_a_warning(mesh, load, source):
+    with pytest.warns(MeshWarning, match=r"looked for 'a\.csv'"):
+        mesh.function(out="results")(load(source))()
+
+
+@pytest.mark.parametrize("source, advice", [
+    ("def f(): return Path('a')", r"Return str\(path\)"),
+    ("def f(): from itertools import newer", r'python_version="3\.13"'),
+])
+def test_an_error_names_its_remedy(mesh, load, source, advice):
+    with pytest.raises(TaskFailed, match=advice):
+        mesh.function(load(source))()
+
+
 @pytest.mark.parametrize("source, options", [
     ("def f(): Path('result').write_text('1')", {"limits": SCRATCH}),
     ("def f(): sqlite3.connect('result').execute('create table a(b)')", {"limits": SCRATCH}),

@@ -316,6 +316,6 @@ g = eval("lambda: 1")
 @mesh.function
 def f(): return g()""",
     "it uses mesh: a Mesh belongs to the caller": "@mesh.function\ndef f(): return mesh.nodes()",
-    "it uses __file__, .* send data with files=": "@mesh.function\ndef f(): return __file__",
+    "it uses __file__, .* mark data with send": "@mesh.function\ndef f(): return __file__",
     "is a generator or a coroutine": "@mesh.function\nasync def f(): yield 1",
 }

@@ -76,6 +76,8 @@ class Sender(Layer):
             run_first(self, watch.install, terms.keeps_files)
             if not GLOBS.isdisjoint(habits.names):
                 run_first(self, watch.watch_globs)
+            if terms.keeps_files and habits.refers_to(r"_?sqlite3\b.*"):
+                run_first(self, watch.watch_databases)
 
     def _content(self, value: Any) -> Any:
         return self._stored(value) or super()._content(value)

@@ -39,7 +39,8 @@ ADVICE = {
     r"FileNotFoundError: .*'/dev/null'": ADVICE_ON_LIMITS["(limits.dev_null)"],
     r"FileNotFoundError: (?!.*'/dev/null')": (
         "A task does not see this machine's files. Send them with files=[...], or give a function "
-        "ambient_vcp.send(path). To get back what a function writes, use out=FOLDER."
+        "ambient_vcp.send(path); a path that you derive from that is not marked. To get back what "
+        "a function writes, use out=FOLDER."
     ),
     r"OSError: .*Read-only file system": (
         "To get a function's files back, use out=FOLDER. "
@@ -53,6 +54,12 @@ ADVICE = {
     ),
     r"ModuleNotFoundError: (?!.*'(scipy|sklearn)')": (
         "A function gets pure-Python packages with packages=[...]."
+    ),
+    r"TypeError: .*pathlib\.[\w.]*Path cannot be returned": "Return str(path) instead.",
+    # Python 3.12 and 3.13 added names to these modules.
+    r"(AttributeError: module|ImportError: cannot import name \S+ from) "
+    r"'(base64|calendar|copy|glob|itertools|math|random|statistics|typing|warnings)'": (
+        'If it is newer than Python 3.11, use python_version="3.13".'
     ),
     r"SyntaxError: .*\(nodes run Python 3\.11": f"{NEWER_SYNTAX}.",
 }

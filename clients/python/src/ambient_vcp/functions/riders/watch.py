@@ -21,6 +21,7 @@ GLOBBING = {"_iterdir", "_select_from", "_iterate_directories"}
 GLOBBING |= {"select_wildcard", "select_recursive_step"}  # since Python 3.13
 
 missing: set[str] = set()
+extended: set[str] = set()  # files that it made, but would have continued if they had existed
 unmatched: set[str] = set()
 written: set[str] = set()
 unwritable: set[str] = set()
@@ -45,7 +46,7 @@ def install(keeps_files: bool) -> None:
     def report_and_pack(result: Any) -> Any:
         # A file that the call has made in the meantime was not missed.
         absent = {it for it in [*missing] if not os.path.exists(it)}
-        absent = {it for it in absent if os.path.abspath(it) not in written}
+        absent = {it for it in absent if os.path.abspath(it) not in written} | extended
         now = list_files(has_out) if has_scratch else {}
         left = [it for it, size in now.items() if it in written or before.get(it) != size]
         _report(absent, {it for it in left if not (keeps_files and _keep(it))})
@@ -74,6 +75,23 @@ def watch_globs() -> None:
     path: Any = pathlib.Path
     path.glob = lambda self, pattern, **k: matches(path_glob(self, pattern, **k), self, pattern)
     path.rglob = lambda self, pattern, **k: matches(rglob(self, pattern, **k), self, "**", pattern)
+
+
+def watch_databases() -> None:
+    import sqlite3
+
+    connect = sqlite3.connect
+
+    def noting(database: Any, *args: Any, **options: Any) -> Any:
+        _note_if_new(database)
+        return connect(database, *args, **options)
+
+    vars(sqlite3)["connect"] = partial(noting)
+
+
+def _note_if_new(path: Any) -> None:
+    if not os.path.exists(path) and os.path.abspath(os.fsdecode(path)) not in written:
+        _note(extended, path)
 
 
 def _is_called_by(functions: set[str]) -> bool:
@@ -109,6 +127,8 @@ def _look(real: Any, /, *args: Any, **options: Any) -> Any:
 def _open(real: Any, makes_folders: bool, /, file: Any, mode: str = "r", *a: Any, **k: Any) -> Any:
     writes = not isinstance(file, int) and not set(mode).isdisjoint("wax+")
     try:
+        if writes and "a" in mode:
+            _note_if_new(file)
         if writes and makes_folders:  # The function may count on a folder of the caller's.
             os.makedirs(os.path.dirname(os.path.abspath(file)), exist_ok=True)
         opened = real(file, mode, *a, **k)
