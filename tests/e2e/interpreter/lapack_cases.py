@@ -95,6 +95,13 @@ def check_extremes(dtype):
         check(np.array(found, dtype), np.array([5, 5, 0.6, -0.8, -5]), scale)
 
 
+def check_long_sums(dtype):
+    x = np.full(1_000_000, 0.1, dtype)
+    found = [linalg.norm(x) ** 2, call("dotc", dtype, x, x),
+             call("asum", x.real.dtype, x.real) / 10]
+    np.testing.assert_allclose(found, 10_000, rtol=1e-6)
+
+
 def check_not_a_number(dtype):
     """Passes NaNs to a product with 0, to the search for a pivot, and to iterations."""
     a = np.eye(40, dtype=dtype)
@@ -115,5 +122,6 @@ for dtype in map(np.dtype, "fdFD"):
         check_symmetric(dtype, n, k, alpha, beta)
         check_triangular(dtype, m, n, alpha)
     check_extremes(dtype)
+    check_long_sums(dtype)
     check_not_a_number(dtype)
 print("ok")
