@@ -21,7 +21,7 @@ class Preparer {
  public:
   using Clock = std::chrono::steady_clock;
 
-  /// What the node has been doing since the last step.
+  /// The node's activity since the last step.
   struct Conditions {
     bool may_work = false;  ///< false if it is paused, drained or in safe mode
     bool is_busy = false;   ///< whether it has had a task

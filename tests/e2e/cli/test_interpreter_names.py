@@ -28,12 +28,14 @@ def test_a_missing_interpreter_comes_with_its_build_command(
     assert ran.returncode == 1 and f"interpreter/build{option}, then".encode() in ran.stderr
 
 
-@pytest.mark.parametrize("package, name", [("scipy", "python-scipy"), ("sklearn", "python-sklearn")])
+@pytest.mark.parametrize("package, name",
+                         [("scipy", "python-scipy"), ("sklearn", "python-sklearn")])
 def test_a_failed_import_names_the_interpreter(
         vcp: Vcp, wat: Callable[[str], Path], package: str, name: str) -> None:
     error = f"ModuleNotFoundError: No module named '{package}'"
     program = modules.command(
-        f"""(i32.store (i32.const 0) (i32.const 16)) (i32.store (i32.const 4) (i32.const {len(error)}))
+        f"""(i32.store (i32.const 0) (i32.const 16))
+        (i32.store (i32.const 4) (i32.const {len(error)}))
         (drop (call $fd_write (i32.const 2) (i32.const 0) (i32.const 1) (i32.const 8)))
         (call $proc_exit (i32.const 1))""",
         imports=["fd_write", "proc_exit"], data=f'(data (i32.const 16) "{error}")')

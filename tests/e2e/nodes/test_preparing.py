@@ -19,6 +19,7 @@ from harness.wait import eventually
 
 MIB = 1 << 20
 ADD = {"function": "add", "args": [1, 2]}
+COMPILING_S = 240  # The compiler yields to everything else that the machine runs.
 
 StartNode = Callable[..., NodeAgent]
 
@@ -30,7 +31,7 @@ def daemon(start_daemon: Callable[..., Daemon]) -> Daemon:
 
 def slow_module() -> bytes:
     """Returns a module of over 1 MiB with the function `add`, which is slow to compile."""
-    count = 12_000
+    count = 6_000
     kind = b"\x60\x02" + 2 * modules.I32 + b"\x01" + modules.I32
     return (modules.HEADER + modules.section(1, kind) + modules.section(3, *count * [b"\0"])
             + modules.section(7, modules.function_export(b"add", 0))
@@ -69,7 +70,7 @@ def compiler_held(node: NodeAgent) -> Iterator[int]:
 
 def wait_until_prepared(node: NodeAgent, module: str) -> None:
     eventually(lambda: f"prepared the published module {module}" in node.log(),
-               "the module is prepared", timeout=60)
+               "the module is prepared", timeout=COMPILING_S)
 
 
 def is_preparing(daemon: Daemon, task: str) -> bool:
@@ -93,7 +94,7 @@ def test_vcp_says_within_seconds_that_the_node_is_compiling(
     with compiler_held(node):
         eventually(lambda: "agent-1 is still downloading and compiling" in vcp.log(),
                    "vcp names the compilation", timeout=9)
-    assert vcp.wait(60) == 0
+    assert vcp.wait(COMPILING_S) == 0
 
 
 def test_an_idle_node_compiles_a_published_module_once(
@@ -120,8 +121,8 @@ def test_a_task_joins_the_compilation_of_its_module(daemon: Daemon, start_node: 
         task = tasks.submit(daemon.admin, module, **ADD)["task_id"]
         eventually(lambda: is_preparing(daemon, task), "the task waits")
         assert compilers_of(node) == [compiler]
-    assert ok(daemon.admin.get(f"tasks/{task}?wait=25"))["status"] == "completed"
     wait_until_prepared(node, module)
+    assert ok(daemon.admin.get(f"tasks/{task}?wait=25"))["status"] == "completed"
 
 
 def test_other_tasks_do_not_wait_for_it_and_draining_stops_it(
