@@ -55,8 +55,8 @@ remove_scipy_threads() {
   local matrix_market=scipy/io/_fast_matrix_market/fast_matrix_market/include/fast_matrix_market
   edit '/_body_threads/d; s/if \((threads|options.parallel_ok .*)\) \{/if (false) {/' \
     $matrix_market/{read,write}_body.hpp
-  edit 's/#include <future>/#include <functional>/; s/is_ready\(std::future<R>/is_ready(R/; s/std::future_status::ready/0/
-    s/std::chrono::seconds\(0\)//' $matrix_market/fast_matrix_market.hpp
+  edit 's/#include <future>/#include <functional>/; s/is_ready\(std::future<R>/is_ready(R/
+    s/std::future_status::ready/0/; s/std::chrono::seconds\(0\)//' $matrix_market/fast_matrix_market.hpp
 
   edit "s/^fft_deps = /duccfft_args += '-DDUCC0_NO_LOWLEVEL_THREADING'\n&/" scipy/fft/_duccfft/meson.build
   edit "s/'-DBOOST_MATH_STANDALONE=1',/& '-DBOOST_MATH_DISABLE_THREADS',/" scipy/special/meson.build
@@ -77,7 +77,8 @@ remove_scipy_ctypes() {
     scipy/_lib/_ccallback.py
   edit 's/^import ctypes/from scipy._lib._address import Address/
     s/(np.array\(.*\)).ctypes.data_as\(ctypes.c_void_p\)/Address(\1)/' scipy/stats/_continuous_distns.py
-  edit 's/if \((cfuncptr_type == NULL|PyObject_TypeCheck\(func, .*cfuncptr_type\))\)/if (0)/' scipy/integrate/__quadpack.h
+  edit 's/if \((cfuncptr_type == NULL|PyObject_TypeCheck\(func, .*cfuncptr_type\))\)/if (0)/' \
+    scipy/integrate/__quadpack.h
   edit 's/^import ctypes/import sys/; s/int\(ctypes.c_ulong.* 2\)\)/sys.maxsize)/' scipy/io/arff/_arffread.py
 }
 
@@ -105,10 +106,12 @@ edit_scipy() {
   remove_scipy_threads
   remove_scipy_ctypes
   correct_scipy_types
+  # seterr must say that it cannot report every error.
   edit 's/^import numpy as np/&\nfrom scipy.special._float_flags import warn_about_flags/
     s/^    for error, action in kwargs.items/    warn_about_flags(kwargs)\n&/' scipy/special/_ufuncs_extra_code.pxi
   # There is only one rounding mode, so fesetround refuses these.
   edit 's/^#include <fenv.h>/&\n#define FE_UPWARD -1\n#define FE_DOWNWARD -1/' scipy/special/_round.h
+  # SuperLU's statistics would time each phase, and nothing reads them.
   edit "s/^_superlu_lib_c_args = \[/&'-DNO_TIMER=1', /" scipy/sparse/linalg/_dsolve/meson.build
   # Files cannot be mapped into memory, and a task may have no place for a temporary one.
   edit '/^import mmap/d; s/self.use_mmap = mmap/self.use_mmap = False/' scipy/io/_netcdf.py
