@@ -183,7 +183,7 @@ def _send_globals(layer: Layer, namespace: Namespace, usage: Usage) -> None:
     markers = {n for n in usage.annotating if any(namespace.get(n) is it for it in FIELD_MARKERS)}
     for name in sorted(usage.loaded | markers):
         if name == "__file__":
-            raise TypeError("it uses __file__, but nodes lack your folders; mark data with send(path)")
+            raise TypeError("it uses __file__, but nodes lack your folders; mark data with send")
         # An undefined name is skipped: it raises a NameError on a node, as it does here.
         if name in namespace or (name in vars(builtins) and name != "__import__"):
             value = namespace[name] if name in namespace else vars(builtins)[name]
