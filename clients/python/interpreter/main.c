@@ -73,7 +73,7 @@ static void start_python(void) {
   PyConfig_Clear(&config);
   Py_SetRecursionLimit(1000);  // The default for WASI is 600, and 1,000 on other platforms.
 #if IS_3_13
-  require(PyImport_ImportModule("_frozen_packages") != NULL);
+  adapt_python();
 #endif
 }
 

@@ -13,7 +13,7 @@ link_plain313() {
   freeze "$target"
   $cc -O2 -fno-builtin -mbulk-memory -mbulk-memory-opt -c "$here/with_numpy/memory.c" -o "$target/memory.o"
   $cc -O2 -DNDEBUG -s "$here/main.c" "$target/memory.o" "${cpython[@]}" \
-    -Wl,-z,stack-size=4194304,--compress-relocations,--fatal-warnings -o "$target/linked.wasm"
+    -Wl,-z,stack-size=8388608,--compress-relocations,--fatal-warnings -o "$target/linked.wasm"
   take_snapshot "$target"/{linked.wasm,frozen.bin}
 }
 

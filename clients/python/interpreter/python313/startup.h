@@ -43,6 +43,15 @@ static PyStatus name_library(PyConfig* config) {
   return PyConfig_SetString(config, &config->stdlib_dir, L"<frozen>");
 }
 
+/// Adapts Python once it runs. The function that clears a methodcaller has the wrong type, so
+/// calling it would trap. Like a tuple, a methodcaller is immutable and needs none.
+static void adapt_python(void) {
+  PyObject* module = PyImport_ImportModule("_operator");
+  PyObject* type = module ? PyObject_GetAttrString(module, "methodcaller") : NULL;
+  require(type && PyImport_ImportModule("_frozen_packages"));
+  ((PyTypeObject*)type)->tp_clear = NULL;
+}
+
 /// Allocates the gaps in the pools of Python's own allocator, all of which begin below `end`.
 static void fill_pools(const char* end) {
   for (size_t size = 8; size <= 512; size += 8) {

@@ -150,10 +150,12 @@ link_packages() {
   fi
   freeze "$out" "${folders[@]}"
   compile_own_sources
+  local stack_bytes=8388608
+  [ $version = 3.11 ] || stack_bytes=16777216 # It must last until Python's limit on recursion in C.
   # shellcheck disable=SC2046
   $cc "$out"/own/*.o "${objects[@]}" $(wraps "$out"/own/*.o) \
     -lc-printscan-long-double "${cpython[@]}" -lc++ -lc++abi -o "$out/wide.wasm" \
-    -Wl,-z,stack-size=8388608,--strip-debug,--compress-relocations,--fatal-warnings,--error-limit=0
+    -Wl,-z,stack-size=$stack_bytes,--strip-debug,--compress-relocations,--fatal-warnings,--error-limit=0
   once "$module-lowered" lower_module "$out/wide.wasm" "$here/with_numpy/lower.py"
   take_snapshot "$out/narrow.wasm" "${frozen[@]}"
 }
