@@ -50,6 +50,7 @@ compile_sklearn() {
   local site=$target/sklearn/site
   compile_package sklearn
   rm -r "$site/sklearn/_build_utils"
+  touch "$site/sklearn/externals/_numpydoc/__init__.py" # A frozen package needs this file.
   from_pypi install "$here/with_sklearn/requirements.txt" --only-binary :all: --no-compile --target "$site"
   # threadpoolctl looks for shared libraries with ctypes. There are none, and there is one thread.
   edit '/^    def _load_libraries\(/a \        return' "$site/threadpoolctl.py"
