@@ -38,15 +38,17 @@ def interpreter():
     return numpy_interpreter()
 
 
-def same(found, expected):
+def same(found, expected, tolerance=1e-9):
     """Compares outcomes. Floats may differ by rounding, and everything else must be equal."""
     if isinstance(expected, dict):
-        return found.keys() == expected.keys() and all(same(found[k], expected[k]) for k in found)
+        return found.keys() == expected.keys() and all(
+            same(found[key], expected[key], tolerance) for key in found)
     if isinstance(expected, list):
-        return len(found) == len(expected) and all(map(same, found, expected))
+        return len(found) == len(expected) and all(
+            same(*pair, tolerance) for pair in zip(found, expected, strict=True))
     if isinstance(expected, float):
         both_nan = math.isnan(found) and math.isnan(expected)
-        return both_nan or math.isclose(found, expected, rel_tol=1e-9, abs_tol=1e-10)
+        return both_nan or math.isclose(found, expected, rel_tol=tolerance, abs_tol=tolerance / 10)
     return found == expected
 
 
