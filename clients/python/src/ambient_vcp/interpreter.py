@@ -122,7 +122,7 @@ PANDAS = Interpreter(
 )
 PLAIN_313 = Interpreter(
     "python313",
-    "0000000000000000000000000000000000000000000000000000000000000001",
+    "f309b4d4b889d255000437aaa5ccb79490092ddb24a7e19e2c279e30e541ef50",
     build_options=("--3.13",),
     version="3.13",
 )
@@ -135,7 +135,7 @@ NUMPY_313 = Interpreter(
 )
 SCIPY = Interpreter(
     "python-scipy",
-    "0000000000000000000000000000000000000000000000000000000000000003",
+    "322323eadefc75354454d5925a65957cd3135ca41f2f1cfacb6d39804f698429",
     NUMPY.provides | {"scipy"},
     ("--scipy",),
     version="3.13",
@@ -143,7 +143,7 @@ SCIPY = Interpreter(
 )
 SKLEARN = Interpreter(
     "python-sklearn",
-    "0000000000000000000000000000000000000000000000000000000000000004",
+    "c30a7dfb2f33763f40001b4da6d587ac2d33fdbda4044e51db65c06d94369aea",
     PANDAS.provides | {"scipy", "sklearn", "cloudpickle", "joblib", "narwhals", "threadpoolctl"},
     ("--sklearn",),
     version="3.13",
