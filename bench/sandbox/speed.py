@@ -20,6 +20,7 @@ from runners import Native, Runner, Sandbox, StockWasmtime
 from workloads import (
     BUILD,
     C_SIZES,
+    NATIVE_PYTHON,
     PYTHON_SIZES,
     ROOT,
     WASM_FLAGS,
@@ -118,6 +119,7 @@ def parse_options() -> argparse.Namespace:
     add("--rounds", type=int, default=3, help="turns for each runner (default: %(default)s)")
     add("--wasm-flags", default=WASM_FLAGS, help="flags for clang (default: %(default)s)")
     add("--interpreter", type=Path, default=PACKAGE / "python.wasm", help="CPython's module")
+    add("--python", default=NATIVE_PYTHON, help="native CPython of the same version")
     add("--recompile", action="store_true", help="measure compiling again")
     add("--no-gas", action="store_true", help="do not compare the gas of the builds")
     options = parser.parse_args()
@@ -139,7 +141,7 @@ def main() -> None:
     options = parse_options()
     chosen, interpreter = options.programs, options.interpreter
     c = [c_workload(name, options.wasm_flags) for name in C_SIZES if name in chosen]
-    python = [python_workload(name, interpreter) for name in PYTHON_SIZES if name in chosen]
+    python = [python_workload(n, interpreter, options.python) for n in PYTHON_SIZES if n in chosen]
     sandboxes = [
         Sandbox(f"vcp {number}", folder, options.recompile)
         for number, folder in enumerate(options.bin_dir, 1)

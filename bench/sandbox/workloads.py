@@ -72,7 +72,7 @@ def c_workload(name: str, wasm_flags: str) -> Workload:
     return Workload(name, C_SIZES[name], (str(native),), module)
 
 
-def python_workload(name: str, interpreter: Path) -> Workload:
+def python_workload(name: str, interpreter: Path, native_python: str = NATIVE_PYTHON) -> Workload:
     arguments = ("-c", (HERE / "python" / f"{name}.py").read_text())
-    native = (NATIVE_PYTHON, "-I", "-S", *arguments)
+    native = (native_python, "-I", "-S", *arguments)
     return Workload(name, PYTHON_SIZES[name], native, interpreter, arguments)
