@@ -128,7 +128,7 @@ PLAIN_313 = Interpreter(
 )
 NUMPY_313 = Interpreter(
     "python313-numpy",
-    "0000000000000000000000000000000000000000000000000000000000000002",
+    "c0af2a72ebb41994098ee19ac28d98395533e851f3a81538362e0c2dfef66b7e",
     NUMPY.provides,
     ("--3.13-numpy",),
     version="3.13",
