@@ -166,3 +166,12 @@ def test_the_source_of_a_setting_is_not_sent(load):
     module = load("import rounding\nrounding.key = 'a secret'" + USES_ROUNDING)
     with pytest.warns(MeshWarning, match="rounding.key"):
         assert b"secret" not in define(module.f).files[".ambient_vcp/function"]
+
+
+def test_the_configuration_of_scikit_learn_gets_a_warning(load, tmp_path):
+    (tmp_path / "site-packages/sklearn.py").write_text(
+        "def get_config(): return {'transform_output': 'pandas'}")
+    function = load("import sklearn\ndef f(): return sklearn").f
+    with pytest.warns(MeshWarning, match="transform_output"):
+        define(function)
+    define(function, stores_large_values=True)

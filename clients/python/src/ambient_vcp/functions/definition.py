@@ -185,9 +185,11 @@ class Definition:
         self._examined = habits, imports
         self._needs_scratch = habits.needs_scratch
         packages = {*imports, *layer.optional}
+        # In joblib's batches, which store their large values, scikit-learn passes on its settings.
+        configured = packages - {"sklearn"} if self._context.terms.stores_large_values else packages
         for message in (
             *habits.warnings(self.name, env, has_packages=bool(packages - {"numpy", "pandas"})),
-            *lost_settings(self.name, habits, packages, env),
+            *lost_settings(self.name, habits, configured, env),
         ):
             if message not in self._warned:
                 warn(message)

@@ -40,6 +40,7 @@ EQUIVALENTS = {
     "dps": ("prec", "workdps", "workprec"),
     "seterr": ("errstate",),
     "set_printoptions": ("printoptions",),
+    "set_config": ("config_context", "set_output"),
     "set_option": ("option_context",),
     "simplefilter": ("filterwarnings",),
     "filterwarnings": ("simplefilter",),
@@ -76,6 +77,9 @@ def _states(habits: Habits, packages: Collection[str]) -> Iterator[tuple[str, st
     if "numpy" in packages and hasattr(numpy := sys.modules.get("numpy"), "geterr"):
         if not {"raise", "call"}.isdisjoint(vars(numpy)["geterr"]().values()):
             yield "seterr", "handling of floating-point errors (the setting numpy.seterr)"
+    if "sklearn" in packages and hasattr(sklearn := sys.modules.get("sklearn"), "get_config"):
+        if vars(sklearn)["get_config"]().get("transform_output", "default") != "default":
+            yield "set_config", "output of scikit-learn's transformers (transform_output)"
 
 
 def _decimal_is_adjusted() -> bool:
