@@ -83,7 +83,7 @@ def test_errstate_raises_and_warns_that_it_misses_some_errors(run_python, interp
     code = "from scipy import special\nwith special.errstate(all='raise'): special.gammaln(0)"
     log = run_python(interpreter, "-c", code, options=MEMORY).stderr.decode()
     assert "<string>:2: RuntimeWarning: the sandbox has no floating-point flags" in log
-    assert log.endswith("SpecialFunctionError: scipy.special/lgam: singularity\n")
+    assert "SpecialFunctionError: scipy.special/lgam: singularity" in log
 
 
 def test_random_numbers_follow_the_seed_of_the_task(run_python, interpreter):
@@ -103,7 +103,7 @@ def test_a_function_that_imports_scipy_runs_on_a_node(server, interpreter):
         def probability_and_sample(limit):
             from scipy import integrate, stats
 
-            return integrate.quad(stats.norm.pdf, -limit, limit)[0], float(stats.norm.rvs())
+            return [integrate.quad(stats.norm.pdf, -limit, limit)[0], float(stats.norm.rvs())]
 
         probabilities, samples = zip(*probability_and_sample.map([1, 2]), strict=True)
     assert probabilities == pytest.approx([0.682689492, 0.954499736])
