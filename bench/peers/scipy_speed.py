@@ -53,7 +53,8 @@ def main() -> None:
     options = parser.parse_args()
     interpreter = options.interpreter or sklearn_interpreter()
     assert SKLEARN.memory_mb is not None
-    sandbox = [options.bin_dir / "vcp", "run", interpreter, f"--memory-mb={SKLEARN.memory_mb}", "--"]
+    memory = f"--memory-mb={SKLEARN.memory_mb}"
+    sandbox = [options.bin_dir / "vcp", "run", interpreter, memory, "--"]
     pythons: list[Sequence[str | Path]] = [[native_science()], sandbox]
 
     ratios = numpy_speed.compare(pythons, SETUP, WORK, options.rounds)

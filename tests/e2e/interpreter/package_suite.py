@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a package's own tests in the sandbox, except the slow ones, and reports the share that passes.
+"""Runs a package's own tests in the sandbox, except the slow ones, and reports how many pass.
 
   tests/e2e/interpreter/package_suite.py --bin-dir build/release/bin PACKAGE [PATTERN...]
 
@@ -145,9 +145,9 @@ def main():
     ran = total["passed"] + total["known"] + total["unknown"]
     if ran == 0:
         sys.exit("no test ran")
-    print(f"{total['passed']} of {ran} passed ({total['passed'] / ran:.2%}), and {total['unknown']} "
-          f"failures are not listed. {total['unable']} more need threads, processes or sockets, and "
-          f"{total['skipped']} were skipped")
+    print(f"{total['passed']} of {ran} passed ({total['passed'] / ran:.2%}), and "
+          f"{total['unknown']} failures are not listed. {total['unable']} more need threads, "
+          f"processes or sockets, and {total['skipped']} were skipped")
     sys.exit(1 if total["unknown"] else 0)
 
 

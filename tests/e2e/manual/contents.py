@@ -21,8 +21,8 @@ SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
         *_in("docs/guides", """checking-rounds circuits federated-learning flower programs proving
                                python record-privacy secure-aggregation statistics webhooks""")]
 
-# toolchain_suite.py, test_real_models.py, test_real_packages.py and scipy_guide_suite.py: these need
-# clang 22, the inference program and the models, packages from PyPI, or the largest interpreters.
+# toolchain_suite.py, test_real_models.py, test_real_packages.py and scipy_guide_suite.py: these
+# need clang 22, the inference program and its models, packages from PyPI, or large interpreters.
 LONG = _in("docs/guides", "exceptions models python-packages scipy")
 
 # test_manual_operations.py: these need a machine with systemd.

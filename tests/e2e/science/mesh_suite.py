@@ -133,6 +133,13 @@ def test_failed_fits_follow_error_score(on_mesh):
         assert type(raised.value).__name__ == "InvalidParameterError"
 
 
+def test_the_warnings_of_a_plain_function_are_shown_once(mesh):
+    diverge = mesh.function(lambda end: integrate.quad(lambda x: 1 / x**2, 0, end)[0])
+    with pytest.warns(ambient_vcp.MeshWarning, match="on a node: IntegrationWarning: The") as shown:
+        list(diverge.map([1, 2]))
+    assert len(shown) == 1
+
+
 def test_warnings_follow_the_callers_filters(on_mesh):
     model = linear_model.LogisticRegression(max_iter=1)
     with on_mesh():

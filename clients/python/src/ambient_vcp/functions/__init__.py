@@ -16,12 +16,13 @@ from typing import Any, Generic, ParamSpec, TypeVar
 from .. import guest
 from ..base.errors import warn
 from ..calls.runtime import arguments, preamble
-from ..interpreter import checked_version
+from ..interpreter import DEFAULT_VERSION, checked_version
 from ..many.copies import with_copy_group
 from ..many.maps import Map, Plan, Prepare, take_return_exceptions
 from ..tasks.answers import Answer, TaskInfo
 from ..tasks.arguments import side_by_side, warn_of_replicates
 from ..tasks.files import repeatable
+from ..tasks.node_warnings import NodeWarnings
 from ..tasks.result_folder import ResultFolder
 from ..tasks.saving import save_files
 from ..tasks.scratch import preferred
@@ -143,6 +144,8 @@ class Calls:
         self._submissions: dict[object, tuple[Environment, dict[str, Any]]] = {}
         self._has_files = bool(self._options["files"] or self._definition.sent_files)
         self._reports = FileReports(self._definition.name)
+        self._warnings = NodeWarnings(self._definition.name)
+        self.repeats_warnings = True  # False if the results bring their warnings along
 
     @property
     def sent_classes(self) -> list[Any]:
@@ -219,6 +222,10 @@ class Calls:
         """Returns a call's result, or an asyncio task that saves its files and then returns it."""
         log = task.shown_log
         self._reports.read(log, self._has_files)
+        # Programs written for the default version may turn new warnings into errors.
+        versions = (found.version for found, _ in self._submissions.values())
+        if self.repeats_warnings and any(it != DEFAULT_VERSION for it in versions):
+            self._warnings.read(log)
         if changes := CHANGES.search(log):
             would_help = not self._function._exact and "arrives as" in changes[1]
             hint = "; @mesh.function(exact=True) keeps tuples and keys" if would_help else ""

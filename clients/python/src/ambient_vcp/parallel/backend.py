@@ -166,7 +166,9 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
             function = self._mesh.function(**{**options, "exact": True})(run)
             inner = function._function
             inner._terms = dataclasses.replace(inner._terms, stores_large_values=True)
-            self._functions[name] = function, function._start_calls()
+            calls = function._start_calls()
+            calls.repeats_warnings = False
+            self._functions[name] = function, calls
         return self._functions[name]
 
 
