@@ -76,9 +76,10 @@ def start_seconds(bin_dir: Path, interpreter: Path, code: str, memory_mb: int = 
             node = NodeAgent(programs, Path(folder, "node"), daemon, threads=1).start()
             with Mesh(daemon.url, daemon.token("submitter")) as mesh:
                 module, arguments = mesh.upload(interpreter), ["-c", code]
-                mesh.run(module, *arguments, memory_mb=memory_mb)  # The node compiles the module.
+                limits = {"memory_mb": memory_mb}
+                mesh.run(module, *arguments, limits=limits)  # The node compiles the module.
                 before = process_seconds(node.process.pid)
-                list(mesh.map(module, [arguments] * STARTS, memory_mb=memory_mb))
+                list(mesh.map(module, [arguments] * STARTS, limits=limits))
                 return (process_seconds(node.process.pid) - before) / STARTS
         finally:
             for process in list(programs.started):

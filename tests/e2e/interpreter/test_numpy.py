@@ -180,4 +180,4 @@ np.save("/out/a", a)
 """
     run = LocalRun(programs, tmp_path, [interpreter, "--", "-c", script])
     ending, states = run.check_pauses(10)
-    assert (ending.code, len(ending.files)) == (0, 1) and states >= 6
+    assert ending.code == 0 and "a.npy" in {file.name for file in ending.files} and states >= 6
