@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the output of f2c expects. Unlike f2c's own library, these functions are inlined, keep
+// Supports the C that f2c generates. Unlike f2c's own library, these functions are inlined, keep
 // single precision, and treat signed zeros and division by zero as gfortran does.
 #ifndef VCP_F2C_H
 #define VCP_F2C_H

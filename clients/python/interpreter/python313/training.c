@@ -4,7 +4,7 @@
 // there leaves the profile as it is.
 #include "startup.h"
 
-/// What clang records about a function, as in LLVM's InstrProfData.inc.
+/// A function's profile record, as in LLVM's InstrProfData.inc.
 typedef struct {
   uint64_t name_hash, structure_hash;
   intptr_t counters;  // relative to this record

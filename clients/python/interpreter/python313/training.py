@@ -38,7 +38,7 @@ def run_sample(name: str, work_done: Callable[[], int]) -> None:
     random.Random(0).shuffle(found)
     end = work_done() + WORK_FOR_A_MODULE
     while found and work_done() < end:
-        unittest.TestSuite([found.pop()]).run(unittest.TestResult())  # Those that need files fail.
+        unittest.TestSuite([found.pop()]).run(unittest.TestResult())  # Tests that need files fail.
 
 
 def train(work_done: Callable[[], int]) -> None:

@@ -74,7 +74,7 @@ END
 }
 
 # configure_package NAME OPTION...: runs $meson, which by default is the one that comes with numpy.
-# What has been compiled stays.
+# Compiled objects are kept.
 configure_package() {
   local option cross
   cross=$(print_cross_file && for option in "${@:2}"; do
