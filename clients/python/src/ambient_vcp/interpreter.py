@@ -21,7 +21,7 @@ OTHER_HASH = 3  # The build script's exit status if other tools than Debian 12's
 DEFAULT_VERSION = "3.11"
 
 # The top-level modules with native code. They select an interpreter, and are never sent.
-LINKED = frozenset({"numpy", "pandas", "scipy", "sklearn"})
+LINKED_MODULES = frozenset({"numpy", "pandas", "scipy", "sklearn"})
 
 
 class Unavailable(MeshError):
@@ -150,6 +150,7 @@ SKLEARN = Interpreter(
     memory_mb=512,
 )
 ALL = (PLAIN, NUMPY, PANDAS, PLAIN_313, NUMPY_313, SCIPY, SKLEARN)  # in the order of preference
+MODULES_WITH_SCIPY = LINKED_MODULES - PANDAS.provides  # The default version has none of these.
 
 # The names from the time when there was one interpreter.
 SHA256, FILE, read = PLAIN.sha256, PLAIN.file, PLAIN.read
@@ -159,7 +160,7 @@ def choose(imports: Iterable[str], version: str | None = None) -> Interpreter:
     """Returns the interpreter for code that imports these top-level modules. It has this version of
     Python unless the modules need another. The smallest is preferred: it compiles sooner, and nodes
     of release 0.2.0 can run only the plain one."""
-    needed = LINKED.intersection(imports)
+    needed = LINKED_MODULES.intersection(imports)
     able = [it for it in ALL if needed <= it.provides]
     return next((it for it in able if it.version == version), able[0])
 

@@ -15,7 +15,7 @@ from .. import guest
 from ..base.errors import warn
 from ..calls.encoding import PLAIN
 from ..calls.runtime import FILE, runtime
-from ..interpreter import DEFAULT_VERSION, LINKED, PANDAS
+from ..interpreter import DEFAULT_VERSION, LINKED_MODULES, MODULES_WITH_SCIPY
 from ..tasks.answers import NEWER_SYNTAX
 from ..tasks.uploads.content import Content
 from .certain_imports import certain_imports
@@ -30,7 +30,6 @@ from .settings import lost_settings
 
 SHARED_BYTES = 4096  # Larger keyword arguments are stored once, in a file.
 PROJECT = re.compile(r"\w+(-[A-Za-z]\w*)*")  # the start of a requirement or of a wheel's name
-WITH_SCIPY = LINKED - PANDAS.provides
 
 
 @dataclass(frozen=True)
@@ -140,7 +139,7 @@ class Definition:
         self._examine(layer, imports)
         # This machine lacks these, so a call that need not reach their import may work without
         # them, and must not change to another version of Python.
-        if doubtful := WITH_SCIPY.intersection(layer.wanted).difference(layer.required):
+        if doubtful := MODULES_WITH_SCIPY.intersection(layer.wanted).difference(layer.required):
             functions = [self._context.function, *called]
             imports -= doubtful - certain_imports(functions, self._context.origins)
         files: dict[str, Content] = {}
@@ -159,7 +158,7 @@ class Definition:
             if module not in provided:
                 advice = (
                     "the interpreter in use does not have it"
-                    if module in LINKED
+                    if module in LINKED_MODULES
                     else "name the package that provides it in @mesh.function(packages=[...])"
                 )
                 user = f"it uses {describe(trail)}, which" if trail else "an argument"
@@ -242,7 +241,7 @@ def _origins(function: Any, packages: Sequence[Any]) -> Origins:
     editable installation. Otherwise the function's own package is sent, even if it is installed."""
     known: dict[str, Origin] = {}
     home = top_level(getattr(function, "__globals__", {}).get("__name__", "__main__"))
-    if home not in LINKED and Origins({}).of(home) is Origin.PACKAGE:
+    if home not in LINKED_MODULES and Origins({}).of(home) is Origin.PACKAGE:
         known[home] = Origin.LOCAL
     for package in [packages] if isinstance(packages, (str, os.PathLike)) else packages:
         if name := PROJECT.match(os.path.basename(str(package))):

@@ -11,7 +11,7 @@ from typing import Any
 from ..base.errors import MeshError, warn
 from ..interpreter import (
     DEFAULT_VERSION,
-    LINKED,
+    MODULES_WITH_SCIPY,
     NUMPY,
     PANDAS,
     PLAIN,
@@ -117,7 +117,7 @@ def _select(imports: frozenset[str], version: str | None, named: Interpreter | N
     """Returns the interpreter for these modules. One of the default version that the user has
     `named` is assumed to have numpy and pandas, because a call may never execute their import."""
     chosen = choose(imports, version)
-    needs = " and ".join(sorted(imports & LINKED - PANDAS.provides)) or f"Python {version}"
+    needs = " and ".join(sorted(imports & MODULES_WITH_SCIPY)) or f"Python {version}"
     if version not in (None, chosen.version):
         raise MeshError(f"{needs} cannot run with python_version={version!r}; leave that out")
     if named is None or named.version == chosen.version == DEFAULT_VERSION:

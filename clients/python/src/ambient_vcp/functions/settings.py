@@ -13,7 +13,7 @@ import sys
 from collections.abc import Collection, Iterator
 from importlib import metadata
 
-from ..interpreter import LINKED
+from ..interpreter import LINKED_MODULES
 from .habits import ENVIRONMENT, Habits
 from .origins import top_level
 from .top_level import Change, changes_of
@@ -108,7 +108,7 @@ def _users_of(change: Change) -> str | None:
     package, or None if it is no setting."""
     package = top_level(change.name)
     is_standard = package in sys.stdlib_module_names
-    is_known = is_standard or package in LINKED
+    is_known = is_standard or package in LINKED_MODULES
     if HARMLESS.match(f"{change.name} {change.statement}"):
         return None
     if not change.is_named_so and (is_known or change.in_script):

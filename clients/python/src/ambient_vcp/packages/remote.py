@@ -15,7 +15,7 @@ from ..tasks.uploads.content import Content
 from ..tasks.work import Work
 from . import bundle
 from .bundle import Bundle
-from .resolver import NEWEST_PYTHON, WITH_SCIPY, PackageError, without_extras
+from .resolver import NEWEST_PYTHON, PROJECTS_WITH_SCIPY, PackageError, without_extras
 
 Requirement = str | os.PathLike[str]
 
@@ -96,7 +96,7 @@ def _prepare(requirements: tuple[str, ...], python: str) -> Bundle:
     if python != NEWEST_PYTHON:
         with contextlib.suppress(PackageError):
             newer = bundle.prepare(requirements, NEWEST_PYTHON)
-            if newer.versions.keys() & WITH_SCIPY:
+            if newer.versions.keys() & PROJECTS_WITH_SCIPY:
                 return newer
             problem += f'\nThey can run with python_version="{NEWEST_PYTHON}".'
     raise MeshError(problem)

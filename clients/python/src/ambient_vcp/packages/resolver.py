@@ -18,11 +18,12 @@ from email.parser import BytesHeaderParser
 from importlib.util import find_spec
 from pathlib import Path
 
-DEFAULT_PYTHON, NEWEST_PYTHON = "3.11", "3.13"
+RELEASES = {"3.11": "3.11.2", "3.13": "3.13.5"}  # of the interpreters, by version of Python
+DEFAULT_PYTHON, NEWEST_PYTHON = RELEASES
 
-# The packages with native code that are part of an interpreter, and those that need the newest.
+# The projects on PyPI whose native code is part of an interpreter, and those that need the newest.
 LINKED = {"numpy": "2.4.6", "pandas": "3.1.2", "scipy": "1.18.1", "scikit-learn": "1.10.0"}
-WITH_SCIPY = frozenset({"scipy", "scikit-learn"})
+PROJECTS_WITH_SCIPY = frozenset({"scipy", "scikit-learn"})
 # The pure packages that the interpreter with pandas has already imported, by version of Python. The
 # newer one is also the interpreter with scikit-learn.
 WITH_PANDAS = {DEFAULT_PYTHON: {"python-dateutil": "4.0.0"}}
@@ -119,7 +120,7 @@ def _can_run(optional: str, python: str) -> bool:
         names = {each.name for each in resolve([optional], python)}
     except PackageError:
         return False
-    return bool(names) and (python == NEWEST_PYTHON or not names & WITH_SCIPY)
+    return bool(names) and (python == NEWEST_PYTHON or not names & PROJECTS_WITH_SCIPY)
 
 
 def _solve(
@@ -215,7 +216,7 @@ def _run(*command: str) -> None:
 def _with_pip(
     arguments: list[str], python: str, pure: bool, folder: Path
 ) -> Iterator[dict[str, bytes]]:
-    pip = [sys.executable, str(Path(__file__).with_name("run_pip.py")), python]
+    pip = [sys.executable, str(Path(__file__).with_name("run_pip.py")), RELEASES[python]]
     abi = f"--abi=cp{python.replace('.', '')}"
     options = ["--disable-pip-version-check", "--no-input", "--implementation=cp", abi]
     platforms = [f"--platform={platform}" for platform in (["any"] if pure else DESKTOP)]

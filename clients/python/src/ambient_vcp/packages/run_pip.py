@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs pip so that it evaluates conditions on dependencies for the sandbox. The first argument is
-the version of Python there.
+the release of Python there, with all three numbers.
 
 pip's options --python-version and --platform select wheels, but it still evaluates a marker such as
 `python_version < "3.12"` for the Python that runs it. It has no option to change that.
@@ -10,22 +10,20 @@ import runpy
 import sys
 from importlib import import_module
 
-RELEASES = {"3.11": "3.11.2", "3.13": "3.13.5"}  # of the interpreters, by version of Python
 
-
-def sandbox(version: str) -> dict[str, str]:
-    """Returns the values of the markers in the interpreters with this version of Python."""
+def sandbox(release: str) -> dict[str, str]:
+    """Returns the values of the markers in the interpreters with this release of Python."""
     return {
         "implementation_name": "cpython",
-        "implementation_version": RELEASES[version],
+        "implementation_version": release,
         "os_name": "posix",
         "platform_machine": "wasm32",
         "platform_python_implementation": "CPython",
         "platform_release": "0.0.0",
         "platform_system": "wasi",
         "platform_version": "0.0.0",
-        "python_full_version": RELEASES[version],
-        "python_version": version,
+        "python_full_version": release,
+        "python_version": release.rpartition(".")[0],
         "sys_platform": "wasi",
     }
 
