@@ -103,6 +103,7 @@ COMPILED = {
               TEXTS, Y),
     "hashing": (feature_extraction.text.HashingVectorizer(n_features=8), TEXTS, None),
     "labels": (multiclass.OneVsRestClassifier(linear()), X, LABELS),
+    "labels of svc": (multiclass.OneVsRestClassifier(svm.SVC()), X, LABELS),
     "isotonic": (isotonic.IsotonicRegression(), A, B),
     "perceptrons": (neural_network.MLPClassifier((3,), max_iter=3), X, Y),
 }
@@ -117,6 +118,8 @@ COMPOSED = {
                     [{"svc__C": [1, 2]}, {"svc__kernel": ["linear"], "minmaxscaler": [None]}],
                     scoring=["accuracy", "f1_macro"], refit="accuracy",
                     cv=model_selection.RepeatedStratifiedKFold(n_splits=2, n_repeats=1)), X, Y),
+    "given splits": (search(model_selection.GridSearchCV, {"svc__C": [1]},
+                            cv=list(model_selection.KFold(2).split(X))), X, Y),
     "random": (search(model_selection.RandomizedSearchCV, {"svc__C": stats.loguniform(1, 9)},
                       n_iter=2, cv=model_selection.ShuffleSplit(2)), X, Y),
     "halving": (search(HalvingGridSearchCV, {"svc__C": range(1, 3)}, cv=2,

@@ -135,6 +135,10 @@ def test_a_function_of_a_package_comes_back_if_it_is_listed_or_was_sent():
         returned(np.arctan, transformer_of)
 
 
+def test_an_encoding_may_be_in_capitals():
+    assert returned(CountVectorizer(encoding="UTF-8")).encoding == "UTF-8"
+
+
 def test_a_warm_start_is_dropped_aloud():
     content, changes, definition = encoded(linear_model.Lasso(warm_start=True), fit)
     assert changes == "a Lasso that arrives without warm_start"
@@ -180,6 +184,80 @@ def test_a_result_cannot_choose_files_methods_or_sizes(model, attribute, value):
     vars(model)[attribute] = value
     with pytest.raises(ValueError, match=f"not accepted: .*({attribute}|input|memory)"):
         returned(model)
+
+
+def fitted(name):
+    model, data, target = CASES[name]
+    return base.clone(model).fit(data, target)
+
+
+def changed(model, **attributes):
+    vars(model).update(attributes)
+    return model
+
+
+def boosting_with_a_preprocessor():
+    model = fitted("robust trees")
+    model.estimators_[0, 0] = fitted("tree of categories")
+    return model
+
+
+def narrow_weights_behind_sparse_ones():
+    model = fitted("sgd").sparsify()
+    narrow = dict(_standard_coef=np.ones((3, 1)), _average_coef=np.ones((3, 1)))
+    return changed(model, n_features_in_=1, **narrow)
+
+
+@pytest.mark.parametrize("make, message", [
+    (boosting_with_a_preprocessor, "a stage has categories"),
+    (narrow_weights_behind_sparse_ones, "coef_ has the wrong shape"),
+    (lambda: changed(fitted("histograms")._bin_mapper, bin_thresholds_=[]), "bin_thresholds_"),
+    (lambda: changed(preprocessing.OneHotEncoder().fit([[1.0], [2.0]]),
+                     categories_=[np.array([np.nan, 1.0])]), "NaN before"),
+    (lambda: changed(preprocessing.LabelBinarizer().fit(Y),
+                     classes_=np.array([5.0, np.nan, 0.0, 1.0], object)), "out of order"),
+    (lambda: changed(preprocessing.TargetEncoder().fit(X, A), encodings_=[]), "encodings_"),
+    (lambda: changed(fitted("labels"), label_binarizer_=Bunch(y_type_="multiclass")), "binarizer"),
+    (lambda: changed(fitted("labels"), estimators_=[fitted("svc")]), "more than two classes"),
+    (lambda: interpolate.make_interp_spline(T, A, k=7), "degree is above 5"),
+])
+def test_attributes_that_would_overrun_an_array_are_refused(make, message):
+    content, _, definition = encoded(make())
+    with pytest.raises(ValueError, match=f"not accepted: .*{message}"):
+        definition.result(content)
+
+
+def test_counts_that_libsvm_leaves_uninitialised_are_replaced():
+    model = changed(fitted("one class"), _n_support=np.array([-7, 2**30], np.int32))
+    found = returned(model)
+    assert found.n_support_ == [len(model.support_)]
+    assert_equal(answers(found, X), answers(model, X))
+
+
+def test_splines_of_a_constant_feature_come_back():
+    data = np.c_[A, 0 * A]
+    found = returned((preprocessing.SplineTransformer(), data), lambda it: it[0].fit(it[1]))
+    assert_equal(found.transform(data), preprocessing.SplineTransformer().fit_transform(data))
+
+
+def test_a_tree_comes_back_only_inside_its_estimator():
+    model = fitted("tree")
+    with pytest.raises(NodeError, match="Tree in Pipeline.steps cannot be returned"):
+        returned(pipeline.Pipeline([("bare", model.tree_)]))
+    content, _, definition = encoded(model)
+    parts = json.loads(content)["__science__"][2]["state"]["tree_"]
+    bare = forged("sklearn.tree._tree.Tree", sklearn.__version__, **parts)
+    with pytest.raises(ValueError, match="cannot be decoded"):
+        definition.result(json.dumps(bare).encode())
+
+
+def test_another_estimator_cannot_change_a_checked_vocabulary():
+    words = CountVectorizer(token_pattern="p").fit(["p"])
+    near = fitted("brute force").set_params(metric_params=words.vocabulary_)
+    changed(near, p=9, effective_metric_="minkowski")
+    words, near = returned([words, near])
+    near.predict_proba(X)
+    assert words.vocabulary_ == {"p": 0}
 
 
 def forged(name, version=None, **parts):

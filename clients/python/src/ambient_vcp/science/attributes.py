@@ -55,7 +55,7 @@ def _has_only(*names: str) -> Callable[[Any], bool]:
 LIMITS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "memory": (lambda value: False, "None, because it names a folder"),
     "input": (lambda value: is_text(value, "content"), "'content', because the others open files"),
-    "encoding": (lambda value: is_text(value, *ENCODINGS), f"one of {', '.join(ENCODINGS)}"),
+    "encoding": (_matches("(?ai)" + "|".join(ENCODINGS)), f"one of {', '.join(ENCODINGS)}"),
     "n_jobs": (lambda value: is_int(value) and value <= MAX_JOBS, f"at most {MAX_JOBS}"),
     "pre_dispatch": (
         lambda value: is_int(value) or _matches(r"all|([\d.]{1,5} ?\* ?)?n_jobs")(value),

@@ -28,7 +28,6 @@ BUILDERS = {
     "own": "estimators.own_estimator",
     "partial": "estimators.partial",
     "predictor": "trees.predictor",
-    "tree": "trees.tree",
 }
 INNER_FORMS = {"generator", "named", "partial", "slice"}  # They occur only inside other objects.
 

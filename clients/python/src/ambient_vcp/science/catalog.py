@@ -184,10 +184,12 @@ _SKLEARN = {
     },
     "attributes": {
         "sklearn.metrics._scorer": "_MultimetricScorer _PassthroughScorer _Scorer",
+        "sklearn.model_selection._split": "_CVIterableWrapper",
         "sklearn.neural_network._stochastic_optimizers": "AdamOptimizer SGDOptimizer",
     },
     "mapping": {"sklearn.utils": "Bunch"},
     "tuple": {"sklearn.impute._iterative": "_ImputerTriplet"},
+    # It can be sent, but returns only inside its estimator, which checks the width of the data.
     "tree": {"sklearn.tree._tree": "Tree"},
     "predictor": {"sklearn.ensemble._hist_gradient_boosting.predictor": "TreePredictor"},
     "named": {

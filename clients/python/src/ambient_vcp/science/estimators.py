@@ -19,7 +19,7 @@ from .checks import count, indices, one_or_more, require
 # For each base class, the attribute without which its methods reach no compiled code, and the
 # function that checks an estimator which has it.
 CHECKS: dict[str, tuple[str, Callable[[Any], None]]] = {
-    "BaseDecisionTree": ("tree_", trees.check_decision_tree),
+    "BaseDecisionTree": ("tree_", trees.rebuild_decision_tree),
     "BaseGradientBoosting": ("estimators_", trees.check_boosting),
     "BaseHistGradientBoosting": ("_predictors", trees.check_histogram_boosting),
     "BaseLibSVM": ("support_vectors_", models.check_svm),
@@ -33,12 +33,15 @@ CHECKS: dict[str, tuple[str, Callable[[Any], None]]] = {
     "HashingVectorizer": ("n_features", models.check_hashing),
     "IsotonicRegression": ("X_thresholds_", models.rebuild_isotonic),
     "KernelDensity": ("tree_", models.rebuild_density),
+    "LabelBinarizer": ("classes_", models.check_labels),
     "LogisticRegression": ("coef_", models.check_coefficients),
     "NeighborsBase": ("_fit_X", models.rebuild_neighbours),
     "OneHotEncoder": ("_n_features_outs", models.check_one_hot),
     "OneVsRestClassifier": ("estimators_", models.check_one_vs_rest),
     "PolynomialFeatures": ("_max_degree", models.check_polynomial),
+    "TargetEncoder": ("encodings_", models.check_encodings),
     "_BaseKMeans": ("cluster_centers_", models.check_centres),
+    "_BinMapper": ("bin_thresholds_", trees.check_bins),
     "_GeneralizedLinearRegressor": ("coef_", models.rebuild_link),
 }
 

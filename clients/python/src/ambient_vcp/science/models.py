@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 import numpy as np
@@ -12,6 +13,7 @@ import sklearn
 from .checks import array, count, detached, indices, is_int, is_text, items, require
 
 MAX_DEGREE = 1000
+LABELS = "biufOSUmM"  # as kinds of numpy's types
 
 
 def _is_csr(value: Any) -> bool:
@@ -21,11 +23,11 @@ def _is_csr(value: Any) -> bool:
 def check_coefficients(model: Any) -> None:
     """Checks the arrays that further training updates in place."""
     names = {"coef_", "_standard_coef", "_average_coef"} & vars(model).keys()
-    found = [it for it in map(vars(model).get, names) if it is not None and not _is_csr(it)]
-    for each in found:
-        shape = array(each, "coef_").shape
+    found = [it for it in map(vars(model).get, names) if it is not None]
+    shapes = [(it if _is_csr(it) else array(it, "coef_")).shape for it in found]
+    for shape in shapes:
         fits = len(shape) in (1, 2) and shape[-1] == model.n_features_in_
-        require(fits and 0 < each.size == found[0].size, "coef_ has the wrong shape")
+        require(fits and 0 < math.prod(shape) == math.prod(shapes[0]), "coef_ has the wrong shape")
 
 
 def check_svm(model: Any) -> None:
@@ -36,12 +38,12 @@ def check_svm(model: Any) -> None:
     samples = count(items(model.shape_fit_, "shape_fit_", 2)[0], "shape_fit_")
     model.support_ = indices(model.support_, "support_", samples)
     vectors = len(model.support_)
-    model._n_support = indices(model._n_support, "n_support_", vectors + 1)
-    classes = len(model._n_support)
     if sklearn.base.is_classifier(model):
-        require(classes >= 2 and model._n_support.sum() == vectors, "n_support_ does not add up")
-    else:
-        require(classes == 2, "n_support_ has the wrong shape")
+        counts = model._n_support = indices(model._n_support, "n_support_", vectors + 1)
+        require(len(counts) >= 2 and counts.sum() == vectors, "n_support_ does not add up")
+    else:  # A fit to sparse data leaves these counts uninitialised.
+        model._n_support = np.full(2, vectors, np.int32)
+    classes = len(model._n_support)
     pairs = classes * (classes - 1) // 2
     array(model._intercept_, "intercept_", (pairs,))
     require(type(model._effective_probability) in (bool, np.bool_), "probability is wrong")
@@ -96,7 +98,7 @@ def rebuild_neighbours(model: Any) -> None:
     if sklearn.base.is_classifier(model):
         require(type(model.outputs_2d_) is bool, "outputs_2d_ has the wrong type")
         if not model.outputs_2d_:
-            classes = len(array(model.classes_, "classes_", (None,), "biufOSUmM"))
+            classes = len(array(model.classes_, "classes_", (None,), LABELS))
             model._y = indices(model._y, "its labels", classes, (model.n_samples_fit_,))
 
 
@@ -118,7 +120,9 @@ def rebuild_link(model: Any) -> None:
 
 def check_one_hot(model: Any) -> None:
     """Checks that each category falls into the columns of its feature in the sparse output."""
-    features = len(items(model.categories_, "categories_", model.n_features_in_))
+    given = items(model.categories_, "categories_", model.n_features_in_)
+    model.categories_ = [array(it, "categories_", (None,), LABELS).copy() for it in given]
+    features = len(given)
     require(type(model._infrequent_enabled) is bool, "_infrequent_enabled has the wrong type")
     groups: list[Any] = [None] * features
     rare, dropped = groups, model._drop_idx_after_grouping
@@ -131,7 +135,10 @@ def check_one_hot(model: Any) -> None:
         model._drop_idx_after_grouping = dropped
     widths = []
     for i, categories in enumerate(model.categories_):
-        width = len(array(categories, "categories_", (None,), "biufOSUmM"))
+        width = len(categories)
+        # A search for NaN would end after the last category.
+        is_early = categories.dtype.kind == "f" and np.isnan(categories[:-1]).any()
+        require(not is_early, "categories_ has NaN before its end")
         require((rare[i] is None) == (groups[i] is None), "its infrequent categories are wrong")
         if groups[i] is not None:
             groups[i] = indices(groups[i], "its groups", width, (width,))
@@ -143,9 +150,22 @@ def check_one_hot(model: Any) -> None:
     model._n_features_outs = widths
 
 
+def check_labels(model: Any) -> None:
+    """Checks the order of the classes, because a binary search finds the columns of the output."""
+    classes = model.classes_ = array(model.classes_, "classes_", (None,), LABELS).copy()
+    require((classes[:-1] < classes[1:]).all(), "classes_ is out of order")
+
+
+def check_encodings(model: Any) -> None:
+    """Checks that each column of the output is written, because it is not cleared."""
+    classes = len(model.classes_) if model.target_type_ == "multiclass" else 1
+    items(model.encodings_, "encodings_", model.n_features_in_ * classes)
+
+
 def check_vocabulary(model: Any) -> None:
     """Checks the columns of the sparse output."""
     require(type(model.vocabulary_) is dict, "vocabulary_ has the wrong type")
+    model.vocabulary_ = model.vocabulary_.copy()  # Neighbours write to their metric_params.
     columns = model.vocabulary_.values()
     is_inside = all(is_int(it) and 0 <= it < len(columns) for it in columns)
     require(is_inside, "vocabulary_ has an index that is out of range")
@@ -170,17 +190,24 @@ def check_polynomial(model: Any) -> None:
 
 def check_one_vs_rest(model: Any) -> None:
     """For several labels at once, the positions of the estimators' answers become the rows of a
-    sparse matrix. Only linear models are known to give one answer for each sample."""
-    if is_text(model.label_binarizer_.y_type_, "multiclass"):
+    sparse matrix. Only linear models and SVCs are known to give one answer for each sample."""
+    labels = model.label_binarizer_
+    require(type(labels) is sklearn.preprocessing.LabelBinarizer, "it has no label_binarizer_")
+    model.label_binarizer_ = detached(labels)
+    if is_text(labels.y_type_, "multiclass"):
         return
     model.estimators_ = [detached(it) for it in items(model.estimators_, "estimators_")]
     for each in model.estimators_:
         if type(each) is sklearn.multiclass._ConstantPredictor:
             require(array(each.y_, "y_").size == 1, "y_ has the wrong shape")
             continue
+        if isinstance(each, sklearn.svm._base.BaseSVC):
+            classes = array(each.classes_, "classes_", (None,), LABELS)
+            require(len(classes) == len(each._n_support) == 2, "an SVC has more than two classes")
+            continue
         decide = getattr(type(each), "decision_function", None)
         is_linear = decide is sklearn.linear_model._base.LinearClassifierMixin.decision_function
-        require(is_linear, "with two classes or several labels, it must have linear estimators")
+        require(is_linear, "with two classes or several labels, it needs linear models or SVCs")
         require(array(each.coef_, "coef_").shape[:-1] in ((), (1,)), "coef_ has the wrong shape")
         is_single = isinstance(each.intercept_, (float, np.floating))
         require(is_single or array(each.intercept_, "intercept_").size == 1, "it has intercepts")

@@ -14,7 +14,7 @@ from .checks import array, count, indices, items, one_or_more, require
 
 MAX_LENGTH = 1 << 40  # of a sparse array's axis, so that sums of indices cannot overflow
 MAX_BROADCAST = 1 << 16  # values that parameters may expand to, beyond their own number
-MAX_DEGREE = 5
+MAX_DEGREE = 5  # for which FITPACK has room on the stack; BSpline.integrate does not check it
 
 
 def mapping(kind: Any, members: Any) -> Any:
@@ -94,6 +94,12 @@ def spline(kind: Any, arguments: Any, extrapolate: Any, axis: Any) -> Any:
     first, second, *degree = items(arguments, "its arguments", 2 + (base.__name__ == "BSpline"))
     require(array(first, "its data").size and array(second, "its data").size, "it is empty")
     require(type(extrapolate) in (bool, np.bool_, int, str), "its extrapolate has the wrong type")
+    require(all(it <= MAX_DEGREE for it in degree), f"its degree is above {MAX_DEGREE}")
+    if degree and -np.inf < first.min() == first.max() < np.inf:
+        # SplineTransformer has such knots for a constant feature, but the constructor refuses them.
+        [knots] = array(first, "its knots", (None,), "f").shape
+        made = base(np.arange(knots), second.copy(), *degree, extrapolate, count(axis, "its axis"))
+        return base.construct_fast(first.astype(float), made.c, made.k, made.extrapolate, axis)
     made = base(first.copy(), second.copy(), *degree, extrapolate, count(axis, "its axis"))
     return made if kind is base else kind.construct_fast(made.c, made.x, made.extrapolate, axis)
 

@@ -32,7 +32,7 @@ def _check_branches(is_inner: Any, left: Any, right: Any) -> None:
     require(is_complete and (children > parents).all(), "its nodes do not form a tree")
 
 
-def tree(kind: Any, fields: Any, values: Any, n_classes: Any, n_categories: Any) -> Any:
+def _tree(fields: Any, values: Any, n_classes: Any, n_categories: Any) -> Any:
     length, outputs, classes = array(values, "its values", (None,) * 3, "f").shape
     require(values.size, "it has no values")
     n_classes = indices(n_classes, "n_classes", classes + 1, (outputs,), start=1).astype(np.intp)
@@ -42,15 +42,16 @@ def tree(kind: Any, fields: Any, values: Any, n_classes: Any, n_categories: Any)
     _check_branches(is_inner, nodes["left_child"], nodes["right_child"])
     require(features and (nodes["right_child"][~is_inner] == LEAF).all(), "a leaf has a child")
     indices(nodes["feature"][is_inner], "its features", features)
-    built = kind(features, n_classes, outputs, n_categories)
+    built = sklearn.tree._tree.Tree(features, n_classes, outputs, n_categories)
     values = np.ascontiguousarray(values, np.float64)
     built.__setstate__({"max_depth": 0, "node_count": length, "nodes": nodes, "values": values})
     built.max_depth = built.compute_node_depths().max() - 1  # It sizes the buffer for paths.
     return built
 
 
-def check_decision_tree(model: Any) -> None:
-    require(type(model.tree_) is sklearn.tree._tree.Tree, "its tree_ is not a tree")
+def rebuild_decision_tree(model: Any) -> None:
+    require(type(model.tree_) is dict, "its tree_ is not a tree")
+    model.tree_ = _tree(**model.tree_)
     features = model.tree_.n_features
     require(model.n_features_in_ == features, "its tree has other features")
     if model.is_categorical_ is not None:  # Its length becomes the width of the data.
@@ -70,6 +71,8 @@ def check_boosting(model: Any) -> None:
         is_tree = type(each) is sklearn.tree.DecisionTreeRegressor and "tree_" in vars(each)
         require(is_tree, "a stage has no tree")
         require(each.n_features_in_ == model.n_features_in_, "a tree has other features")
+        # The first estimate would have as many rows as the tree's preprocessor chooses to return.
+        require(each.is_categorical_ is None, "a stage has categories")
     if not is_text(model.init_, "zero"):
         first = model.init_ = detached(model.init_)
         dummy = sklearn.dummy.DummyClassifier if is_classifier else sklearn.dummy.DummyRegressor
@@ -89,6 +92,12 @@ def predictor(kind: Any, fields: Any, binned: Any, raw: Any) -> Any:
     array(raw, "its bitsets", array(binned, "its bitsets", (None, BITSET)).shape)
     indices(nodes["bitset_idx"][is_inner & (nodes["is_categorical"] != 0)], "bitset_idx", len(raw))
     return kind(nodes, binned, raw)
+
+
+def check_bins(mapper: Any) -> None:
+    features = len(array(mapper.n_bins_non_missing_, "n_bins_non_missing_", (None,)))
+    thresholds = items(mapper.bin_thresholds_, "bin_thresholds_", features)
+    mapper.bin_thresholds_ = [array(it, "bin_thresholds_") for it in thresholds]
 
 
 def check_histogram_boosting(model: Any) -> None:

@@ -122,6 +122,8 @@ def _estimator(value: Any) -> dict[str, Any]:
     if type(value).__name__ == "KernelDensity" and "tree_" in state:
         tree, weights = state["tree_"], state["tree_"].sample_weight
         state["tree_"] = _array(tree.data), None if weights is None else _array(weights)
+    elif type(state.get("tree_")).__name__ == "Tree":
+        state["tree_"] = _tree(state["tree_"])
     return {"state": state}
 
 
@@ -245,7 +247,7 @@ READERS: dict[str, Any] = {
     "slice": lambda it: {"limits": [it.start, it.stop, it.step]},
     "sparse": sparse,
     "spline": spline,
-    "tree": _tree,
+    "tree": lambda it: None,
     "tuple": lambda it: dict(
         fields=dict(zip(it._fields, it, strict=True)), state=getattr(it, "__dict__", {})
     ),
