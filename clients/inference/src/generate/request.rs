@@ -105,7 +105,9 @@ fn parse_message(object: Object) -> Result<Value> {
     members.allow_only("annotations", json!([]))?;
     let role: String = members.take("role")?.context("role is missing")?;
     ensure!(ROLES.contains(&role.as_str()), "role must be one of {}", ROLES.join(", "));
-    let mut message = json!({"role": role});
+    // An empty list is left out, since templates take the member as a sign of a call.
+    let calls = members.take::<Vec<Value>>("tool_calls")?.filter(|calls| !calls.is_empty());
+    let mut message = json!({"role": role, "content": ""});
     match members.take("content")? {
         Some(text @ Value::String(_)) => message["content"] = text,
         Some(Value::Array(parts)) => {
@@ -118,7 +120,7 @@ fn parse_message(object: Object) -> Result<Value> {
             message["content"] = texts.collect::<Result<Vec<_>>>()?.join("\n").into();
         }
         Some(_) => bail!("content must be a text or a list of parts"),
-        None => ensure!(members.0.contains_key("tool_calls"), "content is missing"),
+        None => ensure!(calls.is_some(), "content is missing"),
     }
     for name in ["name", "tool_call_id", "reasoning_content"] {
         if let Some(text) = members.take::<String>(name)? {
@@ -129,9 +131,11 @@ fn parse_message(object: Object) -> Result<Value> {
     if let Some(reasoning) = message.get("reasoning_content").cloned() {
         message["thinking"] = reasoning;
     }
-    if let Some(mut calls) = members.take::<Vec<Value>>("tool_calls")? {
+    if let Some(mut calls) = calls {
         for arguments in calls.iter_mut().filter_map(|it| it.pointer_mut("/function/arguments")) {
-            if let Some(json) = arguments.as_str() {
+            if arguments.is_null() || arguments.as_str() == Some("") {
+                *arguments = json!({});
+            } else if let Some(json) = arguments.as_str() {
                 *arguments =
                     serde_json::from_str(json).context("a call's arguments are no JSON")?;
             }
