@@ -42,13 +42,27 @@ impl Class {
             "camembert" | "xlmroberta" => Self::XlmRoberta,
             "llama" => Self::Llama,
             "whisper" => Self::Whisper,
-            "modernbert" | "pretrained" | "tokenizersbackend" => Self::Generic,
+            "pretrained" | "tokenizersbackend" => Self::Generic,
+            _ => Self::Other,
+        }
+    }
+
+    /// Returns the class that counts for a tokenizer.json, which this one may not be made for.
+    pub fn for_file(self, model: &ModelWrapper, steps: &mut Steps) -> Self {
+        let is_of_bytes = find(&mut steps.pre_tokenizer, "ByteLevel").is_some()
+            || find(&mut steps.decoder, "ByteLevel").is_some();
+        let has_bert_steps = steps.normalizer["type"] == "BertNormalizer";
+        match (self, model) {
+            (Self::Llama, _) if is_of_bytes => Self::Generic,
+            // Multilingual MiniLM is such a model, and its `do_lower_case` has never applied.
+            (Self::Bert, ModelWrapper::Unigram(_)) if !has_bert_steps => Self::Generic,
+            _ if self.suits(model) => self,
             _ => Self::Other,
         }
     }
 
     /// Returns whether the class is made for this kind of vocabulary.
-    pub fn suits(self, model: &ModelWrapper) -> bool {
+    fn suits(self, model: &ModelWrapper) -> bool {
         match (self, model) {
             (Self::Bert | Self::Mpnet, ModelWrapper::WordPiece(_))
             | (Self::Roberta | Self::Whisper, ModelWrapper::BPE(_))

@@ -40,6 +40,9 @@ const HARMLESS: &[&str] = &[
     "task",
 ];
 
+/// For these types of model, transformers takes tokenizer.json as it is, whichever class is named.
+const WITHOUT_CLASS: [&str; 4] = ["mistral", "modernbert", "modernbert-decoder", "xlm-roberta-xl"];
+
 /// What a tokenizer's files say, before its settings are followed.
 struct Parts {
     model: ModelWrapper,
@@ -71,7 +74,7 @@ impl Tokenizer {
                 }
                 None => Parts::from_vocabulary(class)?,
             };
-        class = if class.suits(&model) { class } else { Class::Other };
+        class = class.for_file(&model, &mut steps);
         class.adapt(&mut steps, &settings)?;
         let special = SpecialTokens::read(&settings, added_tokens, class.default_tokens())?;
         if let (ModelWrapper::WordPiece(model), Class::Bert | Class::Mpnet) = (&mut model, class) {
@@ -113,6 +116,9 @@ impl Tokenizer {
 fn class_name(config: &Settings, settings: &Settings) -> Result<String> {
     let (own, general): (Option<String>, _) =
         (settings.get("/tokenizer_class")?, config.get("/tokenizer_class")?);
+    if WITHOUT_CLASS.contains(&config.architecture()) {
+        return Ok("tokenizersbackend".into());
+    }
     let name = own.or(general).unwrap_or_else(|| config.architecture().into());
     Ok(name.trim_end_matches("Fast").trim_end_matches("Tokenizer").to_lowercase())
 }
