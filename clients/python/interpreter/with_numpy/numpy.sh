@@ -83,7 +83,7 @@ build_numpy_headers() {
   if [ "$version" = 3.11 ]; then build_python; else configure_for_target; fi
   once tools install_tools "$here/with_numpy/tools-$version.txt" steps/environment
   once numpy-source fetch_numpy <(declare -f edit_numpy declare_subroutines correct_types raise_flags)
-  once numpy-configure configure_numpy steps/numpy-source <(print_cross_file)
+  once numpy-configure configure_numpy steps/numpy-source <(print_configuration)
   once numpy-headers install_numpy_headers steps/{numpy-configure,tools}
 }
 

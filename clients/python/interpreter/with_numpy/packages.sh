@@ -90,6 +90,12 @@ configure_package() {
     --cross-file "$1/cross.ini" -Dbuildtype=plain -Db_ndebug=true "${@:2}"
 }
 
+# Prints what every package's configuration depends on, for `once`.
+print_configuration() {
+  print_cross_file
+  declare -f configure_package
+}
+
 # compile_package NAME: fills the directory $target/NAME, as collect.py describes.
 compile_package() {
   local linker=()

@@ -52,7 +52,7 @@ compile_pandas() {
 # Compiles pandas after numpy, and sets $pandas_inputs to the files that an interpreter depends on.
 build_pandas() {
   once pandas-source fetch_pandas <(declare -f edit_pandas look_for_pytz_later rename_copies)
-  once pandas-configure configure_pandas steps/pandas-source <(print_cross_file)
+  once pandas-configure configure_pandas steps/pandas-source <(print_configuration)
   once pandas compile_pandas steps/{numpy-headers,pandas-configure} "$here"/with_numpy/{collect,isolate}.py \
     "$here/with_pandas/requirements.txt"
   pandas_inputs=(steps/pandas "$here"/with_pandas/{*.sh,library*/*.py})

@@ -31,7 +31,7 @@ compile_scipy() {
 prepare_scipy() {
   once scipy-tools install_scipy_tools "$here/with_scipy/requirements.txt" steps/environment
   once scipy-source fetch_scipy "$here"/with_scipy/{edits.sh,one_thread.h}
-  once scipy-configure configure_scipy steps/scipy-tools <(print_cross_file)
+  once scipy-configure configure_scipy steps/scipy-tools <(print_configuration)
 }
 
 build_scipy() {

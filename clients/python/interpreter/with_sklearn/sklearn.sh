@@ -61,7 +61,7 @@ compile_sklearn() {
 build_sklearn() {
   once sklearn-source fetch_sklearn <(declare -f edit_sklearn use_our_scipy optimise_inner_loops \
     keep_callbacks_in_one_process read_html_as_resources)
-  once sklearn-configure configure_sklearn steps/sklearn-source <(print_cross_file)
+  once sklearn-configure configure_sklearn steps/sklearn-source <(print_configuration)
   once sklearn compile_sklearn steps/{numpy-headers,sklearn-configure} scipy/build/scipy/*/cython_*.pxd \
     "$here"/with_numpy/{collect,isolate}.py "$here/with_sklearn/requirements.txt"
 }
