@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # vcp prepares Python packages with the Python client's code, and works without that being installed.
 set(bundler __init__.py archive.py bundle.py command.py loader.py resolver.py run_pip.py)
-list(TRANSFORM bundler PREPEND "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp/packages/")
-vcp_embed(bundler_files HEADER_IN submit NAMESPACE vcp::cli TYPE BundlerFile PREFIX packages/ FILES ${bundler})
+list(TRANSFORM bundler PREPEND packages/)
+list(APPEND bundler interpreter.py base/errors.py)
+set(client "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp")
+list(TRANSFORM bundler PREPEND "${client}/")
+vcp_embed(bundler_files HEADER_IN submit NAMESPACE vcp::cli TYPE BundlerFile PREFIX vcp_bundler/
+          BASE "${client}" FILES ${bundler})
 vcp_embed(layout_files HEADER_IN models/finding NAMESPACE vcp::cli TYPE LayoutFile PREFIX models/
           FILES "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp/models/model_files.json")
 

@@ -8,7 +8,7 @@ namespace vcp::cli {
 
 /// A source file of the Python code that prepares packages, embedded at build time.
 struct BundlerFile {
-  std::string_view path;  ///< such as "packages/bundle.py"
+  std::string_view path;  ///< such as "vcp_bundler/packages/bundle.py"
   std::string_view content;
 };
 

@@ -45,7 +45,8 @@ Result<std::string> run_bundler(const std::vector<std::string>& requirements,
                                 const std::string& program) {
   return with_temporary_folder(
       "vcp-bundler", [&](const std::string& folder) -> Result<std::string> {
-        VCP_TRY(make_folder(folder + "/packages"));
+        VCP_TRY(make_folder(folder + "/vcp_bundler/base"));
+        VCP_TRY(make_folder(folder + "/vcp_bundler/packages"));
         for (const BundlerFile& file : bundler_files()) {
           VCP_TRY(write_file(folder + "/" + std::string(file.path), file.content, 0600));
         }
@@ -54,7 +55,7 @@ Result<std::string> run_bundler(const std::vector<std::string>& requirements,
         std::vector<std::string> words{
             "python3", "-c",
             "import sys; sys.path[:] = [sys.argv.pop(1), *filter(None, sys.path)]; "
-            "import packages.command; packages.command.main()",
+            "from vcp_bundler.packages import command; command.main()",
             folder, "--interpreter=" + program};
         words.insert(words.end(), requirements.begin(), requirements.end());
         return output_of_program(words);

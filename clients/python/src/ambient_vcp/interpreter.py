@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The interpreters that run functions on nodes: each is CPython in one WebAssembly module."""
+"""The interpreters that run functions on nodes: each is CPython in one WebAssembly module.
+
+`vcp` embeds this module and `base.errors`, so they may import nothing else of the client.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,8 @@ from .base.errors import MeshError, warn
 
 PACKAGE = Path(__file__).parent
 OTHER_HASH = 3  # The build script's exit status if other tools than Debian 12's built the module.
-DEFAULT_VERSION = "3.11"
+RELEASES = {"3.11": "3.11.2", "3.13": "3.13.5"}  # of the interpreters, by version of Python
+DEFAULT_VERSION, NEWEST_VERSION = RELEASES
 
 # The top-level modules with native code. They select an interpreter, and are never sent.
 LINKED_MODULES = frozenset({"numpy", "pandas", "scipy", "sklearn"})
@@ -124,21 +128,21 @@ PLAIN_313 = Interpreter(
     "python313",
     "f309b4d4b889d255000437aaa5ccb79490092ddb24a7e19e2c279e30e541ef50",
     build_options=("--3.13",),
-    version="3.13",
+    version=NEWEST_VERSION,
 )
 NUMPY_313 = Interpreter(
     "python313-numpy",
     "c0af2a72ebb41994098ee19ac28d98395533e851f3a81538362e0c2dfef66b7e",
     NUMPY.provides,
     ("--3.13-numpy",),
-    version="3.13",
+    version=NEWEST_VERSION,
 )
 SCIPY = Interpreter(
     "python-scipy",
     "322323eadefc75354454d5925a65957cd3135ca41f2f1cfacb6d39804f698429",
     NUMPY.provides | {"scipy"},
     ("--scipy",),
-    version="3.13",
+    version=NEWEST_VERSION,
     memory_mb=512,
 )
 SKLEARN = Interpreter(
@@ -146,7 +150,7 @@ SKLEARN = Interpreter(
     "c30a7dfb2f33763f40001b4da6d587ac2d33fdbda4044e51db65c06d94369aea",
     PANDAS.provides | {"scipy", "sklearn", "cloudpickle", "joblib", "narwhals", "threadpoolctl"},
     ("--sklearn",),
-    version="3.13",
+    version=NEWEST_VERSION,
     memory_mb=512,
 )
 ALL = (PLAIN, NUMPY, PANDAS, PLAIN_313, NUMPY_313, SCIPY, SKLEARN)  # in the order of preference
@@ -178,9 +182,8 @@ def installed(name: str) -> Path | None:
 
 def checked_version(given: object) -> str | None:
     """Returns the value of the option `python_version`. Raises ValueError if nodes lack it."""
-    versions = sorted({it.version for it in ALL})
-    if given is not None and str(given) not in versions:
-        raise ValueError(f"python_version is {' or '.join(versions)}, not {given!r}")
+    if given is not None and str(given) not in RELEASES:
+        raise ValueError(f"python_version is {' or '.join(RELEASES)}, not {given!r}")
     return None if given is None else str(given)
 
 

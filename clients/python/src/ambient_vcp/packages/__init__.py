@@ -3,5 +3,5 @@
 
 `resolver` finds their files, `archive` packs and compiles them, `bundle` caches the archives, and
 `loader` unpacks them in a task. `vcp` embeds these modules and starts them through `command`, so
-only `remote` may import the rest of the client or its dependencies.
+only `remote` may import the client's dependencies, or more of the client than `interpreter`.
 """

@@ -15,9 +15,9 @@ from hashlib import sha256
 from pathlib import Path
 from urllib.request import url2pathname
 
+from ..interpreter import DEFAULT_VERSION
 from . import archive
 from .resolver import (
-    DEFAULT_PYTHON,
     LINKED,
     WITH_PANDAS,
     Distribution,
@@ -72,7 +72,7 @@ class Bundle:
         return {COMPILER: self.folder / "archive.py", SOURCES: self.folder / "sources"}
 
 
-def prepare(requirements: Sequence[str], python: str = DEFAULT_PYTHON) -> Bundle:
+def prepare(requirements: Sequence[str], python: str = DEFAULT_VERSION) -> Bundle:
     """Returns the bundle for the requirements and a version of Python, and makes it if the cache
     has no intact one. The same requirements therefore keep their versions. Raises PackageError."""
     for requirement in requirements:

@@ -8,12 +8,9 @@ import os
 import sys
 from pathlib import Path
 
+from ..interpreter import ALL, DEFAULT_VERSION, NEWEST_VERSION, SKLEARN
 from . import bundle
-from .resolver import DEFAULT_PYTHON, NEWEST_PYTHON, PackageError
-
-# The names of the interpreters, by version of Python.
-OLDEST = ("python", "python-numpy", "python-pandas")
-NEWEST = ("python313", "python313-numpy", "python-scipy", "python-sklearn")
+from .resolver import PackageError
 
 
 def describe(packages: bundle.Bundle) -> dict[str, object]:
@@ -40,12 +37,12 @@ def _as_flags(files: dict[str, Path]) -> list[str]:
 def _prepare(interpreter: str, requirements: list[str]) -> bundle.Bundle:
     """`interpreter` is a module's name or file. For others than ours, VCP_PYTHON_VERSION counts."""
     name = Path(interpreter).name.removesuffix(".wasm")
-    python = NEWEST_PYTHON if name in NEWEST else os.environ.get("VCP_PYTHON_VERSION")
-    if name in OLDEST or python != NEWEST_PYTHON:
-        return bundle.prepare(requirements, DEFAULT_PYTHON)
+    versions = {it.name: it.version for it in ALL}
+    if versions.get(name, os.environ.get("VCP_PYTHON_VERSION")) != NEWEST_VERSION:
+        return bundle.prepare(requirements, DEFAULT_VERSION)
     # With this requirement, the packages must accept the pure ones that the interpreter contains.
-    more = ["scikit-learn"] if name == "python-sklearn" else []
-    return bundle.prepare([*requirements, *more], python)
+    more = ["scikit-learn"] if name == SKLEARN.name else []
+    return bundle.prepare([*requirements, *more], NEWEST_VERSION)
 
 
 def main() -> None:

@@ -10,12 +10,13 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ..base.errors import MeshError
+from ..interpreter import NEWEST_VERSION
 from ..tasks.submission import submission
 from ..tasks.uploads.content import Content
 from ..tasks.work import Work
 from . import bundle
 from .bundle import Bundle
-from .resolver import NEWEST_PYTHON, PROJECTS_WITH_SCIPY, PackageError, without_extras
+from .resolver import PROJECTS_WITH_SCIPY, PackageError, without_extras
 
 Requirement = str | os.PathLike[str]
 
@@ -93,10 +94,10 @@ def _prepare(requirements: tuple[str, ...], python: str) -> Bundle:
         return bundle.prepare(requirements, python)
     except PackageError as error:
         problem = str(error)
-    if python != NEWEST_PYTHON:
+    if python != NEWEST_VERSION:
         with contextlib.suppress(PackageError):
-            newer = bundle.prepare(requirements, NEWEST_PYTHON)
+            newer = bundle.prepare(requirements, NEWEST_VERSION)
             if newer.versions.keys() & PROJECTS_WITH_SCIPY:
                 return newer
-            problem += f'\nThey can run with python_version="{NEWEST_PYTHON}".'
+            problem += f'\nThey can run with python_version="{NEWEST_VERSION}".'
     raise MeshError(problem)

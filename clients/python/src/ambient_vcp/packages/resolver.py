@@ -18,17 +18,16 @@ from email.parser import BytesHeaderParser
 from importlib.util import find_spec
 from pathlib import Path
 
-RELEASES = {"3.11": "3.11.2", "3.13": "3.13.5"}  # of the interpreters, by version of Python
-DEFAULT_PYTHON, NEWEST_PYTHON = RELEASES
+from ..interpreter import DEFAULT_VERSION, NEWEST_VERSION, RELEASES
 
 # The projects on PyPI whose native code is part of an interpreter, and those that need the newest.
 LINKED = {"numpy": "2.4.6", "pandas": "3.1.2", "scipy": "1.18.1", "scikit-learn": "1.10.0"}
 PROJECTS_WITH_SCIPY = frozenset({"scipy", "scikit-learn"})
 # The pure packages that the interpreter with pandas has already imported, by version of Python. The
 # newer one is also the interpreter with scikit-learn.
-WITH_PANDAS = {DEFAULT_PYTHON: {"python-dateutil": "4.0.0"}}
-WITH_PANDAS[NEWEST_PYTHON] = {
-    **WITH_PANDAS[DEFAULT_PYTHON],
+WITH_PANDAS = {DEFAULT_VERSION: {"python-dateutil": "4.0.0"}}
+WITH_PANDAS[NEWEST_VERSION] = {
+    **WITH_PANDAS[DEFAULT_VERSION],
     "cloudpickle": "3.1.3",
     "joblib": "1.6.0",
     "narwhals": "2.31.0",
@@ -120,7 +119,7 @@ def _can_run(optional: str, python: str) -> bool:
         names = {each.name for each in resolve([optional], python)}
     except PackageError:
         return False
-    return bool(names) and (python == NEWEST_PYTHON or not names & PROJECTS_WITH_SCIPY)
+    return bool(names) and (python == NEWEST_VERSION or not names & PROJECTS_WITH_SCIPY)
 
 
 def _solve(
