@@ -157,6 +157,12 @@ def test_nothing_travels_that_is_not_marked(mesh):
         send("absent")
 
 
+def test_an_empty_folder_that_stays_behind_gets_a_warning(mesh):
+    Path("data/empty").mkdir()
+    with pytest.warns(MeshWarning, match="data/empty is not sent"):
+        assert mesh.function(lambda it: len(os.listdir(it)))(send("data")) == 2
+
+
 def test_the_files_that_calls_write_come_back(mesh):
     @mesh.function(out="results")
     def double(path):

@@ -8,6 +8,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
+from ..base.errors import warn
 from ..tasks.files import listed
 from ..tasks.uploads.content import Content
 
@@ -72,4 +73,7 @@ def contents_of(place: str, source: Path | bytes) -> dict[str, Content]:
                 f"{path} cannot be sent: a link leads from the marked folder to {path.resolve()}; "
                 "mark that file itself, or use files=, which follows links"
             )
+    empty = (at for at, folders, names in os.walk(source) if not folders and not names)
+    if files and (folder := next(empty, None)):
+        warn(f"{folder} is not sent: it has no files")
     return {name: Content.of(path) for name, path in files}
