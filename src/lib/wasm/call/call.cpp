@@ -77,6 +77,7 @@ Outcome Call::finish() {
   }
   outcome.detail += describe_shortages(shortages, outcome.status, invocation);
   take_files(outcome);
+  warn_of_discarded_result(outcome);
   if (outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code) {
     outcome.output = std::move(output);
   }
@@ -99,6 +100,18 @@ void Call::take_files(Outcome& outcome) {
     const bool is_too_large = written.error().code == Code::too_large;
     outcome.status = is_too_large ? RunStatus::output_too_large : RunStatus::node_error;
     outcome.detail = std::move(written.error().message);
+  }
+}
+
+/// Ends the log with a warning if the program may have left a result outside /out. Clients can see
+/// for themselves that a program has kept no file at all, and warn of that.
+void Call::warn_of_discarded_result(const Outcome& outcome) {
+  if (outcome.status != RunStatus::ok || !outcome.files || outcome.files->count() == 0) return;
+  if (invocation.output_directory->path != "out") return;  // A segment has no /out.
+  if (const std::string path = wasi.files->discarded_result(); !path.empty()) {
+    log.append(fmt::format(
+        "warning: {} was discarded; write results under /out, and temporary files under /tmp\n",
+        path));
   }
 }
 

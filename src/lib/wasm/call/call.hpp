@@ -91,6 +91,7 @@ class Call {
  private:
   void settle_gas(Outcome& outcome);
   void take_files(Outcome& outcome);
+  void warn_of_discarded_result(const Outcome& outcome);
 
   std::uint64_t gas_limit_;
 };

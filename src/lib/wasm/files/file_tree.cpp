@@ -111,6 +111,12 @@ std::size_t names_added_by(std::string_view path, std::string_view previous) {
   return static_cast<std::size_t>(std::count(own, path.end(), '/') + 1);
 }
 
+bool may_be_result(std::string_view path) {
+  // The length comes first, so that a deep tree does not take quadratic time.
+  return path.size() <= kMaxName && !path.starts_with("tmp/") && !path.starts_with("~/") &&
+         !path.starts_with('.') && !path.contains("/.") && !path.contains("__pycache__/");
+}
+
 }  // namespace
 
 std::string scratch_input_problem(std::vector<std::string_view> paths) {
@@ -492,6 +498,17 @@ Result<OutputFiles> FileTree::written() {
   }
   std::ranges::sort(files, {}, &OutputFiles::File::path);
   return OutputFiles(std::move(files));
+}
+
+std::string FileTree::discarded_result() const {
+  std::string found;
+  if (!scratch_) return found;
+  for_each_file(*root_, [&](const std::string& path, const TreeNodePtr& node) {
+    const WritableFile* const file = node->stored.get();
+    const bool is_lost = file != nullptr && file->has_own_bytes() && !file->counts_in(Area::output);
+    if (is_lost && found.empty() && may_be_result(path)) found = path;
+  });
+  return found;
 }
 
 }  // namespace vcp::wasm

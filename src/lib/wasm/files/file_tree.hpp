@@ -106,6 +106,10 @@ class FileTree {
   /// long for a result. Any other error comes from the disk.
   [[nodiscard]] Result<OutputFiles> written();
 
+  /// Returns the path of the first file in scratch space that may be a result, or "". Those in /tmp
+  /// and the hidden ones, in which programs keep caches, are not.
+  [[nodiscard]] std::string discarded_result() const;
+
  private:
   friend class TreeReader;
   friend class TreeWriter;

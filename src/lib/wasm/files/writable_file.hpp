@@ -52,6 +52,8 @@ class WritableFile {
   WritableFile& operator=(const WritableFile&) = delete;
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
+  /// Returns whether the program has written any of its bytes.
+  [[nodiscard]] bool has_own_bytes() const { return size_ > shared_bytes_; }
   [[nodiscard]] bool counts_in(Area area) const {
     return (area == Area::output ? names_.output : names_.scratch) > 0;
   }

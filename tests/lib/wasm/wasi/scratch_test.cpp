@@ -127,6 +127,15 @@ TEST_F(Scratch, MakesEverythingWritableAndKeepsOnlyTheOutput) {
   EXPECT_EQ(result(outcome), (Files{{"c", "xx"}}));
 }
 
+TEST_F(Scratch, WarnsOfAResultThatIsLeftBesideTheOutput) {
+  const std::string kept = file("out/a", 1);
+  EXPECT_THAT(perform({kept, file("data/b", 1)}).log, testing::HasSubstr("data/b was discarded"));
+  EXPECT_THAT(perform({kept, create("data/deep/small"), append(1)}).log,
+              testing::HasSubstr("data/deep/small was discarded"));
+  EXPECT_EQ(perform({kept, file("tmp/b", 1), file(".cache", 1), file("lock", 0)}).log, "");
+  EXPECT_EQ(perform({file("b", 1), link("b", "out/b")}).log, "");
+}
+
 TEST_F(Scratch, NeedsNeitherInputNorOutputFiles) {
   const Outcome outcome = perform({file("tmp/a", 1), open("out")}, {.scratch = limited().scratch});
   EXPECT_EQ(numbers(outcome), (Numbers{0, kNoEntry}));
