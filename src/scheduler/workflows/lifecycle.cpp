@@ -162,8 +162,12 @@ void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& re
 
 void Lifecycle::wait_for_quota(TaskEntry& entry, const Lease& lease, const Report& report) {
   leases_.note_end(entry, lease, RunStatus::handed_back, report.detail);
-  // The node may have made up a state that is too large, so others are preferred in the end.
-  refusals_.note_drop(entry, lease.node, /*is_loss=*/false);
+  // The node keeps its seat, because new draws would select those that forge a smaller state.
+  if (Task& task = tasks_.edit(entry); task.stretches && !is_fetching_state(task)) {
+    Stretches stretches = *task.stretches;
+    stretches.seats.push_back(nodes_.seat_of(lease));
+    task.stretches = std::move(stretches);
+  }
   const std::uint32_t doublings = std::min(refusals_.note_hand_back(entry, report), 20U);
   requeue(entry, std::min(kLeastQuotaWait * (std::int64_t{1} << doublings), kMaxQuotaWait));
 }

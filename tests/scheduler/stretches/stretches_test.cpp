@@ -154,6 +154,24 @@ TEST(Stretches, WaitForRoomInTheQuotaWithoutBlame) {
   mesh.expect_true_result();
 }
 
+TEST(Stretches, KeepTheirReplicasWhileTheQuotaIsFull) {
+  LongMesh mesh(20);
+  const Conduct refused{.alters = [](Report& report) {
+    report.outcome = RunStatus::handed_back;
+    report.over_quota = true;
+  }};
+  for (const char* const id : {"a", "b"}) mesh.join(id, refused);
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  const std::vector<Offer> first = mesh.offers();
+  ASSERT_EQ(first.size(), 2U);
+  for (const char* const id : {"liar-1", "liar-2"}) mesh.join(id, {.lies_from = 1});
+  for (const Offer& offer : first) mesh.answer(offer);
+  mesh.play_until([&] { return mesh.leases_of["a"] == 4; });
+  mesh.conducts["a"] = mesh.conducts["b"] = {};
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.leases_of["liar-1"] + mesh.leases_of["liar-2"], 0);
+}
+
 TEST(Stretches, RefuseClaimsThatNoRunCanMake) {
   const std::vector<std::function<void(Claim&, RunStatus&)>> changes{
       [](Claim& claim, RunStatus&) { claim.checkpoints.clear(); },
