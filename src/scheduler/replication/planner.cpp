@@ -75,6 +75,8 @@ Plan Planner::plan_for_stretches(const Task& task, const TrackRecord& record) co
   const NodePool others{.nodes = nodes - 1, .error_rate = mean_error_rate()};
   Plan made = choose_plan(record, others, terms, std::max(left, 0.0)).value();
   made.verification.distinct_owners = asked.distinct_owners;
+  // A referee costs one interval, whereas a tied vote would lose all the verified work.
+  if (made.verification.mode == VerificationMode::quorum) made.verification.referee = true;
   return made;
 }
 

@@ -313,6 +313,15 @@ TEST(LongAuto, KeepsTheRiskOfAllItsTeamsWithinMaxWrong) {
   EXPECT_LE(mesh.current()->stretches->wrong, 0.01);
 }
 
+TEST(LongAuto, SurvivesOneLiarAmongTwoNodes) {
+  LongMesh mesh(30);
+  mesh.join("a-liar", {.lies_from = 13});
+  mesh.join("b");
+  mesh.begin(LongMesh::spec_of({.mode = VerificationMode::automatic, .max_wrong = 0.007}));
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.caught(), Names{"a-liar"});
+}
+
 TEST(LongAuto, ExpectsColludersToGatherInTheSeats) {
   const auto risk_of_team = [](double team) {
     const PlanTerms terms{.recheck_cost = 100, .trusted_after = UINT32_MAX, .team = team};
