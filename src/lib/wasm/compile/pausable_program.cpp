@@ -67,9 +67,14 @@ Result<std::shared_ptr<const SecondCopy>> PausableProgram::second_copy(
       SecondCopy{.module = std::move(module),
                  .offsets = std::move(rewritten.offsets),
                  .function = function,
-                 .name = std::string(function_name(binary_, function))});
+                 .name = std::string(function_name(binary_, function)),
+                 .bytes = rewritten.binary.size()});
   const std::lock_guard lock(mutex_);
-  if (copies_.size() >= kMaxSecondCopies) copies_.clear();
+  if (copies_.size() >= kMaxSecondCopies || copied_bytes_ > kMaxSecondCopyBytes) {
+    copies_.clear();
+    copied_bytes_ = 0;
+  }
+  copied_bytes_ += copy->bytes;
   copies_[function] = copy;
   return copy;
 }

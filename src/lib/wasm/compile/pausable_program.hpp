@@ -20,12 +20,16 @@ namespace vcp::wasm {
 /// The most second copies that one call may use. Each takes up a few of the process's mappings.
 inline constexpr std::size_t kMaxSecondCopies = 4'096;
 
+/// The most bytes that their binaries may have in all. Each copy imports all the module's globals.
+inline constexpr std::size_t kMaxSecondCopyBytes = std::size_t{64} << 20;
+
 /// The second copy of a function, in machine code.
 struct SecondCopy {
   ModulePtr module;
   OffsetMap offsets;
   std::uint32_t function = 0;
-  std::string name;  ///< that of the function, or empty
+  std::string name;       ///< that of the function, or empty
+  std::size_t bytes = 0;  ///< of its binary
 };
 
 /// The parts of a Program that only the pausable variant has. Thread-safe.
@@ -47,8 +51,9 @@ class PausableProgram {
   std::string binary_;  ///< without its data
   DecodedModule module_;
   PausePlan plan_;
-  std::mutex mutex_;  // guards the member below
+  std::mutex mutex_;  // guards the members below
   std::map<std::uint32_t, std::shared_ptr<const SecondCopy>> copies_;
+  std::size_t copied_bytes_ = 0;
 };
 
 }  // namespace vcp::wasm

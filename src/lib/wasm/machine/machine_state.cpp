@@ -21,7 +21,12 @@ std::unexpected<Error> misfit(std::string_view what) {
 class MachineStateReader {
  public:
   MachineStateReader(std::string_view bytes, SiteCatalog& sites)
-      : in_(bytes), sites_(sites), plan_(sites.plan()), module_(plan_.module) {}
+      : in_(bytes), sites_(sites), plan_(sites.plan()), module_(plan_.module) {
+    // A search for each element of a large table would take longer than a call's time limit.
+    for (std::uint32_t i = 0; i < module_.functions.size(); ++i) {
+      is_canonical_.push_back(canonical_function(module_, i) == i);
+    }
+  }
 
   Result<MachineState> run() {
     VCP_TRY_ASSIGN(const Words header, words(WordTypes(3, ValueType::i64)));
@@ -89,14 +94,14 @@ class MachineStateReader {
   [[nodiscard]] bool is_value_of(ValueType type, std::uint64_t value) const {
     if (type == ValueType::i32 || type == ValueType::f32) return value <= UINT32_MAX;
     if (type != ValueType::funcref) return type != ValueType::exnref;
-    return value <= module_.functions.size() &&
-           canonical_function(module_, static_cast<std::uint32_t>(value - 1)) == value - 1;
+    return value <= is_canonical_.size() && is_canonical_[static_cast<std::size_t>(value - 1)];
   }
 
   Reader in_;
   SiteCatalog& sites_;
   const PausePlan& plan_;
   const DecodedModule& module_;
+  std::vector<bool> is_canonical_;  // for each function
 };
 
 bool holds_exception(const Frame& frame) {

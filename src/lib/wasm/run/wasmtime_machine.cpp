@@ -59,6 +59,12 @@ bool WasmtimeMachine::add_second_copy(std::uint32_t function) {
           fmt::format("more than {} different functions had to be resumed", kMaxSecondCopies));
       return false;
     }
+    if (copied_bytes_ > kMaxSecondCopyBytes) {
+      call.stop(RunStatus::node_error,
+                fmt::format("the functions that had to be resumed have more than {} bytes",
+                            kMaxSecondCopyBytes));
+      return false;
+    }
     auto copy = program_.pausable->second_copy(function, call.invocation.stop);
     call.check_time();
     if (!copy) {
@@ -66,6 +72,7 @@ bool WasmtimeMachine::add_second_copy(std::uint32_t function) {
                 fmt::format("function {} cannot be resumed: {}", function, copy.error().message));
     }
     if (call.stopped() || !link(*(*copy)->module)) return false;
+    copied_bytes_ += (*copy)->bytes;
     copies_[function] = std::move(*copy);
   }
   run_.expect_traps_in(*copies_[function]);

@@ -51,6 +51,7 @@ class WasmtimeMachine : public MachineEngine {
   std::vector<wasmtime_table_t> tables_;
   std::vector<wasmtime_global_t> slots_;  ///< those that have been used so far
   std::map<std::uint32_t, std::shared_ptr<const SecondCopy>> copies_;
+  std::size_t copied_bytes_ = 0;
 };
 
 }  // namespace vcp::wasm
