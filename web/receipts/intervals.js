@@ -34,6 +34,7 @@ export function areIntervalsConsistent(receipt, isRechecked) {
   const parts = [receipt.checkpoints, receipt.limits?.checkpoint_interval];
   if (parts.some((part) => (part !== undefined) !== isExpected)) return false;
   if (!isExpected) return true;
+  if (receipt.size !== 1 || "clock_ns" in receipt) return false;
   const checks = receipt.checkpoints;
   if (!kCounts.every((name) => isCount(checks[name])) || !Array.isArray(checks.rerun)) return false;
   const votes = checks.fewest_votes;

@@ -45,6 +45,8 @@ bool are_intervals_consistent(Member receipt, bool is_rechecked) {
     return false;
   }
   if (!is_expected) return true;
+  // A replay of intervals would skip the other ranks, and what a segment hands on.
+  if (receipt["size"].integer() != 1 || receipt["clock_ns"].exists()) return false;
   const Member checks = receipt["checkpoints"];
   const auto is_count = [&](std::string_view name) { return checks[name].integer() >= 0; };
   if (!std::ranges::all_of(kCountsOfChecks, is_count)) return false;

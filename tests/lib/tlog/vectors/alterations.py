@@ -479,6 +479,8 @@ def checks_of_intervals() -> Iterator[Json]:
         ("without its votes", "receipt", [[votes]]),
         ("with a negative count", "receipt", [["/checkpoints/outvoted", -1]]),
         ("as a proof", "receipt", [["/verification/mode", "proof"]]),
+        ("as a segment with checkpoints", "receipt", [["/clock_ns", 0]]),
+        ("as a gang with checkpoints", "receipt", [["/size", 2], ["/answers/1/rank", 1]]),
         ("with no list of reruns", "receipt", [[rerun, {}]]),
         ("with interval 0 rerun", "receipt", [[rerun, [intervals(0, 1)]]]),
         ("with a range that runs back", "receipt", [[rerun, [intervals(2, 1)]]]),

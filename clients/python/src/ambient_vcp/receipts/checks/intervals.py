@@ -21,6 +21,8 @@ def check_intervals(receipt: Json) -> None:
     )
     if not is_expected:
         return
+    is_single = same(receipt["size"], 1) and "clock_ns" not in receipt
+    require(is_single, "gangs and segments have no checkpoints")
     checks = receipt["checkpoints"]
     counts = {name: integer(checks[name]) for name in COUNTS}
     votes = checks["fewest_votes"]
