@@ -7,6 +7,8 @@ endforeach()
 # Files that no program of this build has. These targets let the compiler and clang-tidy see them.
 add_library(consumer OBJECT EXCLUDE_FROM_ALL consumer/main.cpp)
 target_link_libraries(consumer PRIVATE vcp::client vcp::zk vcp::log)
+add_library(toolchain_parts OBJECT EXCLUDE_FROM_ALL e2e/toolchain/throwing.cpp ../clients/c/runtime/start.cpp)
+target_compile_options(toolchain_parts PRIVATE -Wno-attributes)  # Exports exist only in WebAssembly.
 add_library(store_without_postgresql OBJECT EXCLUDE_FROM_ALL ../src/lib/store/postgresql/not_built.cpp)
 target_include_directories(store_without_postgresql PRIVATE ../src/lib/store)
 target_link_libraries(store_without_postgresql PRIVATE vcp::store)

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <exception>
 
+// NOLINTBEGIN(readability-identifier-naming): the linker and the C library set these names.
 extern "C" {
 
 void __wasm_call_ctors();
@@ -18,3 +19,4 @@ int __main_void();
   }
 }
 }
+// NOLINTEND(readability-identifier-naming)
