@@ -82,6 +82,7 @@ build_numpy_headers() {
   build_sysroot
   if [ "$version" = 3.11 ]; then build_python; else configure_for_target; fi
   once tools install_tools "$here/with_numpy/tools-$version.txt" steps/environment
+  [ "$version" = 3.11 ] || once cython make_cython_reproducible steps/tools
   once numpy-source fetch_numpy <(declare -f edit_numpy declare_subroutines correct_types raise_flags)
   once numpy-configure configure_numpy steps/numpy-source <(print_configuration)
   once numpy-headers install_numpy_headers steps/{numpy-configure,tools}

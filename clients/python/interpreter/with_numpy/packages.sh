@@ -20,6 +20,15 @@ install_tools() {
   from_pypi install "$here/with_numpy/tools-$version.txt" --only-binary :all:
 }
 
+# Before version 3.3, Cython's shared module has the name of a temporary folder in it, and its parts
+# in the order of the file system. Each edit first checks whether it has been made.
+make_cython_reproducible() {
+  local file
+  file=$(echo environment/lib/python*/site-packages/Cython/Build/SharedModule.py)
+  grep -qF 'sorted(os.listdir' "$file" || edit 's/os\.listdir\(.*\)/sorted(&)/' "$file"
+  grep -qF 'basename(pyx_file)' "$file" || edit 's/Descriptor\(pyx_file/&, os.path.basename(pyx_file)/' "$file"
+}
+
 # fetch_package NAME[:ARCHIVE] VERSION SHA256 [FUNCTION]: unpacks a source archive from PyPI into
 # ./NAME. The function edits the sources first, in their top folder. Files that are as they were keep
 # their dates, so only what has changed is compiled again.

@@ -139,7 +139,7 @@ NUMPY_313 = Interpreter(
 )
 SCIPY = Interpreter(
     "python-scipy",
-    "322323eadefc75354454d5925a65957cd3135ca41f2f1cfacb6d39804f698429",
+    "f248d6aa40df935eb6577f605b54c6f77167a95ead5e0da5d92ef0e4342e0ef9",
     NUMPY.provides | {"scipy"},
     ("--scipy",),
     version=NEWEST_VERSION,
@@ -147,7 +147,7 @@ SCIPY = Interpreter(
 )
 SKLEARN = Interpreter(
     "python-sklearn",
-    "c30a7dfb2f33763f40001b4da6d587ac2d33fdbda4044e51db65c06d94369aea",
+    "83993332ed92bed9d5fb678c8854d4567178c8f3509bc418150f6592e4d974c8",
     PANDAS.provides | {"scipy", "sklearn", "cloudpickle", "joblib", "narwhals", "threadpoolctl"},
     ("--sklearn",),
     version=NEWEST_VERSION,
