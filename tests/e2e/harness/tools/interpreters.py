@@ -107,7 +107,7 @@ def _environment(name, python, wanted):
 
 def _build_python(name, inputs, *options):
     work = CACHE / "interpreter"
-    with locked(work / name):  # The build has its own locks for what the interpreters share.
+    with locked(work / "built" / name):  # The build takes the lock of `work / name` itself.
         built = _build(ROOT / "clients" / "python" / "interpreter", inputs, work, name, *options,
                        statuses=(0, NOT_THE_PINNED_BYTES))
         packaged = PACKAGE / name
