@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import re
 from collections.abc import Awaitable, Callable
 from hashlib import sha256
@@ -47,7 +48,7 @@ class Modules:
 
     async def upload(self, program: Program) -> str:
         """Returns the id of a module given by id, name or content. Uploads it once per client."""
-        known = None if isinstance(program, bytes) else interpreter.named(program)
+        known = interpreter.named(program) if isinstance(program, (str, os.PathLike)) else None
         if isinstance(program, str) and program.startswith("sha256:"):
             id = IdFromServer(program) if program in self._passed_on else program
         elif isinstance(program, str) and NAME.fullmatch(program) and not Path(program).is_file():
