@@ -262,7 +262,7 @@ def test_a_node_runs_by_hand_and_shows_its_work(blocks, coordinator, garage, cer
                         requirements=tasks.requirements(max_execution_time_sec=TIMEOUT_SEC))
     garage.machine.wait_until("vcp-node status | grep '^physics  *3 '")
     garage.run_block(show_status)
-    assert "--only-when" in garage.run(quoted(NODES, "vcp-node --help"))
+    assert "--only-when" in garage.run("vcp-node --help")
     garage.interrupt()
     assert "has stopped" in garage.run("vcp-node status")
     coordinator.run(f"{quoted(NODES, 'vcp nodes rm')} garage --server https://vcp.example.org")
