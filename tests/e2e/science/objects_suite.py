@@ -234,10 +234,8 @@ def test_counts_that_libsvm_leaves_uninitialised_are_replaced():
     assert_equal(answers(found, X), answers(model, X))
 
 
-def test_splines_of_a_constant_feature_come_back():
-    data = np.c_[A, 0 * A]
-    found = returned((preprocessing.SplineTransformer(), data), lambda it: it[0].fit(it[1]))
-    assert_equal(found.transform(data), preprocessing.SplineTransformer().fit_transform(data))
+def test_splines_of_a_constant_feature_travel_both_ways():
+    check_round_trip(preprocessing.SplineTransformer(), np.c_[A, 0 * A], None)
 
 
 def test_a_tree_comes_back_only_inside_its_estimator():

@@ -82,10 +82,9 @@ def _public_recipe(form: str, value: Any) -> Recipe | None:
         recipe = plain, ((data, tuple(places)) if layout == "coo" else (data, *places), shape)
         return recipe if plain is kind else (kind, (Result(recipe),))
     if form == "spline":
-        arguments, extrapolate, axis = science.spline(value).values()
-        if kind.__name__ in ("BPoly", "BSpline", "PPoly"):
-            return kind, (*arguments, extrapolate, axis)
-        call = "construct_fast", value.c, value.x, extrapolate, axis
+        # The constructor would refuse the knots that SplineTransformer gives a constant feature.
+        arguments = (value.t, value.c, value.k) if hasattr(value, "t") else (value.c, value.x)
+        call = "construct_fast", *arguments, value.extrapolate, value.axis
         return Result((operator.methodcaller, call)), (kind,)
     if form == "distribution" and (parts := science.distribution(value)):
         if parts["generator"] is None:

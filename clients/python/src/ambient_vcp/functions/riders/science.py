@@ -153,7 +153,7 @@ def sparse(value: Any) -> dict[str, Any]:
     return dict(shape=tuple(map(int, value.shape)), data=data, places=places)
 
 
-def spline(value: Any) -> dict[str, Any]:
+def _spline(value: Any) -> dict[str, Any]:
     move, axis = sys.modules["numpy"].moveaxis, value.axis
     if hasattr(value, "t"):
         arguments = [value.t, move(value.c, 0, axis), value.k]
@@ -246,7 +246,7 @@ READERS: dict[str, Any] = {
     ),
     "slice": lambda it: {"limits": [it.start, it.stop, it.step]},
     "sparse": sparse,
-    "spline": spline,
+    "spline": _spline,
     "tree": lambda it: None,
     "tuple": lambda it: dict(
         fields=dict(zip(it._fields, it, strict=True)), state=getattr(it, "__dict__", {})
