@@ -61,7 +61,8 @@ def send(layer: Layer, value: Any) -> Any:
         return layer.reduce(*reduced(value))
     _give_functions(layer, state)
     generators = layer.random_generators.copy()
-    tree = layer.reduce(*(_tree_recipe(value) if form == "tree" else reduced(value)))
+    is_tree = type_name(kind) == "sklearn.tree._tree.Tree"
+    tree = layer.reduce(*(_tree_recipe(value) if is_tree else reduced(value)))
     layer.random_generators[:] = generators  # Estimators copy theirs in any pool of workers.
     return tree
 

@@ -189,8 +189,7 @@ _SKLEARN = {
     },
     "mapping": {"sklearn.utils": "Bunch"},
     "tuple": {"sklearn.impute._iterative": "_ImputerTriplet"},
-    # It can be sent, but returns only inside its estimator, which checks the width of the data.
-    "tree": {"sklearn.tree._tree": "Tree"},
+    # A Tree is not listed. It returns only inside its estimator, which checks the data's width.
     "predictor": {"sklearn.ensemble._hist_gradient_boosting.predictor": "TreePredictor"},
     "named": {
         "sklearn.feature_selection": """

@@ -247,7 +247,6 @@ READERS: dict[str, Any] = {
     "slice": lambda it: {"limits": [it.start, it.stop, it.step]},
     "sparse": sparse,
     "spline": _spline,
-    "tree": lambda it: None,
     "tuple": lambda it: dict(
         fields=dict(zip(it._fields, it, strict=True)), state=getattr(it, "__dict__", {})
     ),
