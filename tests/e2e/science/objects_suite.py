@@ -11,7 +11,10 @@ import scipy
 import sklearn
 from scipy import interpolate, optimize, sparse, stats
 from sklearn import base, cluster, linear_model, metrics, model_selection, pipeline, preprocessing
+from sklearn.ensemble import GradientBoostingRegressor
 from sklearn.feature_extraction.text import CountVectorizer
+from sklearn.frozen import FrozenEstimator
+from sklearn.multiclass import OneVsRestClassifier
 from sklearn.utils import Bunch, all_estimators
 
 from ambient_vcp import MeshWarning
@@ -184,6 +187,27 @@ def test_a_result_cannot_choose_files_methods_or_sizes(model, attribute, value):
     vars(model)[attribute] = value
     with pytest.raises(ValueError, match=f"not accepted: .*({attribute}|input|memory)"):
         returned(model)
+
+
+FROZEN = pipeline.make_pipeline(FrozenEstimator(linear_model.LogisticRegression().fit(X, Y)))
+SPLITS = [(np.arange(-48, 0), np.arange(48))]
+
+
+@pytest.mark.parametrize("model, name, allowed, refused", [
+    (linear_model.QuantileRegressor(), "solver_options", {"time_limit": 9.0},
+     {"write_solution_to_file": True, "solution_file": "a"}),
+    (linear_model.Lasso(), "precompute", X.T @ X, X),
+    (GradientBoostingRegressor(), "init", "zero", FROZEN),
+    (preprocessing.TargetEncoder(), "cv", model_selection.KFold(), SPLITS),
+    (preprocessing.TargetEncoder(), "cv", 3, model_selection.check_cv(SPLITS)),
+    (OneVsRestClassifier(None), "estimator", linear_model.Ridge(), FROZEN),
+    (model_selection.GridSearchCV(None, {}), "param_grid", {"a__cv": [3]}, {"a__cv": [SPLITS]}),
+    (model_selection.GridSearchCV(None, {}), "param_grid", {"a": [Shift()]}, {"a": [FROZEN]}),
+])
+def test_parameters_that_a_new_fit_would_trust_are_checked(model, name, allowed, refused):
+    returned(model.set_params(**{name: allowed}))
+    with pytest.raises(ValueError, match=f"not accepted: its ({name}|cv|candidates) must"):
+        returned(model.set_params(**{name: refused}))
 
 
 def fitted(name):

@@ -12,11 +12,13 @@ from typing import Any
 import numpy as np
 
 from .catalog import LEFT_OUT, PACKAGES
-from .checks import is_int, is_text, one_or_more, require
+from .checks import holds_frozen, is_int, is_splitter, is_text, one_or_more, require
 
 MAX_JOBS = max(64, os.cpu_count() or 1)
 RESPONSES = ("auto", "decision_function", "predict", "predict_log_proba", "predict_proba")
 ENCODINGS = ("ascii", "cp1252", "iso-8859-1", "latin-1", "latin1", "utf-16", "utf-8", "utf8")
+HIGHS_OPTIONS = """disp dual_feasibility_tolerance ipm_optimality_tolerance maxiter presolve
+    primal_feasibility_tolerance time_limit""".split()
 
 # scikit-learn looks for these attributes, and calls the methods of what it finds.
 HOOKS = {"_callback_fit_ctx", "_metadata_request", "_parent_callback_ctx", "_skl_callbacks"}
@@ -51,6 +53,17 @@ def _has_only(*names: str) -> Callable[[Any], bool]:
     return lambda value: has_only_numbers(value) and value.keys() <= set(names)
 
 
+def _is_flag_or_square(value: Any) -> bool:
+    if type(value) is np.ndarray:
+        return value.shape == value.shape[::-1]
+    return type(value) in (bool, np.bool_, str)
+
+
+def _is_simple_start(value: Any) -> bool:
+    is_dummy = type(value).__name__ in ("DummyClassifier", "DummyRegressor")
+    return is_dummy or not hasattr(type(value), "fit")
+
+
 # The values other than None that an attribute may have, as a test and in words.
 LIMITS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "memory": (lambda value: False, "None, because it names a folder"),
@@ -65,6 +78,12 @@ LIMITS: dict[str, tuple[Callable[[Any], bool], str]] = {
     # The compiled metrics do not compare their vectors and matrices with the data.
     "metric_params": (_has_only("p"), "None, or have only p"),
     "kernel_params": (_has_only("coef0", "degree", "gamma"), "None, or have only a kernel's own"),
+    # HiGHS has other options, which name files that it writes.
+    "solver_options": (_has_only(*HIGHS_OPTIONS), f"None, or among {', '.join(HIGHS_OPTIONS)}"),
+    # Coordinate descent takes the rows of this matrix for the number of features.
+    "precompute": (_is_flag_or_square, "True, False, 'auto' or a square array"),
+    # Boosting does not compare the length of its first estimate with the data.
+    "init": (_is_simple_start, "no estimator other than a dummy"),
     "kw_args": (has_only_numbers, "None, or have only numbers"),
     "inv_kw_args": (has_only_numbers, "None, or have only numbers"),
     "test_fold": (lambda value: type(value) is np.ndarray, "an array"),
@@ -96,11 +115,13 @@ def _check_limit(name: str, value: Any) -> None:
 def _check_candidates(grids: Any, *, is_single: bool) -> None:
     for grid in one_or_more(grids):
         require(type(grid) is dict, "its candidates are not dictionaries")
+        require(not holds_frozen(grid), "its candidates must not be frozen")
         for path, values in grid.items():
-            if (name := path.rpartition("__")[2]) in LIMITS:
+            if (name := path.rpartition("__")[2]) in (*LIMITS, "cv"):
                 require(is_single or type(values) in (list, tuple), f"its {name} needs a list")
                 for value in [values] if is_single else values:
                     _check_limit(name, value)
+                    require(name != "cv" or is_splitter(value), "its cv must not list the splits")
 
 
 def store(target: Any, state: dict[str, Any], *, is_own: bool = False) -> None:

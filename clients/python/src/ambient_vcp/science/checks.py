@@ -26,6 +26,23 @@ def is_text(value: Any, *texts: str) -> bool:
     return type(value) is str and value in texts
 
 
+def is_splitter(cv: Any) -> bool:
+    """Returns whether the indices of the splits are computed here, and not given by the result."""
+    is_given = type(cv).__name__ == "_CVIterableWrapper" or not hasattr(type(cv), "split")
+    return cv is None or is_int(cv) or not is_given
+
+
+def holds_frozen(value: Any) -> bool:
+    """Returns whether a value contains an estimator that keeps a node's state through a new fit."""
+    if hasattr(type(value), "get_params"):
+        return type(value).__name__ == "FrozenEstimator" or holds_frozen(vars(value))
+    if isinstance(value, np.ndarray):
+        return value.dtype.hasobject and holds_frozen(np.asarray(value).tolist())
+    if isinstance(value, dict):
+        return holds_frozen([*value.values()])
+    return isinstance(value, (list, tuple)) and any(map(holds_frozen, value))
+
+
 def count(value: Any, what: str, least: int = 0, most: int = 2**31 - 1) -> int:
     require(is_int(value) and least <= value <= most, f"{what} is out of range")
     return int(value)

@@ -10,7 +10,18 @@ import numpy as np
 import scipy.sparse
 import sklearn
 
-from .checks import array, count, detached, indices, is_int, is_text, items, require
+from .checks import (
+    array,
+    count,
+    detached,
+    holds_frozen,
+    indices,
+    is_int,
+    is_splitter,
+    is_text,
+    items,
+    require,
+)
 
 MAX_DEGREE = 1000
 LABELS = "biufOSUmM"  # as kinds of numpy's types
@@ -157,9 +168,12 @@ def check_labels(model: Any) -> None:
 
 
 def check_encodings(model: Any) -> None:
-    """Checks that each column of the output is written, because it is not cleared."""
-    classes = len(model.classes_) if model.target_type_ == "multiclass" else 1
-    items(model.encodings_, "encodings_", model.n_features_in_ * classes)
+    """Checks that each column of the output is written, because it is not cleared. A fit hands the
+    indices of its splits to compiled code."""
+    require(is_splitter(model.cv), "its cv must not list the splits")
+    if "encodings_" in vars(model):
+        classes = len(model.classes_) if model.target_type_ == "multiclass" else 1
+        items(model.encodings_, "encodings_", model.n_features_in_ * classes)
 
 
 def check_vocabulary(model: Any) -> None:
@@ -191,6 +205,9 @@ def check_polynomial(model: Any) -> None:
 def check_one_vs_rest(model: Any) -> None:
     """For several labels at once, the positions of the estimators' answers become the rows of a
     sparse matrix. Only linear models and SVCs are known to give one answer for each sample."""
+    require(not holds_frozen(model.estimator), "its estimator must not be frozen")
+    if "estimators_" not in vars(model):
+        return
     labels = model.label_binarizer_
     require(type(labels) is sklearn.preprocessing.LabelBinarizer, "it has no label_binarizer_")
     model.label_binarizer_ = detached(labels)
