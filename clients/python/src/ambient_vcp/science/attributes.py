@@ -55,7 +55,7 @@ def _has_only(*names: str) -> Callable[[Any], bool]:
 
 def _is_flag_or_square(value: Any) -> bool:
     if type(value) is np.ndarray:
-        return value.shape == value.shape[::-1]
+        return len(set(value.shape)) == 1
     return type(value) in (bool, np.bool_, str)
 
 
