@@ -9,6 +9,7 @@ from sklearn import (
     cluster,
     compose,
     covariance,
+    decomposition,
     ensemble,
     feature_extraction,
     feature_selection,
@@ -104,6 +105,8 @@ COMPILED = {
     "hashing": (feature_extraction.text.HashingVectorizer(n_features=8), TEXTS, None),
     "labels": (multiclass.OneVsRestClassifier(linear()), X, LABELS),
     "labels of svc": (multiclass.OneVsRestClassifier(svm.SVC()), X, LABELS),
+    "factors": (decomposition.NMF(2), SPARSE, None),
+    "topics": (decomposition.LatentDirichletAllocation(2, max_iter=1), SPARSE, None),
     "isotonic": (isotonic.IsotonicRegression(), A, B),
     "perceptrons": (neural_network.MLPClassifier((3,), max_iter=3), X, Y),
 }

@@ -30,7 +30,7 @@ CASES = COMPILED | COMPOSED
 LISTED = {name.rpartition(".")[2] for name, form in catalog.FORMS.items() if form == "estimator"}
 COVERED = {type(model).__name__ for model, _, _ in COMPOSED.values()}
 COVERED |= {"ColumnTransformer", "HashingVectorizer", "IsotonicRegression", "LabelBinarizer",
-            "LabelEncoder", "OneVsRestClassifier", "TfidfVectorizer"}
+            "LabelEncoder", "MultiLabelBinarizer", "OneVsRestClassifier", "TfidfVectorizer"}
 WITH_DEFAULTS = [kind for name, kind in all_estimators() if name in LISTED - COVERED]
 SMALL = {"n_estimators": 2, "n_components": 2, "cv": 2, "perplexity": 5, "n_init": 1}
 
@@ -260,6 +260,14 @@ def test_counts_that_libsvm_leaves_uninitialised_are_replaced():
 
 def test_splines_of_a_constant_feature_travel_both_ways():
     check_round_trip(preprocessing.SplineTransformer(), np.c_[A, 0 * A], None)
+
+
+def test_the_columns_of_several_labels_are_numbered_again():
+    model = preprocessing.MultiLabelBinarizer().fit(["ab", "c"])
+    found = returned(changed(model, _cached_dict={"a": 2**30}))
+    assert found.transform(["ac"]).tolist() == [[1, 0, 1]]
+    with pytest.raises(ValueError, match="classes_ has duplicates"):
+        returned(changed(model, classes_=np.array(["a", "a"], object)))
 
 
 def test_a_tree_comes_back_only_inside_its_estimator():

@@ -119,7 +119,9 @@ _SKLEARN = {
         "sklearn.covariance": """
             EllipticEnvelope EmpiricalCovariance LedoitWolf MinCovDet OAS ShrunkCovariance""",
         "sklearn.cross_decomposition": "CCA PLSCanonical PLSRegression PLSSVD",
-        "sklearn.decomposition": "FactorAnalysis FastICA IncrementalPCA KernelPCA PCA TruncatedSVD",
+        "sklearn.decomposition": """
+            FactorAnalysis FastICA IncrementalPCA KernelPCA LatentDirichletAllocation MiniBatchNMF
+            NMF PCA TruncatedSVD""",
         "sklearn.discriminant_analysis": "LinearDiscriminantAnalysis QuadraticDiscriminantAnalysis",
         "sklearn.dummy": "DummyClassifier DummyRegressor",
         "sklearn.ensemble": """
@@ -153,7 +155,7 @@ _SKLEARN = {
             Perceptron PoissonRegressor QuantileRegressor RANSACRegressor Ridge RidgeCV
             RidgeClassifier RidgeClassifierCV SGDClassifier SGDOneClassSVM SGDRegressor
             TheilSenRegressor TweedieRegressor""",
-        "sklearn.manifold": "MDS SpectralEmbedding TSNE",
+        "sklearn.manifold": "Isomap MDS SpectralEmbedding TSNE",
         "sklearn.mixture": "BayesianGaussianMixture GaussianMixture",
         "sklearn.model_selection": """
             FixedThresholdClassifier GridSearchCV GroupKFold GroupShuffleSplit KFold
@@ -174,9 +176,9 @@ _SKLEARN = {
         "sklearn.pipeline": "FeatureUnion Pipeline",
         "sklearn.preprocessing": """
             Binarizer FunctionTransformer KBinsDiscretizer KernelCenterer LabelBinarizer
-            LabelEncoder MaxAbsScaler MinMaxScaler Normalizer OneHotEncoder OrdinalEncoder
-            PolynomialFeatures PowerTransformer QuantileTransformer RobustScaler SplineTransformer
-            StandardScaler TargetEncoder""",
+            LabelEncoder MaxAbsScaler MinMaxScaler MultiLabelBinarizer Normalizer OneHotEncoder
+            OrdinalEncoder PolynomialFeatures PowerTransformer QuantileTransformer RobustScaler
+            SplineTransformer StandardScaler TargetEncoder""",
         "sklearn.random_projection": "GaussianRandomProjection SparseRandomProjection",
         "sklearn.svm": "LinearSVC LinearSVR NuSVC NuSVR OneClassSVM SVC SVR",
         "sklearn.tree": """

@@ -34,7 +34,9 @@ CHECKS: dict[str, tuple[str, Callable[[Any], None]]] = {
     "IsotonicRegression": ("X_thresholds_", models.rebuild_isotonic),
     "KernelDensity": ("tree_", models.rebuild_density),
     "LabelBinarizer": ("classes_", models.check_labels),
+    "LatentDirichletAllocation": ("exp_dirichlet_component_", models.check_topics),
     "LogisticRegression": ("coef_", models.check_coefficients),
+    "MultiLabelBinarizer": ("_cached_dict", models.rebuild_label_columns),
     "NeighborsBase": ("_fit_X", models.rebuild_neighbours),
     "OneHotEncoder": ("_n_features_outs", models.check_one_hot),
     "OneVsRestClassifier": ("estimator", models.check_one_vs_rest),
@@ -46,7 +48,9 @@ CHECKS: dict[str, tuple[str, Callable[[Any], None]]] = {
 }
 
 # Methods allocate this many values for each sample. An honest estimator has data for each of them.
-COUNTS = ("_n_features_out", "n_classes_", "n_neighbors", "n_outputs_", "n_trees_per_iteration_")
+COUNTS = """
+    _n_components _n_features_out n_classes_ n_neighbors n_outputs_ n_trees_per_iteration_
+    """.split()
 
 
 @functools.cache

@@ -167,6 +167,17 @@ def check_labels(model: Any) -> None:
     require((classes[:-1] < classes[1:]).all(), "classes_ is out of order")
 
 
+def rebuild_label_columns(model: Any) -> None:
+    """Numbers the columns of the sparse output again. It has one for each distinct class."""
+    classes = array(model.classes_, "classes_", (None,), LABELS)
+    model._cached_dict = None
+    require(len(model._build_cache()) == len(classes), "classes_ has duplicates")
+
+
+def check_topics(model: Any) -> None:
+    array(model.exp_dirichlet_component_, "its topics", (None, model.n_features_in_), "f")
+
+
 def check_encodings(model: Any) -> None:
     """Checks that each column of the output is written, because it is not cleared. A fit hands the
     indices of its splits to compiled code."""
