@@ -14,6 +14,7 @@ from sklearn import base, cluster, linear_model, metrics, model_selection, pipel
 from sklearn.ensemble import GradientBoostingRegressor
 from sklearn.feature_extraction.text import CountVectorizer
 from sklearn.frozen import FrozenEstimator
+from sklearn.manifold import TSNE
 from sklearn.multiclass import OneVsRestClassifier
 from sklearn.utils import Bunch, all_estimators
 
@@ -198,6 +199,7 @@ SPLITS = [(np.arange(-48, 0), np.arange(48))]
      {"write_solution_to_file": True, "solution_file": "a"}),
     (linear_model.Lasso(), "precompute", X.T @ X, X),
     (GradientBoostingRegressor(), "init", "zero", FROZEN),
+    (TSNE(), "init", X[:, :2], np.full((48, 2), np.nan)),
     (preprocessing.TargetEncoder(), "cv", model_selection.KFold(), SPLITS),
     (preprocessing.TargetEncoder(), "cv", 3, model_selection.check_cv(SPLITS)),
     (OneVsRestClassifier(None), "estimator", linear_model.Ridge(), FROZEN),

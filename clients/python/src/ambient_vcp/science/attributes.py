@@ -60,6 +60,8 @@ def _is_flag_or_square(value: Any) -> bool:
 
 
 def _is_simple_start(value: Any) -> bool:
+    if isinstance(value, np.ndarray):
+        return value.dtype.kind in "biuf" and bool(np.isfinite(value).all())
     is_dummy = type(value).__name__ in ("DummyClassifier", "DummyRegressor")
     return is_dummy or not hasattr(type(value), "fit")
 
@@ -82,8 +84,9 @@ LIMITS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "solver_options": (_has_only(*HIGHS_OPTIONS), f"None, or among {', '.join(HIGHS_OPTIONS)}"),
     # Coordinate descent takes the rows of this matrix for the number of features.
     "precompute": (_is_flag_or_square, "True, False, 'auto' or a square array"),
-    # Boosting does not compare the length of its first estimate with the data.
-    "init": (_is_simple_start, "no estimator other than a dummy"),
+    # Boosting does not compare the length of its first estimate with the data, and t-SNE builds an
+    # endless tree from a NaN.
+    "init": (_is_simple_start, "a name, a finite array or a dummy estimator"),
     "kw_args": (has_only_numbers, "None, or have only numbers"),
     "inv_kw_args": (has_only_numbers, "None, or have only numbers"),
     "test_fold": (lambda value: type(value) is np.ndarray, "an array"),
