@@ -156,6 +156,7 @@ def test_a_function_that_imports_scipy_selects_its_interpreter(joblib, server, m
     def unbuilt(self):
         raise interpreter.Unavailable(f"{self.name} has not been built")
 
+    monkeypatch.setattr(interpreter.Interpreter, "copies", lambda self: [])
     monkeypatch.setattr(interpreter.Interpreter, "read", unbuilt)
     with (ambient_vcp.Mesh(server.url, server.token("submitter"), ca_file=server.ca_file) as mesh,
           joblib.parallel_config(backend="vcp", mesh=mesh),
