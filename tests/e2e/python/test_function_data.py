@@ -8,6 +8,7 @@ import math
 import random
 import struct
 import sys
+import warnings
 import zoneinfo
 
 import pytest
@@ -244,3 +245,12 @@ def test_numpys_handling_of_errors_gets_a_warning_if_it_would_raise(np):
         Definition(own_handling, False, (), ())
         with pytest.warns(MeshWarning, match="numpy.seterr"):
             Definition(lambda x: np.log(x), False, (), ())
+
+
+def test_a_memory_map_that_can_be_written_gets_a_warning(np, tmp_path):
+    definition = Definition(len, False, (), ())
+    with pytest.warns(MeshWarning, match="memmap travels as a copy"):
+        definition.call([np.memmap(tmp_path / "cells", float, "w+", shape=2)])
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        definition.call([np.memmap(tmp_path / "cells", float, "r")])

@@ -66,6 +66,23 @@ def test_reading_the_clock_gets_a_warning(load, source):
         define(load(source).f)
 
 
+@pytest.mark.parametrize("category, is_logged", [(Warning, True), (MeshWarning, False)])
+def test_ignoring_all_warnings_leaves_a_line_in_the_log(load, caplog, category, is_logged):
+    warnings.simplefilter("ignore", category)
+    name = f"under_{category.__name__}"
+    define(getattr(load(f"import time\ndef {name}(): return time.time()"), name))
+    assert ("reads the clock" in caplog.text) == is_logged
+
+
+def test_local_time_gets_a_warning_outside_utc(load, monkeypatch):
+    monkeypatch.setattr(time, "timezone", 3600)
+    module = load("from datetime import *\ndef f(): return datetime.fromtimestamp(0)\n"
+                  "def g(): return datetime.fromtimestamp(0, tz=timezone.utc)")
+    define(module.g)
+    with pytest.warns(MeshWarning, match="local time"):
+        define(module.f)
+
+
 def test_a_clock_in_an_argument_gets_a_warning(load):
     definition = define(load("def f(clock): return clock()").f)
     definition.call([abs])
@@ -78,6 +95,9 @@ def test_a_clock_in_an_argument_gets_a_warning(load):
     ("from os import getpid\ndef f(): return getpid()", "process id"),
     ("import multiprocessing as m\ndef f(): return m.current_process().pid", "process id"),
     ("import os\ndef f(): return os.environ.get('STUDY')", "variable STUDY, .*env="),
+    ("import sys\ndef f(): return sys.maxsize", "sys.maxsize"),
+    ("import uuid\ndef f(): return uuid.uuid1().time", "reads the clock"),
+    ("class Model: pass\ndef f(): return Model.__subclasses__()", "__subclasses__"),
     ("import mpmath\nmpmath.mp.prec = 170\ndef f(): return mpmath.mp", "mp.dps"),
     ("import decimal\ndecimal.getcontext().traps[decimal.Inexact] = True\n"
      "def f(): return decimal.Decimal(1) / 3", "decimal context"),
@@ -152,7 +172,6 @@ def test_a_script_is_warned_only_of_its_settings_for_packages(load, tmp_path):
     "import logging, os, sys\nlogging.disable(0)\nsys.path.extend([])\nos.makedirs('a')\n"
     "def f(): logging.info(os.sep, sys.version)",
     "import decimal\ndecimal.getcontext().prec = 50\ndef f(): decimal.getcontext().prec = 50",
-    "import os\ndef f(): return os.getenv('NOT_SET_ANYWHERE')",
 ])
 def test_a_function_that_is_right_gets_no_warning_and_no_watcher(load, source):
     assert b"riders" not in define(load(source).f).files[".ambient_vcp/function"]
@@ -169,9 +188,11 @@ def test_the_source_of_a_setting_is_not_sent(load):
 
 
 def test_the_configuration_of_scikit_learn_gets_a_warning(load, tmp_path):
-    (tmp_path / "site-packages/sklearn.py").write_text(
-        "def get_config(): return {'transform_output': 'pandas'}")
-    function = load("import sklearn\ndef f(): return sklearn").f
+    (package := tmp_path / "site-packages/sklearn").joinpath("utils").mkdir(parents=True)
+    (package / "__init__.py").write_text("def get_config(): return {'transform_output': 'pandas'}")
+    (package / "utils/parallel.py").write_text("class _FuncWrapper: pass")
+    module = load("import sklearn\nfrom sklearn.utils.parallel import _FuncWrapper\n"
+                  "def f(): return sklearn\ndef passes_it_on(): return _FuncWrapper")
     with pytest.warns(MeshWarning, match="transform_output"):
-        define(function)
-    define(function, stores_large_values=True)
+        define(module.f, stores_large_values=True)
+    define(module.passes_it_on)

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import functools
 import logging
 import warnings
 from typing import Any
@@ -30,6 +31,22 @@ def warn(message: str) -> None:
     """Issues a MeshWarning, by default once per message. It has no line number, because most
     warnings arise in the background thread, far from the user's call."""
     warnings.warn_explicit(message, MeshWarning, "ambient_vcp", 0, "ambient_vcp", _WARNED)
+
+
+def warn_of_difference(message: str) -> None:
+    """Warns that a result may differ from a local worker's. Many scripts ignore all warnings to
+    quieten their libraries, and then the message is logged."""
+    warn(message)
+    for action, text, category, module, _ in warnings.filters:
+        if issubclass(MeshWarning, category) and not module and (not text or text.match(message)):
+            if action == "ignore" and not text and category is not MeshWarning:
+                _log_once(message)
+            return
+
+
+@functools.lru_cache(maxsize=1000)
+def _log_once(message: str) -> None:
+    logger.warning("%s", message)
 
 
 class MeshError(Exception):

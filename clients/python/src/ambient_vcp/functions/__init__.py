@@ -142,7 +142,6 @@ class Calls:
         self._definition = function._define()
         self._definition.bind(keywords, is_shared=is_shared)
         self._submissions: dict[object, tuple[Environment, dict[str, Any]]] = {}
-        self._has_files = bool(self._options["files"] or self._definition.sent_files)
         self._reports = FileReports(self._definition.name)
         self._warnings = NodeWarnings(self._definition.name)
         self.repeats_warnings = True  # False if the results bring their warnings along
@@ -156,7 +155,8 @@ class Calls:
         function = self._function
         files = self._definition.files
         uses_files = (
-            self._has_files
+            self._options["files"]
+            or self._definition.sent_files
             or function._packages
             or await function._envs.delivery.uses_files(len(files[guest.DEFINITION]))
         )
@@ -187,7 +187,6 @@ class Calls:
             prepared[item[0]] = {**body, "files": files}, content
 
         if with_files:
-            self._has_files = True
             await for_each(with_files, add_files)
         return prepared
 
@@ -221,7 +220,7 @@ class Calls:
     def result(self, task: TaskInfo) -> Any:
         """Returns a call's result, or an asyncio task that saves its files and then returns it."""
         log = task.shown_log
-        self._reports.read(log, self._has_files)
+        self._reports.read(log)
         # Programs written for the default version may turn new warnings into errors.
         versions = (found.version for found, _ in self._submissions.values())
         if self.repeats_warnings and any(it != DEFAULT_VERSION for it in versions):

@@ -12,14 +12,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from .. import guest
-from ..base.errors import warn
+from ..base.errors import warn, warn_of_difference
 from ..calls.encoding import PLAIN
 from ..calls.runtime import FILE, runtime
 from ..interpreter import DEFAULT_VERSION, LINKED_MODULES, MODULES_WITH_SCIPY
 from ..tasks.answers import NEWER_SYNTAX
 from ..tasks.uploads.content import Content
 from .certain_imports import certain_imports
-from .habits import Habits
+from .habits import SKLEARN_CALL, Habits
 from .layer import Context, Layer, Terms, Unsendable, describe
 from .origins import Origin, Origins, top_level
 from .random_generators import SentGenerators
@@ -184,14 +184,13 @@ class Definition:
         self._examined = habits, imports
         self._needs_scratch = habits.needs_scratch
         packages = {*imports, *layer.optional}
-        # In joblib's batches, which store their large values, scikit-learn passes on its settings.
-        configured = packages - {"sklearn"} if self._context.terms.stores_large_values else packages
+        configured = packages - {"sklearn"} if SKLEARN_CALL in habits.references else packages
         for message in (
             *habits.warnings(self.name, env, has_packages=bool(packages - {"numpy", "pandas"})),
             *lost_settings(self.name, habits, configured, env),
         ):
             if message not in self._warned:
-                warn(message)
+                warn_of_difference(message)
                 self._warned.add(message)
 
     def _has_keywords(self) -> bool:
@@ -217,11 +216,11 @@ class Definition:
 
     def _warn(self, layer: Layer, holder: str, *, is_shared: bool) -> None:
         for message in layer.warnings:
-            warn(message)
+            warn_of_difference(message)
         for change in layer.changes:
             warn(f"{holder} of {self.name} contains {change}")
         for _, trail in layer.random_generators if is_shared else ():
-            warn(
+            warn_of_difference(
                 f"every call of {self.name} gets a copy of the random generator in "
                 f"{trail[-1] if trail else holder}, and draws the same numbers; "
                 "create it inside the function"
@@ -230,7 +229,7 @@ class Definition:
     def _warn_of_repeats(self, generators: Iterable[object]) -> None:
         for generator in generators:
             if self._sent_generators.repeats(generator):
-                warn(
+                warn_of_difference(
                     f"{self.name} gets a copy of the same random generator as an earlier call, and "
                     "draws the same numbers; give each call its own generator or seed"
                 )

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Turns a node's report on a call's files into warnings. The report is untrusted: it can make this
-machine look whether a few paths exist, and the node never learns the answer."""
+"""Turns a node's report on a call's files and variables into warnings. The report is untrusted: it
+can make this machine look whether a few paths exist, and the node never learns the answer."""
 
 from __future__ import annotations
 
@@ -9,11 +9,16 @@ import json
 import os
 import re
 from collections.abc import Iterator
+from itertools import islice
 
-from ..base.errors import warn
+from ..base.errors import warn_of_difference
+from .habits import lost_variables
 from .riders.watch import REPORT, REPORTED
 
 MAX_WILDCARDS = 3  # A pattern with more could search the whole disk.
+MAX_FOLDERS = 2000  # that ** stands for
+MAX_PATTERNS = 20  # that are searched for all the calls together
+LISTING = re.compile(r"([0-9]{1,9}) (.+)")
 SHOWN = 3
 # Libraries look for these and do without them. Looking at a share of Windows would log in to it.
 IGNORED = re.compile(r"/(etc|proc|sys|dev)(/|$)|/(tmp|out)?/?$|.*\bzoneinfo\b|[/\\]{2}|[/\\]\?")
@@ -25,26 +30,40 @@ class FileReports:
     def __init__(self, name: str) -> None:
         self._name = name
         self._has_missed = self._has_lost = False
+        self._searched: set[str] = set()
+        self._warned: set[str] = set()
 
-    def read(self, log: str, has_files: bool) -> None:
-        """`has_files` tells whether the user sent any, so that the working directory has some."""
+    def read(self, log: str) -> None:
         if REPORT not in log:
             return
         report = _parsed(log.rpartition(REPORT)[2].partition("\n")[0])
-        if not self._has_missed and (missed := list(_missed(report, has_files))):
+        for message in {*lost_variables(self._name, report.get("unset", ()))} - self._warned:
+            self._warned.add(message)
+            warn_of_difference(message)
+        if not self._has_missed and (missed := list(self._missed(report))):
             self._has_missed = True
-            warn(
+            warn_of_difference(
                 f"{self._name} looked for {_shown(missed)}, which this machine has but nodes do "
                 "not: a path travels without its file. Pass ambient_vcp.send(path) in its place, "
                 "or use @mesh.function(files=[...])"
             )
         if not self._has_lost and (lost := list(_lost(report))):
             self._has_lost = True
-            warn(
+            warn_of_difference(
                 f"{self._name} wrote {_shown(lost)} on the node, where files are discarded. To get "
                 "them back, write them in the working directory and use "
-                "@mesh.function(out=FOLDER); put temporary files in /tmp"
+                "@mesh.function(out=FOLDER); make temporary files with tempfile"
             )
+
+    def _missed(self, report: dict[str, list[str]]) -> Iterator[str]:
+        for path in report.get("missing", ()):
+            if any(map(os.path.exists, _meanings(path))):
+                yield path
+        for listing in filter(None, map(LISTING.fullmatch, report.get("listed", ()))):
+            if listing[0] not in self._searched and len(self._searched) < MAX_PATTERNS:
+                self._searched.add(listing[0])
+                if _has_more(listing[2], found=int(listing[1])):
+                    yield listing[2]
 
 
 def _parsed(text: str) -> dict[str, list[str]]:
@@ -63,18 +82,33 @@ def _meanings(path: str) -> set[str]:
     return set() if IGNORED.match(path) else meanings
 
 
-def _missed(report: dict[str, list[str]], has_files: bool) -> Iterator[str]:
-    for path in report.get("missing", ()):
-        if any(map(os.path.exists, _meanings(path))):
-            yield path
-    for pattern in report.get("unmatched", ())[:SHOWN]:
-        wildcards = [part for part in re.split(r"[/\\]", pattern) if glob.escape(part) != part]
-        is_cheap = len(wildcards) <= MAX_WILDCARDS and ".." not in pattern.lstrip("./")
-        if is_cheap and not (has_files and pattern == "*"):
-            # Here ** stands for one folder or none.
-            tried = _meanings(pattern) | _meanings(pattern.replace("**/", ""))
-            if any(next(glob.iglob(each), None) for each in tried):
-                yield pattern
+def _has_more(pattern: str, found: int) -> bool:
+    """Returns whether a pattern matches more here than the `found` paths of the node."""
+    wildcards = [part for part in re.split(r"[/\\]", pattern) if glob.escape(part) != part]
+    if len(wildcards) > MAX_WILDCARDS or ".." in pattern.lstrip("./"):
+        return False
+    for matches in map(_matches, _meanings(pattern)):
+        # Empty folders do not travel, so only files are compared once something was found.
+        counted = filter(os.path.isfile, matches) if found else matches
+        if next(islice(counted, found, None), None):
+            return True
+    return False
+
+
+def _matches(pattern: str) -> Iterator[str]:
+    top, is_recursive, rest = pattern.partition("**/")
+    if not is_recursive:
+        yield from glob.iglob(pattern)
+        return
+    for folder in islice(_folders(top or "."), MAX_FOLDERS):
+        yield from glob.iglob(os.path.join(glob.escape(folder), rest.lstrip("/\\")))
+
+
+def _folders(pattern: str) -> Iterator[str]:
+    for top in glob.iglob(pattern):
+        for folder, below, _ in os.walk(top):
+            below[:] = [name for name in below if not name.startswith(".")]
+            yield folder
 
 
 def _lost(report: dict[str, list[str]]) -> Iterator[str]:

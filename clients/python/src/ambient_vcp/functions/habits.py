@@ -8,7 +8,8 @@ import copy
 import functools
 import os
 import re
-from collections.abc import Collection, Iterator, Mapping
+import time
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from types import FunctionType, ModuleType
 from typing import Any
@@ -21,14 +22,17 @@ from .mentions import Mention, mentions_in
 CLOCK = re.compile(
     r"""(time | timeit(\.\w+)* | c?[Pp]rofile\.\w+ | (os|posix|nt)\.times
        | time\.(time|monotonic|perf_counter|process_time|thread_time|clock_gettime)(_ns)?
-       | (datetime|pandas)\.[\w.]*\b(now|utcnow|today) )(\(\w+\))?
+       | (datetime|pandas)\.[\w.]*\b(now|utcnow|today) | uuid\.uuid[167] )(\(\w+\))?
       | time\.(localtime|gmtime|ctime|asctime)\(0\) | time\.strftime\(1\)
       | (numpy|pandas)\.[\w.]*(datetime64|Timestamp|to_datetime)\(now\)""",
     re.VERBOSE,
 )
 PROCESS_ID = re.compile(r"((os|posix|nt)\.getpid|_?thread(ing)?\.get_(ident|native_id))(\(0\))?")
 PROCESS = re.compile(r"multiprocessing\.(process\.)?current_process(\(0\))?")
-ENVIRONMENT = r"os\.(environ|getenv)\b.*"
+ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
+LOCAL_TIME = r"(time\.(localtime|mktime|ctime)|datetime\.(\w+\.)*fromtimestamp)\(1\)"
+# scikit-learn gives joblib its calls in this wrapper, which takes its settings along.
+SKLEARN_CALL = "sklearn.utils.parallel._FuncWrapper"
 
 # The names of functions that find no file without raising an error, and of those that raise one.
 GLOBS = {"glob", "iglob", "rglob"}
@@ -119,11 +123,12 @@ class Habits:
         if self.constants:
             yield from self._warnings_of_constants(name, has_packages)
         if self.variables and self.refers_to(ENVIRONMENT):
-            for variable in sorted(self.variables.intersection(os.environ).difference(env)):
-                yield (
-                    f"{name} reads the environment variable {variable}, which is set here but not "
-                    f"on nodes; pass it with @mesh.function(env={{{variable!r}: ...}})"
-                )
+            yield from lost_variables(name, self.variables.difference(env))
+        names_a_zone = not self.names.isdisjoint(("UTC", "ZoneInfo", "timezone", "utc"))
+        if (time.timezone or time.daylight) and self.refers_to(LOCAL_TIME) and not names_a_zone:
+            yield f"{name} uses local time, which is UTC on nodes; give it a datetime.timezone"
+        if "sys.maxsize" in self.references:
+            yield f"{name} uses sys.maxsize, which is 2**31 - 1 on nodes; write the number instead"
 
     def _warnings_of_constants(self, name: str, has_packages: bool) -> Iterator[str]:
         # A class travels with all its methods. A package or getattr could call any of them.
@@ -148,6 +153,15 @@ class Habits:
                 "node, so seeds and names from it are identical; pass a seed or a number as an "
                 "argument, or leave the generator unseeded"
             )
+
+
+def lost_variables(name: str, variables: Iterable[str]) -> Iterator[str]:
+    """Yields a warning for each of the variables that is set here."""
+    for variable in sorted(os.environ.keys() & variables):
+        yield (
+            f"{name} reads the environment variable {variable}, which is set here but not on "
+            f"nodes; pass it with @mesh.function(env={{{variable!r}: ...}})"
+        )
 
 
 def dotted_name(value: Any) -> str:
@@ -181,7 +195,8 @@ def is_notable(reference: str) -> bool:
     last = reference.rpartition(".")[2]
     if last in QUIET or LOUD.fullmatch(last) or _is_constant(reference):
         return True
-    return reference.startswith(("tempfile.", "decimal.", "random.", "numpy.random.", "os."))
+    starts = "tempfile.", "decimal.", "random.", "numpy.random.", "os.", SKLEARN_CALL
+    return reference.startswith(starts)
 
 
 @functools.lru_cache(maxsize=4096)

@@ -14,7 +14,7 @@ from typing import Any
 
 from ..calls.encoding import PLAIN, type_name
 from . import sending_classes, sending_functions, sending_science
-from .habits import GLOBS, dotted_name, is_notable
+from .habits import ENVIRONMENT, GLOBS, dotted_name, is_notable
 from .layer import Layer
 from .origins import Origin, is_ours, top_level
 from .reducing import Result, has_own_recipe, reduced
@@ -72,14 +72,23 @@ class Sender(Layer):
         if not self._has_own_habits:
             return
         terms, habits = self.context.terms, self.habits
-        if terms.has_scratch or habits.needs_scratch or habits.may_overlook_files:
+        reads_variables = habits.refers_to(ENVIRONMENT)
+        has_scratch = terms.has_scratch or habits.needs_scratch
+        if has_scratch or habits.may_overlook_files or reads_variables:
             run_first(self, watch.install, terms.keeps_files)
+            if reads_variables:
+                run_first(self, watch.watch_variables)
             if not GLOBS.isdisjoint(habits.names):
                 run_first(self, watch.watch_globs)
             if terms.keeps_files and habits.refers_to(r"_?sqlite3\b.*"):
                 run_first(self, watch.watch_databases)
 
     def _content(self, value: Any) -> Any:
+        if type(value).__name__ == "memmap" and getattr(value, "mode", None) in ("r+", "w+"):
+            self.warnings.append(
+                "a numpy.memmap travels as a copy, so what a call writes to it is lost; return the "
+                'values instead, and open a file that calls only read with mode="r"'
+            )
         return self._stored(value) or super()._content(value)
 
     def _stored(self, value: Any) -> Any:

@@ -122,6 +122,8 @@ def _differences(function: str, usage: Usage) -> Iterable[str]:
         yield f"{function} sets the global {stored} on the node only, for one call"
     if dynamic := ", ".join(sorted(usage.loaded & DYNAMIC)):
         yield f"{function} uses {dynamic}, which cannot see the file's names on a node"
+    if "__subclasses__" in usage.mentioned:
+        yield f"{function} uses __subclasses__, but a node has only the classes that a call names"
 
 
 def _send_defaults(layer: Layer, tree: Any, function: FunctionType, source: Source) -> None:

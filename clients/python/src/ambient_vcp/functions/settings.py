@@ -31,7 +31,7 @@ AFFECTED = {
 HARMLESS = re.compile(
     r"""(logging|atexit|signal|multiprocessing|faulthandler|gc|tqdm|loguru|joblib)\b
       | sys\.(?!setrecursionlimit) | os\.environ\ .*_THREADS | warnings\.(?!.*'error')
-      | pandas\..*(display|chained_assignment)
+      | pandas\..*chained_assignment
       | decimal\.[gs]etcontext | numpy\.seterr | mpmath\.(mp|iv)\.(dps|prec)\b""",
     re.VERBOSE,
 )
@@ -117,6 +117,8 @@ def _users_of(change: Change) -> str | None:
     if change.in_script and (is_standard or package == "numpy"):
         if change.is_call or package == "os":
             return None
+    if package == "pandas" and "display" in change.statement:
+        return None if change.in_script else r"to_(string|html)"
     for setting, users in AFFECTED.items():
         if re.fullmatch(setting, change.name):
             return users

@@ -7,25 +7,25 @@ import copy
 from typing import Any
 
 from ..calls.encoding import type_name
+from ..functions.habits import SKLEARN_CALL
 from ..functions.origins import THIS_PACKAGE, Origins, top_level
 from ..functions.reducing import Result
 from ..functions.riders import batch
 
-WRAPPER = "sklearn.utils.parallel._FuncWrapper"
 # A search's last fit and its predictions happen in the caller, and reach joblib through these. They
 # move more data than they compute, and may involve transformers that cannot be returned.
 LOCAL_MODULES = ("sklearn.neighbors.", "sklearn.pipeline")
 
 
 def stays_here(function: Any) -> bool:
-    is_sklearns = type_name(type(function)) == WRAPPER
+    is_sklearns = type_name(type(function)) == SKLEARN_CALL
     return is_sklearns and str(function.__module__).startswith(LOCAL_MODULES)
 
 
 def portable(call: Any, origins: Origins) -> tuple[Any, Any, Any]:
     """Returns a call without the parts that only the caller's process can have."""
     function, args, keywords = call
-    if type_name(type(function)) != WRAPPER:
+    if type_name(type(function)) != SKLEARN_CALL:
         return function, args, keywords
     wrapper = copy.copy(function)
     # The rest imitates the function, in a way that depends on the version of Python.

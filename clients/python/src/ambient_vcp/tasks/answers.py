@@ -37,6 +37,7 @@ ADVICE_ON_LIMITS = {
 ADVICE = {
     r"[\w.]*MemoryError\b": MORE_MEMORY,
     r"FileNotFoundError: .*'/dev/null'": ADVICE_ON_LIMITS["(limits.dev_null)"],
+    r"FileNotFoundError: .*'/tmp/[^/]*'": "A function has /tmp only if it uses tempfile or out=.",
     r"FileNotFoundError: (?!.*'/dev/null')": (
         "A task does not see this machine's files. Send them with files=[...], or give a function "
         "ambient_vcp.send(path); a path that you derive from that is not marked. To get back what "

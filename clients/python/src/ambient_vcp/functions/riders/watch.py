@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Notices the files that a call misses or would lose, and reports them in its log."""
+"""Notices the files and variables that a call misses or would lose, and reports them in its log."""
 
 import builtins
 import io
@@ -17,14 +17,17 @@ REPORTED = 50  # paths of each kind
 # These functions of the standard library look at paths without wanting the files.
 CASUAL = {"updatecache", "checkcache", "getsourcefile", "realpath", "resolve", "makedirs", "mkdir"}
 CASUAL |= {"children", "iter_modules"}  # They search sys.path for packages.
+COPYING = {"copy", "copy2", "copyfile", "move"}  # They look at the file that they will replace.
 GLOBBING = {"_iterdir", "_select_from", "_iterate_directories"}
 GLOBBING |= {"select_wildcard", "select_recursive_step"}  # since Python 3.13
+SANDBOX = {"dev", "out", "tmp"}  # the folders that it adds to the working directory
 
 missing: set[str] = set()
-extended: set[str] = set()  # files that it made, but would have continued if they had existed
-unmatched: set[str] = set()
+listed: set[str] = set()  # patterns, each after the number of its matches
+unset: set[str] = set()
 written: set[str] = set()
 unwritable: set[str] = set()
+_listdir = os.listdir
 
 
 def install(keeps_files: bool) -> None:
@@ -44,9 +47,8 @@ def install(keeps_files: bool) -> None:
     pack = guest.pack
 
     def report_and_pack(result: Any) -> Any:
-        # A file that the call has made in the meantime was not missed.
-        absent = {it for it in [*missing] if not os.path.exists(it)}
-        absent = {it for it in absent if os.path.abspath(it) not in written} | extended
+        # A folder that the call has made was not missed, but it might have continued a file.
+        absent = {it for it in [*missing] if not os.path.isdir(it)}
         now = list_files(has_out) if has_scratch else {}
         left = [it for it, size in now.items() if it in written or before.get(it) != size]
         _report(absent, {it for it in left if not (keeps_files and _keep(it))})
@@ -62,16 +64,18 @@ def watch_globs() -> None:
     iglob, path_glob, rglob = glob.iglob, pathlib.Path.glob, pathlib.Path.rglob
 
     def matches(found: Any, *parts: Any) -> Any:
-        is_empty = True
+        count = 0
         for path in found:
-            is_empty = False
+            count += 1
             yield path
-        if is_empty:
-            unmatched.add(os.path.join(*map(os.fsdecode, parts)))
+        listed.add(f"{count} {os.path.join(*map(os.fsdecode, parts))}")
 
-    vars(glob)["iglob"] = lambda pathname, **more: matches(
-        iglob(pathname, **more), more.get("root_dir") or "", pathname
-    )
+    def search(pathname: Any, **more: Any) -> Any:
+        pattern = os.fsdecode(pathname)
+        pattern = pattern if more.get("recursive") else pattern.replace("**", "*")
+        return matches(iglob(pathname, **more), more.get("root_dir") or "", pattern)
+
+    vars(glob)["iglob"] = search
     path: Any = pathlib.Path
     path.glob = lambda self, pattern, **k: matches(path_glob(self, pattern, **k), self, pattern)
     path.rglob = lambda self, pattern, **k: matches(rglob(self, pattern, **k), self, "**", pattern)
@@ -83,15 +87,29 @@ def watch_databases() -> None:
     connect = sqlite3.connect
 
     def noting(database: Any, *args: Any, **options: Any) -> Any:
-        _note_if_new(database)
+        os.path.exists(database)  # This notes a miss.
         return connect(database, *args, **options)
 
     vars(sqlite3)["connect"] = partial(noting)
 
 
-def _note_if_new(path: Any) -> None:
-    if not os.path.exists(path) and os.path.abspath(os.fsdecode(path)) not in written:
-        _note(extended, path)
+def watch_variables() -> None:
+    kind: Any = type(os.environ)
+    read = kind.__getitem__
+
+    def noting(environ: Any, name: str) -> Any:
+        try:
+            return read(environ, name)
+        except KeyError:
+            frame: Any = sys._getframe(1)
+            while frame.f_globals.get("__name__") in ("os", "collections.abc", "posixpath"):
+                frame = frame.f_back
+            # Libraries look for many settings. The modules of the caller have no spec here.
+            if frame.f_globals.get("__spec__") is None:
+                unset.add(os.fsdecode(name))
+            raise
+
+    kind.__getitem__ = noting
 
 
 def _is_called_by(functions: set[str]) -> bool:
@@ -105,7 +123,8 @@ def _is_called_by(functions: set[str]) -> bool:
 
 def _note(paths: set[str], path: Any) -> None:
     if isinstance(path, (str, bytes, os.PathLike)) and not _is_called_by(CASUAL):
-        paths.add(os.fsdecode(path))
+        if os.path.abspath(os.fsdecode(path)) not in written:
+            paths.add(os.fsdecode(path))
 
 
 def _look(real: Any, /, *args: Any, **options: Any) -> Any:
@@ -113,22 +132,31 @@ def _look(real: Any, /, *args: Any, **options: Any) -> Any:
     try:
         found = real(*args, **options)
     except OSError as error:
-        _note(missing, path)
+        if not _is_called_by(COPYING):
+            _note(missing, path)
         error.__traceback__ = None  # The user's traceback does not show this function.
         raise
     if found is False:
         _note(missing, path)
-    elif real.__name__.endswith("dir") and str(path) in ("", ".", "./", "/"):
-        if not _is_called_by({*GLOBBING, "list_files"}):
-            _note(unmatched, "*")
+    elif real.__name__.endswith("dir") and isinstance(path, (str, os.PathLike)):
+        if not _is_called_by({*CASUAL, *GLOBBING, "list_files", "rmtree"}):
+            _note_listing(os.fsdecode(path))
     return found
+
+
+def _note_listing(folder: str) -> None:
+    names = {name for name in _listdir(folder) if not name.startswith(".")}
+    if os.path.abspath(folder) == "/":
+        listed.add(f"{len(names - SANDBOX)} *")
+    else:
+        listed.add(f"{len(names)} {os.path.join(folder, '*')}")
 
 
 def _open(real: Any, makes_folders: bool, /, file: Any, mode: str = "r", *a: Any, **k: Any) -> Any:
     writes = not isinstance(file, int) and not set(mode).isdisjoint("wax+")
     try:
         if writes and "a" in mode:
-            _note_if_new(file)
+            os.path.exists(file)  # This notes a miss.
         if writes and makes_folders:  # The function may count on a folder of the caller's.
             os.makedirs(os.path.dirname(os.path.abspath(file)), exist_ok=True)
         opened = real(file, mode, *a, **k)
@@ -155,7 +183,8 @@ def _keep(path: str) -> bool:
 def _report(absent: set[str], left: set[str]) -> None:
     kinds = {
         "missing": absent,
-        "unmatched": unmatched,
+        "listed": listed,
+        "unset": unset,
         "lost": {path for path in left if not path.startswith("/tmp/")},
         "unwritable": unwritable,
         "temporary": {path for path in left if path.startswith("/tmp/") and path.count("/") > 2},
