@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The activation functions, by their names in config.json.
 
-use std::f32::consts::{FRAC_1_SQRT_2, LOG2_E};
+use std::f32::consts::LOG2_E;
 
 use serde::Deserialize;
 
+use super::gelu::gelu;
 use super::softmax::power_of_two;
+use super::vectors::update;
 
 #[derive(Clone, Copy, PartialEq, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -33,7 +35,7 @@ impl Activation {
             values.iter_mut().zip(bias).for_each(|(x, bias)| *x = function(*x + bias));
         }
         match self {
-            Self::Gelu => each(values, bias, |x| (libm::erff(x * FRAC_1_SQRT_2) + 1.0) * 0.5 * x),
+            Self::Gelu => gelu(values, bias),
             Self::GeluNew => {
                 each(values, bias, |x| x * sigmoid(x * (1.595_769 + 0.071_354_814 * x * x)))
             }
@@ -42,7 +44,7 @@ impl Activation {
             Self::Silu => each(values, bias, |x| x * sigmoid(x)),
             Self::Tanh => each(values, bias, f32::tanh),
             Self::Sigmoid => each(values, bias, sigmoid),
-            Self::Identity => each(values, bias, |x| x),
+            Self::Identity => update(values, [bias], |x, [bias]| x + bias),
         }
     }
 }

@@ -6,6 +6,7 @@ use candle_nn::VarBuilder;
 
 use super::Activation;
 use super::matrix::{Matrix, with_values};
+use super::vectors::update;
 
 /// Maps the last dimension of a tensor. The others may be any.
 pub struct Linear {
@@ -51,9 +52,7 @@ impl Linear {
         let size = self.bias.len();
         with_values(residual, |residual| {
             for (row, residual) in output.chunks_exact_mut(size).zip(residual.chunks_exact(size)) {
-                for ((x, bias), residual) in row.iter_mut().zip(&self.bias).zip(residual) {
-                    *x = *x + bias + residual;
-                }
+                update(row, [&self.bias, residual], |x, [bias, residual]| x + bias + residual);
             }
         })?;
         Tensor::from_vec(output, shape, &Device::Cpu)

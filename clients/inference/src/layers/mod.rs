@@ -5,10 +5,12 @@
 
 mod activation;
 mod attention;
+mod gelu;
 mod linear;
 pub mod matrix;
 mod norm;
 pub mod softmax;
+pub mod vectors;
 
 pub use self::activation::Activation;
 pub use self::attention::Attention;

@@ -185,7 +185,7 @@ fn widen_f16(bits: u16) -> u32 {
 }
 
 fn are_finite(values: &[f32]) -> bool {
-    largest(values, |value| value.abs().to_bits()) < f32::INFINITY.to_bits()
+    largest(values, |value| value.to_bits() & 0x7fff_ffff) < f32::INFINITY.to_bits()
 }
 
 fn largest<T: Copy, K: Copy + Default + Ord>(values: &[T], key: impl Fn(T) -> K) -> K {

@@ -14,8 +14,9 @@ use crate::model::settings::{Settings, Unknown};
 use crate::model::weights::{MISMATCH, Weights};
 use crate::onnx::Graph;
 
-/// The number of tokens that are computed together. More would no longer fit into the caches.
-const GROUP_TOKENS: usize = 512;
+/// The number of tokens that are computed together. The host rearranges a layer's weights once for
+/// up to this many rows, so more would only fill the caches.
+const GROUP_TOKENS: usize = 768;
 
 /// The memory for the largest tokenizers, and for a batch's inputs and outputs.
 const BASIC_MB: u64 = 270;

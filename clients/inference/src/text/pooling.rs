@@ -7,6 +7,8 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::sentences::{Module, activation_at};
+use crate::layers::matrix::with_values;
+use crate::layers::vectors::update;
 use crate::layers::{Activation, LayerNorm, Linear};
 use crate::model::settings::Settings;
 use crate::model::weights::Weights;
@@ -86,17 +88,29 @@ impl Pooling {
         let pool = |mode: &Mode| match mode {
             Mode::Cls => states.get(0),
             Mode::Max => states.max(0),
-            Mode::Mean => states.mean(0),
-            Mode::MeanSqrtLenTokens => states.sum(0)? / (count as f64).sqrt(),
+            Mode::Mean => sum_of_rows(&states)? * (count as f64).recip(),
+            Mode::MeanSqrtLenTokens => sum_of_rows(&states)? / (count as f64).sqrt(),
             Mode::Weightedmean => {
                 let weights = Tensor::arange(skipped as u32 + 1, all as u32 + 1, &Device::Cpu)?;
                 let weights = weights.to_dtype(DType::F32)?.unsqueeze(1)?;
-                states.broadcast_mul(&weights)?.sum(0)?.broadcast_div(&weights.sum_all()?)
+                sum_of_rows(&states.broadcast_mul(&weights)?)?.broadcast_div(&weights.sum_all()?)
             }
             Mode::Lasttoken => states.get(count - 1),
         };
         Ok(Tensor::cat(&self.modes.iter().map(pool).collect::<Result<Vec<_>, _>>()?, 0)?)
     }
+}
+
+/// Returns the bits of `matrix.sum(0)`, which divides twice to find the place of each number.
+fn sum_of_rows(matrix: &Tensor) -> candle_core::Result<Tensor> {
+    let size = matrix.dims2()?.1;
+    let mut sums = vec![0.0; size];
+    with_values(matrix, |values| {
+        values
+            .chunks_exact(size.max(1))
+            .for_each(|row| update(&mut sums, [row], |sum, [x]| sum + x));
+    })?;
+    Tensor::from_vec(sums, size, &Device::Cpu)
 }
 
 /// A module after the pooling, whose weights are not loaded yet.
