@@ -16,7 +16,7 @@ from ambient_vcp import Mesh
 class Bench:
     """A running mesh that has the inference program."""
 
-    mesh: Mesh
+    connect: Callable[[], Mesh]  # returns a new client, since an old one remembers hashes and plans
     vcp: Callable[..., str]  # runs `vcp` with these arguments, and returns its output
     work: Path  # a folder for inputs and outputs
     scale: float

@@ -106,7 +106,7 @@ def generate(bench: Bench) -> Comparison:
         bench.vcp("models", "generate", "--prompts", lines, *options)
 
     def with_python() -> None:
-        bench.mesh.models.generate_many(prompts, model=model, raw=True, max_tokens=NEW_TOKENS)
+        bench.connect().models.generate_many(prompts, model=model, raw=True, max_tokens=NEW_TOKENS)
 
     work = f"{count} prompts of {length} tokens and {NEW_TOKENS} new ones, SmolLM2"
     return Comparison(work, "llama.cpp", peer, {"vcp": with_vcp, "Python": with_python})

@@ -49,6 +49,6 @@ def classify(bench: Bench) -> Comparison:
         peer,
         {
             "vcp": lambda: bench.vcp("models", "classify", folder, "--model", model),
-            "Python": lambda: bench.mesh.models.classify(folder, model=model),
+            "Python": lambda: bench.connect().models.classify(folder, model=model),
         },
     )

@@ -7,7 +7,8 @@
 
 Each figure is processor time of the client, the coordinator and the node, with loading. It leaves
 out what happens only once: importing Python's libraries, compiling the program and uploading the
-weights. The engines take turns, and the ratios are taken within a round.
+weights. Both clients hash the weights and ask for a plan every time. The engines take turns, and
+the ratios are taken within a round.
 """
 
 import argparse
@@ -17,6 +18,7 @@ import statistics
 import sys
 import tempfile
 from collections.abc import Callable
+from contextlib import ExitStack
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -82,10 +84,13 @@ def main() -> None:
                 return str(ran.stdout.decode())
 
             vcp("modules", "add", inference_program(), "--name", "infer")
-            with Mesh(daemon.url, daemon.admin_token) as mesh:
-                bench = Bench(
-                    mesh, vcp, work, options.scale, [daemon.process.pid, node.process.pid]
-                )
+            with ExitStack() as clients:
+
+                def connect() -> Mesh:
+                    return clients.enter_context(Mesh(daemon.url, daemon.admin_token))
+
+                servers = [daemon.process.pid, node.process.pid]
+                bench = Bench(connect, vcp, work, options.scale, servers)
                 for job in options.jobs or JOBS:
                     make = getattr(importlib.import_module(JOBS[job]), job)
                     compare(bench, make(bench), options.rounds)

@@ -36,6 +36,6 @@ def transcribe(bench: Bench) -> Comparison:
         peer,
         {
             "vcp": lambda: bench.vcp("models", "transcribe", recording, "--model", folder),
-            "Python": lambda: bench.mesh.models.transcribe([recording], model=folder),
+            "Python": lambda: bench.connect().models.transcribe([recording], model=folder),
         },
     )

@@ -17,7 +17,7 @@ MINILM = "sentence-transformers/all-MiniLM-L6-v2"
 MS_MARCO = "cross-encoder/ms-marco-MiniLM-L6-v2"
 QUERY = "Who may distribute copies of the work?"
 PER_TASK = 128  # the texts in one task, which the inference program sorts by length
-GROUP_TOKENS = 512  # the tokens that it then computes together
+GROUP_TOKENS = 512  # It then computes 768 tokens together, which gains onnxruntime nothing.
 INPUTS = {"input_ids": "ids", "attention_mask": "attention_mask", "token_type_ids": "type_ids"}
 
 
@@ -69,7 +69,7 @@ def embed(bench: Bench) -> Comparison:
         peer,
         {
             "vcp": lambda: bench.vcp("models", "embed", folder, "--model", model),
-            "Python": lambda: bench.mesh.models.embed(folder, model=model),
+            "Python": lambda: bench.connect().models.embed(folder, model=model),
         },
     )
 
@@ -90,6 +90,6 @@ def rerank(bench: Bench) -> Comparison:
         peer,
         {
             "vcp": lambda: bench.vcp("models", "rerank", QUERY, folder, "--model", model),
-            "Python": lambda: bench.mesh.models.rerank(QUERY, folder, model=model),
+            "Python": lambda: bench.connect().models.rerank(QUERY, folder, model=model),
         },
     )
