@@ -54,6 +54,19 @@ Matrix<T> block_of(const Matrix<T>& matrix, Index row, Index column, Index rows,
           matrix.row_stride, matrix.column_stride};
 }
 
+/// Fetches contiguous rows into the cache, so that writing them later need not wait for memory.
+/// GCC would drop a call to a function that only prefetches, so this must be inlined.
+template <class T>
+[[gnu::always_inline]] inline void prefetch_rows(const Matrix<T>& matrix) {
+  constexpr Index kLine = 64 / sizeof(T);
+  if (matrix.column_stride != 1) return;
+  for (Index i = 0; i < matrix.rows; ++i) {
+    for (Index j = 0; j < matrix.columns; j += kLine) {
+      __builtin_prefetch(matrix.data + i * matrix.row_stride + j, 0, 2);
+    }
+  }
+}
+
 /// Returns the product or its transpose, whichever is faster. Both give the same bits.
 template <class T>
 Product<T> oriented(Product<T> product) {
@@ -120,18 +133,19 @@ class Multiplication {
     panels_in_place_ = plan_.multiply_in_place ? c.columns / kernels_.panel_columns : 0;
     packed_panels_ = panels - panels_in_place_;
     sums_stride_ = panels * kernels_.panel_columns;
+    const Index rows = packed_panels_ > 1 ? kernels_.wide_strip_rows : kernels_.strip_rows;
     for (Index p = 0; p == 0 || p < depth; p += plan_.depth) {
       const auto a = block_of(product_.a, row, p, c.rows, plan_.depth);
       const auto b = block_of(product_.b, p, column, plan_.depth, c.columns);
       if (!pack(b)) return false;
-      for (Index i = 0; i < c.rows; i += kernels_.strip_rows) {
+      const bool is_last = p + plan_.depth >= depth;
+      for (Index i = 0; i < c.rows; i += rows) {
+        const Matrix<T> strip = block_of(c, i, 0, rows, c.columns);
+        if (is_last && packed_panels_ > 1) prefetch_rows(strip);
         // Sums that are finished in one pass can all use the same, cached memory.
         T* const sums = workspace_.sums.data() + (depth > plan_.depth ? i * sums_stride_ : 0);
-        if (!accumulate(block_of(a, i, 0, kernels_.strip_rows, a.columns), b, sums, p > 0)) {
-          return false;
-        }
-        if (p + plan_.depth < depth) continue;
-        if (!finish(sums, block_of(c, i, 0, kernels_.strip_rows, c.columns))) return false;
+        if (!accumulate(block_of(a, i, 0, rows, a.columns), b, sums, p > 0)) return false;
+        if (is_last && !finish(sums, strip)) return false;
       }
     }
     return true;

@@ -33,6 +33,7 @@ struct Strip {
 template <class T>
 struct Kernels {
   Index strip_rows;
+  Index wide_strip_rows;  ///< the rows that are fastest with several packed panels
   Index panel_columns;
   Index depth;  ///< the number of rows of B to pack at a time
 

@@ -18,6 +18,7 @@ class KernelsFor {
  public:
   static consteval Kernels<T> table() {
     return {.strip_rows = Isa::kStripRows,
+            .wide_strip_rows = kPairRows > 0 ? kPairRows : Isa::kStripRows,
             .panel_columns = kColumns,
             .depth = Isa::kDepthBytes / Index{sizeof(T)},
             .multiply_rows = multiply<Contiguous::rows>,
@@ -35,6 +36,10 @@ class KernelsFor {
   static constexpr Index kLanes = V::kLanes;
   static constexpr Index kGroup = V::kGroup;
   static constexpr Index kColumns = Isa::kPanelVectors * kLanes;
+
+  /// The most rows whose sums for two panels fit into the registers. Such a tile needs fewer
+  /// instructions for each multiply-add. Only AVX-512 has room for it.
+  static constexpr Index kPairRows = Isa::kVectorBytes == 64 ? 6 : 0;
 
   static_assert(Isa::kStripRows <= kMaxStripRows && Isa::kDepthBytes <= kMaxDepthBytes &&
                 kColumns * Index{sizeof(T)} <= kMaxPanelBytes);
@@ -98,20 +103,30 @@ class KernelsFor {
   /// Takes a copy of the strip, which the compiler need not read again after each store.
   template <Index Rows>
   [[gnu::noinline]] static void multiply_rows(const Strip<T> strip) {
-    for (Index panel = 0; panel < strip.panels; ++panel) {
-      const T* const b = strip.b + panel * strip.panel_stride;
-      Tile<Rows, Isa::kPanelVectors> tile;
-      tile.load(strip, panel * kColumns);
-      for (Index p = 0; p < strip.a.columns; ++p) {
-        Vector row[Isa::kPanelVectors];
-#pragma GCC unroll 4
-        for (Index j = 0; j < Isa::kPanelVectors; ++j) {
-          row[j] = V::load(b + p * strip.b_stride + j * kLanes);
-        }
-        tile.add(strip.a.data + p * strip.a.column_stride, strip.a.row_stride, row);
-      }
-      tile.store(strip, panel * kColumns);
+    Index panel = 0;
+    if constexpr (Rows <= kPairRows) {
+      for (; panel + 1 < strip.panels; panel += 2) multiply_panels<Rows, 2>(strip, panel);
     }
+    for (; panel < strip.panels; ++panel) multiply_panels<Rows, 1>(strip, panel);
+  }
+
+  /// Multiplies by `Panels` panels together, beginning with the panel `first`.
+  template <Index Rows, Index Panels>
+  [[gnu::always_inline]] static void multiply_panels(const Strip<T>& strip, Index first) {
+    constexpr Index kWidth = Panels * Isa::kPanelVectors;
+    const T* const b = strip.b + first * strip.panel_stride;
+    Tile<Rows, kWidth> tile;
+    tile.load(strip, first * kColumns);
+    for (Index p = 0; p < strip.a.columns; ++p) {
+      Vector row[kWidth];
+#pragma GCC unroll 4
+      for (Index j = 0; j < kWidth; ++j) {
+        const T* const panel = b + j / Isa::kPanelVectors * strip.panel_stride;
+        row[j] = V::load(panel + p * strip.b_stride + j % Isa::kPanelVectors * kLanes);
+      }
+      tile.add(strip.a.data + p * strip.a.column_stride, strip.a.row_stride, row);
+    }
+    tile.store(strip, first * kColumns);
   }
 
   /// Transposes B in registers. A wider tile would read more columns side by side than the
