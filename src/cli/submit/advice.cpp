@@ -29,7 +29,7 @@ std::string_view advice_for(std::string_view reason, std::string_view detail, st
   const std::string_view exception = text.substr(text.rfind('\n') + 1);
   if (exception.contains("/dev/std")) return "; the standard streams have no names in /dev";
   if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
-    return "; to let it write outside /out, use --scratch-mb";
+    return "; write results under /out, and for temporary files use --scratch-mb";
   }
   if (exception.contains("MemoryError")) return "; to allow more, use --memory-mb";
   if (exception.contains("/dev/null")) return "; for /dev/null, use --dev-null";

@@ -17,6 +17,7 @@
 #include "json_columns.hpp"
 #include "output/print.hpp"
 #include "output/warning.hpp"
+#include "submit/task_log.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -162,6 +163,16 @@ std::size_t index_digits(std::uint64_t count) {
   return std::to_string(std::max<std::uint64_t>(count, 1) - 1).size();
 }
 
+/// The sandbox, or the loader of Python's packages, ends a log with a warning if a result is lost.
+/// A set shows no logs, so this repeats the warning. Returns whether the task has one.
+bool repeat_warning(const TaskInfo& task) {
+  constexpr std::string_view kStart = "warning: ";
+  const std::string line = last_log_line(task);
+  if (!line.starts_with(kStart) || !line.contains(" discarded; write results under")) return false;
+  print_warning("task " + task.task_id + ": " + line.substr(kStart.size()));
+  return true;
+}
+
 /// Visits the items of one set, and returns how many have completed.
 using ReadItems = std::function<Result<std::uint64_t>(const VisitItem&)>;
 
@@ -265,9 +276,11 @@ Result<std::uint64_t> collect(Session& session, const std::string& set, const Se
   const bool prints = target.folder.empty() && target.csv.empty();
   // The items of a failed batch may have completed singly.
   const std::string status = prints && info.failed == 0 ? "completed" : "";
+  bool has_warned = false;
   const ReadItems read_items = [&](const VisitItem& write) {
     return for_each_item(session, set, status, [&](const SetItem& item) -> Result<> {
       if (observe) VCP_TRY(observe(item));
+      has_warned = has_warned || repeat_warning(item.task);
       return write(item);
     });
   };

@@ -113,7 +113,9 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
   const auto exit = wait_for_set(session, set);
   VCP_TRY(exit);
   const bool may_want_out = !arguments.file.empty() && !arguments.target.folder.empty();
-  if (*exit == Exit::failure && may_want_out && !arguments.pattern.out_mb &&
+  // With scratch space, a program that writes its result elsewhere does not even fail.
+  const bool may_have_written = *exit == Exit::failure || arguments.pattern.scratch_mb;
+  if (may_have_written && may_want_out && !arguments.pattern.out_mb &&
       !arguments.pattern.segments) {
     print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
   }

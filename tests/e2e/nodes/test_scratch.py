@@ -118,7 +118,10 @@ def test_a_node_without_dev_null_gets_only_tasks_without_it(client: Any, make_no
 @pytest.mark.parametrize(
     ("log", "advice"),
     [
-        ("a: Read-only file system", b"; to let it write outside /out, use --scratch-mb"),
+        (
+            "a: Read-only file system",
+            b"; write results under /out, and for temporary files use --scratch-mb",
+        ),
         ("a: No space left on device", b"; to allow more, use --scratch-mb"),
         ("MemoryError", b"; to allow more, use --memory-mb"),
         ("Traceback\nMemoryError\n", b"; to allow more, use --memory-mb"),

@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import tempfile
 import warnings
 from pathlib import Path
@@ -31,8 +32,8 @@ def mesh(server, real_node):
 
 @pytest.fixture(autouse=True)
 def load(tmp_path):
-    (tmp_path / "data").mkdir()
-    for name in ("a.csv", "data/b.csv", "data/c.csv"):
+    for name in ("a.csv", "data/b.csv", "data/c.csv", "deep/er/still/d.csv"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(name)
     with users_folder(tmp_path) as load:
         yield lambda source: load(HEAD + source).f
@@ -45,6 +46,7 @@ def load(tmp_path):
     "from os import walk\ndef f(): return list(walk('data'))",
     "def f(): return glob.glob('*.csv')",
     "def f(): return len(list(Path().rglob('b.*')))",
+    "def f(): return glob.glob('**/d.csv', recursive=True)",
     "def f(): return len(os.listdir())",
     "def f(): return configparser.ConfigParser().read('a.csv')",
 ])
@@ -54,7 +56,31 @@ def test_missing_a_file_that_exists_here_gets_a_warning(mesh, load, source):
 
 
 @pytest.mark.parametrize("source", [
+    "def f(): return glob.glob('data/*.csv')",
+    "def f(): return os.listdir('data')",
+    "def f(): return len(list(Path().rglob('*.csv')))",
+])
+def test_finding_only_some_of_the_files_gets_a_warning(mesh, load, source):
+    with pytest.warns(MeshWarning, match=r"looked for '.*\*"):
+        mesh.function(files={"data/b.csv": b""})(load(source))()
+
+
+@pytest.mark.parametrize("source", [
+    "KEY = 'STUDY_A'\ndef f(): return os.getenv(KEY)",
+    "def setting(name): return os.environ.get('STUDY_' + name)\ndef f(): return setting('A')",
+    "def f(key='STUDY_A'): return key in os.environ",
+    "def f(): return os.path.expandvars('$STUDY_A')",
+])
+def test_missing_a_variable_with_a_computed_name_gets_a_warning(mesh, load, source, monkeypatch):
+    monkeypatch.setenv("STUDY_A", "1")
+    with pytest.warns(MeshWarning, match="variable STUDY_A, .*env="):
+        mesh.function(load(source))()
+    assert mesh.function(env={"STUDY_A": "1"})(load(source))() in ("1", True)
+
+
+@pytest.mark.parametrize("source", [
     "def f(): open('a.csv', 'a').close()",
+    "def f(): Path('a.csv').write_text('resumed' if os.path.exists('a.csv') else 'begun')",
     "def f(): sqlite3.connect('a.csv').execute('create table a(b)')",
 ])
 def test_continuing_a_file_that_exists_only_here_gets_a_warning(mesh, load, source):
@@ -89,6 +115,11 @@ def test_losing_a_file_gets_a_warning(mesh, load, source, options):
     ("def f(path=Path('a.csv')): return [path.stem, os.path.exists('absent'), 'data']", {}),
     ("def f(): return [glob.glob('*.csv'), glob.glob('*.none'), os.path.exists('a.csv')]",
      {"files": ["a.csv"]}),
+    ("def f(): return [sorted(os.listdir('data')), len(glob.glob('data/**/*', recursive=True))]",
+     {"files": ["data"]}),
+    ("import shutil\ndef f(): shutil.copy('data/b.csv', 'a.csv')",
+     {"files": ["data"], "out": "results"}),
+    ("import shutil\ndef f(): return [os.getenv('NOT_SET'), shutil.which('no such')]", {}),
     ("def f():\n with tempfile.TemporaryDirectory() as at: return Path(at, 'a').write_text('12')",
      {}),
     ("def f(): Path(tempfile.mkdtemp(), 'a').touch(); open('/tmp/b', 'w')", {}),
@@ -120,10 +151,10 @@ def test_only_calls_with_temporary_files_ask_for_scratch_space(mesh):
 
 @pytest.mark.parametrize("report", [
     "[]", "[" * 50_000, '{"missing": 1}', '{"missing": [1], "lost": [null]}',
-    json.dumps({"missing": ["\0", "//host/share", "/etc/passwd"], "unmatched": ["/*/*/*/*"]})])
+    json.dumps({"missing": ["\0", "//host/share", "/etc/passwd"], "listed": ["0 /*/*/*/*", "*"]})])
 def test_a_forged_report_is_ignored(report):
     with warnings.catch_warnings(record=True) as warned:
-        FileReports("f").read(REPORT + report, has_files=False)
+        FileReports("f").read(REPORT + report)
     assert not warned
 
 
@@ -244,14 +275,22 @@ def test_a_sweep_finds_its_interpreter_and_the_modules_of_its_script(mesh, vcp, 
 
 
 def test_vcp_warns_if_no_file_is_kept(vcp, real_node, tmp_path, monkeypatch):
-    def warns(code, *command):
+    def run(code, *command):
         ran = vcp(*command, "--scratch-mb", "1", "--out", "results", "--argv=-c", f"--argv={code}")
         assert ran.returncode == 0, ran.stderr
-        return b"no files were kept" in ran.stderr
+        return ran
 
+    def warns(code, *command):
+        return b"no files were kept" in run(code, *command).stderr
+
+    both = "import os; open('/out/a', 'w'); open('b', 'w').write('1'); os.write(2, b'no line end')"
     Path("sweep.toml").write_text(f'program = "{python_interpreter()}"\nout_mb = 1\ncount = 1')
     for command in (["submit", python_interpreter()], ["sets", "submit", "sweep.toml"]):
         assert warns("open('a', 'w')", *command) and not warns("open('/out/a', 'w')", *command)
+        ran = run(both, *command)
+        assert re.search(rb"^(vcp: )?warning: (task .*: )?b was discarded", ran.stderr, re.M)
+    Path("sweep.toml").write_text(f'program = "{python_interpreter()}"\ncount = 1')
+    assert b"add --out-mb" in run("print(open('a', 'w'))", "sets", "submit", "sweep.toml").stderr
     use_only_wheels_in(tmp_path, tmp_path / "cache", monkeypatch)
     ran = vcp("submit", python_interpreter(), "--package", make_wheel(tmp_path, "any"), "--", "-c",
               "open('a.txt', 'w')")

@@ -108,11 +108,13 @@ void Call::take_files(Outcome& outcome) {
 void Call::warn_of_discarded_result(const Outcome& outcome) {
   if (outcome.status != RunStatus::ok || !outcome.files || outcome.files->count() == 0) return;
   if (invocation.output_directory->path != "out") return;  // A segment has no /out.
-  if (const std::string path = wasi.files->discarded_result(); !path.empty()) {
-    log.append(fmt::format(
-        "warning: {} was discarded; write results under /out, and temporary files under /tmp\n",
-        path));
-  }
+  const std::string path = wasi.files->discarded_result();
+  if (path.empty()) return;
+  const std::string written = LogBuffer(log).take().text;
+  if (!written.empty() && !written.ends_with('\n')) log.append("\n");
+  log.append(fmt::format(
+      "warning: {} was discarded; write results under /out, and temporary files under /tmp\n",
+      path));
 }
 
 /// Computes the gas used. The module checks the limit only at some instructions, so a count above
