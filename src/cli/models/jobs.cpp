@@ -118,6 +118,9 @@ Result<Exit> run_model_job(Session& session, ModelJob& job) {
   // For `classify`, a table's cells can be texts or paths, and only a plan tells which.
   job.request.may_skip_plan = command == "embed" || (command == "classify" && items.kind == "file");
   VCP_TRY_ASSIGN(const bool can_plan, find_inference_program(session, task));
+  // Otherwise the prompts of a batch would all draw the same numbers.
+  if (can_plan && command == "generate" && !task.seed) task.argv.emplace_back("--own-seeds");
+  if (!can_plan) std::erase(task.argv, "--prefix=");  // Older programs have no default to replace.
   VCP_TRY_ASSIGN(const PreparedModel model, prepare_model(session, job.request, can_plan));
   for (const std::string& warning : model.plan.warnings) print_warning(warning);
   if (model.plan.takes_files && command != "run") VCP_TRY(treat_as_paths(items, job.inputs));

@@ -30,7 +30,7 @@ constexpr std::uint32_t kModelTimeSec = 3600;
 
 struct ModelArguments : ModelJob {
   // Only for `embed`.
-  std::string prefix = {};
+  std::optional<std::string> prefix = {};
   std::optional<std::uint32_t> dimensions = {};
 
   // Only for `classify`.
@@ -135,7 +135,7 @@ void add_embed(CLI::App& models, Commands& commands) {
   const ModelCommand command = add_model_command(
       models, commands, "embed", "Turn texts into vectors",
       "sentence-transformers/all-MiniLM-L6-v2", [](Session& s, ModelArguments& given) {
-        pass_option(given, "--prefix", given.prefix);
+        if (given.prefix) given.request.task.argv.push_back("--prefix=" + *given.prefix);
         if (given.dimensions) pass_option(given, "--dimensions", std::to_string(*given.dimensions));
         return run_model_job(s, given);
       });

@@ -146,6 +146,34 @@ def test_both_clients_submit_equal_plans_and_batches(models, mesh, model, texts)
     assert records[0]["limits"]["memory_mb"] == 100
 
 
+def newest_argv(mesh):
+    return mesh.receipt(mesh.tasks(1)[0].id).record["argv"]
+
+
+def test_prompts_without_a_seed_draw_their_own(models, mesh, model, texts):
+    for seed in (None, 0):
+        models("generate", "--prompts", texts, *([] if seed is None else ["--seed", seed]))
+        assert ("--own-seeds" in newest_argv(mesh)) == (seed is None)
+        mesh.models.generate_many(texts, model=model, seed=seed)
+        assert ("--own-seeds" in newest_argv(mesh)) == (seed is None)
+
+
+def test_an_empty_prefix_reaches_the_program(models, mesh, model, texts):
+    models("embed", texts, "--prefix", "")
+    assert newest_argv(mesh)[-1] == "--prefix="
+    mesh.models.embed(texts, model=model, prefix="")
+    assert newest_argv(mesh)[-1] == "--prefix="
+
+
+def test_a_graph_with_copied_settings_keeps_the_pooling_above_it(models, mesh, model, texts):
+    settings = plan(weights=["onnx/model.onnx"])
+    write(model, {"config.json": settings, "onnx/config.json": settings, "modules.json": "[]"})
+    models("embed", texts, model=model / "onnx/model.onnx")
+    assert "--weights=onnx/model.onnx" in newest_argv(mesh)
+    mesh.models.embed(texts, model=model / "onnx/model.onnx")
+    assert "--weights=onnx/model.onnx" in newest_argv(mesh)
+
+
 def test_python_remembers_a_plan_until_the_model_changes(mesh, model):
     def count_tasks():
         before = len(mesh.tasks(None))

@@ -75,6 +75,15 @@ def test_llamas_tokenizer_adds_its_space_only_where_transformers_uses_that_class
     assert outcome.header["prompt_tokens"] == tokens
 
 
+def test_equal_prompts_in_a_batch_can_draw_different_texts(infer: Infer, tmp_path: Path) -> None:
+    def texts_with(*more: str) -> set[bytes]:
+        argv = ("generate", "--raw", "--max-tokens=8", "--temperature=50", *more)
+        return {outcome.content for outcome in infer.batch(tmp_path, *argv, items=["cat"] * 4)}
+
+    generation.write_llama(tmp_path)
+    assert len(texts_with()) == 1 < len(texts_with("--own-seeds"))
+
+
 def test_berts_settings_leave_a_tokenizer_of_sentencepiece_as_it_is(
     infer: Infer, tmp_path: Path
 ) -> None:

@@ -38,6 +38,8 @@ struct Options {
     system: Option<String>,
     date: Option<NaiveDate>,
     is_raw: bool,
+    /// Whether each item draws a seed, as it would in a task of its own that has none.
+    has_own_seeds: bool,
 }
 
 impl Options {
@@ -58,6 +60,7 @@ impl Options {
                     options.date = Some(value_of("--date", &mut arguments, "YYYY-MM-DD")?);
                 }
                 Arg::Long("raw") => options.is_raw = true,
+                Arg::Long("own-seeds") => options.has_own_seeds = true,
                 _ => bail!(argument.unexpected()),
             }
         }
@@ -69,9 +72,13 @@ impl Options {
     }
 }
 
+fn draw_seed() -> Result<u64> {
+    getrandom::u64().map_err(|error| anyhow!("cannot draw a seed: {error}"))
+}
+
 pub fn generate(arguments: Parser) -> Result<Job> {
     // These are the task's first random bytes, so they depend only on its seed.
-    let seed = getrandom::u64().map_err(|error| anyhow!("cannot draw a seed: {error}"))?;
+    let seed = draw_seed()?;
     let options = Options::parse(arguments)?;
     let settings = Settings::config()?;
     let config = Config::read(&settings)?;
@@ -145,7 +152,8 @@ impl Writer {
              {limit}"
         );
         let temperature = request.temperature.unwrap_or(self.options.temperature);
-        let sampler = Sampler::new(temperature, request.seed.unwrap_or(self.seed), || {
+        let seed = if self.options.has_own_seeds { draw_seed()? } else { self.seed };
+        let sampler = Sampler::new(temperature, request.seed.unwrap_or(seed), || {
             let own = Cutoffs::read(&self.rules.settings)?;
             Ok(Cutoffs {
                 top_k: request.top_k.unwrap_or(own.top_k),

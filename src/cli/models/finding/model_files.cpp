@@ -67,10 +67,13 @@ Result<> locate_model(ModelFiles& model, const std::vector<std::string>& small) 
     model.folder = name;
   } else if (name.ends_with(".onnx") && fs::is_regular_file(name, ignored)) {
     const fs::path file = fs::absolute(name, ignored).lexically_normal();
-    // Repositories keep their graphs in onnx/, and their settings above it.
-    const bool is_below = file.parent_path().filename() == "onnx" &&
-                          !fs::exists(file.parent_path() / "config.json", ignored);
-    model.folder = is_below ? file.parent_path().parent_path() : file.parent_path();
+    // Repositories keep their graphs in onnx/, and their settings above it. Copies of the settings
+    // beside a graph leave out the pooling.
+    const fs::path beside = file.parent_path();
+    const bool is_below =
+        beside.filename() == "onnx" && (!fs::exists(beside / "config.json", ignored) ||
+                                        fs::exists(beside.parent_path() / "modules.json", ignored));
+    model.folder = is_below ? beside.parent_path() : beside;
     model.graph = file.lexically_relative(model.folder).string();
   } else if (is_hub_name(name) && !name.ends_with(".onnx")) {
     VCP_TRY_ASSIGN(model.folder, download_small_files(name, small));

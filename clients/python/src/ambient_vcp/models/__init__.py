@@ -77,7 +77,7 @@ class AsyncModels:
         texts: Items,
         *,
         model: LocalPath = "sentence-transformers/all-MiniLM-L6-v2",
-        prefix: str = "",
+        prefix: str | None = None,
         per_task: int = TEXTS_PER_TASK,
         dimensions: int | None = None,
         npy: LocalPath | None = None,
@@ -87,7 +87,7 @@ class AsyncModels:
         """Turns texts into vectors. `prefix` is put before each text, and `dimensions` keeps only
         the start of each vector. `npy` is a file in which to save them too, as one array.
         Unless `per_task` is given, a program that can plan chooses it."""
-        argv = ["embed", *_options(prefix=prefix or None, dimensions=dimensions)]
+        argv = ["embed", *_options(prefix=prefix, dimensions=dimensions)]
         job = Job.of(argv, model, program, {**options, "per_task": per_task})
         if npy is not None and not Path(npy).parent.is_dir():
             raise FileNotFoundError(f"{npy} cannot be written: there is no such folder")

@@ -72,6 +72,9 @@ class Jobs:
         command, per_task = job.call.argv[0], job.per_task
         takes_files = model.plan.takes_files
         convert(items, lambda item: as_content(item, takes_files), job.return_exceptions)
+        if command == "generate" and model.can_batch and job.call.options.get("seed") is None:
+            # Otherwise the prompts of a batch would all draw the same numbers.
+            model = replace(model, argv=[*model.argv, "--own-seeds"])
         if command == "embed" and not model.can_batch:
             return await self._embed_lines(job, model, items)
         # Programs from before batches rely on what a task of these two calls is.

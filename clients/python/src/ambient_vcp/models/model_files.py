@@ -109,8 +109,12 @@ def _locate(given: LocalPath, small: Sequence[str]) -> Model:
         return Model(name, Path(name))
     if name.endswith(".onnx") and os.path.isfile(name):
         file = Path(os.path.abspath(name))
-        # Repositories keep their graphs in onnx/, and their settings above it.
-        is_below = file.parent.name == "onnx" and not file.with_name("config.json").exists()
+        # Repositories keep their graphs in onnx/, and their settings above it. Copies of the
+        # settings beside a graph leave out the pooling.
+        is_below = file.parent.name == "onnx" and (
+            not file.with_name("config.json").exists()
+            or file.parent.with_name("modules.json").exists()
+        )
         folder = file.parent.parent if is_below else file.parent
         return Model(name, folder, graph=file.relative_to(folder).as_posix())
     if isinstance(given, str) and hub.HUB_NAME.fullmatch(name) and not name.endswith(".onnx"):

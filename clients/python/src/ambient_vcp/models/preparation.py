@@ -105,7 +105,8 @@ class Preparer:
             files |= await self._load(_paths(model, plan.weights))
         else:
             found = await asyncio.to_thread(find_model, call.model)
-            argv = _arguments(call, "")
+            # Such a program has no default for an empty prefix to replace.
+            argv = [word for word in _arguments(call, "") if word != "--prefix="]
             files |= await self._load(found.files)
             plan = Plan(found.memory_mb, takes_files=call.argv[0] in TAKE_FILES)
         for warning in plan.warnings:
