@@ -194,3 +194,16 @@ def test_a_node_downloads_a_state_from_the_bucket(
     whole = completed(daemon.admin, submit(daemon.admin, source, None, limits=limits))
     assert outcome(completed(daemon.admin, task_id)) == outcome(whole)
     assert 'status="203"' in daemon.admin.get("/metrics").body.decode()
+
+
+def test_the_code_for_resuming_is_bounded(programs: Any, wat: Any, tmp_path: Path) -> None:
+    """The second copy of each active function imports every global of the module."""
+    constants = "(global i32 (i32.const 0))" * 100_000
+    calls = "".join(f"(func (call {callee}))" for callee in range(1, 61))
+    module = wat(f"""(module (memory (export "memory") 1) (export "_start" (func 0))
+        {constants} {calls} (func (local i32)
+          (local.set 0 (i32.const 1000000))
+          (loop (br_if 0 (local.tee 0 (i32.sub (local.get 0) (i32.const 1)))))))""")
+    ran = programs.run("vcp", "run", module, "--state", tmp_path / "state",
+                       "--checkpoint-gas", 1_000_000, timeout=300)
+    assert ran.returncode == 1 and b"to be resumed have more than 67108864 bytes" in ran.stderr

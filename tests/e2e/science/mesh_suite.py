@@ -62,7 +62,8 @@ def test_estimators_that_nodes_fit_answer_here_as_they_do_there(mesh):
     def fit_all(cases):
         return [(model.fit(data, target), answers(model, data)) for model, data, target in cases]
 
-    found = fit_all([(base.clone(model), data, target) for model, data, target in cases])
+    with pytest.warns(ambient_vcp.MeshWarning, match="warned on a node"):  # of a deprecation
+        found = fit_all([(base.clone(model), data, target) for model, data, target in cases])
     for (model, there), (_, data, _) in zip(found, cases, strict=True):
         assert_equal(answers(model, data), there, repr(model), CLOSE)
     assert np.isnan(found[-1][0].cv_results_["mean_fit_time"]).all()

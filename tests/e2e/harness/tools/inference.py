@@ -20,6 +20,7 @@ REFERENCES = [
     "onnx==1.24.0",
     "onnxruntime==1.32.0",
     "onnxscript==0.7.2",
+    "pytest==8.4.2",  # for the harness too
     "scikit-learn==1.9.1",
     "sentence-transformers==6.3.0",
     "skl2onnx==1.20.0",
