@@ -16,7 +16,7 @@ from ..tasks.files import LocalPath
 from ..tasks.submission import Input, Program
 from ..tasks.work import Work
 from .inputs import Item, Items, as_text, convert, read_items
-from .jobs import TEXTS_PER_TASK, Job, Jobs
+from .jobs import MODELS_PREFIX, TEXTS_PER_TASK, Job, Jobs
 from .openai import ApiRequest, Requests, read_requests
 from .results import (
     Classification,
@@ -77,7 +77,7 @@ class AsyncModels:
         texts: Items,
         *,
         model: LocalPath = "sentence-transformers/all-MiniLM-L6-v2",
-        prefix: str | None = None,
+        prefix: str = MODELS_PREFIX,
         per_task: int = TEXTS_PER_TASK,
         dimensions: int | None = None,
         npy: LocalPath | None = None,
@@ -87,7 +87,8 @@ class AsyncModels:
         """Turns texts into vectors. `prefix` is put before each text, and `dimensions` keeps only
         the start of each vector. `npy` is a file in which to save them too, as one array.
         Unless `per_task` is given, a program that can plan chooses it."""
-        argv = ["embed", *_options(prefix=prefix, dimensions=dimensions)]
+        given = None if prefix is MODELS_PREFIX else prefix
+        argv = ["embed", *_options(prefix=given, dimensions=dimensions)]
         job = Job.of(argv, model, program, {**options, "per_task": per_task})
         if npy is not None and not Path(npy).parent.is_dir():
             raise FileNotFoundError(f"{npy} cannot be written: there is no such folder")

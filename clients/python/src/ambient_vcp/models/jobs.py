@@ -24,6 +24,14 @@ from .running import Computed, ItemSet, with_unreadable
 TEXTS_PER_TASK: int = _Default(32)
 
 
+class _DefaultText(str):
+    """Equals the default that releases have, but differs from a text that the caller gives."""
+
+
+# The prefix of `embed` that leaves the model's own in place, which an empty one replaces.
+MODELS_PREFIX: str = _DefaultText()
+
+
 @dataclass(frozen=True)
 class Job:
     """A call, with the options that are about its items."""
