@@ -282,6 +282,12 @@ def test_a_bad_item_loses_nothing_else(
         ),
         ("embed-bert", "embed", {"tokenizer.json": b"{"}, "tokenizer.json is damaged"),
         ("embed-bert", "embed", {"modules.json": b'[{"type": "CNN", "path": "1"}]'}, "lists CNN"),
+        (
+            "embed-bert",
+            "embed",
+            {"modules.json": b'[{"type": "Pooling", "path": "pool"}]'},
+            "rename the folder",
+        ),
         ("embed-xlm-roberta", "embed", {"tokenizer.json": None}, "no tokenizer.json"),
         ("modules", "embed", {"2_Dense/model.safetensors": None}, "no 2_Dense/model.safetensors"),
         ("rerank-bert", "rerank", {MODEL: {"activation_fn": "torch.nn.ELU"}}, "activation_fn"),

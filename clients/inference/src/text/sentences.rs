@@ -148,6 +148,16 @@ fn modules_after_network() -> Result<Vec<Module>> {
             "unsupported model: modules.json has the network in {path}"
         );
     }
+    for module in &modules {
+        let path = &module.path;
+        let is_sent = matches!(path.as_bytes(), [] | [b'0'..=b'9', b'_', ..]);
+        let has_settings = matches!(module.class(), "Dense" | "LayerNorm" | "Pooling");
+        ensure!(
+            is_sent || !has_settings || files::has(&format!("{path}/config.json")),
+            "unsupported model: modules.json has a module in {path}, but only folders with names \
+             such as 1_Pooling are sent; rename the folder, also in modules.json"
+        );
+    }
     Ok(modules)
 }
 
