@@ -17,7 +17,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const auto cells = vcp::cli::json_cells(bytes);
   if (cells && cells->size() > vcp::cli::kMaxJsonColumns) std::abort();
-  static_cast<void>(vcp::cli::read_csv(bytes, vcp::cli::CsvCells::texts));
+  for (const auto kind : {vcp::cli::CsvCells::texts, vcp::cli::CsvCells::unquoted_texts}) {
+    const auto texts = vcp::cli::read_csv(bytes, kind);
+    for (std::size_t i = 0; texts && i < texts->rows.size(); ++i) {
+      const bool is_whole = texts->rows[i].size() == texts->names.size();
+      if (is_whole == texts->flaws.contains(texts->lines[i])) std::abort();
+    }
+  }
   auto csv = vcp::cli::read_csv(bytes);
   if (!csv || !vcp::cli::read_numbers(*csv)) return 0;
   static_cast<void>(vcp::cli::find_odd_rows(*csv));

@@ -29,9 +29,31 @@ Result<ModelItems> items_of_folder(const std::string& folder) {
   return items;
 }
 
-Result<ModelItems> items_of_table(const std::string& path, const std::string& column) {
-  VCP_TRY_ASSIGN(const std::string bytes, read_file(path, kMaxInputBytes));
+/// Some programs that write TSV quote cells as in CSV, and others never do.
+Result<Csv> read_tsv(std::string_view bytes, const std::string& path) {
   auto csv = read_csv(bytes, CsvCells::texts);
+  if (!csv) {
+    auto unquoted = read_csv(bytes, CsvCells::unquoted_texts);
+    if (!unquoted) return csv;
+    print_warning(path + ": its quotes do not enclose cells, so they are kept as text");
+    return unquoted;
+  }
+  const auto may_be_rows = [&csv](const std::string& cell) {
+    return cell.contains('\n') && (cell.contains('\t') || csv->names.size() == 1);
+  };
+  for (std::size_t row = 0; row < csv->rows.size(); ++row) {
+    if (std::ranges::none_of(csv->rows[row], may_be_rows)) continue;
+    print_warning(path + ": line " + std::to_string(csv->lines[row]) +
+                  ": quotes join several lines into one cell; if these are rows of their own, "
+                  "save the table as CSV or JSON Lines");
+    break;
+  }
+  return csv;
+}
+
+Result<ModelItems> items_of_table(const std::string& path, const std::string& column, bool is_tsv) {
+  VCP_TRY_ASSIGN(const std::string bytes, read_file(path, kMaxInputBytes));
+  auto csv = is_tsv ? read_tsv(bytes, path) : read_csv(bytes, CsvCells::texts);
   if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
   const bool is_evident = column.empty() && csv->names.size() == 1;
   const auto found = is_evident ? csv->names.begin() : std::ranges::find(csv->names, column);
@@ -47,8 +69,12 @@ Result<ModelItems> items_of_table(const std::string& path, const std::string& co
   const auto index = static_cast<std::size_t>(found - csv->names.begin());
   ModelItems items{.kind = "line"};
   for (std::size_t row = 0; row < csv->rows.size(); ++row) {
-    items.list.push_back(
-        {.name = std::to_string(csv->lines[row]), .text = std::move(csv->rows[row][index])});
+    ModelItem& item = items.list.emplace_back(ModelItem{.name = std::to_string(csv->lines[row])});
+    if (const auto flaw = csv->flaws.find(csv->lines[row]); flaw != csv->flaws.end()) {
+      item.error = "it " + flaw->second;
+    } else {
+      item.text = std::move(csv->rows[row][index]);
+    }
   }
   return items;
 }
@@ -98,7 +124,7 @@ Result<ModelItems> read_items(const std::string& path, const std::string& column
     return items_of_lines(path, column, takes_objects);
   }
   if (extension == ".csv" || extension == ".tsv" || !column.empty()) {
-    return items_of_table(path, column);
+    return items_of_table(path, column, extension == ".tsv");
   }
   return ModelItems{.kind = "file",
                     .list = {{.name = fs::path(path).filename().string(), .path = path}}};

@@ -92,11 +92,11 @@ std::optional<char> take_directive(std::string_view& text) {
 /// Splits text into rows. Must not be used after an error.
 class RowReader {
  public:
-  RowReader(std::string_view text, char separator, std::size_t first_line)
-      : text_(text), separator_(separator), next_line_(first_line) {}
+  RowReader(std::string_view text, char separator, bool has_quoting, std::size_t first_line)
+      : text_(text), separator_(separator), has_quoting_(has_quoting), next_line_(first_line) {}
 
   [[nodiscard]] bool done() const { return text_.empty(); }
-  [[nodiscard]] bool at_quote() const { return text_.starts_with('"'); }
+  [[nodiscard]] bool at_quote() const { return has_quoting_ && text_.starts_with('"'); }
   [[nodiscard]] std::size_t line() const { return line_; }  ///< where the last row read began
 
   Result<Cells> next(bool is_literal) {
@@ -154,6 +154,7 @@ class RowReader {
 
   std::string_view text_;
   const char separator_;
+  const bool has_quoting_;
   std::size_t line_ = 1;
   std::size_t next_line_;
 };
@@ -175,15 +176,22 @@ std::string advice_on_extra_cells(const Cells& cells, const Csv& csv) {
          " has a decimal comma, write it with a point, or separate the cells with semicolons";
 }
 
-/// Drops surplus empty cells from the end of a row. Fails unless one cell per column remains.
-Result<> fit(Cells& cells, const Csv& csv, std::size_t line) {
+/// Adds a row without the surplus empty cells at its end. Unless one cell per column remains, this
+/// fails for values, and notes a flaw for texts.
+Result<> add_row(Csv& csv, Cells cells, std::size_t line, bool has_texts) {
   while (cells.size() > csv.names.size() && cells.back().empty()) cells.pop_back();
-  if (cells.size() == csv.names.size()) return {};
-  return line_error(line,
-                    "has " + std::to_string(cells.size()) + " cells, and the first row has " +
-                        std::to_string(csv.names.size()) +
-                        (csv.rows.empty() ? ": it must contain the column names" : "") +
-                        (cells.size() > csv.names.size() ? advice_on_extra_cells(cells, csv) : ""));
+  if (cells.size() != csv.names.size()) {
+    std::string flaw = "has " + std::to_string(cells.size()) + " cells, and the first row has " +
+                       std::to_string(csv.names.size()) +
+                       (csv.rows.empty() ? ": it must contain the column names" : "") +
+                       (cells.size() > csv.names.size() ? advice_on_extra_cells(cells, csv) : "");
+    if (!has_texts) return line_error(line, flaw);
+    csv.flaws.emplace(line, std::move(flaw));
+    cells.clear();
+  }
+  csv.lines.push_back(line);
+  csv.rows.push_back(std::move(cells));
+  return {};
 }
 
 /// Returns whether the cells look like column names. If so, a single cell above them is a title.
@@ -240,11 +248,12 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
   }
   const std::optional<char> declared = take_directive(text);
   Csv csv;
-  const bool has_texts = kind == CsvCells::texts;
+  const bool has_texts = kind != CsvCells::values;
   if (has_texts) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
   csv.separator =
       declared ? *declared : separator_of(has_texts ? text.substr(0, text.find('\n')) : text);
-  for (RowReader rows(text, csv.separator, declared ? 2 : 1); !rows.done();) {
+  RowReader rows(text, csv.separator, kind != CsvCells::unquoted_texts, declared ? 2 : 1);
+  while (!rows.done()) {
     // In a single column, pandas and others write a missing value as "", unlike a blank line.
     const bool is_quoted_value = csv.names.size() == 1 && rows.at_quote();
     const bool is_literal = has_texts && !csv.names.empty();
@@ -263,12 +272,11 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
       csv.names = std::move(cells);
       continue;
     }
-    VCP_TRY(fit(cells, csv, rows.line()));
-    csv.lines.push_back(rows.line());
-    csv.rows.push_back(std::move(cells));
+    VCP_TRY(add_row(csv, std::move(cells), rows.line(), has_texts));
   }
   if (csv.rows.empty()) return fail(Code::invalid, "has no rows below the header");
-  return csv;
+  if (csv.flaws.size() < csv.rows.size()) return csv;
+  return line_error(csv.lines.front(), csv.flaws.begin()->second);
 }
 
 void append_csv_cell(std::string& out, std::string_view cell) {

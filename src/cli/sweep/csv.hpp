@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,14 +20,17 @@ struct Csv {
   std::vector<std::string> names;  ///< column names, from the first row
   std::vector<std::vector<std::string>> rows;
   std::vector<std::size_t> lines;  ///< the line on which each row begins
+  /// Says which rows of texts have too few or too many cells, by their line. They keep no cells.
+  std::map<std::size_t, std::string> flaws;
   char separator = ',';
   bool has_row_names = false;  ///< whether the first column had no heading
 };
 
 /// A table of texts is read literally, because texts have all kinds of punctuation: its first row
 /// is the header, cells keep their spaces, and only blank lines are skipped. In a single column, a
-/// blank line above the last text is an empty cell.
-enum class CsvCells : std::uint8_t { values, texts };
+/// blank line above the last text is an empty cell. In `unquoted_texts`, a quote is a character
+/// like any other.
+enum class CsvCells : std::uint8_t { values, texts, unquoted_texts };
 
 /// Parses a table written by hand or saved by a spreadsheet. The separator is a comma, semicolon or
 /// tab, whichever is most frequent in the first row. Skips empty rows and a title above the header.

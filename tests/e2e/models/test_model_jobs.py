@@ -365,13 +365,38 @@ def test_tables_and_files_give_items(models, mesh, model, tmp_path, name, conten
 
 
 def test_doubtful_tables_are_explained(models, mesh, model, tmp_path):
-    write(tmp_path, {"bare.csv": "a ticket\nanother\n", "q.tsv": 'id\ttext\n1\t"Best" ever\n'})
+    write(tmp_path, {"bare.csv": "a ticket\nanother\n", "q.csv": 'id,text\n1,"Best" ever\n'})
     assert "the first row, 'a ticket'" in models("embed", tmp_path / "bare.csv")[1]
     with pytest.warns(MeshWarning, match="the first row, 'a ticket'"):
         mesh.models.embed(tmp_path / "bare.csv", model=model)
-    assert "double the quotes" in models("embed", tmp_path / "q.tsv", "--column=text", code=1)[1]
+    assert "double the quotes" in models("embed", tmp_path / "q.csv", "--column=text", code=1)[1]
     with pytest.raises(ValueError, match="line 2: .* double those"):
-        mesh.models.embed(tmp_path / "q.tsv", model=model, column="text")
+        mesh.models.embed(tmp_path / "q.csv", model=model, column="text")
+
+
+@pytest.mark.parametrize(("content", "expected", "warning"), [
+    ('id\ttext\n1\t"Best" ever\n2\t"a\n3\t5"\n', [11, 2, 2], "kept as text"),
+    ('id\ttext\n1\t"a\n2\t5"\n3\tb\n', [5, 1], "line 2: quotes join several lines"),
+    ('text\nb\n"a\n5"\n', [1, 3], "line 3: quotes join several lines")])
+def test_quotes_in_tsv_swallow_no_row_silently(models, mesh, model, tmp_path, content, expected,
+                                               warning):
+    path = write(tmp_path, {"t.tsv": content}) / "t.tsv"
+    printed, said = models("embed", path, "--column=text")
+    assert lengths(printed) == expected and warning in said
+    with pytest.warns(MeshWarning, match=warning):
+        found = mesh.models.embed(path, model=model, column="text")
+    assert [it.vector[0] for it in found] == expected
+
+
+def test_a_bad_row_loses_nothing_else(models, mesh, model, tmp_path):
+    path = write(tmp_path, {"t.csv": "id,text\n1,a\n2,b, c\n3\n4,abc\n"}) / "t.csv"
+    printed, said = models("embed", path, "--column=text", code=1)
+    assert lengths(printed) == [1, 3]
+    assert "line 3: it has 3 cells" in said and "line 4: it has 1 cells" in said
+    found = mesh.models.embed(path, model=model, column="text", return_exceptions=True)
+    assert "line 3: has 3 cells" in str(found[1]) and found[3].vector[0] == 3
+    path.write_text("text\na,b\nc,d\n")
+    assert models("embed", path, code=1)[1].count("has 2 cells") == 1
 
 
 def test_a_bad_line_loses_nothing_else(models, mesh, model, tmp_path):

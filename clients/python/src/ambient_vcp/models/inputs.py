@@ -161,17 +161,14 @@ def _items_of_lines(path: Path, column: str | None, takes_objects: bool) -> list
     return items
 
 
-def _items_of_table(path: Path, column: str | None) -> list[Item]:
-    data = path.read_bytes()
-    try:
-        text = data.decode(_encoding_of(data))
-    except UnicodeError:
-        raise ValueError(f'{path} is not UTF-8; save the table as "CSV UTF-8"') from None
+def _rows(text: str, has_quoting: bool = True) -> dict[int, list[str]]:
+    """Returns the cells of each row, by the line on which it begins."""
     outside_quotes = "".join(text.partition("\n")[0].split('"')[::2])
     separator = max(",;\t", key=outside_quotes.count)
     csv.field_size_limit(max(csv.field_size_limit(), len(text)))
     lines = io.StringIO(text.rstrip("\r\n"), newline="")
-    reader = csv.reader(lines, delimiter=separator, strict=True)
+    quote = '"' if has_quoting else None
+    reader = csv.reader(lines, delimiter=separator, quotechar=quote, strict=True)
     rows: dict[int, list[str]] = {}
     line = 1
     try:
@@ -182,7 +179,36 @@ def _items_of_table(path: Path, column: str | None) -> list[Item]:
             line = reader.line_num + 1
     except csv.Error as error:
         advice = "put a cell with quotes in quotes, and double those inside it"
-        raise ValueError(f"{path}: line {line}: {error}; {advice}") from None
+        raise ValueError(f"line {line}: {error}; {advice}") from None
+    return rows
+
+
+def _rows_of_tsv(text: str, path: Path) -> dict[int, list[str]]:
+    """Some programs that write TSV quote cells as in CSV, and others never do."""
+    try:
+        rows = _rows(text)
+    except ValueError:
+        warn(f"{path}: its quotes do not enclose cells, so they are kept as text")
+        return _rows(text, has_quoting=False)
+    for line, row in rows.items():
+        if any("\n" in cell and ("\t" in cell or len(row) == 1) for cell in row):
+            warn(
+                f"{path}: line {line}: quotes join several lines into one cell; if these are "
+                "rows of their own, save the table as CSV or JSON Lines"
+            )
+            break
+    return rows
+
+
+def _items_of_table(path: Path, column: str | None) -> list[Item]:
+    data = path.read_bytes()
+    try:
+        text = data.decode(_encoding_of(data))
+        rows = _rows_of_tsv(text, path) if path.suffix.lower() == ".tsv" else _rows(text)
+    except UnicodeError:
+        raise ValueError(f'{path} is not UTF-8; save the table as "CSV UTF-8"') from None
+    except ValueError as error:
+        raise ValueError(f"{path}: {error}") from None
     if len(rows) < 2:
         raise ValueError(f"{path}: has no rows below the header")
     names = [name.strip() for name in rows.pop(min(rows))]
@@ -193,8 +219,11 @@ def _items_of_table(path: Path, column: str | None) -> list[Item]:
     if column is None or names.count(column) != 1:
         flaw = "needs column=" if column is None else f"has no column '{column}', or several"
         raise ValueError(f"{path} {flaw}; its columns are {', '.join(map(repr, names))}")
-    for line, row in rows.items():
-        if len(row) < len(names) or any(row[len(names) :]):
-            counts = f"has {len(row)} cells, and the first row has {len(names)}"
-            raise ValueError(f"{path}: line {line}: {counts}")
-    return [Item(row[names.index(column)], f"line {line}", path) for line, row in rows.items()]
+
+    def item_of(line: int, row: list[str]) -> Item:
+        if len(row) >= len(names) and not any(row[len(names) :]):
+            return Item(row[names.index(column)], f"line {line}", path)
+        counts = f"has {len(row)} cells, and the first row has {len(names)}"
+        return Item(None, f"line {line}", path, error=ValueError(f"{path}: line {line}: {counts}"))
+
+    return [item_of(line, row) for line, row in rows.items()]
