@@ -2,6 +2,7 @@
 #include "python_imports.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <cstddef>
 #include <utility>
@@ -96,6 +97,25 @@ std::set<std::string> python_imports(std::string_view source) {
     before_last = std::exchange(last, token);
   }
   return names;
+}
+
+std::string_view python_clock_reading(std::string_view source) {
+  constexpr auto kReadings = std::to_array<std::string_view>(
+      {"time.time", "time_ns", "perf_counter", "perf_counter_ns", "process_time", "process_time_ns",
+       "time.monotonic", "monotonic_ns", "timeit", "default_timer", "datetime.now", "utcnow",
+       "datetime.today", "date.today", "Timestamp.now", "getpid"});
+  std::set<std::string> names = python_imports(source);
+  PythonTokens tokens(source);
+  for (auto token = tokens.next(); !token.empty(); token = tokens.next()) {
+    if (is_dotted_name(token)) names.emplace(token);
+  }
+  for (const std::string& name : names) {
+    for (const std::string_view reading : kReadings) {
+      if (!name.ends_with(reading)) continue;
+      if (name == reading || name[name.size() - reading.size() - 1] == '.') return reading;
+    }
+  }
+  return {};
 }
 
 }  // namespace vcp::cli

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <filesystem>
 #include <iostream>
+#include <mutex>
 #include <ranges>
 #include <set>
 #include <string_view>
@@ -66,6 +67,19 @@ bool comes_from_a_task(const std::string& path, const Submission& task) {
   });
 }
 
+/// Warns once for a command, although a sweep may examine a script for each task.
+void warn_of_clock(const LocalFile& file) {
+  const std::string_view reading = python_clock_reading(file.content.bytes());
+  if (reading.empty()) return;
+  static std::once_flag once;
+  std::call_once(once, [&] {
+    print_warning(file.path + " uses " + std::string(reading) +
+                  ", but all tasks have the same simulated clock and process id. Seeds from them "
+                  "give identical replicates, timings are wrong, and waiting for the clock runs "
+                  "into the time limit. Pass a seed or the date as an argument, and count steps");
+  });
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> add_script_modules(const Submission& task,
@@ -95,6 +109,7 @@ Result<std::vector<std::string>> add_script_modules(const Submission& task,
       file = files.insert(files.end(), LocalFile{path, here / module, std::move(content)});
       added.push_back(path);
     }
+    warn_of_clock(*file);
     for (const std::string& name : python_imports(file->content.bytes())) {
       for (fs::path& next : files_of_import(name, module)) {
         if (seen.insert(next).second) waiting.push_back(std::move(next));

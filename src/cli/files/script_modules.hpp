@@ -14,7 +14,7 @@ namespace vcp::cli {
 /// Adds the modules that a Python script imports from its own folder to `files`, and those that
 /// they import, and returns their paths. Does nothing unless the task's program is a Python
 /// interpreter and its script is among `files`. Leaves out what the task has already, also from
-/// other tasks or through the requirements in `packages`.
+/// other tasks or through the requirements in `packages`. Warns if these files read the clock.
 [[nodiscard]] Result<std::vector<std::string>> add_script_modules(
     const Submission& task, std::span<const std::string> packages, std::vector<LocalFile>& files);
 

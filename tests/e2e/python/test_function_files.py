@@ -65,6 +65,13 @@ def test_finding_only_some_of_the_files_gets_a_warning(mesh, load, source):
         mesh.function(files={"data/b.csv": b""})(load(source))()
 
 
+def test_a_folder_with_brackets_in_its_name_is_compared_too(mesh, load):
+    os.rename("data", "run[1]")
+    function = load("def f(): return os.listdir('run[1]')")
+    with pytest.warns(MeshWarning, match="looked for 'run"):
+        mesh.function(files={"run[1]/b.csv": b""})(function)()
+
+
 @pytest.mark.parametrize("source", [
     "KEY = 'STUDY_A'\ndef f(): return os.getenv(KEY)",
     "def setting(name): return os.environ.get('STUDY_' + name)\ndef f(): return setting('A')",
@@ -90,6 +97,7 @@ def test_continuing_a_file_that_exists_only_here_gets_a_warning(mesh, load, sour
 
 @pytest.mark.parametrize("source, advice", [
     ("def f(): return Path('a')", r"Return str\(path\)"),
+    ("def f(): open('/tmp/work', 'w')", "/tmp only if it uses tempfile"),
     ("def f(): from itertools import newer", r'python_version="3\.13"'),
 ])
 def test_an_error_names_its_remedy(mesh, load, source, advice):
@@ -263,15 +271,36 @@ def script(tmp_path):
     return "study/fit.py"
 
 
+def sweep_with_vcp(vcp, script, count):
+    Path("sweep.toml").write_text(f'program = "python"\nargv = ["{script}"]\ncount = {count}')
+    source = Path(send.__code__.co_filename).parents[2]
+    return vcp("sets", "submit", "sweep.toml", env={"PYTHONPATH": str(source)})
+
+
 def test_a_sweep_finds_its_interpreter_and_the_modules_of_its_script(mesh, vcp, script):
     printed = "6 fit.py helper.py lab"
     sweep = mesh.sets.sweep("python", script, "{n}", parameters={"n": [1]})
     assert mesh.sets.table(sweep.id)[0]["output"].strip() == printed
-    Path("sweep.toml").write_text(f'program = "python"\nargv = ["{script}"]\ncount = 1')
-    source = Path(send.__code__.co_filename).parents[2]
-    ran = vcp("sets", "submit", "sweep.toml", env={"PYTHONPATH": str(source)})
+    ran = sweep_with_vcp(vcp, script, count=1)
     assert ran.stdout.decode().strip() == printed, ran.stderr
     assert b"also sending what the script imports: 'study/helper.py'" in ran.stderr
+
+
+@pytest.mark.parametrize("code, warns", [
+    ("import random, time\nrandom.seed(time.time())", True),
+    ("from time import time\ndef elapsed(): return time()", True),
+    ("import datetime as dt\nDAY = dt.datetime.now().day", True),
+    ("from os import getpid as pid\nSEED = pid()", True),
+    ("import time\nlifetime = time  # time.time()\nlifetime.time_ = 'os.getpid()'", False),
+])
+def test_a_script_that_reads_the_clock_gets_a_warning(mesh, vcp, script, code, warns):
+    Path("study/lab/three.py").write_text(f"{code}\nTHREE = 3")
+    with warnings.catch_warnings(record=True) as warned:
+        warnings.simplefilter("always")
+        mesh.sets.sweep("python", script, "{n}", parameters={"n": [1]})
+    assert any("three.py uses" in str(it.message) for it in warned) == warns
+    ran = sweep_with_vcp(vcp, script, count=2)
+    assert (ran.returncode, ran.stderr.count(b"three.py uses")) == (0, int(warns)), ran.stderr
 
 
 def test_vcp_warns_if_no_file_is_kept(vcp, real_node, tmp_path, monkeypatch):

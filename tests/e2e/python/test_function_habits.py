@@ -139,6 +139,15 @@ def test_a_setting_in_the_package_around_a_module_gets_a_warning(load, tmp_path)
         define(load("from lab.model import f").f)
 
 
+def test_display_options_of_pandas_matter_only_to_a_function_that_formats(load, tmp_path):
+    (tmp_path / "site-packages/pandas.py").write_text("def set_option(*_): pass")
+    module = load("import pandas\npandas.set_option('display.precision', 2)\n"
+                  "def f(frame): return frame.sum()\ndef g(frame): return frame.to_string()")
+    define(module.f)
+    with pytest.warns(MeshWarning, match="pandas.set_option"):
+        define(module.g)
+
+
 def test_a_script_is_warned_only_of_its_settings_for_packages(load, tmp_path):
     (tmp_path / "script.py").write_text(
         "import random, rounding, warnings\nrandom.seed(1)\nwarnings.simplefilter('error')\n"

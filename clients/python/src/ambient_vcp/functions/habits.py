@@ -14,20 +14,12 @@ from dataclasses import dataclass, field
 from types import FunctionType, ModuleType
 from typing import Any
 
+from ..base.clocks import CLOCK, PROCESS_ID
 from .function_names import usage_of
 from .function_source import Source
 from .mentions import Mention, mentions_in
 
-# These match references: dotted names, followed for a call by its number of arguments or by "now".
-CLOCK = re.compile(
-    r"""(time | timeit(\.\w+)* | c?[Pp]rofile\.\w+ | (os|posix|nt)\.times
-       | time\.(time|monotonic|perf_counter|process_time|thread_time|clock_gettime)(_ns)?
-       | (datetime|pandas)\.[\w.]*\b(now|utcnow|today) | uuid\.uuid[167] )(\(\w+\))?
-      | time\.(localtime|gmtime|ctime|asctime)\(0\) | time\.strftime\(1\)
-      | (numpy|pandas)\.[\w.]*(datetime64|Timestamp|to_datetime)\(now\)""",
-    re.VERBOSE,
-)
-PROCESS_ID = re.compile(r"((os|posix|nt)\.getpid|_?thread(ing)?\.get_(ident|native_id))(\(0\))?")
+# These match references, as CLOCK does.
 PROCESS = re.compile(r"multiprocessing\.(process\.)?current_process(\(0\))?")
 ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
 LOCAL_TIME = r"(time\.(localtime|mktime|ctime)|datetime\.(\w+\.)*fromtimestamp)\(1\)"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the modules that a Python script imports from its own folder, as `vcp` does."""
+"""Finds the modules that a Python script imports from its own folder, and warns if they read the
+clock, as `vcp` does."""
 
 from __future__ import annotations
 
@@ -7,23 +8,53 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 
+from ..base.clocks import CLOCK, PROCESS_ID
+from ..base.errors import warn_of_difference
+
 
 def modules_beside(script: Path) -> list[PurePosixPath]:
     """Returns the files that a script imports, directly or not, relative to its folder."""
     found = [PurePosixPath(script.name)]
     for importer in found:  # The list grows meanwhile.
-        for module in _imports(script.parent / importer, importer):
+        try:
+            tree = ast.parse((script.parent / importer).read_bytes())
+        except (SyntaxError, ValueError):  # The node will report it.
+            continue
+        if reading := next(_clock_readings(tree), None):
+            warn_of_difference(
+                f"{importer} uses {reading}, but all tasks have the same simulated clock and "
+                "process id. Seeds from them give identical replicates, timings are wrong, and "
+                "waiting for the clock runs into the time limit. Pass a seed or the date as an "
+                "argument, and count steps"
+            )
+        for module in _imports(tree, importer):
             for file in (PurePosixPath(f"{module}.py"), module / "__init__.py"):
                 if file not in found and (script.parent / file).is_file():
                     found.append(file)
     return found[1:]
 
 
-def _imports(file: Path, importer: PurePosixPath) -> Iterator[PurePosixPath]:
-    try:
-        tree = ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError):  # The node will report it.
-        return
+def _clock_readings(tree: ast.Module) -> Iterator[str]:
+    imported: dict[str, str] = {}
+    for node in ast.walk(tree):
+        if isinstance(node, (ast.Import, ast.ImportFrom)):
+            start = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+            imported |= {it.asname or it.name: start + it.name for it in node.names}
+    for call in (node for node in ast.walk(tree) if isinstance(node, ast.Call)):
+        root, dot, rest = _dotted_name(call.func).partition(".")
+        if root in imported:
+            name = imported[root] + dot + rest
+            if any(it.fullmatch(f"{name}({len(call.args)})") for it in (CLOCK, PROCESS_ID)):
+                yield name
+
+
+def _dotted_name(node: ast.expr) -> str:
+    if isinstance(node, ast.Attribute):
+        return f"{_dotted_name(node.value)}.{node.attr}"
+    return node.id if isinstance(node, ast.Name) else ""
+
+
+def _imports(tree: ast.Module, importer: PurePosixPath) -> Iterator[PurePosixPath]:
     # A script may well run without what it imports in a function or a `try`, such as passwords.
     for node in tree.body:
         if isinstance(node, ast.Import):

@@ -149,7 +149,8 @@ def _note_listing(folder: str) -> None:
     if os.path.abspath(folder) == "/":
         listed.add(f"{len(names - SANDBOX)} *")
     else:
-        listed.add(f"{len(names)} {os.path.join(folder, '*')}")
+        escaped = "".join(f"[{it}]" if it in "*?[" else it for it in folder)
+        listed.add(f"{len(names)} {os.path.join(escaped, '*')}")
 
 
 def _open(real: Any, makes_folders: bool, /, file: Any, mode: str = "r", *a: Any, **k: Any) -> Any:
