@@ -130,7 +130,7 @@ def main():
     package, suite = options.package, SUITES[options.package]
     interpreter = options.interpreter or suite.interpreter()
     sources = interpreters.package_sources(package, suite.version)
-    command = [options.bin_dir / "vcp", "run", interpreter, "--input", "-",
+    command = [options.bin_dir / "vcp", "run", interpreter, "--input", "-", "--dev-null",
                "--file", f"tools={install_tools(suite.version)}",
                "--file", f"site/{package}={sources}", "--scratch-mb", "1024", "--memory-mb", "4000",
                "--", "-c", (HERE / "package_suite_guest.py").read_text(),
