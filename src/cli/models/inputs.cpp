@@ -31,9 +31,9 @@ Result<ModelItems> items_of_folder(const std::string& folder) {
 
 /// Some programs that write TSV quote cells as in CSV, and others never do.
 Result<Csv> read_tsv(std::string_view bytes, const std::string& path) {
-  auto csv = read_csv(bytes, CsvCells::texts);
+  auto csv = read_csv(bytes, CsvCells::texts, '\t');
   if (!csv) {
-    auto unquoted = read_csv(bytes, CsvCells::unquoted_texts);
+    auto unquoted = read_csv(bytes, CsvCells::unquoted_texts, '\t');
     if (!unquoted) return csv;
     print_warning(path + ": its quotes do not enclose cells, so they are kept as text");
     return unquoted;

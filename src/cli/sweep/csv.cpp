@@ -177,9 +177,13 @@ std::string advice_on_extra_cells(const Cells& cells, const Csv& csv) {
 }
 
 /// Adds a row without the surplus empty cells at its end. Unless one cell per column remains, this
-/// fails for values, and notes a flaw for texts.
-Result<> add_row(Csv& csv, Cells cells, std::size_t line, bool has_texts) {
-  while (cells.size() > csv.names.size() && cells.back().empty()) cells.pop_back();
+/// fails for values, and notes a flaw for texts. `header_cells` includes the empty ones.
+Result<> add_row(Csv& csv, Cells cells, std::size_t line, bool has_texts,
+                 std::size_t header_cells) {
+  // A separator in a text moves an empty last cell beyond the header.
+  if (!has_texts || cells.size() <= header_cells) {
+    while (cells.size() > csv.names.size() && cells.back().empty()) cells.pop_back();
+  }
   if (cells.size() != csv.names.size()) {
     std::string flaw = "has " + std::to_string(cells.size()) + " cells, and the first row has " +
                        std::to_string(csv.names.size()) +
@@ -228,7 +232,7 @@ bool is_non_finite_number(std::string_view text) {
 
 }  // namespace
 
-Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
+Result<Csv> read_csv(std::string_view bytes, CsvCells kind, std::optional<char> separator) {
   std::string converted;
   std::string_view text = as_utf8(bytes, converted);
   if (!is_utf8(text)) {
@@ -250,9 +254,11 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
   Csv csv;
   const bool has_texts = kind != CsvCells::values;
   if (has_texts) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+  if (declared) separator = declared;
   csv.separator =
-      declared ? *declared : separator_of(has_texts ? text.substr(0, text.find('\n')) : text);
+      separator ? *separator : separator_of(has_texts ? text.substr(0, text.find('\n')) : text);
   RowReader rows(text, csv.separator, kind != CsvCells::unquoted_texts, declared ? 2 : 1);
+  std::size_t header_cells = 0;
   while (!rows.done()) {
     // In a single column, pandas and others write a missing value as "", unlike a blank line.
     const bool is_quoted_value = csv.names.size() == 1 && rows.at_quote();
@@ -265,6 +271,7 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
     if (csv.names.empty() || below_title) {
       csv.rows.clear();
       csv.lines.clear();
+      header_cells = cells.size();
       while (cells.back().empty()) cells.pop_back();
       csv.has_row_names = cells.front().empty();
       if (csv.has_row_names) cells.front() = kRowName;
@@ -272,7 +279,7 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind) {
       csv.names = std::move(cells);
       continue;
     }
-    VCP_TRY(add_row(csv, std::move(cells), rows.line(), has_texts));
+    VCP_TRY(add_row(csv, std::move(cells), rows.line(), has_texts, header_cells));
   }
   if (csv.rows.empty()) return fail(Code::invalid, "has no rows below the header");
   if (csv.flaws.size() < csv.rows.size()) return csv;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,9 +34,11 @@ struct Csv {
 enum class CsvCells : std::uint8_t { values, texts, unquoted_texts };
 
 /// Parses a table written by hand or saved by a spreadsheet. The separator is a comma, semicolon or
-/// tab, whichever is most frequent in the first row. Skips empty rows and a title above the header.
-/// Ambiguous input fails with `invalid` and its line number. read_numbers() interprets the cells.
-[[nodiscard]] Result<Csv> read_csv(std::string_view bytes, CsvCells kind = CsvCells::values);
+/// tab, whichever is most frequent in the first row, unless it is given. Skips empty rows and a
+/// title above the header. Ambiguous input fails with `invalid` and its line number. read_numbers()
+/// interprets the cells.
+[[nodiscard]] Result<Csv> read_csv(std::string_view bytes, CsvCells kind = CsvCells::values,
+                                   std::optional<char> separator = {});
 
 /// Appends a cell without a separator, in quotes if it needs them.
 void append_csv_cell(std::string& out, std::string_view cell);

@@ -354,6 +354,8 @@ def test_an_interrupted_command_says_how_to_keep_its_work(server, programs, mesh
     ("t.csv", 'id,body\n1," a,\nb"\n,\n\n3, x\n', "body", [5, 0, 2]),
     ("t.csv", "text\nHello; world\nx\ty\n", None, [12, 3]),
     ("t.csv", "Body\r\nfirst\r\n\r\nx\r\n\r\n", "Body", [5, 0, 1]),
+    ("t.tsv", "text\nHello, world\nx\n", None, [12, 1]),
+    ("t.csv", "id,text,\n1,ab,\n", "text", [2]),
     ("t.jsonl", '"abc"\n\n{"text": "\\u00e9"}\n', None, [3, 2]),
     ("t.jsonl", '{"body": "a"}\n', "body", [1]),
     ("t.txt", "a\nb\n", None, [4])])
@@ -389,7 +391,7 @@ def test_quotes_in_tsv_swallow_no_row_silently(models, mesh, model, tmp_path, co
 
 
 def test_a_bad_row_loses_nothing_else(models, mesh, model, tmp_path):
-    path = write(tmp_path, {"t.csv": "id,text\n1,a\n2,b, c\n3\n4,abc\n"}) / "t.csv"
+    path = write(tmp_path, {"t.csv": "id,text\n1,a\n2,b,\n3\n4,abc\n"}) / "t.csv"
     printed, said = models("embed", path, "--column=text", code=1)
     assert lengths(printed) == [1, 3]
     assert "line 3: it has 3 cells" in said and "line 4: it has 1 cells" in said

@@ -161,12 +161,12 @@ def _items_of_lines(path: Path, column: str | None, takes_objects: bool) -> list
     return items
 
 
-def _rows(text: str, has_quoting: bool = True) -> dict[int, list[str]]:
+def _rows(text: str, separator: str = "", has_quoting: bool = True) -> dict[int, list[str]]:
     """Returns the cells of each row, by the line on which it begins."""
     outside_quotes = "".join(text.partition("\n")[0].split('"')[::2])
-    separator = max(",;\t", key=outside_quotes.count)
+    separator = separator or max(",;\t", key=outside_quotes.count)
     csv.field_size_limit(max(csv.field_size_limit(), len(text)))
-    lines = io.StringIO(text.rstrip("\r\n"), newline="")
+    lines = io.StringIO(text.rstrip("\r\n"), newline="\n" if "\n" in text else "")
     quote = '"' if has_quoting else None
     reader = csv.reader(lines, delimiter=separator, quotechar=quote, strict=True)
     rows: dict[int, list[str]] = {}
@@ -186,10 +186,10 @@ def _rows(text: str, has_quoting: bool = True) -> dict[int, list[str]]:
 def _rows_of_tsv(text: str, path: Path) -> dict[int, list[str]]:
     """Some programs that write TSV quote cells as in CSV, and others never do."""
     try:
-        rows = _rows(text)
+        rows = _rows(text, "\t")
     except ValueError:
+        rows = _rows(text, "\t", has_quoting=False)
         warn(f"{path}: its quotes do not enclose cells, so they are kept as text")
-        return _rows(text, has_quoting=False)
     for line, row in rows.items():
         if any("\n" in cell and ("\t" in cell or len(row) == 1) for cell in row):
             warn(
@@ -221,7 +221,7 @@ def _items_of_table(path: Path, column: str | None) -> list[Item]:
         raise ValueError(f"{path} {flaw}; its columns are {', '.join(map(repr, names))}")
 
     def item_of(line: int, row: list[str]) -> Item:
-        if len(row) >= len(names) and not any(row[len(names) :]):
+        if len(row) == len(names):
             return Item(row[names.index(column)], f"line {line}", path)
         counts = f"has {len(row)} cells, and the first row has {len(names)}"
         return Item(None, f"line {line}", path, error=ValueError(f"{path}: line {line}: {counts}"))
