@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const std::string& name : vcp::cli::python_imports(source)) {
     if (name.empty() || name.contains('/')) std::abort();
   }
-  const std::string_view reading = vcp::cli::python_clock_reading(source);
+  const std::string reading = vcp::cli::python_clock_reading(source);
   if (!source.contains(reading.substr(reading.rfind('.') + 1))) std::abort();
   return 0;
 }

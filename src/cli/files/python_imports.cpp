@@ -5,6 +5,7 @@
 #include <array>
 #include <cctype>
 #include <cstddef>
+#include <ranges>
 #include <utility>
 
 namespace vcp::cli {
@@ -66,6 +67,24 @@ class PythonTokens {
   std::size_t depth_ = 0;  ///< of round brackets, in which a statement continues on the next line
 };
 
+/// Returns the dotted names in code, also in the fields of its formatted strings.
+std::set<std::string> dotted_names(std::string_view source) {
+  std::set<std::string> names;
+  PythonTokens tokens(source);
+  std::string_view last;
+  for (auto token = tokens.next(); !token.empty(); token = tokens.next()) {
+    if (is_dotted_name(token)) names.emplace(token);
+    if (std::exchange(last, token) != "f") continue;
+    for (const auto field : token | std::views::split('{') | std::views::drop(1)) {
+      PythonTokens inner{std::string_view(field)};
+      for (auto name = inner.next(); !name.empty() && name != "}"; name = inner.next()) {
+        if (is_dotted_name(name)) names.emplace(name);
+      }
+    }
+  }
+  return names;
+}
+
 }  // namespace
 
 std::set<std::string> python_imports(std::string_view source) {
@@ -99,20 +118,25 @@ std::set<std::string> python_imports(std::string_view source) {
   return names;
 }
 
-std::string_view python_clock_reading(std::string_view source) {
-  constexpr auto kReadings = std::to_array<std::string_view>(
-      {"time.time", "time_ns", "perf_counter", "perf_counter_ns", "process_time", "process_time_ns",
-       "time.monotonic", "monotonic_ns", "timeit", "default_timer", "datetime.now", "utcnow",
-       "datetime.today", "date.today", "Timestamp.now", "getpid"});
+std::string python_clock_reading(std::string_view source) {
+  constexpr auto kReadings =
+      std::to_array<std::string_view>({"time.time",       "time_ns",       "perf_counter",
+                                       "perf_counter_ns", "process_time",  "process_time_ns",
+                                       "time.monotonic",  "monotonic_ns",  "time.localtime",
+                                       "time.gmtime",     "time.strftime", "timeit.timeit",
+                                       "timeit.repeat",   "default_timer", "cProfile",
+                                       "os.times",        "now",           "utcnow",
+                                       "datetime.today",  "date.today",    "getpid",
+                                       "current_process"});
   std::set<std::string> names = python_imports(source);
-  PythonTokens tokens(source);
-  for (auto token = tokens.next(); !token.empty(); token = tokens.next()) {
-    if (is_dotted_name(token)) names.emplace(token);
-  }
+  names.merge(dotted_names(source));
+  // Simulations often call their own time `now`.
+  const bool has_dates = names.contains("datetime") || names.contains("pandas");
   for (const std::string& name : names) {
     for (const std::string_view reading : kReadings) {
-      if (!name.ends_with(reading)) continue;
-      if (name == reading || name[name.size() - reading.size() - 1] == '.') return reading;
+      if (!name.ends_with(reading) || (reading == "now" && (!has_dates || name == reading)))
+        continue;
+      if (name == reading || name[name.size() - reading.size() - 1] == '.') return name;
     }
   }
   return {};

@@ -12,8 +12,8 @@ namespace vcp::cli {
 /// function or a `try`, such as a module of passwords, so those imports do not count.
 [[nodiscard]] std::set<std::string> python_imports(std::string_view source);
 
-/// Returns the usual name of a function that reads the clock or the process id, if a Python file
+/// Returns the name of a function that reads the clock or the process id, if a Python file
 /// mentions one, and otherwise "".
-[[nodiscard]] std::string_view python_clock_reading(std::string_view source);
+[[nodiscard]] std::string python_clock_reading(std::string_view source);
 
 }  // namespace vcp::cli

@@ -69,11 +69,11 @@ bool comes_from_a_task(const std::string& path, const Submission& task) {
 
 /// Warns once for a command, although a sweep may examine a script for each task.
 void warn_of_clock(const LocalFile& file) {
-  const std::string_view reading = python_clock_reading(file.content.bytes());
+  const std::string reading = python_clock_reading(file.content.bytes());
   if (reading.empty()) return;
   static std::once_flag once;
   std::call_once(once, [&] {
-    print_warning(file.path + " uses " + std::string(reading) +
+    print_warning(file.path + " uses " + reading +
                   ", but all tasks have the same simulated clock and process id. Seeds from them "
                   "give identical replicates, timings are wrong, and waiting for the clock runs "
                   "into the time limit. Pass a seed or the date as an argument, and count steps");

@@ -289,7 +289,9 @@ def test_a_sweep_finds_its_interpreter_and_the_modules_of_its_script(mesh, vcp, 
 @pytest.mark.parametrize("code, warns", [
     ("import random, time\nrandom.seed(time.time())", True),
     ("from time import time\ndef elapsed(): return time()", True),
-    ("import datetime as dt\nDAY = dt.datetime.now().day", True),
+    ("from datetime import datetime as dt\nDAY = dt.now().day", True),
+    ("import os\nSEED = f'run-{1}-{os.getpid()}'", True),
+    ("def timeit(clock): return f'{clock.now} is not time.time'", False),
     ("from os import getpid as pid\nSEED = pid()", True),
     ("import time\nlifetime = time  # time.time()\nlifetime.time_ = 'os.getpid()'", False),
 ])

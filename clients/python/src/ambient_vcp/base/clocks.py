@@ -13,3 +13,4 @@ CLOCK = re.compile(
     re.VERBOSE,
 )
 PROCESS_ID = re.compile(r"((os|posix|nt)\.getpid|_?thread(ing)?\.get_(ident|native_id))(\(0\))?")
+PROCESS = re.compile(r"multiprocessing\.(process\.)?current_process(\(0\))?")

@@ -14,13 +14,12 @@ from dataclasses import dataclass, field
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ..base.clocks import CLOCK, PROCESS_ID
+from ..base.clocks import CLOCK, PROCESS, PROCESS_ID
 from .function_names import usage_of
 from .function_source import Source
 from .mentions import Mention, mentions_in
 
 # These match references, as CLOCK does.
-PROCESS = re.compile(r"multiprocessing\.(process\.)?current_process(\(0\))?")
 ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
 LOCAL_TIME = r"(time\.(localtime|mktime|ctime)|datetime\.(\w+\.)*fromtimestamp)\(1\)"
 # scikit-learn gives joblib its calls in this wrapper, which takes its settings along.

@@ -8,7 +8,7 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 
-from ..base.clocks import CLOCK, PROCESS_ID
+from ..base.clocks import CLOCK, PROCESS, PROCESS_ID
 from ..base.errors import warn_of_difference
 
 
@@ -44,7 +44,8 @@ def _clock_readings(tree: ast.Module) -> Iterator[str]:
         root, dot, rest = _dotted_name(call.func).partition(".")
         if root in imported:
             name = imported[root] + dot + rest
-            if any(it.fullmatch(f"{name}({len(call.args)})") for it in (CLOCK, PROCESS_ID)):
+            reference = f"{name}({len(call.args)})"
+            if any(it.fullmatch(reference) for it in (CLOCK, PROCESS, PROCESS_ID)):
                 yield name
 
 
