@@ -143,7 +143,10 @@ export class Session {
   #noteHeartbeat(version) {
     this.membership.save();
     this.#version ||= version;
-    if (version !== this.#version) this.#listener.onUpgrade();
+    if (version === this.#version) return;
+    // Every further heartbeat would begin the reload again, so a slow page would never load.
+    this.stop();
+    this.#listener.onUpgrade();
   }
 
   /** @param {unknown} error */

@@ -436,10 +436,13 @@ def test_a_tab_continues_with_the_page_of_an_upgraded_coordinator(
 ) -> None:
     tab.run("""document.body.append("the old page");
         const real = window.fetch;
-        window.fetch = (url, options) => String(url).endsWith("heartbeat")
-          ? Promise.resolve(new Response('{"cancelled":[],"version":"99"}'))
-          : real(url, options);""")
+        window.fetch = async (url, options) => {
+          if (!String(url).endsWith("heartbeat")) return real(url, options);
+          sessionStorage.heartbeats = Number(sessionStorage.heartbeats ?? 0) + 1;
+          return new Response('{"cancelled":[],"interval_ms":1,"version":"99"}');
+        };""")
     eventually(lambda: "the old page" not in tab.text(), "a reload", PATIENCE_SEC, 0.1)
+    assert tab.run("return sessionStorage.heartbeats") == "1"
     assert mesh.output(modules.printing("new")) == b"new"
 
 
