@@ -355,6 +355,7 @@ def test_an_interrupted_command_says_how_to_keep_its_work(server, programs, mesh
     ("t.csv", "text\nHello; world\nx\ty\n", None, [12, 3]),
     ("t.csv", "Body\r\nfirst\r\n\r\nx\r\n\r\n", "Body", [5, 0, 1]),
     ("t.tsv", "text\nHello, world\nx\n", None, [12, 1]),
+    ("t.csv", "sep=|\r\nid|text\r\n1|a,b\r\n", "text", [3]),
     ("t.csv", "id,text,\n1,ab,\n", "text", [2]),
     ("t.jsonl", '"abc"\n\n{"text": "\\u00e9"}\n', None, [3, 2]),
     ("t.jsonl", '{"body": "a"}\n', "body", [1]),

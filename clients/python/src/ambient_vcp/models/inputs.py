@@ -8,6 +8,7 @@ import errno
 import io
 import json
 import os
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -19,6 +20,7 @@ from ..tasks.files import LocalPath
 from ..tasks.submission import Input, read_input
 
 Items = LocalPath | Iterable[Input]
+SEPARATOR_LINE = re.compile(r"(?:sep|SEP)=(.)(?=[\r\n])")  # Excel allows it above the header.
 
 
 @dataclass
@@ -161,11 +163,16 @@ def _items_of_lines(path: Path, column: str | None, takes_objects: bool) -> list
     return items
 
 
-def _rows(text: str, separator: str = "", has_quoting: bool = True) -> dict[int, list[str]]:
-    """Returns the cells of each row, by the line on which it begins."""
+def _separator_of(text: str) -> str:
     outside_quotes = "".join(text.partition("\n")[0].split('"')[::2])
-    separator = separator or max(",;\t", key=outside_quotes.count)
+    return max(",;\t", key=outside_quotes.count)
+
+
+def _rows(text: str, separator: str, has_quoting: bool = True) -> dict[int, list[str]]:
+    """Returns the cells of each row, by the line on which it begins."""
     csv.field_size_limit(max(csv.field_size_limit(), len(text)))
+    if declared := SEPARATOR_LINE.match(text):
+        text, separator = text[declared.end() :], declared[1]
     lines = io.StringIO(text.rstrip("\r\n"), newline="\n" if "\n" in text else "")
     quote = '"' if has_quoting else None
     reader = csv.reader(lines, delimiter=separator, quotechar=quote, strict=True)
@@ -178,7 +185,7 @@ def _rows(text: str, separator: str = "", has_quoting: bool = True) -> dict[int,
                 rows[line] = row or [""]
             line = reader.line_num + 1
     except csv.Error as error:
-        advice = "put a cell with quotes in quotes, and double those inside it"
+        advice = "put a cell with quotes or line breaks in quotes, and double those inside it"
         raise ValueError(f"line {line}: {error}; {advice}") from None
     return rows
 
@@ -204,7 +211,8 @@ def _items_of_table(path: Path, column: str | None) -> list[Item]:
     data = path.read_bytes()
     try:
         text = data.decode(_encoding_of(data))
-        rows = _rows_of_tsv(text, path) if path.suffix.lower() == ".tsv" else _rows(text)
+        is_tsv = path.suffix.lower() == ".tsv"
+        rows = _rows_of_tsv(text, path) if is_tsv else _rows(text, _separator_of(text))
     except UnicodeError:
         raise ValueError(f'{path} is not UTF-8; save the table as "CSV UTF-8"') from None
     except ValueError as error:
