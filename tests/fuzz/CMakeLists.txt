@@ -35,7 +35,8 @@ vcp_fuzz(placeholders placeholders.cpp "${CMAKE_SOURCE_DIR}/src/cli/sweep/csv.cp
          "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::config vcp::model CLI11::CLI11 nlohmann_json::nlohmann_json)
 vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/result_record.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/json/text.cpp" LINKS vcp::base nlohmann_json::nlohmann_json)
-vcp_fuzz(python_imports python_imports.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/python_imports.cpp" LINKS vcp::base)
+vcp_fuzz(python_imports python_imports.cpp "${CMAKE_SOURCE_DIR}/src/cli/files/python_imports.cpp"
+         "${CMAKE_SOURCE_DIR}/src/cli/files/python_clock.cpp" LINKS vcp::base)
 vcp_fuzz(model_outline cli/model_outline.cpp "${CMAKE_SOURCE_DIR}/src/cli/models/finding/outline.cpp" LINKS vcp::base)
 vcp_fuzz(frames cli/frames.cpp "${CMAKE_SOURCE_DIR}/src/cli/sets/frames.cpp" LINKS vcp::base)
 vcp_fuzz(squeue squeue.cpp "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_jobs.cpp" LINKS vcp::base)

@@ -9,12 +9,15 @@
 #include <string>
 #include <string_view>
 
+#include "files/python_clock.hpp"
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view source(reinterpret_cast<const char*>(data), size);
-  for (const std::string& name : vcp::cli::python_imports(source)) {
-    if (name.empty() || name.contains('/')) std::abort();
+  const auto imports = vcp::cli::python_imports(source);
+  for (const vcp::cli::PythonImport& import : imports) {
+    if (import.name.empty() || import.name.contains('/')) std::abort();
   }
-  const std::string reading = vcp::cli::python_clock_reading(source);
+  const std::string reading = vcp::cli::python_clock_reading(source, imports);
   if (!source.contains(reading.substr(reading.rfind('.') + 1))) std::abort();
   return 0;
 }

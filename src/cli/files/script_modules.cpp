@@ -2,11 +2,11 @@
 #include "script_modules.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
 #include <cstddef>
 #include <filesystem>
 #include <iostream>
-#include <mutex>
 #include <ranges>
 #include <set>
 #include <string_view>
@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "output/warning.hpp"
+#include "python_clock.hpp"
 #include "python_imports.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
@@ -68,16 +69,15 @@ bool comes_from_a_task(const std::string& path, const Submission& task) {
 }
 
 /// Warns once for a command, although a sweep may examine a script for each task.
-void warn_of_clock(const LocalFile& file) {
-  const std::string reading = python_clock_reading(file.content.bytes());
-  if (reading.empty()) return;
-  static std::once_flag once;
-  std::call_once(once, [&] {
-    print_warning(file.path + " uses " + reading +
-                  ", but all tasks have the same simulated clock and process id. Seeds from them "
-                  "give identical replicates, timings are wrong, and waiting for the clock runs "
-                  "into the time limit. Pass a seed or the date as an argument, and count steps");
-  });
+void warn_of_clock(const LocalFile& file, std::span<const PythonImport> imports) {
+  static std::atomic_flag has_warned;
+  if (has_warned.test()) return;
+  const std::string reading = python_clock_reading(file.content.bytes(), imports);
+  if (reading.empty() || has_warned.test_and_set()) return;
+  print_warning(file.path + " uses " + reading +
+                ", but all tasks have the same simulated clock and process id. Seeds from them "
+                "give identical replicates, timings are wrong, and waiting for the clock runs "
+                "into the time limit. Pass a seed or the date as an argument, and count steps");
 }
 
 }  // namespace
@@ -109,9 +109,12 @@ Result<std::vector<std::string>> add_script_modules(const Submission& task,
       file = files.insert(files.end(), LocalFile{path, here / module, std::move(content)});
       added.push_back(path);
     }
-    warn_of_clock(*file);
-    for (const std::string& name : python_imports(file->content.bytes())) {
-      for (fs::path& next : files_of_import(name, module)) {
+    const std::vector<PythonImport> imports = python_imports(file->content.bytes());
+    warn_of_clock(*file, imports);
+    for (const PythonImport& import : imports) {
+      // A script may well run without what it imports in a function or a `try`, such as passwords.
+      if (!import.always_runs) continue;
+      for (fs::path& next : files_of_import(import.name, module)) {
         if (seen.insert(next).second) waiting.push_back(std::move(next));
       }
     }

@@ -14,10 +14,10 @@ from dataclasses import dataclass, field
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ..base.clocks import CLOCK, PROCESS, PROCESS_ID
+from ..base.clocks import CLOCK, PROCESS, PROCESS_ID, arguments_of, is_reading
+from ..base.mentions import Mention, mentions_in
 from .function_names import usage_of
 from .function_source import Source
-from .mentions import Mention, mentions_in
 
 # These match references, as CLOCK does.
 ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
@@ -60,7 +60,7 @@ class Habits:
     def add_reference(self, reference: str, method: str = "") -> None:
         self.references.add(reference)
         self.names.add(reference.partition("(")[0].rpartition(".")[2])
-        if _is_constant(reference):
+        if is_reading(reference):
             self.constants.add((reference, method))
 
     def add_function(
@@ -184,15 +184,10 @@ def is_notable(reference: str) -> bool:
     """Returns whether it matters that a value is this function or class. Calls whose arguments
     have none of these need not be examined."""
     last = reference.rpartition(".")[2]
-    if last in QUIET or LOUD.fullmatch(last) or _is_constant(reference):
+    if last in QUIET or LOUD.fullmatch(last) or is_reading(reference):
         return True
     starts = "tempfile.", "decimal.", "random.", "numpy.random.", "os.", SKLEARN_CALL
     return reference.startswith(starts)
-
-
-@functools.lru_cache(maxsize=4096)
-def _is_constant(reference: str) -> bool:
-    return any(pattern.fullmatch(reference) for pattern in (CLOCK, PROCESS_ID, PROCESS))
 
 
 @dataclass(frozen=True)
@@ -218,7 +213,7 @@ def _syntax_of(source: Source) -> _Syntax:
     mentions = {
         (it.root, it.attributes, it.is_changed, end): (it, end)
         for it in mentions_in(top)
-        for end in [_arguments_of(it.call)]
+        for end in [arguments_of(it.call)]
     }
     nodes = list(ast.walk(top))
     kinds = set(map(type, nodes))
@@ -231,12 +226,3 @@ def _syntax_of(source: Source) -> _Syntax:
         texts={it for it in constants if isinstance(it, str) and it.isidentifier()},
         catches=ast.ExceptHandler in kinds,
     )
-
-
-def _arguments_of(call: ast.Call | None) -> str:
-    match call:
-        case ast.Call(args=[ast.Constant("now" | "today"), *_]):
-            return "(now)"
-        case ast.Call(args=args):
-            return f"({len(args)})"
-    return ""

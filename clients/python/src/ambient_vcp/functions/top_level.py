@@ -13,7 +13,7 @@ import sys
 import tokenize
 from dataclasses import dataclass, field
 
-from .mentions import Mention, mentions_in
+from ..base.mentions import Mention, mentions_in
 from .origins import THIS_PACKAGE, Origin, Origins, top_level
 
 MAX_MODULES = 200  # An editable installation can be a large package.

@@ -8,8 +8,9 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 
-from ..base.clocks import CLOCK, PROCESS, PROCESS_ID
+from ..base.clocks import arguments_of, is_reading
 from ..base.errors import warn_of_difference
+from ..base.mentions import mentions_in
 
 
 def modules_beside(script: Path) -> list[PurePosixPath]:
@@ -38,21 +39,17 @@ def _clock_readings(tree: ast.Module) -> Iterator[str]:
     imported: dict[str, str] = {}
     for node in ast.walk(tree):
         if isinstance(node, (ast.Import, ast.ImportFrom)):
-            start = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
-            imported |= {it.asname or it.name: start + it.name for it in node.names}
-    for call in (node for node in ast.walk(tree) if isinstance(node, ast.Call)):
-        root, dot, rest = _dotted_name(call.func).partition(".")
-        if root in imported:
-            name = imported[root] + dot + rest
-            reference = f"{name}({len(call.args)})"
-            if any(it.fullmatch(reference) for it in (CLOCK, PROCESS, PROCESS_ID)):
+            start = f"{'.' * node.level}{node.module}." if isinstance(node, ast.ImportFrom) else ""
+            for it in node.names:
+                name = it.name if it.asname else it.name.partition(".")[0]
+                imported[it.asname or (start + name if name == "*" else name)] = start + name
+    starred = [module for module in ("datetime", "os", "time") if f"{module}.*" in imported]
+    for mention in mentions_in(tree):
+        roots = [imported[mention.root]] if mention.root in imported else []
+        for root in roots + [f"{module}.{mention.root}" for module in starred]:
+            name = ".".join((root, *mention.attributes))
+            if "." in name and is_reading(name + arguments_of(mention.call)):
                 yield name
-
-
-def _dotted_name(node: ast.expr) -> str:
-    if isinstance(node, ast.Attribute):
-        return f"{_dotted_name(node.value)}.{node.attr}"
-    return node.id if isinstance(node, ast.Name) else ""
 
 
 def _imports(tree: ast.Module, importer: PurePosixPath) -> Iterator[PurePosixPath]:
