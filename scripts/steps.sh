@@ -289,6 +289,7 @@ step_release() {
   "$root/scripts/release"
   "$python" -B -m pytest -q "$root/tests/e2e/install/release_suite.py" \
     --bin-dir "$root/build/release/bin"
+  run_model_suites "$root/tests/e2e/models/tiny/arm_suite.py"
 }
 
 # run_model_suites FILE...

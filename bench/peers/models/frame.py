@@ -35,6 +35,13 @@ class Bench:
             seconds += sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
         return seconds
 
+    def take_peak_mb(self) -> int:
+        """Returns the node's largest resident memory since the last call."""
+        node = Path(f"/proc/{self.servers[-1]}")
+        peak_kb = int((node / "status").read_text().partition("VmHWM:")[2].split()[0])
+        (node / "clear_refs").write_text("5")  # This resets the peak.
+        return peak_kb >> 10
+
 
 @dataclass(frozen=True)
 class Comparison:
@@ -42,6 +49,7 @@ class Comparison:
     the model, reading the inputs and computing the results, with equal batches on both sides."""
 
     work: str
+    model: Path
     peer_name: str
     peer: Callable[[], object]
     ours: dict[str, Callable[[], object]]  # by client: "vcp", "Python"

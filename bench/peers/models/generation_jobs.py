@@ -109,4 +109,4 @@ def generate(bench: Bench) -> Comparison:
         bench.connect().models.generate_many(prompts, model=model, raw=True, max_tokens=NEW_TOKENS)
 
     work = f"{count} prompts of {length} tokens and {NEW_TOKENS} new ones, SmolLM2"
-    return Comparison(work, "llama.cpp", peer, {"vcp": with_vcp, "Python": with_python})
+    return Comparison(work, model, "llama.cpp", peer, {"vcp": with_vcp, "Python": with_python})

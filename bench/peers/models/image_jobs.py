@@ -45,6 +45,7 @@ def classify(bench: Bench) -> Comparison:
 
     return Comparison(
         f"{count} images, ResNet 18",
+        model,
         "onnxruntime",
         peer,
         {

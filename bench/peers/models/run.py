@@ -50,6 +50,7 @@ def compare(bench: Bench, comparison: Comparison, rounds: int) -> None:
     ratios: dict[str, list[float]] = {client: [] for client in comparison.ours}
     peer_seconds = []
     next(iter(comparison.ours.values()))()  # This uploads the weights.
+    bench.take_peak_mb()
     for _ in range(rounds):
         peer_seconds.append(seconds_of(comparison.peer))
         for client, work in comparison.ours.items():
@@ -58,6 +59,8 @@ def compare(bench: Bench, comparison: Comparison, rounds: int) -> None:
     for client, found in ratios.items():
         spread = f"{min(found):.2f} to {max(found):.2f}"
         print(f"  {client}: {statistics.median(found):.2f} times that ({spread})", flush=True)
+    weights_mb = (comparison.model / "model.safetensors").stat().st_size >> 20
+    print(f"  the node's memory: at most {bench.take_peak_mb()} MB, for {weights_mb} MB of weights")
 
 
 def main() -> None:

@@ -32,6 +32,7 @@ def transcribe(bench: Bench) -> Comparison:
 
     return Comparison(
         f"{seconds} s of speech, whisper-tiny",
+        folder,
         "PyTorch",
         peer,
         {

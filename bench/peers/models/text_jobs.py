@@ -65,6 +65,7 @@ def embed(bench: Bench) -> Comparison:
 
     return Comparison(
         f"{count} texts of 20 tokens",
+        model,
         "onnxruntime",
         peer,
         {
@@ -86,6 +87,7 @@ def rerank(bench: Bench) -> Comparison:
 
     return Comparison(
         f"{count} pairs reranked",
+        model,
         "onnxruntime",
         peer,
         {
