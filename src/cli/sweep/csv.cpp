@@ -106,8 +106,13 @@ class RowReader {
       VCP_TRY_ASSIGN(std::string cell, at_quote() ? quoted(is_literal) : plain(is_literal));
       cells.push_back(std::move(cell));
     } while (take(separator_));
-    take('\r');
-    if (take('\n')) ++next_line_;
+    // Python's csv module writes "\r\r\n" on Windows, unless it is told not to.
+    text_.remove_prefix(std::min(text_.find_first_not_of('\r'), text_.size()));
+    if (take('\n')) {
+      ++next_line_;
+    } else if (is_literal && !done()) {
+      return line_error(line_, "there is a carriage return and more text after a closing quote");
+    }
     return cells;
   }
 
@@ -123,7 +128,9 @@ class RowReader {
     while (end < text_.size() && text_[end] != separator_ && text_[end] != '\n') ++end;
     std::string_view cell = text_.substr(0, end);
     text_.remove_prefix(end);
-    if (cell.ends_with('\r') && (text_.empty() || text_.front() == '\n')) cell.remove_suffix(1);
+    if (text_.empty() || text_.front() == '\n') {
+      cell = cell.substr(0, cell.find_last_not_of('\r') + 1);
+    }
     return std::string(keeps_spaces ? cell : trim(cell));
   }
 

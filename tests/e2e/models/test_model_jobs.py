@@ -356,6 +356,7 @@ def test_an_interrupted_command_says_how_to_keep_its_work(server, programs, mesh
     ("t.csv", "Body\r\nfirst\r\n\r\nx\r\n\r\n", "Body", [5, 0, 1]),
     ("t.tsv", "text\nHello, world\nx\n", None, [12, 1]),
     ("t.csv", "sep=|\r\nid|text\r\n1|a,b\r\n", "text", [3]),
+    ("t.csv", 'text\r\r\n"a,b"\r\r\nc\r\r\nd\r\r\n', None, [3, 1, 1]),
     ("t.csv", "id,text,\n1,ab,\n", "text", [2]),
     ("t.jsonl", '"abc"\n\n{"text": "\\u00e9"}\n', None, [3, 2]),
     ("t.jsonl", '{"body": "a"}\n', "body", [1]),
@@ -375,6 +376,8 @@ def test_doubtful_tables_are_explained(models, mesh, model, tmp_path):
     assert "double the quotes" in models("embed", tmp_path / "q.csv", "--column=text", code=1)[1]
     with pytest.raises(ValueError, match="line 2: .* double those"):
         mesh.models.embed(tmp_path / "q.csv", model=model, column="text")
+    write(tmp_path, {"r.csv": 'text\n"a"\rb,c\n'})
+    assert "line 2: there is a carriage return" in models("embed", tmp_path / "r.csv", code=1)[1]
 
 
 @pytest.mark.parametrize(("content", "expected", "warning"), [
