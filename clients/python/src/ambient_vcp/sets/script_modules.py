@@ -37,16 +37,19 @@ def modules_beside(script: Path) -> list[PurePosixPath]:
 
 def _clock_readings(tree: ast.Module) -> Iterator[str]:
     imported: dict[str, str] = {}
+    starred: set[str] = set()
     for node in ast.walk(tree):
         if isinstance(node, (ast.Import, ast.ImportFrom)):
             start = f"{'.' * node.level}{node.module}." if isinstance(node, ast.ImportFrom) else ""
             for it in node.names:
                 name = it.name if it.asname else it.name.partition(".")[0]
-                imported[it.asname or (start + name if name == "*" else name)] = start + name
-    starred = [module for module in ("datetime", "os", "time") if f"{module}.*" in imported]
+                if name != "*":
+                    imported[it.asname or name] = start + name
+                elif start in ("datetime.", "os.", "time."):
+                    starred.add(start)
     for mention in mentions_in(tree):
         roots = [imported[mention.root]] if mention.root in imported else []
-        for root in roots + [f"{module}.{mention.root}" for module in starred]:
+        for root in roots + [start + mention.root for start in sorted(starred)]:
             name = ".".join((root, *mention.attributes))
             if "." in name and is_reading(name + arguments_of(mention.call)):
                 yield name
