@@ -14,7 +14,7 @@ QUICK = ["README.md", "SECURITY.md", "examples/README.md",
          *_in("docs/operating", "browsers clusters installing security witnesses"),
          *_in("docs/reference",
               """errors limits proof-formats python-interpreter receipts rest round-receipts
-                 sandbox""")]
+                 sandbox segments""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
