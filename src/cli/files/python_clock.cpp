@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <initializer_list>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <set>
 #include <vector>
@@ -23,9 +24,12 @@ bool is_one_of(std::string_view name, std::initializer_list<std::string_view> na
 }
 
 /// Returns the first token of each argument, if the text begins with the brackets of a call.
-std::vector<std::string_view> arguments_of(std::string_view call) {
+std::optional<std::vector<std::string_view>> arguments_of(std::string_view text) {
+  const std::string_view call = text.substr(0, kMaxArgumentBytes);
+  const std::size_t first = call.find_first_not_of(" \t");
+  if (first == std::string_view::npos || call[first] != '(') return std::nullopt;
   std::vector<std::string_view> arguments;
-  PythonTokens tokens(call.substr(0, kMaxArgumentBytes));
+  PythonTokens tokens(call);
   bool begins = true;
   for (auto token = tokens.next(); !token.empty() && tokens.depth() > 0; token = tokens.next()) {
     if (begins) arguments.push_back(token);
@@ -40,10 +44,10 @@ bool reads_clock(std::string_view name, std::string_view after) {
   if (dot == std::string_view::npos) return false;
   const std::string_view module = name.substr(0, dot);
   std::string_view function = name.substr(name.rfind('.') + 1);
-  const bool is_called = after.starts_with('(');
   if (module == "time") {
     if (is_one_of(function, {"localtime", "gmtime", "ctime", "asctime", "strftime"})) {
-      return is_called && arguments_of(after).size() == (function == "strftime" ? 1U : 0U);
+      const auto arguments = arguments_of(after);
+      return arguments && arguments->size() == (function == "strftime" ? 1U : 0U);
     }
     if (function.ends_with("_ns")) function.remove_suffix(3);
     return is_one_of(function, {"time", "monotonic", "perf_counter", "process_time", "thread_time",
@@ -52,8 +56,8 @@ bool reads_clock(std::string_view name, std::string_view after) {
   if (is_one_of(module, {"numpy", "pandas"}) &&
       is_one_of(function, {"datetime64", "Timestamp", "to_datetime"})) {
     const auto arguments = arguments_of(after);
-    return is_called && !arguments.empty() &&
-           is_one_of(arguments.front(), {"'now'", "\"now\"", "'today'", "\"today\""});
+    return arguments && !arguments->empty() &&
+           is_one_of(arguments->front(), {"'now'", "\"now\"", "'today'", "\"today\""});
   }
   if (is_one_of(module, {"datetime", "pandas"})) {
     return is_one_of(function, {"now", "utcnow", "today"});
@@ -61,7 +65,8 @@ bool reads_clock(std::string_view name, std::string_view after) {
   return is_one_of(module, {"timeit", "cProfile", "profile"}) ||
          is_one_of(name,
                    {"os.times", "os.getpid", "threading.get_ident", "threading.get_native_id",
-                    "multiprocessing.current_process", "uuid.uuid1", "uuid.uuid6", "uuid.uuid7"});
+                    "multiprocessing.current_process", "multiprocessing.process.current_process",
+                    "uuid.uuid1", "uuid.uuid6", "uuid.uuid7"});
 }
 
 class ClockSearch {

@@ -300,6 +300,8 @@ def test_a_sweep_finds_its_interpreter_and_the_modules_of_its_script(mesh, vcp, 
     ("import time\nDAY = time.strftime('%d', time.gmtime((0)))", False),
     ("def day():\n    import numpy as np\n    return np.datetime64('today')", True),
     ("import datetime\ndef step(simulation): return simulation.now", False),
+    ("import time\nDAY = time.gmtime ()", True),
+    ("def me():\n    import multiprocessing.process as p\n    return p.current_process()", True),
     ("from os import getpid as pid\nSEED = pid()", True),
     ("import time\nlifetime = time  # time.time()\nlifetime.time_ = 'os.getpid()'", False),
 ])
