@@ -30,11 +30,6 @@ MAX_FILES = 10_000
 DEEP = "a/" * 508
 
 
-def peak_mb(program: Any) -> int:
-    status = Path(f"/proc/{program.process.pid}/status").read_text()
-    return int(status.split("VmHWM:")[1].split()[0]) // 1024
-
-
 def deep_files(count: int, top: str = "") -> list[dict[str, str]]:
     """Returns files at the maximum depth that have no folder in common."""
     folders = DEEP[len(top):]
@@ -101,19 +96,19 @@ def test_the_deepest_paths_take_little_memory(start_daemon: Any, start_node: Any
     daemon = start_daemon()
     node = start_node(daemon)
     client = daemon.submitter()
-    before = peak_mb(daemon), peak_mb(node)
+    before = daemon.peak_mb(), node.peak_mb()
     info = tasks.completed(client, reading_all(3_000), files=deep_files(MAX_FILES), wait=300,
                            requirements=tasks.requirements(max_execution_time_sec=300))
     assert output_of(info) == b"2999."
-    assert peak_mb(daemon) - before[0] < 600
-    assert peak_mb(node) - before[1] < 400
+    assert daemon.peak_mb() - before[0] < 600
+    assert node.peak_mb() - before[1] < 400
 
 
 def test_deep_state_and_deep_results_take_little_memory(start_daemon: Any, start_node: Any) -> None:
     daemon = start_daemon()
     node = start_node(daemon)
     client = daemon.submitter()
-    before = peak_mb(node)
+    before = node.peak_mb()
     state = deep_files(4_000, "state/")
     info = tasks.completed(client, modules.echo(), files=state, segments=1, wait=300)
     assert [f"state/{file['path']}" for file in info["result"]["files"]] == [
@@ -121,7 +116,7 @@ def test_deep_state_and_deep_results_take_little_memory(start_daemon: Any, start
     info = tasks.failed(client, nesting(4_000, 1_000), "output_too_large", wait=300,
                         limits={"files_bytes": 1})
     assert "more than 1024 bytes" in info["failure"]["detail"]
-    assert peak_mb(node) - before < 400
+    assert node.peak_mb() - before < 400
 
 
 def first_clash(paths: list[str]) -> tuple[int, str] | None:
@@ -210,13 +205,13 @@ def test_only_the_next_tasks_hold_the_list_of_a_borrowed_folder(start_daemon: An
     node = FakeNode(daemon, "n", features=["files", "output_files"])
     files = [{"path": "in", "from": lend_long_paths(node, client)}]
     module = tasks.upload(client, modules.echo())
-    before = peak_mb(daemon)
+    before = daemon.peak_mb()
     parked = tasks.batch(client, tasks.lines(*[tasks.parked(module, files=files)] * 1_000))
     assert all("task_id" in answer for answer in parked)
     # Tasks that no node can run do not hold up others.
     node.submit(client, files=files)
     assert len(node.lease_one(wait=60)["files"]) == 2_000
-    assert peak_mb(daemon) - before < 800
+    assert daemon.peak_mb() - before < 800
 
 
 def test_tasks_that_wait_for_a_borrowed_folder_all_get_it(start_daemon: Any) -> None:

@@ -120,6 +120,11 @@ class Process:
     def running(self):
         return self.process is not None and self.process.poll() is None
 
+    def peak_mb(self):
+        """Returns the peak resident memory of the process."""
+        status = Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(status.partition("VmHWM:")[2].split()[0]) // 1024
+
     def ended_quietly(self):
         return self.process is None or (self.process.poll() == 0 and not self.stderr())
 

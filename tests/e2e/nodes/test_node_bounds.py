@@ -19,11 +19,6 @@ class Agent(NodeAgent):
     def online(self):
         return self.running() and bool(self.daemon.asked)
 
-    def peak_mb(self):
-        """Returns the peak resident memory of the process."""
-        text = open(f"/proc/{self.process.pid}/status", encoding="ascii").read()
-        return int(text.split("VmHWM:")[1].split()[0]) // 1024
-
 
 @pytest.fixture(scope="module")
 def binary(server):

@@ -79,10 +79,6 @@ class Mesh(NodeAgent):
         files = Path(f"/proc/{self.process.pid}/fd").iterdir()
         return sum(f"{self.data_dir}/content" in str(file.resolve()) for file in files)
 
-    def peak_mib(self) -> int:
-        text = Path(f"/proc/{self.process.pid}/status").read_text()
-        return int(text.split("VmHWM:")[1].split()[0]) // 1024
-
 
 Start = Callable[..., Mesh]
 
@@ -118,7 +114,7 @@ def state_of(report: Message) -> Message:
 
 def test_a_node_continues_from_its_own_state_and_another_from_a_download(start: Start) -> None:
     keeper, other = start(mib=32), start(mib=32)
-    idle_mib = other.peak_mib()
+    idle_mib = other.peak_mb()
     first = keeper.run(2 * INTERVAL)
     assert [each["gas"] // INTERVAL for each in first["checkpoints"]] == [1, 2]
     # Its coordinator has no state to serve.
@@ -128,7 +124,7 @@ def test_a_node_continues_from_its_own_state_and_another_from_a_download(start: 
     other.daemon.serve(first["bytes"])
     assert state_of(other.run(3 * INTERVAL, state_of(first))) == state_of(second)
     for node in (keeper, other):
-        assert node.peak_mib() - idle_mib < 48, "a state is not held in memory"
+        assert node.peak_mb() - idle_mib < 48, "a state is not held in memory"
     assert len(list((other.data_dir / "content").iterdir())) == 1  # the module
 
 
