@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, locked, succeed
+from harness.tools.packages import CACHE, FOR_THE_PACKAGE, installed, succeed
 
 ROOT = Path(__file__).resolve().parents[4]
 SECONDS = 3600
@@ -43,8 +43,7 @@ def inference_program() -> Path:
     """Returns the program that VCP_INFER_WASM names, or else builds it, which takes minutes."""
     if named := os.environ.get("VCP_INFER_WASM"):
         return Path(named).resolve()
-    with locked(CACHE / "inference"):
-        return Path(succeed(ROOT / "clients/inference/build", timeout=SECONDS).strip())
+    return Path(succeed(ROOT / "clients/inference/build", timeout=SECONDS).strip())
 
 
 def reference_tools() -> Path:
