@@ -204,7 +204,8 @@ void FlJobEditor::time_out() {
   if (job_.extended) {
     return pause("round " + std::to_string(job_.round) + " had " + std::to_string(entry_.accepted) +
                  " of at least " + std::to_string(job_.terms.least()) +
-                 " updates when it timed out for the second time");
+                 " updates when it timed out for the second time" +
+                 (job_.terms.record_privacy ? "; a site's ledger may have run out" : ""));
   }
   job_.extended = true;
   restart_timeout();

@@ -70,6 +70,24 @@ def test_the_owner_is_told_which_client_has_frozen_the_choice(server, client):
     assert play(job, {"a": 1, "north": 9})["warnings"] == []
 
 
+def test_the_owner_is_told_of_metrics_that_are_not_finite(server, client):
+    job, first = create(client), {"a": 4, "north": 4, "west": 4}
+    [warning] = play(job, first, first | {"north": None})["warnings"]
+    assert 'no finite "loss"' in warning and warning.endswith(": north")
+    [warning] = play(job, *[{"a": 1, "north": None, "west": None}] * 2)["warnings"]
+    assert 'no finite "loss"' in warning
+    assert job.as_client(server, "a").status()["warnings"] == []
+    assert play(job, first)["warnings"] == []
+
+
+def test_the_export_marks_evaluations_that_lack_a_client(client):
+    job = create(client)
+    play(job, {"a": 1}, {"a": 1, "b": 9}, {"a": None, "b": 9})
+    rows = status(client.get(f"{job.path}/metrics"), 200).body.decode().splitlines()
+    assert [row for row in rows if "partial" in row] == [
+        f"{number},partial_evaluation,,loss.missing_clients,1" for number in (1, 3)]
+
+
 def test_a_report_can_be_repeated_but_not_changed(client):
     job = create(client)
     play(job, {"a": 2, "b": 4})

@@ -120,6 +120,21 @@ FlRoster::Names FlJobEntry::awaited(const FlRoster::Names& token_holders) const 
   return names;
 }
 
+namespace {
+
+/// Returns whether `client` is all that the score of `round` lacks to be compared with the best.
+bool score_lacks_only(const FlJob& job, std::uint64_t round, const std::string& client) {
+  const FlModel* const model = job.model(round + 1);
+  if (model == nullptr || model->round <= job.choice->model.round) return false;
+  Digest completed = sha256(client);
+  for (std::size_t i = 0; i < completed.bytes.size(); ++i) {
+    completed.bytes[i] ^= model->score.coverage.bytes[i];
+  }
+  return completed == job.choice->model.score.coverage;
+}
+
+}  // namespace
+
 FlRoster::Names FlJobEntry::lost_evaluators() const {
   constexpr std::uint64_t kMissedRounds = 3;
   FlRoster::Names names;
@@ -129,7 +144,9 @@ FlRoster::Names FlJobEntry::lost_evaluators() const {
     // A secure job's evaluations have no names, and travel with the next round's update.
     if (job->secure ? site.last_counted <= best : !site.has_evaluated(best)) continue;
     const std::uint64_t last = job->secure ? site.last_counted : site.evaluated.rbegin()->second;
-    if (last + kMissedRounds <= job->rounds_done()) names.insert(client);
+    if (last + kMissedRounds <= job->rounds_done() || score_lacks_only(*job, last, client)) {
+      names.insert(client);
+    }
     if (names.size() == kMaxFlAwaited) break;
   }
   return names;

@@ -134,6 +134,26 @@ std::string render_round_event(const FlRound& round, const std::optional<double>
   return text;
 }
 
+void FlEvaluators::add(const std::vector<FlEvaluation>& evaluations) {
+  for (const FlEvaluation& each : evaluations) {
+    for (const auto& [metric, value] : each.metrics) names_[metric].insert(each.client);
+  }
+  for (const auto& [metric, count] : metric_clients(evaluations)) {
+    counts_[metric] = std::max<std::uint64_t>({counts_[metric], count, names_[metric].size()});
+  }
+}
+
+void FlEvaluators::append_missing(std::string& csv, std::uint64_t round,
+                                  const std::vector<FlEvaluation>& evaluations) const {
+  for (const auto& [metric, count] : metric_clients(evaluations)) {
+    const auto all = counts_.find(metric);
+    if (all == counts_.end() || all->second <= count) continue;
+    csv += std::to_string(round) + ",partial_evaluation,," +
+           csv_field(metric + ".missing_clients") + ',' + std::to_string(all->second - count) +
+           '\n';
+  }
+}
+
 void append_metrics_csv(std::string& csv, const FlRound& round,
                         const std::vector<FlEvaluation>& evaluations, bool with_clients) {
   const auto add = [&](const char* phase, std::string_view client, const FlMetrics& metrics) {

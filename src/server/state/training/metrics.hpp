@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,6 +64,22 @@ void hide_others(FlRound& round, std::string_view client);
 /// cover all `clients` is followed by its own count.
 [[nodiscard]] std::string render_round_event(const FlRound& round,
                                              const std::optional<double>& epsilon);
+
+/// The clients that have evaluated any round of a job, by metric.
+class FlEvaluators {
+ public:
+  /// Adds the evaluations of one round.
+  void add(const std::vector<FlEvaluation>& evaluations);
+
+  /// Appends a line of the phase `partial_evaluation` for each of a round's means that lacks some
+  /// of these clients.
+  void append_missing(std::string& csv, std::uint64_t round,
+                      const std::vector<FlEvaluation>& evaluations) const;
+
+ private:
+  std::map<std::string, std::set<std::string>> names_;
+  std::map<std::string, std::uint64_t> counts_;  ///< A secure job has counts, but no names.
+};
 
 inline constexpr std::string_view kMetricsCsvHeader = "round,phase,client_id,metric,value\n";
 

@@ -85,12 +85,18 @@ Async<Handled> put_fl_evaluation(State& api, Request& request, Query query) {
 
 Result<std::string> metrics_csv(const server::FlJobs& jobs, const server::FlJob& job,
                                 bool with_clients) {
+  server::FlEvaluators evaluators;
+  for (std::uint64_t number = 1; number <= job.rounds_done(); ++number) {
+    VCP_TRY_ASSIGN(const auto evaluations, jobs.evaluations(job.id, number));
+    evaluators.add(evaluations);
+  }
   std::string csv(server::kMetricsCsvHeader);
   for (std::uint64_t number = 1; number <= job.rounds_done(); ++number) {
     VCP_TRY_ASSIGN(const auto evaluations, jobs.evaluations(job.id, number));
     VCP_TRY_ASSIGN(const auto round, jobs.closed_round(job.id, number));
     if (!round) return not_found("FL job");  // It was deleted meanwhile.
     server::append_metrics_csv(csv, *round, evaluations, with_clients);
+    evaluators.append_missing(csv, number, evaluations);
     if (csv.size() > kMaxMetricsCsvBytes) {
       return fail(Code::conflict, "the job has too many metrics for one file; read its rounds");
     }
@@ -133,12 +139,15 @@ void add_fl_evaluation_endpoints(Endpoints& endpoints) {
                  .path = "/api/v1/fl/jobs/{id}/metrics",
                  .roles = kReaders,
                  .summary = "The metrics of all closed rounds as CSV; 409 if the job is private",
-                 .detail = "The columns are `round`, `phase` (`training` or `evaluation`), "
-                           "`client_id` (empty for the mean), `metric` and `value`. A name that a "
-                           "spreadsheet would take for a formula is preceded by an apostrophe. "
-                           "Rows of the phase `coverage` have the number of clients behind each "
-                           "mean, as `PHASE.METRIC.clients` or, if it is not known, "
-                           "`PHASE.METRIC.clients_at_most`, and a secure round's `clipped_values`.",
+                 .detail =
+                     "The columns are `round`, `phase` (`training` or `evaluation`), "
+                     "`client_id` (empty for the mean), `metric` and `value`. A name that a "
+                     "spreadsheet would take for a formula is preceded by an apostrophe. "
+                     "Rows of the phase `coverage` have the number of clients behind each "
+                     "mean, as `PHASE.METRIC.clients` or, if it is not known, "
+                     "`PHASE.METRIC.clients_at_most`, and a secure round's `clipped_values`. "
+                     "A mean that lacks clients which evaluated other rounds also has a row of the "
+                     "phase `partial_evaluation`, with their number as `METRIC.missing_clients`.",
                  .parameters = {kFlJobId, kWithClients},
                  .success = {.media_type = "text/csv"},
                  .errors = {409},

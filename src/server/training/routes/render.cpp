@@ -2,6 +2,7 @@
 // The responses and schemas of federated learning.
 #include "render.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 
@@ -69,17 +70,30 @@ void describe(Visitor& visit, const BestModel& r) {
   visit(r.has_plateaued, {.name = "plateau", .help = "Whether the job's patience has run out."});
 }
 
-std::vector<std::string> warnings_of(const FlJobView& view) {
-  std::vector<std::string> warnings = view.job->warnings;
-  if (view.lost_evaluators.empty()) return warnings;
+/// Returns whether none of the last three models could be compared with the best one.
+bool is_choice_stuck(const FlJob& job, const server::FlModel& best) {
+  constexpr std::uint64_t kUncomparedRounds = 3;
+  return best.round + kUncomparedRounds <= job.round &&
+         std::ranges::none_of(job.models, [&](const server::FlModel& model) {
+           return model.round + kUncomparedRounds > job.round &&
+                  model.score.coverage == best.score.coverage;
+         });
+}
+
+std::vector<std::string> warnings_of(const FlJobView& view, const std::optional<BestModel>& best) {
+  const FlJob& job = *view.job;
+  std::vector<std::string> warnings = job.warnings;
   std::string names;
   for (const std::string& client : view.lost_evaluators) {
-    names += (names.empty() ? "" : ", ") + client;
+    names += (names.empty() ? ": " : ", ") + client;
   }
-  warnings.push_back(
-      "keep_best cannot compare later models with its choice, so they neither win nor end the job, "
-      "because these clients no longer evaluate: " +
-      names);
+  if (best && (!names.empty() || is_choice_stuck(job, best->choice.model))) {
+    warnings.push_back(
+        "keep_best cannot compare later models with its choice, so they neither win nor end the "
+        "job, "
+        "because some clients report no finite " +
+        json::quote(job.terms.keep_best->metric) + " or no longer evaluate" + names);
+  }
   return warnings;
 }
 
@@ -103,7 +117,7 @@ void describe(Visitor& visit, const FlJobResponse& r) {
   visit(job.reason, {.name = "reason",
                      .help = "Why the job is paused, or was completed before its last round.",
                      .empty = Empty::null});
-  visit(warnings_of(r.view),
+  visit(warnings_of(r.view, r.best),
         {.name = "warnings",
          .help = "What the job's owner may not have intended, such as tensors that "
                  "never train."});
