@@ -49,6 +49,14 @@ def test_the_best_model_comes_with_the_name_of_a_site_that_froze_the_choice(fl, 
         assert job.best_model()["w"] == 0.5
 
 
+def test_the_best_model_warns_of_a_round_that_was_not_compared(fl, mesh):
+    job = fl.Job.create(mesh, {"w": 0.0}, rounds=3, clients=1,
+                        keep_best={"metric": "error", "goal": "min"})
+    job.join(step, "north", evaluate=lambda weights: (int(weights.round != 3), {"error": 1}))
+    with pytest.warns(MeshWarning, match="could not compare 1 later round"):
+        job.best_model()
+
+
 def test_counters_masks_and_frozen_integers_are_silent(create):
     create({"w": 0.0, "bn.num_batches_tracked": 0, "ids": [1, 2], "mask": [True]},
            tensors={"frozen": ["ids"]}).join(

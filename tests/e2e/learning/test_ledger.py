@@ -149,3 +149,27 @@ def test_noise_and_samples_have_their_size_and_ignore_seeds(mechanism, np):
     assert len(sample) == pytest.approx(2000, abs=260)
     assert sample != other_sample and not np.array_equal(noise, other_noise)
     assert mechanism.poisson_sample(3, 1) == [0, 1, 2]
+
+
+def test_an_unnamed_answer_is_resent_to_the_first_client_only(load, accounting, ledger, third):
+    def answer(client, own):
+        payer = load("ambient_vcp.fl.records.ledger").Payer(
+            ledger, "job", client, accounting.Budget(0.7, 1e-5))
+        return payer.release(b"question", third, lambda: own)
+
+    ledger.release("job", b"question", third, lambda: b"old")  # as release 0.4.0 did
+    assert [answer("a", b"1"), answer("b", b"2"), answer("b", b"3"), answer("a", b"4")] == [
+        b"old", b"2", b"2", b"old"]
+    assert ledger.spent("job") == pytest.approx(accounting.epsilon_of([third] * 2, 1e-5))
+
+
+@pytest.mark.parametrize("rate, delta, clients", [(1, 1e-5, 1), (0.1, 1e-7, 2)])
+def test_the_largest_epsilon_fits_and_the_next_does_not(accounting, third, rate, delta, clients):
+    def fits(epsilon):
+        noise = accounting.Budget(epsilon, delta).noise_for(rate, 20)
+        return budget.covers([third, accounting.Cost(noise, rate, 20 * clients)])
+
+    budget = accounting.Budget(1, 1e-5)
+    largest = budget.largest_epsilon([third], delta, rate, 20, clients)
+    assert fits(largest) and not fits(largest + 0.01)
+    assert budget.largest_epsilon([third] * 3, delta, rate, 20, clients) is None

@@ -3,10 +3,11 @@
 
 import json
 import math
+import random
 
 import pytest
 
-from ambient_vcp import MeshError, MeshWarning, ReceiptError
+from ambient_vcp import Mesh, MeshError, MeshWarning, ReceiptError
 from harness.consortium import SAMPLES, SECONDS, Consortium, Restart
 
 # With so large a budget the noise is small, and results can be compared.
@@ -97,6 +98,54 @@ def test_the_site_learns_how_many_gradients_were_not_finite(create, privacy, led
     assert job.model()["w"] == pytest.approx([good / 100], abs=0.005)
 
 
+@pytest.mark.parametrize("odd", [">89", None, math.nan])
+def test_a_cell_that_changes_its_columns_type_fails_alone(create, privacy, ledger, np, odd):
+    labels, job = np.array([odd] + [1] * 50), create()
+    with pytest.warns(MeshWarning, match="1 of 51 sampled"):
+        job.join(lambda _: (privacy.descend(lambda _, label: {"w": [0, -1][label]}, labels, rate=1),
+                            1), "a", ledger=ledger)
+    assert job.model()["w"] == pytest.approx([0.5], abs=0.005)
+
+
+def test_seeds_are_ignored_and_restored(create, privacy, ledger, np):
+    draws, after = [], []
+
+    def gradient(_, record):
+        draws.extend([random.random(), np.random.rand()] if record == 9 else [])
+        return {"w": 0}
+
+    def train(_):
+        random.seed(42)
+        np.random.seed(42)
+        weights = privacy.descend(gradient, range(10), rate=1)
+        after.append((random.random(), np.random.rand()))
+        return weights, 1
+
+    create(rounds=2).join(train, "a", ledger=ledger)
+    assert len(set(draws)) == 4
+    assert after == [(random.Random(42).random(), np.random.RandomState(42).rand())] * 2
+
+
+def test_the_site_is_warned_of_a_generator_of_its_own(create, privacy, ledger):
+    own = random.Random(42)
+    with pytest.warns(MeshWarning, match="generator of its own"):
+        create().join(lambda _: (privacy.descend(lambda *_: {"w": own.random()}, [1], rate=1), 1),
+                      "a", ledger=ledger)
+
+
+def test_wards_that_share_a_ledger_train_apart(fl, mesh, server, descend, ledger, background):
+    def join(name, records):
+        with Mesh(server.url, job.token(name)) as own:
+            fl.Job(own, job.id).join(lambda _: (descend(records), 1), ledger=ledger)
+
+    job = fl.Job.create(mesh, {"w": 0.0}, rounds=2, clients=2,
+                        record_privacy=ASKED | {"epsilon": 400})
+    for ward in [background(join, "a", 10), background(join, "b", 90)]:
+        ward.result(SECONDS)
+    assert job.model()["w"] == pytest.approx(1, abs=0.02)
+    assert job.info()["record_epsilon_claimed"] <= 400 < ledger.spent()
+
+
 def test_a_client_that_bypasses_the_helper_sends_nothing(create, descend, privacy, ledger):
     def write_to_weights(weights, record):
         weights["w"][0] = record
@@ -129,12 +178,14 @@ def test_a_site_with_a_ledger_joins_no_job_without_noise(fl, mesh, ledger):
 def test_the_sites_own_budget_ends_its_part(create, descend, privacy, tmp_path):
     ledger = privacy.Ledger.create(tmp_path / "small", epsilon=1, delta=1e-5)
     job = create(rounds=4, asked={"epsilon": 1.4})
-    with pytest.raises(privacy.BudgetExceeded, match="this site's budget"):
+    with (pytest.warns(MeshWarning, match="largest epsilon that fits now is 1$"),
+          pytest.raises(privacy.BudgetExceeded, match="this site's budget")):
         job.join(lambda _: (descend(), 1), "a", ledger=ledger)
     assert job.info()["round"] == 3
     assert job.info()["record_epsilon_claimed"] == ledger.spent() <= 1
 
 
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 def test_a_site_that_restarts_sends_what_it_was_charged_for(create, descend, privacy, ledger):
     made = []
 

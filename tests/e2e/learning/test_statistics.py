@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Statistics of the sites' tables: exactness, each site's policy, suppression and noise."""
 
+import io
 import json
 import math
+from decimal import Decimal
 
 import pytest
 
@@ -123,7 +125,7 @@ def test_a_table_that_is_too_small_hides_its_size(study, fl, size):
 @pytest.mark.parametrize("common", [[0, 1, 2] * 30, [each / 10 for each in range(11)]])
 def test_outliers_that_dominate_are_withheld(fl, common, outliers, bins):
     def tally(min_cell):
-        return fl.Policy({"x": bins}, min_cell).tally({"x": common + outliers}, "x", bins, None)
+        return fl.Policy({"x": bins}, min_cell).tally({"x": common + outliers}, "x", bins)
 
     assert tally(5).withheld == 5 and 0 < tally(5).squares <= 4 * len(common)
     for off in (tally(0), tally(1)):
@@ -132,7 +134,7 @@ def test_outliers_that_dominate_are_withheld(fl, common, outliers, bins):
 
 def test_a_heavy_tail_is_not_an_outlier(fl, np):
     values = np.random.default_rng(3).lognormal(0, 1.5, 500)
-    tally = fl.Policy(["x"]).tally({"x": values}, "x", None, None)
+    tally = fl.Policy(["x"]).tally({"x": values}, "x", None)
     assert (tally.withheld, tally.total) == (0, pytest.approx(values.sum()))
 
 
@@ -153,7 +155,7 @@ def test_each_kind_of_bad_value_has_its_own_reason(fl, np, pd):
     for column, reason in [(np.array([1, math.inf]), "infinities"), ([1, "2"], "text"),
                            (dates, "dates"), (pd.Series(dates), "dates"), (dates - dates, "dates"),
                            ([1j], "not numbers")]:
-        assert reason in fl.Policy(["x"]).tally({"x": column}, "x", None, None).value
+        assert reason in fl.Policy(["x"]).tally({"x": column}, "x", None).value
 
 
 def test_noise_neither_hides_unknown_categories_nor_invents_them(study, load, tmp_path):
@@ -200,8 +202,137 @@ def test_the_receipt_shows_what_the_noise_has_spent(study, load, mesh, tmp_path,
 def test_noise_has_the_scale_that_was_charged(load, fl, np):
     noise = load("ambient_vcp.fl.statistics.policy").Noise(multiplier=10, columns=3)
     edges = list(range(4001))
-    tally = fl.Policy({"x": edges}).tally({"x": []}, "x", edges, noise)
+    [tally] = fl.Policy({"x": edges}).noisy_tallies({"x": []}, "x", edges, {}, noise)
     assert np.std(tally.cells) == pytest.approx(10 * math.sqrt(3 * 3), rel=0.1)
+
+
+@pytest.fixture
+def ledger(load, tmp_path):
+    return load("ambient_vcp.privacy").Ledger.create(tmp_path / "shared", epsilon=1000, delta=1e-5)
+
+
+@pytest.fixture
+def no_noise(load, monkeypatch):
+    monkeypatch.setattr(load("ambient_vcp.fl.records.mechanism"), "discrete_gaussian", lambda *_: 0)
+    return load("ambient_vcp.fl.statistics.policy").Noise(1, 1)
+
+
+@pytest.mark.filterwarnings("ignore::ambient_vcp.MeshWarning")
+@pytest.mark.parametrize("common", [["30", " 41", "5e1", ""], ["01", "02"], ["TRUE", "false"],
+                                    ["1.50", "2.00"], ["1", "0"]], ids=str)
+def test_one_record_changes_one_count_whatever_it_does_to_the_column(fl, np, pd, no_noise, common):
+    def read(cells):
+        return pd.read_csv(io.StringIO("x,y\n" + "".join(f"{cell},1\n" for cell in cells)))
+
+    def counts(table, bins, by):
+        tallies = fl.Policy({"x": bins}).noisy_tallies(table, "x", bins, by, no_noise)
+        return np.array([[each.missing, *each.cells] for each in tallies])
+
+    table, rows = read(common * 5), [{"y": 1}] * 9
+    pairs = [(table, read([*common * 5, odd])) for odd in (">89", "", "0.5", "inf", "9" * 30)]
+    pairs += [(table, {"x": np.array([*table["x"], odd])}) for odd in (">89", b"?", None, 1j)]
+    pairs += [(table, {"x": [*table["x"], odd]})
+              for odd in (pd.NA, np.ones(2), Decimal("sNaN"), 10**5000, {})]
+    pairs += [(pd.DataFrame(rows), pd.DataFrame([*rows, {"x": 1}]))]
+    for bins in EDGES, common[:2], ["False", "True"], ["1.0", "2"]:
+        for by in [{}] if bins is EDGES else [{}, {"x": bins}]:
+            for without, present in pairs:
+                assert abs(counts(present, bins, by) - counts(without, bins, by)).sum() == 1
+
+
+def test_errors_match_the_scatter_of_noisy_figures(load, fl, np, monkeypatch):
+    draw = np.random.default_rng(5)
+    monkeypatch.setattr(load("ambient_vcp.fl.records.mechanism"), "discrete_gaussian",
+                        lambda sigma, count: draw.normal(0, sigma, count).astype(int))
+    question = load("ambient_vcp.fl.statistics.question").Question(
+        {"x": EDGES}, {}, {"epsilon": 1, "delta": 1e-5})
+    policy, error = fl.Policy({"x": EDGES}), question.cell_error(1)
+    tables, figures = [{"x": draw.normal(mean, 20, 2000)} for mean in (70, 45)], []
+    for _ in range(400):
+        [high], [low] = (policy.noisy_tallies(each, "x", EDGES, {}, question.noise)
+                         for each in tables)
+        x = fl.Summary.of(high, EDGES, 1, error)
+        quality = fl.Evaluation(EDGES, high.cells, low.cells, (error, error))
+        figures.append([(x.count, x.count_error), (x.histogram[3], x.cell_error),
+                        (x.mean, x.mean_error), (x.variance, x.variance_error),
+                        (x.std, x.std_error), (x.quantile(0.5), x.quantile_error(0.5)),
+                        quality.auc, *quality.confusion(60)])
+    values, errors = np.transpose(figures)
+    assert errors.mean(axis=1) == pytest.approx(values.std(axis=1), rel=0.2)
+
+
+def test_swamping_is_foreseen_and_named(fl, mesh, ledger, no_noise):
+    columns = {f"lab{number}": EDGES for number in range(30)}
+    job = fl.Statistics.ask(mesh, columns, clients=1, epsilon=1)
+    foreseen = job.expected_errors(records=100)["lab0"]
+    job.answer(dict.fromkeys(columns, range(100)), fl.Policy(columns), "a", ledger=ledger)
+    with pytest.warns(MeshWarning, match=r"swamps the count of 'lab0' \(100 ± 102\).* 25 more"):
+        found = job.result()["lab0"]
+    assert found.count_error == foreseen.count_error and found.mean_error < foreseen.mean_error
+
+
+@pytest.mark.filterwarnings("ignore::ambient_vcp.MeshWarning")
+@pytest.mark.parametrize("is_secure", [False, True])
+def test_wards_that_share_a_ledger_answer_by_group(study, fl, ledger, no_noise, is_secure):
+    by = {"arm": ["drug", "placebo", "empty"]}
+    tables = [{"age": [25] * 30, "arm": ["drug"] * 30}, {"age": [75] * 50, "arm": ["placebo"] * 50},
+              {"age": [50] * 200, "arm": [None, "secret"] * 100}]
+    job = study(tables, {"age": EDGES}, fl.Policy({"age": EDGES} | by), is_secure, [ledger] * 3,
+                epsilon=5, by=by)
+    with pytest.warns(MeshWarning, match="200 records are in none of the groups"):
+        ages = {group: columns["age"] for group, columns in job.groups().items()}
+    assert {group: each.count for group, each in ages.items()} == {
+        "drug": 30, "placebo": 50, "empty": 0, None: 200}
+    assert (ages["drug"].mean, ages["placebo"].mean) == (25, 75)
+    pooled = job.result()["age"]
+    assert (pooled.count, pooled.count_error) == (280, pytest.approx(2 * ages[None].count_error))
+    assert job.info()["record_epsilon_claimed"] <= 5 < ledger.spent(job.id) == ledger.spent()
+
+
+def test_empty_groups_get_noise(load, fl):
+    noise, by = load("ambient_vcp.fl.statistics.policy").Noise(1000, 1), {"arm": ["a", "b"]}
+    policy = fl.Policy({"x": EDGES} | by)
+    tallies = policy.noisy_tallies({"x": [], "arm": []}, "x", EDGES, by, noise)
+    assert len({tuple(each.cells) for each in tallies}) == 3
+
+
+def test_groups_need_noise_and_the_policys_categories(study, fl, mesh, ledger):
+    columns, by = {"x": EDGES}, {"arm": ["a", "b"]}
+    forged = fl.Job.create(mesh, {"w": 0.0}, rounds=1, clients=1,
+                           config={"statistics": 1, "columns": columns, "by": by})
+    with pytest.raises(ValueError, match="only with noise"):
+        fl.Statistics(mesh, forged.id).answer({}, fl.Policy(columns | by), "a")
+    for listed, reason in ({}, "does not allow"), ({"arm": ["a", "c"]}, "other bins"):
+        with pytest.warns(MeshWarning, match=reason):
+            job = study([{"x": [1], "arm": ["a"]}], columns, fl.Policy(columns | listed),
+                        ledgers=[ledger], epsilon=1, by=by)
+            assert job.groups()["a"] == {}
+    assert ledger.spent() == 0
+
+
+def test_an_evaluation_equals_that_of_the_pooled_scores(study, fl, np, ledger, no_noise):
+    draw = np.random.default_rng(4)
+    ill = draw.random(900) < 0.4
+    scores = (draw.binomial(9, 0.4 + 0.2 * ill) + 0.5) / 10
+    columns, by = {"score": np.linspace(0, 1, 11)}, {"ill": [False, True]}
+    tables = [{"score": scores[part::2], "ill": ill[part::2]} for part in (0, 1)]
+    job = study(tables, columns, fl.Policy(columns | by), ledgers=[ledger] * 2, epsilon=5, by=by)
+    found, called = job.evaluation(), scores >= 0.3
+    auc = (np.sign(scores[ill][:, None] - scores[~ill]).mean() + 1) / 2
+    assert (found.auc.value, job.evaluation(False).auc.value) == pytest.approx((auc, 1 - auc))
+    assert [each.value for each in found.confusion(0.3)] == pytest.approx([
+        sum(called & ill), sum(called & ~ill), sum(~called & ill), sum(~called & ~ill),
+        called[ill].mean(), 1 - called[~ill].mean(), (called == ill).mean()])
+    with pytest.raises(ValueError, match="one of the edges"):
+        found.confusion(0.55)
+    with pytest.raises(ValueError, match="one of the labels"):
+        job.evaluation("yes")
+
+
+def test_a_site_is_warned_of_repeated_rows(study, ledger):
+    rows = [*range(50), 0, 0]
+    with pytest.warns(MeshWarning, match="repeated, up to 3 times"):
+        study([dict.fromkeys("xyz", rows)], {"x": EDGES}, ledgers=[ledger], epsilon=1)
 
 
 def test_bad_questions_are_refused(fl, mesh):

@@ -8,7 +8,7 @@ def train(weights):
 
 job.join(train, ledger=ledger)           # The job must have record_privacy.
 
-`train_torch` takes the place of `descend` for PyTorch, and needs `pip install opacus`.
+`train_torch` takes the place of `descend` for PyTorch.
 """
 
 from .fl.records.descent import descend

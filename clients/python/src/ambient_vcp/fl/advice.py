@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Warns of updates that a job accepts, although it discards most of what they have learned."""
+"""Warns of updates and records that a job accepts, although they defeat its purpose."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from functools import cache
 from typing import Any
 
@@ -21,6 +22,16 @@ def some_of(items: Sequence[str]) -> str:
     """Lists the first items, and counts the others."""
     others = len(items) - MOST_NAMED
     return ", ".join(items[:MOST_NAMED]) + (f" and {others} more" if others > 0 else "")
+
+
+def warn_of_repeats(records: Iterable[Hashable]) -> None:
+    """Warns of equal records. They are never merged, because two people can have equal values."""
+    if repeats := [count for count in Counter(records).values() if count > 1]:
+        warn(
+            f"{sum(repeats)} of this site's records are repeated, up to {max(repeats)} times. That "
+            "is harmless if they belong to different people, but copies of one person's record, as "
+            "from oversampling, multiply that person's epsilon"
+        )
 
 
 def check_discarded(

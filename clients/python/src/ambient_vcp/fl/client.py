@@ -8,7 +8,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
-from ..base.errors import ApiError, MeshError, logger, warn
+from ..base.errors import ApiError, logger, warn
 from ..receipts.checks.basics import digest
 from ..receipts.checks.rounds import RoundChecker, SentUpdate
 from . import presence, tensors
@@ -65,11 +65,6 @@ class Client:
 
     def run(self) -> None:
         """Takes part until the job has completed and its last model is evaluated."""
-        if self._terms.get("secure"):
-            raise MeshError(
-                "this job uses secure aggregation: pass site=secure.Site(FOLDER) to join, and as "
-                "charter= the fingerprint that you have confirmed with the other sites"
-            )
         if self._learner.evaluate and self._terms.get("privacy"):
             warn("a private job records no evaluations; evaluate job.model() yourself")
         for warning in self._terms.get("warnings", []):

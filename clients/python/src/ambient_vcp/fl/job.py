@@ -24,7 +24,9 @@ if TYPE_CHECKING:  # Secure jobs need sqlite3, which some builds of Python lack.
     from .secure.site import Site
 
 Model = Mapping[str, Array] | str | os.PathLike[str]
-LearnerFor = Callable[[Terms], Learner]  # A secure site trusts only the terms in its charter.
+# Takes the terms, and a function that finds the client's name. A secure site trusts only those in
+# its charter.
+LearnerFor = Callable[[Terms, Callable[[], str]], Learner]
 
 
 class Job:
@@ -116,9 +118,14 @@ class Job:
         get it once the job has completed."""
         answer = self._mesh.request("GET", f"{self._path}/model", params={"best": True})
         terms = self.info()
-        for warning in terms["warnings"]:
-            if warning.startswith("keep_best"):
-                warn(warning)
+        if told := [each for each in terms["warnings"] if each.startswith("keep_best")]:
+            warn(told[0])
+        elif terms["state"] == "completed" and terms.get("best", {}).get("rounds_not_compared"):
+            warn(
+                f"keep_best could not compare {terms['best']['rounds_not_compared']} later rounds "
+                "with its choice, because some clients reported no finite "
+                f"{terms['keep_best']['metric']!r} for them; see job.metrics_csv(clients=True)"
+            )
         return read_weights(answer.content, int(answer.headers["X-FL-Round"]), terms)
 
     def info(self) -> dict[str, Any]:
@@ -141,7 +148,8 @@ class Job:
 
     def metrics_csv(self, *, clients: bool = False) -> str:
         """Returns the mean metrics of all rounds as CSV, and with `clients` each client's too.
-        Rows of the phase `coverage` say how many clients a mean covers, and what was clipped."""
+        Rows of the phase `coverage` say how many clients a mean covers, and what was clipped.
+        Rows of the phase `partial_evaluation` mark the means that lack some clients."""
         return self._mesh.request("GET", f"{self._path}/metrics", params={"clients": clients}).text
 
     def pause(self) -> None:
@@ -166,9 +174,24 @@ class Job:
         if site is not None or charter is not None:
             return self._join_securely(learner_for, client, site, charter)
         terms = self.info()
-        learner = learner_for(terms)
+        if terms.get("secure"):
+            raise MeshError(
+                "this job uses secure aggregation: pass site=secure.Site(FOLDER) to join, and as "
+                "charter= the fingerprint that you have confirmed with the other sites"
+            )
+        learner = learner_for(terms, partial(self._confirm_name, client, terms))
         checker = self._checker = RoundChecker(terms, self._receipts_for(client))
         Client(self._mesh.request, self._path, client, learner, checker).run()
+
+    def _confirm_name(self, client: str | None, terms: Terms) -> str:
+        """Asks for the client's name, which its token may determine, without promising to stay."""
+        query = {
+            "valid_sec": 0,
+            **({"client_id": client} if client else {}),
+            **declaration_for(terms),
+        }
+        told = self._mesh.request("POST", f"{self._path}/announce", params=query).json()
+        return str(told["client_id"])
 
     def _join_securely(
         self, learner_for: LearnerFor, client: str | None, site: object, fingerprint: object
@@ -186,7 +209,7 @@ class Job:
         name = charter.name_of(site.public_key)
         if client not in (None, name):
             raise ValueError(f"the charter calls this site {name!r}, not {client!r}")
-        learner = learner_for(charter.terms)
+        learner = learner_for(charter.terms, lambda: name)
         checker = self._checker = SecureChecker(charter, self._receipts_for(name))
         secure.Client(self._mesh.request, site, charter, learner, checker).run()
 
@@ -201,7 +224,9 @@ class Job:
         return dict(self._mesh.request("GET", self._path + path, params=query).json())
 
 
-def _protected(learner: Learner, ledger: Ledger | None, terms: Terms) -> Learner:
+def _protected(
+    learner: Learner, ledger: Ledger | None, terms: Terms, client: Callable[[], str]
+) -> Learner:
     """Returns the learner for a site with this ledger, if both it and the job want one or none."""
     if ledger is None:
         if terms.get("record_privacy"):
@@ -212,7 +237,7 @@ def _protected(learner: Learner, ledger: Ledger | None, terms: Terms) -> Learner
         return learner
     from .records.learner import RecordLearner
 
-    return RecordLearner.replacing(learner, ledger, terms)
+    return RecordLearner.replacing(learner, ledger, terms, client)
 
 
 def _file_of(model: Model) -> bytes:

@@ -7,7 +7,8 @@ All Rényi orders are integers, because at those the bound also holds for the di
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
+from bisect import bisect_left
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 
@@ -77,6 +78,23 @@ class Budget:
             else:
                 low = middle
         return high * (1 + 1e-6)  # Adding the steps in another order must not tip the balance.
+
+    def largest_epsilon(
+        self, spent: Sequence[Cost], delta: float, sampling_rate: float, steps: int, clients: int
+    ) -> float | None:
+        """Returns the largest ε, in hundredths, of a job whose `steps` this budget still covers for
+        each of `clients` clients. Returns None if even the smallest is too much."""
+
+        def is_too_much(hundredths: int) -> bool:
+            try:
+                noise = Budget(hundredths / 100, delta).noise_for(sampling_rate, steps)
+            except ValueError:  # No job can have so small a budget.
+                return True
+            return not self.covers([*spent, *[Cost(noise, sampling_rate, steps)] * clients])
+
+        choices = range(round(100 * LEAST_EPSILON), round(100 * MOST_EPSILON) + 1)
+        fitting = bisect_left(choices, True, key=is_too_much)
+        return choices[fitting - 1] / 100 if fitting else None
 
 
 def epsilon_of(costs: Iterable[Cost], delta: float) -> float:

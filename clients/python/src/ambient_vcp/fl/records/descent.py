@@ -4,14 +4,16 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any
 
 import numpy
 
-from ...base.errors import warn
+from ..cells import number_in
 from ..tensors import Array
-from .learner import Arrays, current_round
+from .gradients import Arrays, Gradients
+from .learner import current_round
 
 
 def descend(
@@ -23,7 +25,7 @@ def descend(
     `columns` have one entry for each record, such as its features and its label.
     `gradient(weights, *entries)` returns one record's gradient for each floating-point tensor that
     is not frozen. It must not depend on other records, and the learning `rate` on none at all, not
-    even on their number.
+    even on their number. A record for which it fails is left out.
     """
     round = current_round()
     if len({len(column) for column in columns}) != 1:
@@ -34,20 +36,41 @@ def descend(
     rows = [getattr(column, "iloc", column) for column in columns]
     names = list(filter(round.can_train, round.start))
 
-    def gradients(weights: Arrays, sample: list[int]) -> Iterator[Array]:
-        for position in sample:
-            try:
-                parts = gradient(weights, *(column[position] for column in rows))
-            except ArithmeticError as error:
-                # A model can be built to overflow on one record, which a crash would then reveal.
-                warn(f"a record is left out of a step, because its gradient failed: {error!r}")
-            else:
-                yield numpy.concatenate([_part(parts, name, weights) for name in names])
+    def read(position: int) -> list[Any]:
+        return [column[position] for column in rows]
+
+    def vector(weights: Arrays, entries: list[Any]) -> Array:
+        parts = gradient(weights, *entries)
+        return numpy.concatenate([_part(parts, name, weights) for name in names])
+
+    def compute(weights: Arrays, entries: list[Any]) -> Array:
+        try:
+            return vector(weights, entries)
+        except Exception:
+            # One odd cell changes the type of its whole column, which must not fail other records.
+            with suppress(Exception):
+                return vector(weights, [_as_numbers(entry) for entry in entries])
+            raise
 
     def step(weights: Arrays, noisy: Arrays) -> Arrays:
         return {name: weights[name] - rate * noisy[name] for name in names}
 
-    return round.train(len(columns[0]), names, gradients, step)
+    return round.train(names, Gradients(len(columns[0]), read, compute), step)
+
+
+def _as_numbers(entry: Any) -> Any:
+    """Turns text that spells a number into that number, and whole numbers into integers."""
+    if hasattr(entry, "iloc"):
+        return entry.map(_as_numbers)
+    if isinstance(entry, numpy.ndarray):
+        return numpy.array(_as_numbers(entry.tolist()))
+    if isinstance(entry, list):
+        return [_as_numbers(each) for each in entry]
+    if isinstance(entry, dict):
+        return {name: _as_numbers(each) for name, each in entry.items()}
+    if (number := number_in(entry)) is None:
+        return entry
+    return int(number) if number.is_integer() else number
 
 
 def _part(parts: Arrays, name: str, weights: Arrays) -> Array:

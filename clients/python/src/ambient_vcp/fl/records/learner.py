@@ -8,11 +8,10 @@ supplies single records' gradients; what it returns is checked, but never sent.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import lru_cache
-from types import MappingProxyType
 
 import numpy
 
@@ -22,14 +21,13 @@ from ..learner import Learner, Terms, Update, read_weights
 from ..secure.primitives import sha256
 from ..tensors import Array
 from .accounting import Budget, Cost, check_range
-from .ledger import Ledger
+from .gradients import Arrays, Gradients, Survey, read_only
+from .ledger import Payer
 from .mechanism import noisy_sum, poisson_sample
+from .randomness import borrowed_generators
 
 MEMBERS = {"epsilon", "delta", "clip", "sampling_rate", "steps", "batch_size"}
 
-Arrays = Mapping[str, Array]
-# Takes the weights and the positions of records, and yields each record's gradient as one vector.
-Gradients = Callable[[Arrays, list[int]], Iterable[Array]]
 # Takes the weights and a noisy gradient, and returns the weights that change.
 Step = Callable[[Arrays, Arrays], Arrays]
 
@@ -71,11 +69,14 @@ _noise_for = lru_cache(Budget.noise_for)
 class Round:
     """One round at this site. `start` is the model that it trains from."""
 
-    def __init__(self, ledger: Ledger, model: bytes, round: int, terms: Terms) -> None:
+    def __init__(
+        self, payer: Payer, survey: Survey, model: bytes, round: int, terms: Terms
+    ) -> None:
         self.plan = Plan.of(terms)
         self.start = read_weights(model, round, terms)
         self.result: dict[str, Array] | None = None
-        self._ledger = ledger
+        self._payer = payer
+        self._survey = survey
         self._terms = terms
         self._sampled = self._used = 0  # These have no noise, so they serve only a local warning.
         self._question = json.dumps([round, sha256(model).hex(), repr(self.plan)]).encode()
@@ -83,9 +84,7 @@ class Round:
     def can_train(self, name: str) -> bool:
         return self.start[name].dtype.kind == "f" and not tensors.is_frozen(name, self._terms)
 
-    def train(
-        self, records: int, names: Sequence[str], gradients: Gradients, step: Step
-    ) -> dict[str, Array]:
+    def train(self, names: Sequence[str], gradients: Gradients, step: Step) -> dict[str, Array]:
         """Returns the model after the round's steps on the tensors `names`, once it is charged."""
         if self.result is not None:
             raise MeshError("a round has already taken its steps; for more, raise the job's steps")
@@ -93,16 +92,21 @@ class Round:
             raise ValueError("the model has no floating-point tensor that is not frozen")
 
         def compute() -> bytes:
-            weights: Arrays = _read_only(self.start)
+            weights = read_only(self.start)
+            with borrowed_generators():
+                gradients.prepare(weights, self._survey)
             for _ in range(self.plan.cost.steps):
-                sample = poisson_sample(records, self.plan.cost.sampling_rate)
+                sample = poisson_sample(gradients.count, self.plan.cost.sampling_rate)
                 self._sampled += len(sample)
-                gradient = self._noisy_gradient(weights, names, gradients(weights, sample))
-                weights = _read_only({**weights, **step(weights, gradient)})
+                with borrowed_generators():
+                    vectors = gradients.of_sample(weights, sample)
+                    gradient = self._noisy_gradient(weights, names, vectors)
+                weights = read_only({**weights, **step(weights, gradient)})
             return tensors.save(weights, self.start.types, tensors.describe_order(weights))
 
-        job, plan = self._terms["job_id"], self.plan
-        file = self._ledger.release(job, self._question, plan.cost, compute, plan.budget)
+        file = self._payer.release(self._question, self.plan.cost, compute)
+        if gradients.failure:
+            warn(f"a record is left out of a step, because it failed: {gradients.failure!r}")
         if self._used < self._sampled:
             warn(
                 f"{self._sampled - self._used} of {self._sampled} sampled records are left out of "
@@ -140,20 +144,26 @@ def current_round() -> Round:
 class RecordLearner(Learner):
     """Withholds sample counts and metrics, and refuses weights that `Round.train` did not make."""
 
-    ledger: Ledger
+    payer: Payer
+    survey: Survey = field(default_factory=Survey)
 
     @classmethod
-    def replacing(cls, learner: Learner, ledger: object, terms: Terms) -> RecordLearner:
+    def replacing(
+        cls, learner: Learner, ledger: object, terms: Terms, client: Callable[[], str]
+    ) -> RecordLearner:
         """Checks the job before the site announces itself."""
-        if not isinstance(ledger, Ledger):
-            raise TypeError(f"ledger must be privacy.Ledger(FOLDER), not {type(ledger).__name__}")
-        Plan.of(terms)
+        plan = Plan.of(terms)
+        payer = Payer(ledger, terms["job_id"], client(), plan.budget)
+        payer.check_fit(plan.cost, terms["rounds"], terms.get("round", 1) - 1)
         if learner.evaluate:
-            warn("a job with record_privacy takes no evaluations; evaluate job.model() yourself")
-        return cls(learner.train, None, ledger)
+            warn(
+                "a job with record_privacy takes no evaluations; evaluate job.model() yourself, or "
+                "with noise through fl.Statistics.evaluation"
+            )
+        return cls(learner.train, None, payer)
 
     def make_update(self, model: bytes, round: int, terms: Terms) -> Update:
-        private = Round(self.ledger, model, round, terms)
+        private = Round(self.payer, self.survey, model, round, terms)
         token = _ROUND.set(private)
         try:
             returned = super().make_update(model, round, terms).arrays
@@ -174,12 +184,4 @@ class RecordLearner(Learner):
         return Update(private.result, private.start.types, 1, {})
 
     def claim(self, terms: Terms) -> dict[str, float]:
-        return {"record_epsilon": self.ledger.spent(terms["job_id"], Plan.of(terms).budget.delta)}
-
-
-def _read_only(arrays: Arrays) -> Arrays:
-    """Keeps a function that sees a record from writing it into the weights."""
-    views = {name: numpy.asarray(array).view() for name, array in arrays.items()}
-    for view in views.values():
-        view.flags.writeable = False
-    return MappingProxyType(views)
+        return self.payer.claim()

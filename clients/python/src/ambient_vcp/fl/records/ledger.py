@@ -10,7 +10,7 @@ from contextlib import closing, contextmanager
 from dataclasses import astuple, dataclass, replace
 from pathlib import Path
 
-from ...base.errors import MeshError, logger
+from ...base.errors import MeshError, logger, warn
 from ..secure.primitives import sha256
 from ..secure.site import Journal
 from .accounting import Budget, Cost, epsilon_of
@@ -25,7 +25,7 @@ class BudgetExceeded(MeshError):
 @dataclass
 class _Account:
     budget: Budget
-    charges: list[tuple[str, Cost]]  # with the job that made each
+    charges: list[tuple[str, Cost]]  # with the key of the `Payer` that made each
 
     def costs(self, job: str | None = None) -> list[Cost]:
         return [cost for payer, cost in self.charges if job in (None, payer)]
@@ -83,7 +83,9 @@ class Ledger:
 
     def spent(self, job: str | None = None, delta: float | None = None) -> float:
         """Returns the ε of all releases so far, or of one job's, by default at the ledger's δ."""
-        return epsilon_of(self._read().costs(job), delta or self.delta)
+        charges = self._read().charges
+        costs = [cost for key, cost in charges if job in (None, key.partition("/")[0])]
+        return epsilon_of(costs, delta or self.delta)
 
     def release(
         self,
@@ -135,3 +137,62 @@ class Ledger:
                 raise MeshError(f"{path} is from a later release; upgrade this package")
             charges = [(job, Cost(*cost)) for job, *cost in stored["charges"]]
             yield journal, _Account(Budget(*stored["budget"]), charges)
+
+
+class Payer:
+    """One client of one job. It has its own last answer, and is held to the job's `limit` by
+    itself, while the ledger's budget covers all clients together.
+
+    The first client's key is the job's id, under which release 0.4.0 kept charges and answers.
+    """
+
+    def __init__(self, ledger: object, job: str, client: str, limit: Budget) -> None:
+        if not isinstance(ledger, Ledger):
+            raise TypeError(f"ledger must be privacy.Ledger(FOLDER), not {type(ledger).__name__}")
+        self._ledger, self._limit = ledger, limit
+        has_paid = bool(ledger._read().costs(job))
+        # The names have their own file, because release 0.4.0 would drop them from the account.
+        path = ledger.folder / f"{sha256(job.encode()).hex()}.clients.db"
+        with closing(Journal(path, PATIENCE_SECONDS)) as journal:
+            names = json.loads(journal.entries.get("names", b"[]"))
+            if has_paid and not names:
+                logger.warning(
+                    "an earlier release saved an answer to job %s without a name. It now counts "
+                    "as that of %r; if it was another client's, create a new job",
+                    job,
+                    client,
+                )
+            if client not in names:
+                names.append(client)
+                journal.replace(names=json.dumps(names).encode())
+        self._keys = [job, *(f"{job}/{name}" for name in names[1:])]
+        self._key: str = self._keys[names.index(client)]
+
+    def release(self, question: bytes, cost: Cost, compute: Callable[[], bytes]) -> bytes:
+        """Calls `Ledger.release` for this client."""
+        return self._ledger.release(self._key, question, cost, compute, self._limit)
+
+    def claim(self) -> dict[str, float]:
+        """Returns the query that tells the job what this client has spent on it."""
+        costs = self._ledger._read().costs(self._key)
+        return {"record_epsilon": epsilon_of(costs, self._limit.delta)}
+
+    def check_fit(self, cost: Cost, rounds: int, rounds_done: int = 0) -> None:
+        """Warns if the ledger cannot pay for the rest of a job whose rounds each have this cost."""
+        account, steps = self._ledger._read(), rounds * cost.steps
+        paid = (sum(each.steps for each in account.costs(key)) for key in self._keys)
+        due = sum(max(0, steps - max(each, rounds_done * cost.steps)) for each in paid)
+        if not due or account.budget.covers([*account.costs(), replace(cost, steps=due)]):
+            return
+        largest = account.budget.largest_epsilon(
+            account.costs(), self._limit.delta, cost.sampling_rate, steps, len(self._keys)
+        )
+        warn(
+            f"job {self._keys[0]} has epsilon {self._limit.epsilon:g}, which does not fit this "
+            "site's ledger, so the site will stop before the job ends; "
+            + (
+                f"the largest epsilon that fits now is {largest:g}"
+                if largest
+                else "no epsilon fits"
+            )
+        )

@@ -1,27 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Private training for PyTorch, with single records' gradients from Opacus.
-
-Opacus's own optimiser and loader are not used. Their secure mode needs the abandoned torchcsprng,
-and they derive the sampling rate and the divisor from the number of records, which is secret.
-"""
+"""Private training for PyTorch."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+import inspect
+from collections.abc import Callable
 from importlib import import_module
 from typing import Any
 
+from ...base.errors import warn
 from .. import tensors
 from ..tensors import Array
-from .learner import Arrays, Round, current_round
+from .gradients import Arrays
+from .learner import Round, current_round
 
 
 def train_torch(
     net: Any,
     loss: Callable[[Any, Any], Any],
     dataset: Any,
-    optimizer: Callable[[list[Any]], Any],
+    optimizer: Any,
     *,
     at_once: int = 64,
 ) -> dict[str, Array]:
@@ -29,36 +27,25 @@ def train_torch(
     Returns the weights that `train` must return, and leaves them in `net`.
 
     `dataset[i]` is one record. `loss(net, batch)` returns one value for each record of the batch,
-    as with `reduction="none"`, and none may depend on another record. `optimizer(parameters)`
-    makes the round's optimiser, whose settings must not depend on the records or their number.
-    `at_once` limits the records whose gradients are in memory. Buffers keep the model's values.
+    as with `reduction="none"`, and none may depend on another record. A record that fails is left
+    out. `optimizer(parameters)` makes the round's optimiser. Of an optimiser over the net's own
+    parameters, only the class and the settings are used. Settings must not depend on the records or
+    their number. `at_once` limits the records whose gradients are in memory. Buffers keep the
+    model's values.
     """
+    from .torch_gradients import TorchGradients  # These import PyTorch.
+    from .torch_loss import RecordLoss
+
     round, torch = current_round(), import_module("torch")
     if at_once < 1:
         raise ValueError(f"at_once must be at least 1, not {at_once!r}")
     state = _state_by_name(net, round)
     aliases = _trained(state, round)
-    names, parameters = list(aliases), [state[name] for name in aliases]
+    names = list(aliases)
+    _set_training_mode(net)
     # The optimiser works on copies, because a layer may write what it sees into its weights.
-    copies = [torch.tensor(round.start[name], dtype=torch.float64) for name in names]
-    made = optimizer([copy.requires_grad_() for copy in copies])
-
-    def load(weights: Arrays) -> None:
-        with torch.no_grad():
-            for name, tensor in state.items():
-                tensor.copy_(torch.tensor(weights[name]))
-
-    def gradients(weights: Arrays, sample: list[int]) -> Iterator[Array]:
-        for first in range(0, len(sample), at_once):
-            load(weights)
-            records = [dataset[position] for position in sample[first : first + at_once]]
-            losses = loss(net, torch.utils.data.default_collate(records))
-            if tuple(losses.shape) != (len(records),):
-                raise ValueError('loss must return one value for each record: use reduction="none"')
-            losses.sum().backward()
-            rows = torch.cat([_gradients_of(each, len(records)) for each in parameters], dim=1)
-            watched.zero_grad(set_to_none=True)
-            yield from rows.numpy()
+    copies = [torch.tensor(round.start[name]).double().requires_grad_() for name in names]
+    made = _optimizer_for(optimizer, [state[name] for name in names], copies)
 
     def step(_: Arrays, noisy: Arrays) -> Arrays:
         for name, copy in zip(names, copies, strict=True):
@@ -70,10 +57,48 @@ def train_torch(
             for alias in aliases[name]
         }
 
-    with _watching(net) as watched:
-        result = round.train(len(dataset), names, gradients, step)
-    load(result)
+    record_loss = RecordLoss(net, loss, state, names, is_batched=at_once > 1)
+    width = min(at_once, int(round.plan.batch_size))
+    result = round.train(names, TorchGradients(record_loss, dataset, width), step)
+    record_loss.load(result)
     return result
+
+
+def _optimizer_for(given: Any, parameters: list[Any], copies: list[Any]) -> Any:
+    """Returns an optimiser without state that updates `copies`, which stand for `parameters`."""
+    made = given(list(copies)) if callable(given) else given
+    if not hasattr(made, "param_groups"):
+        if callable(given) and hasattr(made, "step"):
+            return made
+        raise TypeError(
+            "optimizer must be a PyTorch optimiser or a function that returns one, "
+            f"not {type(made).__name__}"
+        )
+    copy_of = dict(zip(map(id, parameters + copies), copies + copies, strict=True))
+    held = {id(each) for group in made.param_groups for each in group["params"]}
+    if held.isdisjoint(copy_of):
+        raise ValueError(
+            "the optimizer has none of the parameters that this net trains; pass a function such "
+            "as lambda parameters: torch.optim.SGD(parameters, lr=0.1)"
+        )
+    if all(group.get("lr") == 0 for group in made.param_groups):
+        warn("the optimizer's learning rate is 0, so a round spends its budget and learns nothing")
+    if held.isdisjoint(map(id, parameters)):
+        return made
+    # Its state, such as momentum, may come from training without noise.
+    groups = [
+        {name: group[name] for name in made.defaults}
+        | {"params": [copy_of[id(each)] for each in group["params"] if id(each) in copy_of]}
+        for group in made.param_groups
+    ]
+    accepted = made.defaults.keys() & inspect.signature(type(made)).parameters
+    try:
+        return type(made)(groups, **{name: made.defaults[name] for name in accepted})
+    except (TypeError, AttributeError) as error:
+        raise TypeError(
+            f"cannot make a new {type(made).__name__} from its settings; pass a function that "
+            "makes one for the parameters that it is given"
+        ) from error
 
 
 def _state_by_name(net: Any, round: Round) -> dict[str, Any]:
@@ -100,13 +125,11 @@ def _trained(state: dict[str, Any], round: Round) -> dict[str, list[str]]:
     return {same[0]: same for same in names.values() if all(map(round.can_train, same))}
 
 
-@contextmanager
-def _watching(net: Any) -> Iterator[Any]:
-    """Has Opacus record single records' gradients, and refuses layers that mix records."""
-    opacus, torch = import_module("opacus"), import_module("torch")
+def _set_training_mode(net: Any) -> None:
+    """Turns dropout on, and refuses batch normalisation unless it is frozen."""
+    torch = import_module("torch")
     net.train()
     for name, layer in net.named_modules():
-        # Opacus overlooks batch normalisation that has no trainable parameters.
         if isinstance(layer, torch.nn.modules.batchnorm._BatchNorm):
             if layer.running_mean is None or any(each.requires_grad for each in layer.parameters()):
                 raise ValueError(
@@ -114,22 +137,3 @@ def _watching(net: Any) -> Iterator[Any]:
                     "or keep its statistics and call requires_grad_(False) on it"
                 )
             layer.eval()
-    import_module("opacus.validators").ModuleValidator.validate(net, strict=True)
-    watched = opacus.GradSampleModule(net, loss_reduction="sum")
-    try:
-        yield watched
-    finally:
-        watched.zero_grad(set_to_none=True)
-        watched.to_standard_module()
-
-
-def _gradients_of(parameter: Any, records: int) -> Any:
-    """Returns a row for each record of the last backward pass."""
-    rows = parameter.grad_sample
-    if rows is None:
-        if parameter.grad is not None:
-            raise ValueError("Opacus cannot follow a parameter that is used outside its own layer")
-        rows = parameter.new_zeros((records, *parameter.shape))
-    if isinstance(rows, list) or len(rows) != records:
-        raise ValueError("each layer's input must have the records as its first dimension")
-    return rows.detach().reshape(records, -1).cpu().double()

@@ -3,32 +3,31 @@
 
 from __future__ import annotations
 
-import json
-import math
 import time
-from collections.abc import Mapping
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ...base.errors import MeshError, warn
 from ...blocking import Mesh
+from ..advice import some_of
+from ..cells import meaning_of
 from ..client import QUICK, SLOW
 from ..job import Job
-from ..learner import Learner, Terms, Weights
 from ..progress import Progress
-from ..tensors import Array
-from .policy import Noise, Policy, Table
-from .summary import Summary
+from .evaluation import Evaluation
+from .policy import Policy
+from .question import Question
+from .respondent import respondent_for
+from .summary import Errors, Summary
+from .tables import Table
 from .tally import (
     LARGEST_NUMBER,
-    Bins,
     Columns,
-    Obstacle,
     Tally,
     are_categories,
     decode_obstacles,
-    encode_obstacle,
     read_columns,
     tensor_size,
 )
@@ -37,22 +36,10 @@ if TYPE_CHECKING:  # These need sqlite3 and an accountant, which a plain site ma
     from ..records.ledger import Ledger
     from ..secure.site import Site
 
-FORMAT = 1  # of the question, and of the tensors that answer it
 OPTIONS = ("name", "secure", "round_timeout_sec", "keep_updates")
 # 64 bits multiply the range by 2¹⁶, which leaves room for sixteen times the largest number.
 ENCODING = {"bits": 64, "range": LARGEST_NUMBER // 2**12, "metrics": []}
-
-
-@dataclass(frozen=True)
-class _Respondent(Learner):
-    """Tells the job what the answer has cost, so that the round's receipt shows it."""
-
-    ledger: Ledger | None
-
-    def claim(self, terms: Terms) -> dict[str, float]:
-        if self.ledger is None or (budget := _budget_of(terms)) is None:
-            return {}
-        return {"record_epsilon": self.ledger.spent(terms["job_id"], budget["delta"])}
+MARGIN = 5  # Noise alone hardly ever gives a count this many standard errors.
 
 
 class Statistics(Job):
@@ -67,30 +54,51 @@ class Statistics(Job):
         clients: int,
         epsilon: float | None = None,
         delta: float = 1e-5,
+        by: Columns | None = None,
         **options: Any,
     ) -> Statistics:
         """Creates a job that asks `clients` sites about `columns`: a list of names, or a dict whose
         values are the edges of a histogram (numbers), categories (strings or Booleans) or None.
 
         With `epsilon`, each site adds noise for that budget per record, and charges its ledger.
+        Only then can `by` divide the records into groups, by one column and its categories.
         `options` are the job's `name`, `secure`, `round_timeout_sec` and `keep_updates`.
         """
         if unknown := options.keys() - OPTIONS:
             raise TypeError(f"statistics have no option {min(unknown)!r}")
-        asked = read_columns(columns)
-        question: dict[str, Any] = {"statistics": FORMAT, "columns": asked}
-        if epsilon is not None:
-            from ..records.accounting import Budget
-
-            budget = Budget(float(epsilon), float(delta))
-            options["record_privacy"] = {**vars(budget), "batch_size": 1}
+        if isinstance(by, str):
+            raise TypeError(f"by needs the column's categories too, as {{{by!r}: [...]}}")
+        privacy = None if epsilon is None else {"epsilon": float(epsilon), "delta": float(delta)}
+        question = Question(read_columns(columns), {} if by is None else read_columns(by), privacy)
+        if privacy:
+            options["record_privacy"] = {**vars(question.budget), "batch_size": 1}
+            if unbounded := [repr(name) for name, bins in question.columns.items() if not bins]:
+                warn(
+                    f"the errors of the mean and variance of {some_of(unbounded)} will be unknown; "
+                    "ask with bins, of which the policy's two outer edges suffice"
+                )
         if secure := options.get("secure"):
             if fixed := secure.keys() & ENCODING:
                 raise TypeError(f"statistics choose secure.{min(fixed)} themselves")
             options["secure"] = {**secure, **ENCODING}
-        model = {_tensor(name): [0.0] * tensor_size(bins) for name, bins in asked.items()}
-        terms = {"name": "statistics", "max_samples_per_client": 1, "config": question, **options}
+        model = {
+            tensor: [0.0] * tensor_size(bins)
+            for name, bins in question.columns.items()
+            for tensor in question.tensors(name)
+        }
+        config = question.config()
+        terms = {"name": "statistics", "max_samples_per_client": 1, "config": config, **options}
         return cls(mesh, Job.create(mesh, model, rounds=1, clients=clients, **terms).id)
+
+    def expected_errors(self, records: int) -> dict[str, Errors]:
+        """Returns the errors that each column will have at most, before any site has spent on it.
+        `records` is a guess at the number of values at all sites together, or in one group."""
+        if not records > 0:
+            raise ValueError(f"records must be a positive number, not {records!r}")
+        job = self.info()
+        question = Question.of(job)
+        error = question.cell_error(job["min_clients"])
+        return {name: Errors.of(error, bins, records) for name, bins in question.columns.items()}
 
     def answer(
         self,
@@ -107,114 +115,142 @@ class Statistics(Job):
         those of `join`."""
         if not hasattr(table, "keys") or not isinstance(policy, Policy):
             raise TypeError("answer needs a DataFrame or a dict of columns, and an fl.Policy")
-
-        def train(terms: Terms, weights: Weights) -> tuple[dict[str, Array], int]:
-            columns, budget = _read_question(weights.config), _budget_of(terms)
-
-            def compute(noise: Noise | None = None) -> dict[str, list[int]]:
-                return _tensors(table, policy, columns, noise, is_secure=site is not None)
-
-            if ledger is None and budget is None:
-                sums = compute()
-            elif ledger is None:
-                raise MeshError("these statistics ask for noise; pass this site's ledger=")
-            elif budget is None:
-                raise MeshError("a site with a ledger answers only statistics with an epsilon")
-            else:
-                from ..records.accounting import Budget, Cost
-
-                limit = Budget(**budget)
-                noise = Noise(limit.noise_for(1, 1), len(columns))
-                question = json.dumps([columns, budget, policy.columns, site is None]).encode()
-                released = ledger.release(
-                    self.id,
-                    question,
-                    Cost(noise.multiplier),
-                    lambda: json.dumps(compute(noise)).encode(),
-                    limit,
-                )
-                sums = json.loads(released)
-            # Each site has the weight 1, so the mean times their number is the sum.
-            return {name: list(map(float, numbers)) for name, numbers in sums.items()}, 1
-
-        def respondent_for(terms: Terms) -> Learner:
-            return _Respondent(partial(train, terms), None, ledger)
-
-        self._join(respondent_for, client, site, charter)
+        self._join(partial(respondent_for, table, policy, ledger), client, site, charter)
 
     def result(self) -> dict[str, Summary]:
         """Waits for the sites, and returns each column's statistics. Warns of the columns that are
-        left out because some site could not answer, of withheld records, and of values that match
-        no category. Raises MeshError if the job pauses or stops."""
+        left out because some site could not answer, of withheld records, of values that match no
+        category, and of figures that noise swamps. Raises MeshError if the job pauses or stops."""
+        totals = self._totals()
+        summaries = {name: totals.summary(name, totals.question.groups) for name in totals.sums}
+        _warn_of_flaws({repr(name): summary for name, summary in summaries.items()})
+        return summaries
+
+    def groups(self) -> dict[str | None, dict[str, Summary]]:
+        """Returns a `result` for each category of `by`, and under None for all other records."""
+        totals = self._grouped_totals()
+        groups = {
+            group: {name: totals.summary(name, [group]) for name in totals.sums}
+            for group in totals.question.groups
+        }
+        _warn_of_flaws(
+            {
+                f"{name!r} in the group {group!r}": summary
+                for group in totals.question.groups[:-1]
+                for name, summary in groups[group].items()
+            }
+        )
+        return groups
+
+    def evaluation(self, positive: str | bool = True) -> Evaluation:
+        """Evaluates a classifier from a question for one column of scores `by` the true label.
+        High scores predict the label `positive`; all other labels are negative."""
+        totals = self._grouped_totals()
+        (name, bins), *others = totals.question.columns.items()
+        labels = totals.question.groups[:-1]
+        if others or bins is None or are_categories(bins) or len(labels) < 2:
+            raise ValueError(
+                "an evaluation needs one column with numeric bins, by two or more labels"
+            )
+        alike = (each for each in labels if meaning_of(each) == meaning_of(positive))
+        if (label := str(positive) if positive in labels else next(alike, None)) is None:
+            raise ValueError(f"positive must be one of the labels {labels}, not {positive!r}")
+        if name not in totals.sums:
+            raise MeshError(f"there is no evaluation, because a site did not answer for {name!r}")
+        sides = [label], [each for each in labels if each != label]
+        positives, negatives = (totals.summary(name, side) for side in sides)
+        for kind, side in ("positive", positives), ("negative", negatives):
+            if side.count < MARGIN * side.count_error:
+                warn(
+                    f"noise swamps the evaluation: {side.count} ± {side.count_error:.0f} are {kind}"
+                )
+            if side.missing > MARGIN * side.cell_error:
+                warn(f"the evaluation lacks about {side.missing} {kind} records that have no score")
+            if max(side.below, side.above) > MARGIN * side.cell_error:
+                warn("some scores lie outside the bins, where the AUC cannot tell them apart")
+        return Evaluation(
+            [float(edge) for edge in bins],
+            totals.tally(name, sides[0]).cells,
+            totals.tally(name, sides[1]).cells,
+            (positives.cell_error, negatives.cell_error),
+        )
+
+    def _grouped_totals(self) -> _Totals:
+        if not (by := Question.of(self.info()).by):
+            raise MeshError("these statistics have no groups; pass by= to Statistics.ask")
+        totals = self._totals()
+        for name in list(totals.sums)[:1]:  # Every column counts the same records.
+            rest = totals.summary(name, [None])
+            if rest.count > MARGIN * rest.count_error or rest.missing > MARGIN * rest.cell_error:
+                warn(f"about {rest.count + rest.missing} records are in none of the groups {by}")
+        return totals
+
+    def _totals(self) -> _Totals:
         pause, progress = QUICK, Progress(self.info)
         while (job := self.info())["state"] == "running":
             progress.waiting(job["state"], job["round"])
             time.sleep(pause)
             pause = min(pause * 1.3, SLOW)
-        columns, budget = _read_question(job["config"]), _budget_of(job)
+        question = Question.of(job)
         if job["round"] < 2:
             raise MeshError(f"the job is {job['state']} without statistics: {job['reason']}")
         sites, means = self.round_info(1)["client_count"], self.model(2)
-        summaries = {}
-        for name, bins in columns.items():
-            sums = [round(mean * sites) for mean in means[_tensor(name)].tolist()]
-            if obstacles := decode_obstacles(sums):
+        totals = _Totals(question, sites, {})
+        for name in question.columns:
+            sums = {
+                group: [round(mean * sites) for mean in means[tensor].tolist()]
+                for group, tensor in zip(question.groups, question.tensors(name), strict=True)
+            }
+            if obstacles := decode_obstacles(sums[None]):
                 reasons = (f"at {n} of {sites} sites, {why.value}" for why, n in obstacles.items())
-                warn(f"the column {name!r} is left out: {'; '.join(reasons)}")
-                continue
-            summary = Summary.of(Tally.decode(sums), bins, sites)
-            if budget:
-                summary = replace(summary, epsilon=budget["epsilon"], delta=budget["delta"])
-            summaries[name] = summary
-            if summary.withheld:
-                warn(
-                    f"the statistics of {name!r} lack up to {summary.withheld} records, which "
-                    "sites withheld to hide small cells or outliers"
-                )
-            if are_categories(bins) and summary.above > _noise_margin(budget, len(columns), sites):
-                warn(
-                    f"{summary.above} values of {name!r} match none of the categories {bins}, "
-                    "and are counted in `above`"
-                )
-        return summaries
+                asked = " by ".join(map(repr, [name, *question.by]))
+                warn(f"the column {asked} is left out: {'; '.join(reasons)}")
+            else:
+                totals.sums[name] = sums
+        return totals
 
 
-def _noise_margin(budget: dict[str, float] | None, columns: int, sites: int) -> float:
-    """Returns a count that noise alone hardly ever gives an empty cell: five deviations."""
-    if budget is None:
-        return 0
-    from ..records.accounting import Budget
+@dataclass(frozen=True)
+class _Totals:
+    """The sums over all sites, by column and group."""
 
-    return 5 * Noise(Budget(**budget).noise_for(1, 1), columns).deviation * math.sqrt(sites)
+    question: Question
+    sites: int
+    sums: dict[str, dict[str | None, list[int]]]
 
+    def tally(self, name: str, groups: Sequence[str | None]) -> Tally:
+        parts = (self.sums[name][group] for group in groups)
+        return Tally.decode([sum(numbers) for numbers in zip(*parts, strict=True)])
 
-def _tensor(column: str) -> str:
-    # Spelled out, a column such as "moving_var" would be taken for one of batch normalisation.
-    return f"{column.encode().hex()}.sums"
-
-
-def _budget_of(terms: Terms) -> dict[str, float] | None:
-    asked = terms.get("record_privacy")
-    return {"epsilon": asked["epsilon"], "delta": asked["delta"]} if asked else None
-
-
-def _read_question(config: Mapping[str, Any]) -> dict[str, Bins]:
-    if "statistics" not in config:
-        raise MeshError("this job asks for no statistics; Statistics.ask creates one that does")
-    if config["statistics"] != FORMAT or config.keys() - {"statistics", "columns"}:
-        raise MeshError("these statistics have a later format; upgrade this package")
-    return read_columns(config.get("columns", []))
+    def summary(self, name: str, groups: Sequence[str | None]) -> Summary:
+        question = self.question
+        error = question.cell_error(self.sites * len(groups))
+        summary = Summary.of(self.tally(name, groups), question.columns[name], self.sites, error)
+        privacy = question.privacy or {}
+        return replace(summary, epsilon=privacy.get("epsilon"), delta=privacy.get("delta"))
 
 
-def _tensors(
-    table: Table, policy: Policy, columns: Mapping[str, Bins], noise: Noise | None, is_secure: bool
-) -> dict[str, list[int]]:
-    tensors = {}
-    for name, bins in columns.items():
-        tally = policy.tally(table, name, bins, noise)
-        if isinstance(tally, Obstacle):
-            warn(f"this site does not answer for the column {name!r}: {tally.value}")
-            tensors[_tensor(name)] = encode_obstacle(tally, bins)
-        else:
-            tensors[_tensor(name)] = tally.encode(is_secure)
-    return tensors
+def _warn_of_flaws(summaries: dict[str, Summary]) -> None:
+    swamped = []
+    for title, each in summaries.items():
+        if each.withheld:
+            warn(
+                f"the statistics of {title} lack up to {each.withheld} records, which sites "
+                "withheld to hide small cells or outliers"
+            )
+        if are_categories(each.bins) and each.above > MARGIN * each.cell_error:
+            warn(
+                f"{each.above} values of {title} match none of the categories {each.bins}, "
+                "and are counted in `above`"
+            )
+        if each.count < MARGIN * each.count_error:
+            swamped.append(f"the count of {title} ({each.count} ± {each.count_error:.0f})")
+        elif each.variance < each.variance_error:
+            swamped.append(
+                f"the variance of {title} ({each.variance:.3g} ± {each.variance_error:.3g})"
+            )
+    if swamped:
+        warn(
+            f"noise swamps {some_of(swamped)}; fewer columns, fewer bins, closer outer edges or a "
+            "larger epsilon give smaller errors"
+        )

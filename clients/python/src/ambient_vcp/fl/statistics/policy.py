@@ -4,18 +4,14 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
-from datetime import date, time, timedelta
-from decimal import Decimal
 from fractions import Fraction
-from numbers import Real
 from typing import Any, NamedTuple
 
 import numpy
 
-from ...base.errors import warn
 from ..records.mechanism import add_noise
 from ..tensors import Array
+from .tables import Table, read_privately, read_strictly
 from .tally import (
     LARGEST_VALUE,
     Bins,
@@ -27,14 +23,11 @@ from .tally import (
     read_columns,
 )
 
-Table = Any  # a pandas DataFrame, or a dict of columns by name
-
 # A count, a sum and a sum of squares give away how often each of this many values occurs.
 SOLVABLE_VALUES = 3
 # The variance gives away a value whose squared distance from the median is this many times that of
 # all closer values together. Statistical offices call such a test a dominance rule.
 DOMINANCE = 10
-DATES = (date, time, timedelta, numpy.datetime64, numpy.timedelta64)
 GRID = 2**12  # With noise, each record adds at most this to three integers for each column.
 
 
@@ -71,27 +64,13 @@ class Policy:
         self.columns = read_columns(columns)
         self.min_cell = int(min_cell)
 
-    def tally(self, table: Table, name: str, bins: Bins, noise: Noise | None) -> Tally | Obstacle:
-        """Answers for one column. Any `noise` replaces suppression."""
-        if name not in self.columns:
-            return Obstacle.FORBIDDEN
-        if name not in table:
-            return Obstacle.ABSENT
-        own = self.columns[name]
-        if not _is_coarser(bins, own):
-            return Obstacle.OTHER_BINS
-        values = _read_values(name, table[name], own)
-        if own and are_categories(own) and (unknown := (values == len(own)).sum()):
-            warn(f"{unknown} of this site's values of {name!r} match none of the categories {own}")
-        obstacle = _obstacle_in(table[name], values)
-        if noise is not None:
-            if own is None:
-                return Obstacle.UNBOUNDED
-            if obstacle:  # Refusing would reveal a single record, whatever the noise.
-                warn(f"values of the column {name!r} count as missing: {obstacle.value}")
-            return _noisy_tally(values, bins, own, noise)
-        if obstacle:
+    def tally(self, table: Table, name: str, bins: Bins) -> Tally | Obstacle:
+        """Answers for one column without noise."""
+        if obstacle := self._obstacle_to(name, bins):
             return obstacle
+        own = self.columns[name]
+        if isinstance(values := read_strictly(table, name, own), Obstacle):
+            return values
         # The question has no say in which records count, so a second one reveals nothing new.
         kept = _disclosed(numpy.sort(values), own, self.min_cell)
         present = kept[~numpy.isnan(kept)]
@@ -100,6 +79,37 @@ class Policy:
         withheld = max(values.size - kept.size, self.min_cell) if kept.size < values.size else 0
         return Tally(withheld, kept.size - present.size, cells, *_moments(present))
 
+    def noisy_tallies(
+        self, table: Table, name: str, bins: Bins, by: dict[str, Bins], noise: Noise
+    ) -> list[Tally] | Obstacle:
+        """Answers for one column in each category of `by`, and then for all other records."""
+        if obstacle := self.obstacle_to_noise(name, bins, by):
+            return obstacle
+        own = self.columns[name]
+        values = read_privately(table, name, own)
+        groups = [values]
+        for divider, categories in by.items():
+            places, count = read_privately(table, divider, categories), len(categories or [])
+            if places.size != values.size:
+                raise ValueError(
+                    f"{name!r} and {divider!r} must each have a value for every record"
+                )
+            places = numpy.nan_to_num(places, nan=count)
+            groups = [values[places == place] for place in range(count + 1)]
+        return [_noisy_tally(group, bins, own, noise) for group in groups]
+
+    def obstacle_to_noise(self, name: str, bins: Bins, by: dict[str, Bins]) -> Obstacle | None:
+        """Says why a column gets no noisy answer. The table has no say in that."""
+        for asked in (name, bins), *by.items():
+            if obstacle := self._obstacle_to(*asked):
+                return obstacle
+        return Obstacle.UNBOUNDED if self.columns[name] is None else None
+
+    def _obstacle_to(self, name: str, bins: Bins) -> Obstacle | None:
+        if name not in self.columns:
+            return Obstacle.FORBIDDEN
+        return None if _is_coarser(bins, self.columns[name]) else Obstacle.OTHER_BINS
+
 
 def _is_coarser(asked: Bins, own: Bins) -> bool:
     if are_categories(asked) or are_categories(own):
@@ -107,62 +117,6 @@ def _is_coarser(asked: Bins, own: Bins) -> bool:
     if asked is None or own is None:
         return asked is None
     return {own[0], own[-1]} <= set(asked) <= set(own)
-
-
-def _read_values(name: str, column: Any, bins: Bins) -> Array:
-    """Returns floats: NaN for a missing value, infinity for what is no number, and for a category
-    its position."""
-    if getattr(column, "ndim", 1) != 1 or isinstance(column, str | dict):
-        raise ValueError(f"{name!r} must be a single column of values")
-    is_plain = isinstance(getattr(column, "dtype", None), numpy.dtype) and not numpy.ma.isMA(column)
-    if is_plain and column.dtype.kind in "biuf" and not are_categories(bins):
-        return numpy.asarray(column, numpy.float64)
-    places = {each: place for place, each in enumerate(bins or []) if isinstance(each, str)}
-
-    def read(item: Any) -> float:
-        try:
-            if item is None or item != item:
-                return math.nan
-        except TypeError:  # pandas.NA is neither true nor false.
-            return math.nan
-        if places:
-            return next((places[each] for each in _spellings(item) if each in places), len(places))
-        return float(item) if _is_number(item) and abs(item) < LARGEST_VALUE else math.inf
-
-    return numpy.array([read(item) for item in _items(column)], numpy.float64)
-
-
-def _items(column: Any) -> list[Any]:
-    # numpy's tolist turns dates in nanoseconds into integers.
-    has_dates = isinstance(column, numpy.ndarray) and column.dtype.kind in "mM"
-    return list(column.tolist() if hasattr(column, "tolist") and not has_dates else column)
-
-
-def _is_number(item: Any) -> bool:
-    return isinstance(item, Real | Decimal | numpy.bool_) and not isinstance(item, DATES)
-
-
-def _spellings(item: Any) -> Iterator[str]:
-    """Yields the categories that a value matches. One missing value turns pandas' codes into
-    floats, so 1, 1.0 and True are the same. Text must match exactly."""
-    yield str(item)
-    if _is_number(item) and abs(item) < LARGEST_VALUE and item == (code := int(item)):
-        yield from (str(code), f"{code}.0")
-        if code in (0, 1):
-            yield str(bool(code))
-
-
-def _obstacle_in(column: Any, values: Array) -> Obstacle | None:
-    """Says what is wrong with the first value that cannot be summed."""
-    positions = numpy.flatnonzero(numpy.abs(values) >= LARGEST_VALUE)
-    if not positions.size:
-        return None
-    item = _items(column)[positions[0]]
-    if isinstance(item, str | bytes):
-        return Obstacle.TEXT
-    if isinstance(item, DATES):
-        return Obstacle.DATES
-    return Obstacle.TOO_LARGE if _is_number(item) else Obstacle.NOT_NUMBERS
 
 
 def _cells_of(values: Array, bins: Bins) -> Array:
