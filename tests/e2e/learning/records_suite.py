@@ -79,7 +79,7 @@ def test_without_noise_the_steps_are_those_of_opacus(train, no_noise):
 def test_empty_samples_still_get_noise(train, dtype):
     net = network().to(dtype)
     first = net[0].weight.clone()
-    model = train(net, sampling_rate=1e-6)
+    model = train(net, torch.utils.data.TensorDataset(INPUTS.to(dtype), LABELS), sampling_rate=1e-6)
     assert not torch.equal(model["0.weight"], first)
     assert torch.equal(model["0.weight"], model["3.weight"])
 
@@ -102,6 +102,18 @@ def test_layers_that_mix_records_are_refused(train, ledger, layer):
 def test_a_loss_over_the_whole_batch_is_refused(train):
     with pytest.raises(ValueError, match='reduction="none"'):
         train(network(), loss=lambda net, batch: losses(net, batch).mean())
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_the_guides_example_of_pytorch_learns(mesh, ledger):
+    page = (ROOT / "docs/guides/record-privacy.md").read_text()
+    blocks = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
+    [example] = [block for block in blocks if "train_torch" in block]
+    names = {"mesh": mesh, "ledger": ledger}
+    exec(blocks[0], names)
+    exec(example, names)
+    inputs, labels = names["dataset"].tensors
+    assert ((names["net"].eval()(inputs).squeeze() > 0) == labels).float().mean() > 0.75
 
 
 def test_a_flower_client_with_a_list_of_arrays(mesh, ledger):
