@@ -4,10 +4,12 @@
 These tests run a site's round without a coordinator, and without noise.
 """
 
+import collections
 import copy
 import itertools
 import math
 import random
+import types
 import warnings
 
 import numpy
@@ -58,6 +60,19 @@ def remembering(net, x, _):
     return x.mean(1) + before
 
 
+def averaging(net, x, _):
+    before = float(net.mean[0]) + net.seen["records"]
+    net.mean += x.mean().item()
+    net.seen["records"] += 1
+    return x.mean(1) + before
+
+
+def with_running_mean():
+    net = Net(averaging)
+    net.mean, net.seen = numpy.zeros(1), collections.Counter()
+    return net
+
+
 def rescaling(net, x, _):
     net.head.weight.data *= 0.9
     return x.mean(1)
@@ -78,6 +93,9 @@ NETS = {
     "dplstm": lambda: Net(packed, DPLSTM(4, 4, batch_first=True)),
     "lstm": lambda: Net(packed, nn.LSTM(4, 4, batch_first=True)),
     "remembering": lambda: Net(remembering),
+    "averaging": with_running_mean,
+    "bag": lambda: Net(lambda net, x, n: net.layer(n, torch.arange(len(n))), nn.EmbeddingBag(4, 4)),
+    "padding": lambda: Net(lambda net, x, n: net.layer(n - 1), nn.Embedding(3, 4, padding_idx=0)),
     "rescaling": lambda: Net(rescaling),
 }
 
@@ -181,6 +199,54 @@ def test_a_loss_that_couples_records_is_refused_for_free(step, ledger, loss, cou
     with pytest.raises(ValueError, match="depends on other records"):
         step(stack(nn.Dropout()), loss, records)
     assert ledger.spent() == 0
+
+
+TRIMS = {
+    "slice": lambda net, x, n: x[:, :n.max()].sum(1),
+    "mean": lambda net, x, n: x.narrow(1, 0, max(n.tolist())).sum(1) / n[:, None],
+    "left": lambda net, x, n: x.flip(1)[:, -int(n.max()):].sum(1),
+    "loop": lambda net, x, n: sum(x[:, visit] for visit in range(n.max())),
+    "mask": lambda net, x, _: x[:, :(x[..., 0] != 0).sum(1).max()].sum(1),
+    "dropout": lambda net, x, n: F.dropout(x[:, :n.max()].sum(1), 1e-9, net.training),
+}
+
+
+@pytest.mark.parametrize("trim", TRIMS)
+def test_trimming_to_the_longest_record_is_no_coupling_and_hides_none(step, trim):
+    net = Net(TRIMS[trim])
+    records = [(x * (torch.arange(3) < n)[:, None], n, label) for x, n, label in patients()]
+    assert step(net, squeezed, records) == expected(net, squeezed, records)
+    for loss in COUPLED:
+        with pytest.raises(ValueError, match="depends on other records"):
+            step(net, loss, records)
+
+
+def test_a_split_of_tensors_is_refused_even_without_records(step):
+    data = torch.utils.data
+    empty = data.Subset(data.TensorDataset(*data.default_collate(patients())), [])
+    with pytest.raises(ValueError, match="depends on other records"):
+        step(stack(), cox, empty + empty)
+
+
+def test_other_records_have_no_say_in_whether_one_is_vectorised(step, monkeypatch):
+    seen, several = [], torch_loss.RecordLoss.gradients
+
+    def watch(self, weights, records, randomness):
+        seen.extend(record[1] for record in records)
+        return several(self, weights, records, randomness)
+
+    monkeypatch.setattr(torch_loss.RecordLoss, "gradients", watch)
+    for others in 0, 12:
+        seen.clear()
+        net, records = stack(), [(torch.randn(7, 4), 7, 1), *patients(others)]
+        assert step(net, column, records) == expected(net, column, records)
+        assert 7 in seen
+
+
+def test_a_record_without_a_shape_is_left_out(step):
+    net, odd = stack(), (types.SimpleNamespace(shape=None), 1, 0)
+    with pytest.warns(MeshWarning, match="left out"):
+        assert step(net, column, [odd, *patients()]) == expected(net, column, patients())
 
 
 @pytest.mark.parametrize("loss", COUPLED)

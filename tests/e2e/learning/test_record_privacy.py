@@ -107,6 +107,22 @@ def test_a_cell_that_changes_its_columns_type_fails_alone(create, privacy, ledge
     assert job.model()["w"] == pytest.approx([0.5], abs=0.005)
 
 
+def test_a_gradient_may_scale_its_record_in_place(create, privacy, ledger, np):
+    def gradient(_, record):
+        record /= -100
+        return {"w": record}
+
+    records, job = np.arange(90.0, 95)[:, None], create()
+    job.join(lambda _: (privacy.descend(gradient, records, rate=1), 1), "a", ledger=ledger)
+    assert job.model()["w"] == pytest.approx([0.046], abs=0.005)
+
+
+def test_a_charge_is_found_under_a_name_with_a_slash(load, ledger):
+    cost = load("ambient_vcp.fl.records.accounting").Cost(5)
+    ledger.release("study/1", b"question", cost, lambda: b"answer")
+    assert ledger.spent("study/1") == ledger.spent() > 0
+
+
 def test_seeds_are_ignored_and_restored(create, privacy, ledger, np):
     draws, after = [], []
 

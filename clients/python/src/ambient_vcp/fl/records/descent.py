@@ -37,7 +37,8 @@ def descend(
     names = list(filter(round.can_train, round.start))
 
     def read(position: int) -> list[Any]:
-        return [column[position] for column in rows]
+        # The checks run some records more often, which must not matter to code that writes to them.
+        return [_copy_of(column[position]) for column in rows]
 
     def vector(weights: Arrays, entries: list[Any]) -> Array:
         parts = gradient(weights, *entries)
@@ -56,6 +57,14 @@ def descend(
         return {name: weights[name] - rate * noisy[name] for name in names}
 
     return round.train(names, Gradients(len(columns[0]), read, compute), step)
+
+
+def _copy_of(entry: Any) -> Any:
+    if type(entry) in (list, tuple):
+        return type(entry)(map(_copy_of, entry))
+    if type(entry) is dict:
+        return {name: _copy_of(each) for name, each in entry.items()}
+    return entry.copy() if isinstance(entry, numpy.ndarray) else entry
 
 
 def _as_numbers(entry: Any) -> Any:

@@ -55,9 +55,11 @@ class Gradients:
 
     def of_sample(self, weights: Arrays, sample: list[int]) -> Iterator[Array]:
         """Yields the gradients of those records in the sample that do not fail."""
+        return self._of_records(weights, self._shuffled(sample))
+
+    def _shuffled(self, sample: list[int]) -> Iterator[Any]:
         # A random order limits the harm of state that is out of reach, such as a seeded generator.
-        shuffled = secrets.SystemRandom().sample(sample, len(sample))
-        return self._of_records(weights, self._each(self._read, shuffled))
+        return self._each(self._read, secrets.SystemRandom().sample(sample, len(sample)))
 
     def _of_records(self, weights: Arrays, records: Iterable[Any]) -> Iterator[Array]:
         return self._each(lambda record: self._compute(weights, record), records)

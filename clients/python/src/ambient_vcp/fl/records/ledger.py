@@ -84,7 +84,7 @@ class Ledger:
     def spent(self, job: str | None = None, delta: float | None = None) -> float:
         """Returns the ε of all releases so far, or of one job's, by default at the ledger's δ."""
         charges = self._read().charges
-        costs = [cost for key, cost in charges if job in (None, key.partition("/")[0])]
+        costs = [cost for key, cost in charges if job in (None, key, key.partition("/")[0])]
         return epsilon_of(costs, delta or self.delta)
 
     def release(

@@ -4,11 +4,12 @@
 from __future__ import annotations
 
 import copy
-from collections import OrderedDict, deque
+from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
+import numpy
 import torch
 from torch.utils.data import default_collate
 
@@ -18,6 +19,7 @@ from .gradients import Arrays
 
 # A frozen tensor with more values is restored only if PyTorch has noticed a write to it.
 LARGE_TENSOR_VALUES = 1 << 20
+CONTAINERS = dict, OrderedDict, defaultdict, Counter, list, deque
 
 
 class RecordLoss:
@@ -122,14 +124,24 @@ class _Snapshot:
             value
             for attributes in holders
             for name, value in attributes.items()
-            if type(value) in (dict, OrderedDict, list, deque) and "_hooks" not in name
+            if type(value) in CONTAINERS and "_hooks" not in name
         ]
         self._holders = [(holder, copy.copy(holder)) for holder in holders]
+        held = [
+            each
+            for holder in holders
+            for each in (holder.values() if isinstance(holder, dict) else holder)
+        ]
+        self._arrays = [
+            (each, each.copy())
+            for each in held
+            if type(each) is numpy.ndarray
+            if each.flags.writeable and each.size <= LARGE_TENSOR_VALUES
+        ]
         # Detaching shares the memory and the count of writes, and needs no `no_grad`.
         self._tensors = [
             (each, each.detach(), each.detach().clone(), each._version)
-            for holder in holders
-            for each in (holder.values() if isinstance(holder, dict) else holder)
+            for each in held
             if torch.is_tensor(each) and each.is_leaf and _is_writable(each)
         ]
 
@@ -137,6 +149,8 @@ class _Snapshot:
         for holder, content in self._holders:
             holder.clear()
             (holder.update if isinstance(holder, dict) else holder.extend)(content)
+        for array, values in self._arrays:
+            array[...] = values
         for tensor, memory, values, version in self._tensors:
             tensor.data = memory
             is_cheap = tensor.requires_grad or values.numel() <= LARGE_TENSOR_VALUES

@@ -8,6 +8,7 @@ a loss is refused because it would spend the budget on another objective than it
 from __future__ import annotations
 
 import weakref
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
@@ -37,15 +38,17 @@ class Trial:
         self._weights = dict(weights) | {
             name: weights[name] + draw.normal(0, 0.01, weights[name].shape) for name in loss.trained
         }
-        finite: list[Any] = []
-        others: list[Any] = []
+        by_flaws: defaultdict[tuple[bool, bool], list[Any]] = defaultdict(list)
         reseed(0)
         for record in made_up(template):
-            with suppress(Exception):
-                (finite if numpy.isfinite(self._alone(record)).all() else others).append(record)
-            if len(finite) == BATCH_RECORDS:
+            with suppress(Exception), _TensorWatch() as watch:
+                is_finite = numpy.isfinite(self._alone(record)).all()
+                # A record that is trimmed to a length of zero shows nothing of the loss.
+                is_empty = any(0 in shape for shape in watch.shapes)
+                by_flaws[is_empty, not is_finite].append(record)
+            if len(by_flaws.get((False, False), [])) == BATCH_RECORDS:
                 break
-        self.records = finite or others[:BATCH_RECORDS]
+        self.records = by_flaws[min(by_flaws)][:BATCH_RECORDS] if by_flaws else []
 
     def couples_records(self) -> bool:
         """Says whether a batch's gradient is shown to differ from the sum of its records'."""
@@ -64,13 +67,21 @@ class Trial:
                     return True
                 repeated = gap_between(together, self._together())
                 if generator_states() == before and repeated <= ROUNDING:
-                    return gap_between(alone, together) > HALF_PRECISION
+                    return self._gap_at_equal_lengths() > HALF_PRECISION
         return False
 
     def can_vectorise(self) -> bool:
+        with suppress(Exception):
+            if self.records and self._vmap_agrees():
+                # The comparison ran without dropout.
+                self._loss.gradients(self._weights, self.records, "different")
+                return True
+        return False
+
+    def _vmap_agrees(self) -> bool:
         """Says whether `vmap` gives the same gradients. Only dropout layers may be random, because
         records would share other draws, or get them by their position."""
-        with self._in_eval_mode(DROPOUT), suppress(Exception):
+        with self._in_eval_mode(DROPOUT):
             reseed()
             before = generator_states()
             with _TensorWatch() as watch:
@@ -86,6 +97,23 @@ class Trial:
 
     def _together(self) -> Array:
         return self._loss.gradient_of_first(self._weights, self.records, len(self.records))
+
+    def _gap_at_equal_lengths(self) -> float:
+        """Batches only those records for which the loss makes tensors of the same shapes.
+
+        A sound loss may trim a batch to its longest record and rely on the padding of the others,
+        which made-up records lack.
+        """
+        batches: dict[str, list[Any]] = {}
+        for record in self.records:
+            with _TensorWatch() as watch:
+                self._alone(record)
+            batches.setdefault(repr(watch.shapes), []).append(record)
+        # With two more copies, no batch is as small as that of a record alone.
+        filled = [batch + batch[:1] * 2 for batch in batches.values()]
+        alone = [self._alone(record) for batch in filled for record in batch]
+        together = [self._loss.gradient_of_first(self._weights, each, len(each)) for each in filled]
+        return gap_between(numpy.sum(alone, axis=0), numpy.sum(together, axis=0))
 
     def _reads_several_records(self) -> bool:
         """Follows each loss back to the inputs, which also works if the loss is random."""
@@ -119,14 +147,17 @@ class Trial:
 
 
 class _TensorWatch(torch.overrides.TorchFunctionMode):  # type: ignore[misc]
-    """Tracks which of the tensors that are made in a block still exist."""
+    """Tracks the tensors that are made in a block: their shapes, and which still exist."""
 
     def __init__(self) -> None:
         super().__init__()
         self.alive: weakref.WeakValueDictionary[int, Any] = weakref.WeakValueDictionary()
+        self.shapes: list[Any] = []  # without the first dimension, which counts records or classes
 
     def __torch_function__(self, call: Any, types: Any, args: Any = (), kwargs: Any = None) -> Any:
         result = call(*args, **(kwargs or {}))
         if torch.is_tensor(result) and not any(result is each for each in args):
             self.alive[id(result)] = result
+            if result.ndim > 1:
+                self.shapes.append(result.shape[1:])
         return result
