@@ -202,7 +202,7 @@ def test_the_receipt_shows_what_the_noise_has_spent(study, load, mesh, tmp_path,
 def test_noise_has_the_scale_that_was_charged(load, fl, np):
     noise = load("ambient_vcp.fl.statistics.policy").Noise(multiplier=10, columns=3)
     edges = list(range(4001))
-    [tally] = fl.Policy({"x": edges}).noisy_tallies({"x": []}, "x", edges, {}, noise)
+    tally = fl.Policy({"x": edges}).tally({"x": []}, "x", edges, noise)
     assert np.std(tally.cells) == pytest.approx(10 * math.sqrt(3 * 3), rel=0.1)
 
 
@@ -303,7 +303,7 @@ def test_groups_need_noise_and_the_policys_categories(study, fl, mesh, ledger):
     with pytest.raises(ValueError, match="only with noise"):
         fl.Statistics(mesh, forged.id).answer({}, fl.Policy(columns | by), "a")
     for listed, reason in ({}, "does not allow"), ({"arm": ["a", "c"]}, "other bins"):
-        with pytest.warns(MeshWarning, match=reason):
+        with pytest.warns(MeshWarning, match=f"not answer for the column 'x' by 'arm'.*{reason}"):
             job = study([{"x": [1], "arm": ["a"]}], columns, fl.Policy(columns | listed),
                         ledgers=[ledger], epsilon=1, by=by)
             assert job.groups()["a"] == {}
@@ -314,7 +314,7 @@ def test_an_evaluation_equals_that_of_the_pooled_scores(study, fl, np, ledger, n
     draw = np.random.default_rng(4)
     ill = draw.random(900) < 0.4
     scores = (draw.binomial(9, 0.4 + 0.2 * ill) + 0.5) / 10
-    columns, by = {"score": np.linspace(0, 1, 11)}, {"ill": [False, True]}
+    columns, by = {"score": np.arange(11) / 10}, {"ill": [False, True]}
     tables = [{"score": scores[part::2], "ill": ill[part::2]} for part in (0, 1)]
     job = study(tables, columns, fl.Policy(columns | by), ledgers=[ledger] * 2, epsilon=5, by=by)
     found, called = job.evaluation(), scores >= 0.3
@@ -327,6 +327,26 @@ def test_an_evaluation_equals_that_of_the_pooled_scores(study, fl, np, ledger, n
         found.confusion(0.55)
     with pytest.raises(ValueError, match="one of the labels"):
         job.evaluation("yes")
+
+
+def test_a_threshold_just_below_its_edge_is_pointed_out(fl, np):
+    quality = fl.Evaluation(np.linspace(0, 1, 11), [1] * 12, [1] * 12, (1, 1))
+    with pytest.warns(MeshWarning, match="exactly 0.3 count as negative"):
+        assert quality.confusion(0.3).true_positives.value == 8
+
+
+def test_noise_gives_no_impossible_mean_or_variance(load, fl):
+    tally = load("ambient_vcp.fl.statistics.tally").Tally(0, 0, [0, 2, 0], -30, 10**6)
+    age = fl.Summary.of(tally, [20, 80], 1, 7)
+    assert (age.mean, age.variance) == (20, 1800)
+    assert fl.Summary.of(tally, [20, 80], 1, 0).mean == -15
+
+
+def test_a_site_is_warned_of_columns_in_different_orders(fl, pd, no_noise):
+    by = {"arm": ["a", "b"]}
+    table = {"x": pd.Series([70, 30]).sort_values(), "arm": pd.Series(["a", "b"])}
+    with pytest.warns(MeshWarning, match="paired by position"):
+        fl.Policy({"x": EDGES} | by).noisy_tallies(table, "x", EDGES, by, no_noise)
 
 
 def test_a_site_is_warned_of_repeated_rows(study, ledger):

@@ -9,6 +9,8 @@ from typing import NamedTuple
 
 import numpy
 
+from ...base.errors import warn
+
 
 class Estimate(NamedTuple):
     """A figure, and the standard error that noise gives it."""
@@ -67,6 +69,11 @@ class Evaluation:
         matches = numpy.flatnonzero(numpy.isclose(edges, threshold, rtol=1e-9, atol=1e-15))
         if not matches.size:
             raise ValueError(f"the threshold must be one of the edges {edges}, not {threshold!r}")
+        if (edge := edges[matches[0]]) > threshold:
+            warn(
+                f"scores of exactly {threshold} count as negative, because the bin starts at "
+                f"{edge}; round the edges if scores can fall on them"
+            )
         missed, found, cleared, alarms = (
             Estimate(max(float(part.sum()), 0.0), error * math.sqrt(part.size))
             for cells, error in zip(

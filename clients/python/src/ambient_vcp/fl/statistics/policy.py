@@ -11,7 +11,7 @@ import numpy
 
 from ..records.mechanism import add_noise
 from ..tensors import Array
-from .tables import Table, read_privately, read_strictly
+from .tables import Table, check_same_order, read_privately, read_strictly
 from .tally import (
     LARGEST_VALUE,
     Bins,
@@ -64,8 +64,13 @@ class Policy:
         self.columns = read_columns(columns)
         self.min_cell = int(min_cell)
 
-    def tally(self, table: Table, name: str, bins: Bins) -> Tally | Obstacle:
-        """Answers for one column without noise."""
+    def tally(
+        self, table: Table, name: str, bins: Bins, noise: Noise | None = None
+    ) -> Tally | Obstacle:
+        """Answers for one column."""
+        if noise:
+            tallies = self.noisy_tallies(table, name, bins, {}, noise)
+            return tallies if isinstance(tallies, Obstacle) else tallies[0]
         if obstacle := self._obstacle_to(name, bins):
             return obstacle
         own = self.columns[name]
@@ -94,6 +99,7 @@ class Policy:
                 raise ValueError(
                     f"{name!r} and {divider!r} must each have a value for every record"
                 )
+            check_same_order(table, name, divider)
             places = numpy.nan_to_num(places, nan=count)
             groups = [values[places == place] for place in range(count + 1)]
         return [_noisy_tally(group, bins, own, noise) for group in groups]

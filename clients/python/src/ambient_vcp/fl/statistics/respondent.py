@@ -79,7 +79,8 @@ def _sums(table: Table, policy: Policy, question: Question, is_secure: bool) -> 
             tallies = tally if isinstance(tally, Obstacle) else [tally]
         tensors = question.tensors(name)
         if isinstance(tallies, Obstacle):
-            warn(f"this site does not answer for the column {name!r}: {tallies.value}")
+            asked = " by ".join(map(repr, [name, *question.by]))
+            warn(f"this site does not answer for the column {asked}: {tallies.value}")
             sums.update({tensor: encode_obstacle(tallies, bins) for tensor in tensors})
         else:
             sums.update(zip(tensors, (each.encode(is_secure) for each in tallies), strict=True))

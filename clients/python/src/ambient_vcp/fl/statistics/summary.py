@@ -86,6 +86,11 @@ class Summary:
             mean = float(tally.total / count)
             if count > 1:
                 variance = max(float((tally.squares - tally.total**2 / count) / (count - 1)), 0.0)
+            if cell_error and bins:
+                # Sites clip their values to the outer edges, so only noise can lead beyond these.
+                low, high = float(bins[0]), float(bins[-1])
+                mean = min(max(mean, low), high)
+                variance = min(variance, (high - low) ** 2 / 4 * count / max(count - 1, 1))
         # Noise can make counts negative.
         count, missing, *cells = (max(each, 0) for each in (count, tally.missing, *tally.cells))
         below, *histogram, above = cells if bins else (0, 0)

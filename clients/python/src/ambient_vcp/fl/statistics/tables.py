@@ -73,6 +73,17 @@ def check_repeated_rows(table: Table) -> None:
             warn_of_repeats(rows)
 
 
+def check_same_order(table: Table, first: str, second: str) -> None:
+    """Warns of two Series in a dict that pandas would pair otherwise than by position."""
+    columns = (table[name] for name in (first, second) if name in table)
+    indexes = [column.index for column in columns if hasattr(column, "iloc")]
+    if indexes and not indexes[0].equals(indexes[-1]):
+        warn(
+            f"{first!r} and {second!r} have different indexes, but are paired by position; to pair "
+            "them by index, pass a DataFrame"
+        )
+
+
 def _columns_of(table: Table) -> list[Any]:
     columns = (table[name] for name in table.keys())
     return [each for each in columns if isinstance(each, Sized) and not isinstance(each, str)]
