@@ -21,11 +21,14 @@ if(PROJECT_IS_TOP_LEVEL)
   option(VCP_WITH_POSTGRESQL "Let coordinators share a PostgreSQL database; needs libpq" ON)
   option(VCP_WITH_SYSTEMD "Report to systemd and install its units; needs libsystemd" ON)
   option(VCP_WITH_TCMALLOC "Link vcpd with the faster allocator of gperftools" ON)
+  option(VCP_OPTIMISE_ALL "Also optimise code that runs rarely, as releases do" OFF)
+  option(CMAKE_UNITY_BUILD "Compile the files of each target as one, which is much faster" ON)
   include(GNUInstallDirs)
 endif()
 
 include(Toolchain)    # language level, warnings, sanitizers, ccache
 include(Dependencies) # every library from outside, found in one place
+include(Optimisation) # vcp_runs_rarely(): less time to compile
 include(Module)       # vcp_module(): one library for each module
 
 if(NOT PROJECT_IS_TOP_LEVEL) # a project that has fetched it for its libraries

@@ -1,47 +1,94 @@
 # SPDX-License-Identifier: Apache-2.0
-# Every library from outside. docs/internals/dependencies.md says why each is here.
+# Every library from outside. docs/internals/dependencies.md says why each is here. One message names
+# all that are missing, so that they can be installed together.
 
-set(Boost_USE_STATIC_LIBS OFF)
-find_package(Threads REQUIRED)
-find_package(Boost 1.81 REQUIRED CONFIG)
-find_package(OpenSSL 3 REQUIRED)
-find_package(CURL 7.88 REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
-if(NOT PROJECT_IS_TOP_LEVEL)
-  return() # the libraries need no more
-endif()
+set(_missing "")
 
-find_package(spdlog REQUIRED)
-find_package(CLI11 REQUIRED)
-find_package(nlohmann_json 3.11 REQUIRED)
-find_package(prometheus-cpp REQUIRED CONFIG)
-pkg_check_modules(TOMLPLUSPLUS REQUIRED IMPORTED_TARGET tomlplusplus)
-pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
-pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
-pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
-message(STATUS "Using Boost ${Boost_VERSION} from ${Boost_DIR}")
-message(STATUS "Using RocksDB ${ROCKSDB_VERSION} from ${ROCKSDB_LIBDIR}")
-
-# Stops the configuration if a dependency is missing, and names the option that does without it.
-function(_vcp_require found what option)
+# _vcp_need(VARIABLE WHAT [OPTION]): notes WHAT as missing unless the variable is true. OPTION is the
+# one that does without it.
+function(_vcp_need found what)
+  if(ARGN)
+    string(APPEND what ", or configure with -D${ARGN}=OFF")
+  endif()
   if(NOT ${found})
-    message(FATAL_ERROR "${what} was not found. Install it, or configure with -D${option}=OFF.")
+    set(_missing "${_missing}\n  ${what}" PARENT_SCOPE)
   endif()
 endfunction()
 
+macro(_vcp_package name what)
+  find_package(${name} ${ARGN} QUIET)
+  _vcp_need(${name}_FOUND "${what}")
+endmacro()
+
+macro(_vcp_pkg_config name module what)
+  pkg_check_modules(${name} QUIET IMPORTED_TARGET ${module})
+  _vcp_need(${name}_FOUND "${what}" ${ARGN})
+endmacro()
+
+function(_vcp_report_missing)
+  if(_missing)
+    message(FATAL_ERROR "Install the following, and try again. Libraries need their development "
+                        "files, and versions are the oldest that work.${_missing}")
+  endif()
+endfunction()
+
+include(CheckCXXSymbolExists)
+if(NOT VCP_HAS_EXPECTED) # Only a success is remembered.
+  unset(VCP_HAS_EXPECTED CACHE)
+  check_cxx_symbol_exists(__cpp_lib_expected expected VCP_HAS_EXPECTED)
+endif()
+_vcp_need(VCP_HAS_EXPECTED "a compiler for C++23, such as GCC 12 (the variable CXX chooses one)")
+
+set(Boost_USE_STATIC_LIBS OFF)
+find_package(Threads REQUIRED)
+find_package(PkgConfig REQUIRED)
+_vcp_package(Boost "Boost 1.81" 1.81 CONFIG)
+_vcp_package(OpenSSL "OpenSSL 3" 3)
+_vcp_package(CURL "libcurl 7.88" 7.88)
+_vcp_pkg_config(SODIUM libsodium libsodium)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  _vcp_report_missing()
+  return() # the libraries need no more
+endif()
+
+_vcp_package(fmt fmt)
+_vcp_package(spdlog spdlog)
+_vcp_package(CLI11 CLI11)
+_vcp_package(nlohmann_json "nlohmann/json 3.11" 3.11)
+_vcp_package(prometheus-cpp prometheus-cpp CONFIG)
+_vcp_pkg_config(TOMLPLUSPLUS tomlplusplus toml++)
+_vcp_pkg_config(ROCKSDB rocksdb "RocksDB 7.8")
+_vcp_pkg_config(UTF8PROC libutf8proc utf8proc)
+_vcp_pkg_config(ZLIB zlib zlib)
+find_package(Wasmtime)
+_vcp_need(Wasmtime_FOUND "${Wasmtime_ADVICE}")
+
 if(VCP_WITH_POSTGRESQL)
-  pkg_check_modules(LIBPQ IMPORTED_TARGET libpq)
-  _vcp_require(LIBPQ_FOUND libpq VCP_WITH_POSTGRESQL)
+  _vcp_pkg_config(LIBPQ libpq libpq VCP_WITH_POSTGRESQL)
 endif()
 if(VCP_WITH_SYSTEMD)
-  pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
-  _vcp_require(SYSTEMD_FOUND libsystemd VCP_WITH_SYSTEMD)
+  _vcp_pkg_config(SYSTEMD libsystemd libsystemd VCP_WITH_SYSTEMD)
 endif()
 # Sanitizers bring an allocator of their own.
 if(VCP_WITH_TCMALLOC AND NOT VCP_SANITIZE)
-  pkg_check_modules(TCMALLOC IMPORTED_TARGET libtcmalloc_minimal)
-  _vcp_require(TCMALLOC_FOUND libtcmalloc_minimal VCP_WITH_TCMALLOC)
+  _vcp_pkg_config(TCMALLOC libtcmalloc_minimal "tcmalloc, from gperftools" VCP_WITH_TCMALLOC)
+endif()
+
+# A validator for find_program, which rejects a clang that cannot build a C program for WASI.
+function(_vcp_builds_for_wasi result clang)
+  set(probe "${PROJECT_BINARY_DIR}/CMakeFiles/wasi-probe")
+  file(WRITE "${probe}.c" "#include <stdio.h>\nint main(void) { return puts(\"\"); }\n")
+  execute_process(COMMAND "${clang}" --target=wasm32-wasi "${probe}.c" -o "${probe}.wasm"
+                  RESULT_VARIABLE status OUTPUT_QUIET ERROR_QUIET)
+  if(NOT status EQUAL 0)
+    set(${result} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
+
+find_program(WASM_CLANG NAMES $ENV{WASM_CLANG} clang-19 clang VALIDATOR _vcp_builds_for_wasi)
+mark_as_advanced(WASM_CLANG)
+if(VCP_NEEDS_EXAMPLES) # Only scripts/quickstart cannot do without them.
+  _vcp_need(WASM_CLANG "clang 19 with lld, wasi-libc and compiler-rt for wasm32 (the variable WASM_CLANG chooses a clang)")
 endif()
 
 # Without the tests, Python only writes the manual pages, and is optional. The system's interpreter
@@ -49,9 +96,13 @@ endif()
 find_program(Python3_EXECUTABLE python3 HINTS /usr/bin)
 find_package(Python3 3.11 COMPONENTS Interpreter)
 if(BUILD_TESTING)
-  _vcp_require(Python3_FOUND "Python 3.11" BUILD_TESTING)
-  find_package(GTest)
-  _vcp_require(GTest_FOUND GoogleTest BUILD_TESTING)
-  find_package(benchmark)
-  _vcp_require(benchmark_FOUND "Google Benchmark" BUILD_TESTING)
+  _vcp_need(Python3_FOUND "Python 3.11" BUILD_TESTING)
+  find_package(GTest QUIET)
+  _vcp_need(GTest_FOUND "GoogleTest with GoogleMock" BUILD_TESTING)
+  find_package(benchmark QUIET)
+  _vcp_need(benchmark_FOUND "Google Benchmark" BUILD_TESTING)
 endif()
+
+_vcp_report_missing()
+message(STATUS "Using Boost ${Boost_VERSION} from ${Boost_DIR}")
+message(STATUS "Using RocksDB ${ROCKSDB_VERSION} from ${ROCKSDB_LIBDIR}")

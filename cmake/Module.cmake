@@ -42,6 +42,7 @@ function(vcp_module name)
     endif()
   endforeach()
   target_link_libraries(vcp_${name} PUBLIC ${arg_LINKS} ${arg_PUBLIC} PRIVATE ${arg_PRIVATE})
+  vcp_link_first(vcp_${name})
 
   if(arg_INSTALLS AND PROJECT_IS_TOP_LEVEL)
     set_target_properties(vcp_${name} PROPERTIES EXPORT_NAME ${name})
@@ -53,12 +54,6 @@ function(vcp_module name)
   endif()
 endfunction()
 
-# vcp_compile_quickly(target...): for code that parses flags, connects parts and prints. Less
-# optimisation takes a third less time to compile.
-function(vcp_compile_quickly)
-  set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release,RelWithDebInfo>:-O1>)
-endfunction()
-
 # vcp_program(NAME FOLDERS folder... LINKS library...): a program of main.cpp and the folders' sources.
 function(vcp_program name)
   cmake_parse_arguments(arg "" "" "FOLDERS;LINKS" ${ARGN})
@@ -67,7 +62,7 @@ function(vcp_program name)
   add_executable(${name} ${sources})
   target_include_directories(${name} PRIVATE .)
   target_link_libraries(${name} PRIVATE ${arg_LINKS})
-  vcp_compile_quickly(${name})
+  vcp_optimise_lightly(${name})
 endfunction()
 
 # vcp_embed(NAME HEADER_IN folder NAMESPACE namespace TYPE type PREFIX text [BASE folder] FILES file...)

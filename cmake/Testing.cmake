@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Unit tests, fuzz targets and benchmarks. docs/internals/contributing.md lists the ctest labels.
 
+add_custom_target(quick_tests) # what the entries with the label `quick` run
 add_custom_target(unit_tests)
 add_custom_target(threaded_tests)
 add_custom_target(long_tests)
@@ -26,12 +27,17 @@ if(VCP_SANITIZE MATCHES "thread") # These open a store over and over, with one m
   string(APPEND VCP_CASES_LEFT_OUT ":*/AnyFile.*:*/LogDamageTest.*:CorruptionTest.*:TornManifestTest.*")
 endif()
 
-# vcp_test_program(NAME [LONG] SOURCES file... LINKS library...): the GoogleTest program test_NAME, as
-# one ctest entry. A LONG test is built only for `scripts/test --long`; a plain ctest excludes it.
+# vcp_test_program(NAME [NOT_QUICK | LONG] SOURCES file... LINKS library...): the GoogleTest program
+# test_NAME, as one ctest entry. A NOT_QUICK test needs more than a plain `scripts/test` installs. A
+# LONG test is built only for `scripts/test --long`; a plain ctest excludes it.
 function(vcp_test_program name)
-  cmake_parse_arguments(arg "LONG" "" "SOURCES;LINKS" ${ARGN})
+  cmake_parse_arguments(arg "NOT_QUICK;LONG" "" "SOURCES;LINKS" ${ARGN})
   add_executable(test_${name} ${arg_SOURCES})
   target_link_libraries(test_${name} PRIVATE ${arg_LINKS} vcp_test_main)
+  vcp_runs_rarely(test_${name})
+  if(VCP_SANITIZE MATCHES "fuzzer") # Only fuzz targets use the coverage, which takes time to record.
+    target_compile_options(test_${name} PRIVATE -fno-sanitize=fuzzer-no-link)
+  endif()
   if(arg_LONG)
     set_target_properties(test_${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     add_dependencies(long_tests test_${name})
@@ -40,6 +46,10 @@ function(vcp_test_program name)
     add_test(NAME unit.${name} COMMAND test_${name} --gtest_brief=1
                                        "--gtest_filter=*-${VCP_CASES_LEFT_OUT}")
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${VCP_UNIT_TIMEOUT} LABELS unit)
+    if(NOT arg_NOT_QUICK)
+      add_dependencies(quick_tests test_${name})
+      set_property(TEST unit.${name} APPEND PROPERTY LABELS quick)
+    endif()
     if(name IN_LIST VCP_THREADED_TESTS)
       add_dependencies(threaded_tests test_${name})
       set_property(TEST unit.${name} APPEND PROPERTY LABELS threads)
@@ -62,6 +72,7 @@ endfunction()
 # they do not disappear unnoticed.
 function(vcp_missing_test name reason)
   add_test(NAME ${name} COMMAND sh -c "echo \"$0\"; exit 1" "Not built: ${reason}")
+  set_tests_properties(${name} PROPERTIES LABELS quick)
 endfunction()
 
 # vcp_fuzz(NAME file LINKS library...): a libFuzzer target, built in the fuzz preset only.

@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The example programs in ${CMAKE_BINARY_DIR}/examples, where clang can build for WebAssembly.
-find_program(WASM_CLANG clang-19)
-find_path(WASI_LIBC wasi/api.h PATHS /usr/include/wasm32-wasi NO_DEFAULT_PATH)
-mark_as_advanced(WASM_CLANG WASI_LIBC)
-
-if(WASM_CLANG AND WASI_LIBC)
+if(WASM_CLANG)
   set(directory "${CMAKE_BINARY_DIR}/examples")
   add_custom_command(
     OUTPUT "${directory}/wordcount.wasm" "${directory}/sha256.wasm"

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # The load harness, its tests, and a short run of it.
-set(CMAKE_UNITY_BUILD OFF) # the files here share names
 
 set(sources batch.cpp driver.cpp histogram.cpp picture.cpp prepared.cpp recorder.cpp report.cpp
             response_parser.cpp scenario.cpp schedule.cpp target.cpp)
@@ -8,9 +7,11 @@ list(TRANSFORM sources PREPEND harness/)
 add_library(vcp_load STATIC ${sources})
 target_include_directories(vcp_load PUBLIC harness)
 target_link_libraries(vcp_load PUBLIC vcp::client PRIVATE fmt::fmt)
+vcp_link_first(vcp_load)
 
 add_executable(vcp-load harness/vcp_load.cpp)
 target_link_libraries(vcp-load PRIVATE vcp_load vcp::config CLI11::CLI11)
+vcp_runs_rarely(vcp-load)
 
 if(NOT BUILD_TESTING)
   return()
@@ -22,7 +23,8 @@ vcp_test_program(load LINKS vcp_load SOURCES ${tests})
 add_test(NAME load.smoke
          COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/smoke.py"
                  --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-set_tests_properties(load.smoke PROPERTIES TIMEOUT 600 LABELS api)
+set_tests_properties(load.smoke PROPERTIES TIMEOUT 600 LABELS "api;quick")
+add_dependencies(quick_tests vcp-load)
 
 add_test(NAME load.figures COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/record.py"
                                    --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Links the programs with the archives in the folder `libraries` of the build directory, which
 # scripts/release fills. It is that build's CMAKE_PROJECT_INCLUDE. Libraries are found as usual and
-# then replaced, so on amd64 the objects are those of the preset `release`, and ccache has them.
+# then replaced, so on amd64 most objects are those of the preset `release`, and ccache has them.
 
 set(_archives "${CMAKE_BINARY_DIR}/libraries")
 set(CMAKE_SKIP_RPATH ON)

@@ -26,8 +26,8 @@ build_programs() {
     options=(-DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 "-DRUSTC_EXECUTABLE=$rustc"
       -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc -DCMAKE_CXX_COMPILER=aarch64-linux-gnu-g++)
   fi
-  say "Configuring for $architecture; the first time, this builds Wasmtime"
-  logged cmake -S "$root" -B "$directory" --preset release -DBUILD_TESTING=OFF \
+  say "Configuring for $architecture"
+  logged cmake -S "$root" -B "$directory" --preset release -DBUILD_TESTING=OFF -DVCP_OPTIMISE_ALL=ON \
     "-DCMAKE_PROJECT_INCLUDE=$root/deploy/release/portable.cmake" "${options[@]}"
 
   say "Building $* for $architecture"

@@ -3,6 +3,4 @@
 vcp_test(node)
 target_sources(test_node PRIVATE ../lib/wasm/main.cpp ../lib/wasm/sandbox.cpp
                                  "${CMAKE_SOURCE_DIR}/src/node/program/activity.cpp")
-target_compile_definitions(test_node
-                           PRIVATE VCP_ZK_DATA_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/lib/zk/data")
 target_link_libraries(test_node PRIVATE nlohmann_json::nlohmann_json)

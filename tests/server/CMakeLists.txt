@@ -3,9 +3,6 @@ set(routes "/(rest|api|[a-z_]+/routes)/")
 
 vcp_sources(sources EXCLUDES "${routes}")
 vcp_test(server ${sources} "${CMAKE_SOURCE_DIR}/src/server/daemon/node_changes.cpp")
-target_compile_definitions(test_server
-                           PRIVATE VCP_RECORDS_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/records/samples"
-                                   VCP_RECORDED_RUNS="${CMAKE_CURRENT_SOURCE_DIR}/receipts/recorded_runs.txt")
 target_link_libraries(test_server PRIVATE spdlog::spdlog)
 
 vcp_sources(sources INCLUDES "${routes}")

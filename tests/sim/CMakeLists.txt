@@ -30,14 +30,15 @@ add_executable(
   world.cpp)
 target_include_directories(sim PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/store" "${CMAKE_SOURCE_DIR}/tests")
 target_link_libraries(sim PRIVATE vcp::server CLI11::CLI11 spdlog::spdlog)
-set(seeds 200)
-if(VCP_SANITIZE) # A few seeds reach the same code.
-  set(seeds 20)
-endif()
-add_test(NAME sim.seeds COMMAND sim --seeds ${seeds})
+add_test(NAME sim.seeds COMMAND sim --seeds 20)
 add_test(NAME sim.replays COMMAND sim --seeds 10 --twice)
-set_tests_properties(sim.seeds sim.replays PROPERTIES LABELS unit TIMEOUT ${VCP_UNIT_TIMEOUT})
+set_tests_properties(sim.seeds sim.replays PROPERTIES LABELS "unit;quick" TIMEOUT ${VCP_UNIT_TIMEOUT})
+if(NOT VCP_SANITIZE) # The first seeds reach the same code.
+  add_test(NAME sim.more_seeds COMMAND sim --first 20 --seeds 180)
+  set_tests_properties(sim.more_seeds PROPERTIES LABELS unit TIMEOUT ${VCP_UNIT_TIMEOUT})
+endif()
 add_dependencies(unit_tests sim)
+add_dependencies(quick_tests sim)
 
 vcp_bench(sim_copies copies.cpp LINKS vcp::scheduler CLI11::CLI11)
 target_include_directories(sim_copies PRIVATE "${CMAKE_SOURCE_DIR}/tests")

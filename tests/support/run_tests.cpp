@@ -5,15 +5,19 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <ctime>
 #include <fstream>
+#include <iomanip>
 #include <iostream>
 #include <string>
+
+#include "support/paths.hpp"
 
 namespace vcp {
 namespace {
 
 bool is_allowed_skip(const std::string& message) {
-  std::ifstream list(VCP_ALLOWED_SKIPS);
+  std::ifstream list(in_tests("allowed_skips.txt"));
   for (std::string line; std::getline(list, line);) {
     if (!line.starts_with('#') && line.starts_with(message + ":")) return true;
   }
@@ -40,9 +44,32 @@ void record_finding(const std::string& test) {
       << test << " failed\n";
 }
 
+std::string name_of(const testing::TestInfo& test) {
+  return std::string(test.test_suite_name()) + "." + test.name();
+}
+
+/// Appends each test's elapsed and processor seconds to a file, as harness/times.py does.
+class Times final : public testing::EmptyTestEventListener {
+ public:
+  explicit Times(const char* path) : path_(path) {}
+
+ private:
+  void OnTestStart(const testing::TestInfo& /*test*/) override { began_ = std::clock(); }
+
+  void OnTestEnd(const testing::TestInfo& test) override {
+    const double elapsed = static_cast<double>(test.result()->elapsed_time()) / 1000;
+    const double processor = static_cast<double>(std::clock() - began_) / CLOCKS_PER_SEC;
+    std::ofstream(path_, std::ios::app) << std::fixed << std::setprecision(2) << elapsed << ' '
+                                        << processor << ' ' << name_of(test) << '\n';
+  }
+
+  std::string path_;
+  std::clock_t began_ = 0;
+};
+
 class SkipsAndFailures final : public testing::EmptyTestEventListener {
   void OnTestEnd(const testing::TestInfo& test) override {
-    const std::string name = std::string(test.test_suite_name()) + "." + test.name();
+    const std::string name = name_of(test);
     if (test.result()->Skipped()) {
       const std::string message = skip_message(*test.result());
       if (is_allowed_skip(message)) {
@@ -62,6 +89,7 @@ int run_tests(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
   testing::UnitTest& tests = *testing::UnitTest::GetInstance();
   tests.listeners().Append(new SkipsAndFailures);  // GoogleTest owns its listeners.
+  if (const char* path = std::getenv("VCP_TIMES")) tests.listeners().Append(new Times(path));
   const int status = RUN_ALL_TESTS();
   if (tests.disabled_test_count() == 0) return status;
   std::cout << "A disabled test counts as a failure.\n";

@@ -14,9 +14,8 @@ namespace {
 using boost::system::error_code;
 
 constexpr std::uint64_t kBlockLines = 256;
-constexpr std::size_t kReadBytes = 256 * 1024;
+constexpr std::size_t kBatchReadBytes = 256 * 1024;
 constexpr std::string_view kAccepted = "\"task_id\"";
-constexpr auto kToTuple = asio::as_tuple(use_async);
 
 std::string repeat(std::string_view text, std::uint64_t times) {
   std::string all;
@@ -47,23 +46,24 @@ Async<void> BatchStream::run(Recorder& recorder) {
 
 Async<void> BatchStream::write() {
   const auto [refused, head_bytes] =
-      co_await asio::async_write(socket_, asio::buffer(head_), kToTuple);
+      co_await asio::async_write(socket_, asio::buffer(head_), asio::as_tuple(use_async));
   if (refused) co_return;
   for (std::uint64_t line = 0; line < count_; line += kBlockLines) {
     const std::uint64_t lines = std::min(kBlockLines, count_ - line);
     sent_.push_back(Clock::now());
     const auto [error, bytes] = co_await asio::async_write(
-        socket_, asio::buffer(block_.data(), lines * line_bytes_), kToTuple);
+        socket_, asio::buffer(block_.data(), lines * line_bytes_), asio::as_tuple(use_async));
     if (error) co_return;
   }
 }
 
 Async<void> BatchStream::read(Recorder& recorder) {
-  std::vector<char> buffer(kReadBytes);
+  std::vector<char> buffer(kBatchReadBytes);
   auto state = ResponseParser::State::more;
   error_code error;
   while (state == ResponseParser::State::more && !error) {
-    const auto [failure, count] = co_await socket_.async_read_some(asio::buffer(buffer), kToTuple);
+    const auto [failure, count] =
+        co_await socket_.async_read_some(asio::buffer(buffer), asio::as_tuple(use_async));
     error = failure;
     state = parser_.feed({buffer.data(), count});
     if (parser_.status() == 200) take_answers(recorder);

@@ -51,10 +51,6 @@ struct Panel {
   }
 };
 
-double seconds_of(std::chrono::nanoseconds value) {
-  return std::chrono::duration<double>(value).count();
-}
-
 std::string escape(std::string_view text) {
   std::string escaped;
   for (const char c : text) {

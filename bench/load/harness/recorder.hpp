@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -10,6 +11,10 @@
 #include "schedule.hpp"
 
 namespace vcp::load {
+
+[[nodiscard]] inline double seconds_of(std::chrono::nanoseconds value) {
+  return std::chrono::duration<double>(value).count();
+}
 
 /// What became of the requests of one kind, as a whole and over time.
 class Recorder {

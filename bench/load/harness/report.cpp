@@ -12,8 +12,6 @@
 namespace vcp::load {
 namespace {
 
-using Seconds = std::chrono::duration<double>;
-
 struct Percentile {
   std::string_view name;
   double percent;
@@ -25,8 +23,6 @@ constexpr auto kPercentiles = std::to_array<Percentile>(
 double microseconds(Histogram::Value value) {
   return std::chrono::duration<double, std::micro>(value).count();
 }
-
-double seconds_of(std::chrono::nanoseconds value) { return Seconds(value).count(); }
 
 /// With the unit in which it has one to three digits before the point.
 std::string for_people(Histogram::Value value) {

@@ -1,6 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-find_package(Wasmtime REQUIRED)
-
 vcp_module(
   wasm
   EXCLUDES "^/browser/"

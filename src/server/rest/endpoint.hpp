@@ -197,10 +197,12 @@ class Endpoints {
   /// Selects the section for the endpoints that are added from now on.
   void use_tag(Tag tag) { tag_ = tag; }
 
-  void add(Endpoint endpoint);
+  /// Adds an endpoint. The attribute keeps compilers from spending time on the long functions that
+  /// call this, which run once.
+  [[gnu::cold]] void add(Endpoint endpoint);
 
   /// Registers a schema, so that endpoints and other schemas can refer to it by name.
-  void define(std::string_view name, Schema schema);
+  [[gnu::cold]] void define(std::string_view name, Schema schema);
 
   [[nodiscard]] std::span<const Endpoint> all() const { return endpoints_; }
   [[nodiscard]] std::span<const NamedSchema> schemas() const { return schemas_; }

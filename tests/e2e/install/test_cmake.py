@@ -6,6 +6,8 @@ import shlex
 import subprocess
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(__file__).resolve().parents[3]
 OPTIONAL_LIBRARIES = ("libpq", "libsystemd", "libtcmalloc_minimal")
 
@@ -19,9 +21,13 @@ def configure(build, *options):
 def flags_of_the_server(build, *options):
     done = configure(build, *options)
     assert done.returncode == 0, done.stdout + done.stderr
+    return flags_of("vcp_server", build)
+
+
+def flags_of(target, build):
     commands = json.loads((build / "compile_commands.json").read_text())
     return next(shlex.split(entry["command"]) for entry in commands
-                if entry["file"].endswith("src/server/main.cpp"))
+                if f"/{target}.dir/" in entry["command"])
 
 
 def hiding_optional_libraries(directory):
@@ -35,8 +41,30 @@ def hiding_optional_libraries(directory):
 
 def test_the_default_build_is_optimised_and_tolerates_warnings(tmp_path):
     flags = flags_of_the_server(tmp_path)
-    assert "-O2" in flags
+    assert "-O2" in flags and "-Og" not in flags
     assert "-Werror" not in flags
+    assert "/Unity/" in flags[-1]
+    assert "-Og" in flags_of("vcp_server_rare", tmp_path)
+
+
+@pytest.mark.parametrize("option", ["-DVCP_OPTIMISE_ALL=ON", "-DCMAKE_BUILD_TYPE=Release"])
+def test_a_release_also_optimises_code_that_runs_rarely(tmp_path, option):
+    flags_of_the_server(tmp_path, "-DBUILD_TESTING=OFF", option)
+    assert " -Og " not in (tmp_path / "compile_commands.json").read_text()
+
+
+@pytest.mark.parametrize(("version", "is_used"), [
+    ("48.0.0", False), ("48.0.9", False), ("48.0.10", True), ("50.0.1", False)])
+def test_an_installed_wasmtime_is_used_only_with_its_fixes(tmp_path, version, is_used):
+    prefix, build = tmp_path / "prefix", tmp_path / "build"
+    (prefix / "lib").mkdir(parents=True)
+    (prefix / "lib/libwasmtime.a").touch()
+    (prefix / "include").mkdir()
+    (prefix / "include/wasmtime.h").write_text(f'#define WASMTIME_VERSION "{version}"\n')
+    done = configure(build, "-GNinja", "-DBUILD_TESTING=OFF", f"-DCMAKE_PREFIX_PATH={prefix}")
+    assert done.returncode == 0, done.stderr
+    assert (f"Passing over Wasmtime {version}" in done.stderr) != is_used
+    assert (str(prefix) in (build / "build.ninja").read_text()) == is_used
 
 
 def test_warnings_are_errors_in_the_presets(tmp_path):
@@ -53,10 +81,13 @@ def test_the_programs_need_no_test_tools_and_no_optional_libraries(tmp_path):
     assert "-DNDEBUG" in flags
 
 
-def test_a_missing_optional_library_is_reported_with_its_option(tmp_path):
-    done = configure(tmp_path / "build", hiding_optional_libraries(tmp_path))
+def test_all_that_is_missing_is_reported_at_once(tmp_path):
+    done = configure(tmp_path / "build", hiding_optional_libraries(tmp_path),
+                     "-DCMAKE_DISABLE_FIND_PACKAGE_CLI11=ON")
     assert done.returncode != 0
-    assert "-DVCP_WITH_POSTGRESQL=OFF" in done.stderr
+    for advice in ("CLI11", "-DVCP_WITH_POSTGRESQL=OFF", "-DVCP_WITH_TCMALLOC=OFF"):
+        assert advice in done.stderr
+    assert "RocksDB" not in done.stderr
 
 
 def test_a_misspelt_build_type_gets_a_warning(tmp_path):

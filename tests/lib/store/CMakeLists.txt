@@ -18,11 +18,9 @@ vcp_test(
 target_link_libraries(test_store PRIVATE PkgConfig::ROCKSDB)
 
 if(VCP_WITH_POSTGRESQL)
-  vcp_test_program(store_postgresql LINKS vcp::store PkgConfig::LIBPQ
+  vcp_test_program(store_postgresql NOT_QUICK LINKS vcp::store PkgConfig::LIBPQ
                    SOURCES backend_test.cpp postgresql/connection_test.cpp
                            postgresql/pacing_test.cpp postgresql/shared_backend.cpp
                            postgresql/shared_store_test.cpp)
-  target_compile_definitions(test_store_postgresql
-                             PRIVATE VCP_TEST_POSTGRESQL="${CMAKE_SOURCE_DIR}/tests/postgresql")
   target_include_directories(test_store_postgresql PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/store")
 endif()

@@ -12,7 +12,6 @@ vcp_test(
   tile_test.cpp
   tree_test.cpp)
 target_link_libraries(test_log PRIVATE nlohmann_json::nlohmann_json)
-target_compile_definitions(test_log PRIVATE VCP_RECEIPT_VECTORS="${CMAKE_CURRENT_SOURCE_DIR}/vectors/receipts.json")
 
 # Clients that are not ours, written in Go: see peers/run.
 add_executable(log_sample peers/sample.cpp)

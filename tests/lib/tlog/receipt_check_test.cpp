@@ -10,13 +10,16 @@
 #include <string>
 #include <vector>
 
+#include "support/paths.hpp"
+
 namespace vcp::log {
 namespace {
 
 using Vectors = nlohmann::json;
 
 const Vectors& receipt_vectors() {
-  static const Vectors all = Vectors::parse(std::ifstream(VCP_RECEIPT_VECTORS));
+  static const Vectors all =
+      Vectors::parse(std::ifstream(in_tests("lib/tlog/vectors/receipts.json")));
   return all;
 }
 

@@ -64,7 +64,6 @@ if(NOT TARGET examples)
   vcp_missing_test(wasm.examples "the examples need clang and wasi-libc: see examples/build")
 else()
   target_sources(test_wasm PRIVATE examples_test.cpp)
-  target_compile_definitions(test_wasm PRIVATE "VCP_EXAMPLES_DIRECTORY=\"${CMAKE_BINARY_DIR}/examples\"")
   add_dependencies(test_wasm examples)
 
   # A program that reads files as C programs do.
@@ -76,7 +75,6 @@ else()
     DEPENDS columns.c
     VERBATIM)
   target_sources(test_wasm PRIVATE wasi/libc_test.cpp "${program}")
-  target_compile_definitions(test_wasm PRIVATE "VCP_COLUMNS_PROGRAM=\"${program}\"")
 endif()
 
 vcp_fuzz(wasm_module ../../fuzz/lib/wasm_module.cpp LINKS vcp::wasm)

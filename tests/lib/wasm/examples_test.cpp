@@ -6,13 +6,14 @@
 #include <string>
 
 #include "sandbox.hpp"
+#include "support/paths.hpp"
 #include "vcp/base/hash.hpp"
 
 namespace vcp::wasm {
 namespace {
 
 std::string read_example(const std::string& name) {
-  std::ifstream file(std::string(VCP_EXAMPLES_DIRECTORY) + "/" + name, std::ios::binary);
+  std::ifstream file(in_build("examples/") + name, std::ios::binary);
   EXPECT_TRUE(file) << name;
   return {std::istreambuf_iterator<char>(file), {}};
 }

@@ -20,7 +20,6 @@ target_link_libraries(test_wasm2r1cs PRIVATE vcp::circom)
 
 # Ordinary C, as clang compiles it at each level of optimisation. Without clang, the tests fail.
 set(programs "${CMAKE_CURRENT_BINARY_DIR}/programs")
-target_compile_definitions(test_wasm2r1cs PRIVATE VCP_CIRCUIT_PROGRAMS="${programs}")
 if(WASM_CLANG)
   add_custom_command(
     OUTPUT "${programs}/numbers-O2.wasm"
@@ -38,7 +37,6 @@ vcp_test_program(wasm_suite LONG LINKS vcp::wasm2r1cs vcp::circom
 target_include_directories(test_wasm_suite PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm2r1cs")
 
 if(VCP_SANITIZE MATCHES "fuzzer")
-  find_package(Wasmtime REQUIRED)
   vcp_fuzz(circuit ../../fuzz/lib/circuit.cpp LINKS vcp::wasm2r1cs Wasmtime::Wasmtime)
   target_include_directories(fuzz_circuit PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm2r1cs")
 endif()

@@ -16,6 +16,7 @@
 #include "calls.hpp"
 #include "lib/wasm/sandbox.hpp"
 #include "simulated.hpp"
+#include "support/paths.hpp"
 #include "vcp/wasm2r1cs/call.hpp"
 
 namespace vcp::wasm2r1cs {
@@ -38,7 +39,8 @@ std::string name_with_level(const testing::TestParamInfo<CFunctionAtLevel>& info
 }
 
 std::string read_program(std::string_view name, std::string_view level) {
-  const std::string path = fmt::format("{}/{}-{}.wasm", VCP_CIRCUIT_PROGRAMS, name, level);
+  const std::string path =
+      in_build(fmt::format("tests/lib/wasm2r1cs/programs/{}-{}.wasm", name, level));
   std::ifstream file(path, std::ios::binary);
   if (!file) throw std::runtime_error(path + " was not built: is clang-19 installed?");
   return {std::istreambuf_iterator<char>(file), {}};

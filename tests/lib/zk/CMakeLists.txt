@@ -21,7 +21,6 @@ vcp_test(
   prover/prover_test.cpp
   setup/setup_test.cpp)
 target_link_libraries(test_zk PRIVATE nlohmann_json::nlohmann_json)
-target_compile_definitions(test_zk PRIVATE VCP_ZK_DATA_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/data")
 
 # What instantiates the arithmetic, and the reference, which multiplies large integers by the million.
 set_source_files_properties(field/curve_test.cpp field/field_test.cpp groth16/groth16_test.cpp field/lanes_test.cpp

@@ -9,6 +9,7 @@
 #include "lib/circom/calculator.hpp"
 #include "lib/wasm/sandbox.hpp"
 #include "node/temporary_directory.hpp"
+#include "support/paths.hpp"
 
 namespace vcp::node {
 namespace {
@@ -23,7 +24,7 @@ const std::string kPublicSignal = "171874221154274379353458315871238330807256348
 
 /// A file of the circuit `product`.
 std::string product(const std::string& extension) {
-  std::ifstream file(VCP_ZK_DATA_DIRECTORY "/snarkjs/product/product." + extension,
+  std::ifstream file(in_tests("lib/zk/data/snarkjs/product/product." + extension),
                      std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }

@@ -10,6 +10,7 @@
 
 #include "sample_runs.hpp"
 #include "state/tasks/reuse.hpp"
+#include "support/paths.hpp"
 #include "vcp/base/text/encoding.hpp"
 
 namespace vcp::server::samples {
@@ -125,7 +126,7 @@ std::vector<std::string> current_lines() {
 }
 
 TEST(RecordedRuns, KeepTheirKeysFeaturesLeasesAndReceipts) {
-  std::ifstream file(VCP_RECORDED_RUNS);
+  std::ifstream file(in_tests("server/receipts/recorded_runs.txt"));
   std::string recorded;
   for (const std::string& line : current_lines()) {
     ASSERT_TRUE(std::getline(file, recorded)) << "not recorded: " << line;

@@ -9,6 +9,7 @@
 
 #include "record_kinds.hpp"
 #include "records/codec.hpp"
+#include "support/paths.hpp"
 #include "vcp/base/text/encoding.hpp"
 
 // records/VERSION.txt holds the records that each version wrote, one per line: the kind, then the
@@ -19,7 +20,7 @@ namespace {
 constexpr int kOfEachKind = 4;
 
 std::string file_of(int version) {
-  return VCP_RECORDS_DIRECTORY "/" + std::to_string(version) + ".txt";
+  return in_tests("server/records/samples/" + std::to_string(version) + ".txt");
 }
 
 using Samples = std::multimap<std::string, std::string>;

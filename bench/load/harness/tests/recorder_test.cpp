@@ -10,12 +10,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const Moment kStart = Moment(1'000s);
+const Moment kBegin = Moment(1'000s);
 
 TEST(Recorder, CountsLatencyWhereARequestWasDueAndTheAnswerWhereItCame) {
-  Recorder recorder("x", kStart);
+  Recorder recorder("x", kBegin);
   const auto length = recorder.interval_length();
-  recorder.answered(kStart, kStart + 2 * length);
+  recorder.answered(kBegin, kBegin + 2 * length);
   ASSERT_EQ(recorder.intervals().size(), 3U);
   EXPECT_EQ(recorder.intervals()[0].latency.max(), 2 * length);
   EXPECT_EQ(recorder.intervals()[0].answered, 0U);
@@ -24,17 +24,17 @@ TEST(Recorder, CountsLatencyWhereARequestWasDueAndTheAnswerWhereItCame) {
 }
 
 TEST(Recorder, RateIsOverTheTimeToTheLastAnswer) {
-  Recorder recorder("x", kStart);
-  for (int i = 1; i <= 100; ++i) recorder.answered(kStart, kStart + i * 20ms);
+  Recorder recorder("x", kBegin);
+  for (int i = 1; i <= 100; ++i) recorder.answered(kBegin, kBegin + i * 20ms);
   EXPECT_EQ(recorder.elapsed(), 2s);
   EXPECT_DOUBLE_EQ(recorder.rate(), 50);
 }
 
-TEST(Recorder, OfNothingHasNoRate) { EXPECT_EQ(Recorder("x", kStart).rate(), 0); }
+TEST(Recorder, OfNothingHasNoRate) { EXPECT_EQ(Recorder("x", kBegin).rate(), 0); }
 
 TEST(Recorder, WidensIntervalsAndLosesNothing) {
-  Recorder recorder("x", kStart);
-  for (int i = 0; i < 5'000; ++i) recorder.answered(kStart + i * 10ms, kStart + i * 10ms + 1ms);
+  Recorder recorder("x", kBegin);
+  for (int i = 0; i < 5'000; ++i) recorder.answered(kBegin + i * 10ms, kBegin + i * 10ms + 1ms);
   const auto& intervals = recorder.intervals();
   EXPECT_LE(intervals.size(), Recorder::kMaxIntervals);
   EXPECT_GE(intervals.size(), Recorder::kMaxIntervals / 2);
@@ -46,7 +46,7 @@ TEST(Recorder, WidensIntervalsAndLosesNothing) {
 }
 
 TEST(Recorder, CountsFailuresByReason) {
-  Recorder recorder("x", kStart);
+  Recorder recorder("x", kBegin);
   recorder.failed("status 503");
   recorder.failed("status 503");
   recorder.failed("timed out");

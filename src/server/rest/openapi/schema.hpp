@@ -19,19 +19,19 @@ namespace vcp::rest {
 /// members.
 class Schema {
  public:
-  [[nodiscard]] static Schema any();
-  [[nodiscard]] static Schema boolean();
-  [[nodiscard]] static Schema integer();
-  [[nodiscard]] static Schema number();
-  [[nodiscard]] static Schema string();
-  [[nodiscard]] static Schema array(const Schema& items);
-  [[nodiscard]] static Schema object();
+  [[nodiscard, gnu::cold]] static Schema any();
+  [[nodiscard, gnu::cold]] static Schema boolean();
+  [[nodiscard, gnu::cold]] static Schema integer();
+  [[nodiscard, gnu::cold]] static Schema number();
+  [[nodiscard, gnu::cold]] static Schema string();
+  [[nodiscard, gnu::cold]] static Schema array(const Schema& items);
+  [[nodiscard, gnu::cold]] static Schema object();
 
   /// Returns the schema of a string that must be one of `names`.
-  [[nodiscard]] static Schema choice(std::span<const std::string_view> names);
+  [[nodiscard, gnu::cold]] static Schema choice(std::span<const std::string_view> names);
 
   /// Returns a reference to the schema that Endpoints::define registered as `name`.
-  [[nodiscard]] static Schema named(std::string_view name);
+  [[nodiscard, gnu::cold]] static Schema named(std::string_view name);
 
   Schema(const Schema& other);
   Schema(Schema&& other) noexcept;

@@ -90,8 +90,7 @@ std::vector<std::string> warnings_of(const FlJobView& view, const std::optional<
   if (best && (!names.empty() || is_choice_stuck(job, best->choice.model))) {
     warnings.push_back(
         "keep_best cannot compare later models with its choice, so they neither win nor end the "
-        "job, "
-        "because some clients report no finite " +
+        "job, because some clients report no finite " +
         json::quote(job.terms.keep_best->metric) + " or no longer evaluate" + names);
   }
   return warnings;

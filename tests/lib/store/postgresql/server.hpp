@@ -15,6 +15,7 @@
 
 #include "lib/store/directory.hpp"
 #include "postgresql/libpq/connection.hpp"
+#include "support/paths.hpp"
 
 namespace vcp::store {
 
@@ -63,7 +64,7 @@ class PostgresServer {
   }
 
   void start() {
-    std::string program = VCP_TEST_POSTGRESQL;
+    std::string program = in_tests("postgresql");
     std::string directory = directory_.path();
     std::string quiet = "log_min_messages=panic";
     const std::array<char*, 4> arguments = {program.data(), directory.data(), quiet.data(),

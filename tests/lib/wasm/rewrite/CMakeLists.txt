@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # These tests compare the rewriting pass with an oracle: Wasmtime's own fuel and NaN pass.
-find_package(Wasmtime REQUIRED)
-
 file(GLOB oracle_sources CONFIGURE_DEPENDS oracle/*.cpp)
 add_library(wasm_oracle OBJECT ../main.cpp ../sandbox.cpp ${oracle_sources})
 target_link_libraries(wasm_oracle PUBLIC vcp::wasm Wasmtime::Wasmtime vcp_test_main)
 target_include_directories(wasm_oracle PUBLIC "${CMAKE_SOURCE_DIR}/src/lib/wasm")
+vcp_runs_rarely(wasm_oracle)
 
 vcp_test_program(wasm_rewrite LINKS wasm_oracle
                  SOURCES anchors_test.cpp browser_test.cpp floats_test.cpp instantiation_test.cpp
@@ -13,8 +12,6 @@ vcp_test_program(wasm_rewrite LINKS wasm_oracle
 # Without the examples, the entry wasm.examples fails.
 if(TARGET examples)
   target_sources(test_wasm_rewrite PRIVATE examples_test.cpp)
-  target_compile_definitions(test_wasm_rewrite
-                             PRIVATE "VCP_EXAMPLES_DIRECTORY=\"${CMAKE_BINARY_DIR}/examples\"")
   add_dependencies(test_wasm_rewrite examples)
 endif()
 

@@ -3,17 +3,18 @@
 #include <gtest/gtest.h>
 
 #include "oracle/commands.hpp"
+#include "support/paths.hpp"
 
 namespace vcp::wasm {
 namespace {
 
 TEST(RewrittenExamples, WordCountAgreesWithTheOracle) {
-  expect_same_command(VCP_EXAMPLES_DIRECTORY "/wordcount.wasm",
+  expect_same_command(in_build("examples/wordcount.wasm"),
                       {.argv = {"3"}, .input = "One fish, two fish.\nRed fish, blue fish, one."});
 }
 
 TEST(RewrittenExamples, Sha256AgreesWithTheOracle) {
-  expect_same_command(VCP_EXAMPLES_DIRECTORY "/sha256.wasm", {.input = "some bytes"});
+  expect_same_command(in_build("examples/sha256.wasm"), {.input = "some bytes"});
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "lib/wasm/data_directory.hpp"
 #include "lib/wasm/sandbox.hpp"
+#include "support/paths.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -15,7 +16,7 @@ TEST_F(DataDirectory, IsReadByAProgramInC) {
   std::string many;
   for (int i = 0; i < 10'000; ++i) many += std::to_string(i % 100) + '\n';
   write("c.csv", many);
-  std::ifstream file(VCP_COLUMNS_PROGRAM, std::ios::binary);
+  std::ifstream file(in_build("tests/lib/wasm/columns.wasm"), std::ios::binary);
   const std::string program{std::istreambuf_iterator<char>(file), {}};
   Invocation call = invocation();
   call.argv = {"/data"};

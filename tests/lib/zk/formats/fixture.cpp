@@ -5,6 +5,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "support/paths.hpp"
+
 namespace vcp::zk::fixture {
 namespace {
 
@@ -32,7 +34,7 @@ Json to_json(const Fp2& a) { return Json::array({a.c0.to_decimal(), a.c1.to_deci
 }  // namespace
 
 std::string load_text(const std::string& path) {
-  std::ifstream file(std::string(VCP_ZK_DATA_DIRECTORY) + "/" + path, std::ios::binary);
+  std::ifstream file(in_tests("lib/zk/data/" + path), std::ios::binary);
   EXPECT_TRUE(file) << path;
   std::ostringstream text;
   text << file.rdbuf();
