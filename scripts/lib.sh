@@ -52,7 +52,22 @@ build() {
 
 # configure PRESET: configures once; afterwards Ninja does it when a CMake file has changed.
 configure() {
-  [ -e "$root/build/$1/build.ninja" ] || (cd "$root" && cmake --preset "$1")
+  [ -e "$root/build/$1/build.ninja" ] || reconfigure "$1"
+}
+
+# reconfigure PRESET [OPTION...]
+reconfigure() {
+  local options=("${@:2}")
+  # After a failed attempt, CMake would keep to the compiler that it found then.
+  [ -e "$root/build/$1/build.ninja" ] || options+=(--fresh)
+  # Other compilers warn of other things, which should not stop their users.
+  is_debian 'bookworm|trixie' || options+=(-DCMAKE_COMPILE_WARNING_AS_ERROR=OFF)
+  (cd "$root" && cmake --preset "$1" "${options[@]}")
+}
+
+# is_debian CODENAMES: whether this is one of these releases, which "|" separates.
+is_debian() {
+  grep -qsxE "VERSION_CODENAME=($1)" /etc/os-release
 }
 
 # programs PRESET PATTERN: the programs of a configured preset whose names match, as targets of build.

@@ -1,29 +1,74 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the output of quickstart's build, and reports its progress and the remaining time.
+"""Runs quickstart's build with its output in a log, and reports the remaining time.
 
-    ... | scripts/progress.py CORES
+    scripts/progress.py LOG COMMAND...
 
-Counting steps would mislead: one crate in a hundred takes half of Wasmtime's build time. So the
-estimate starts from the time that this machine takes to compile a small sample.
+Counting steps would mislead, because Wasmtime is one step and over a third of the work. So this
+compares the processor time that the build has used with what it should need, judging by the time
+that this machine takes to compile a small sample.
 """
 
-import math
 import os
 import re
 import subprocess
 import sys
-import threading
 import time
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
 
 REPORT_SECONDS = 30
 
 SAMPLE = b'#include <regex>\nstd::regex sample("");\n'
-# Each part's CPU time as a multiple of the sample's, and how many cores the part can use. The
-# sample is compiled alongside the build.
-WASMTIME_COST, WASMTIME_CORES = 100, 1.8
-OWN_COST, OWN_CORES = 105, 7
-OWN_STEPS = 57
+# Processor times as multiples of the sample's: all of Wasmtime, the part of it that no further core
+# can shorten, all steps of our own code, and the largest of those.
+WASMTIME_COST, WASMTIME_CHAIN = 110, 55
+OWN_COST, LARGEST_STEP = 170, 28
+STEPS = 97
+
+
+@dataclass
+class Progress:
+    """The state of a build. Times are in seconds."""
+
+    sample: float
+    elapsed: float = 0
+    used: float = 0  # processor time
+    done: int = 0
+    steps: int = STEPS
+    builds_wasmtime: bool = False
+
+    def seconds_left(self) -> int:
+        """Estimates the remaining time from the share of the machine that the build has had.
+
+        >>> two_cores = Progress(3, elapsed=60, used=120, builds_wasmtime=True).seconds_left()
+        >>> Progress(3, elapsed=120, used=120, builds_wasmtime=True).seconds_left() / two_cores
+        2.0
+        >>> Progress(3, elapsed=60, used=120).seconds_left() < two_cores
+        True
+
+        Many cores still wait for Wasmtime, and steps that ccache had take no time.
+
+        >>> many_cores = Progress(1, elapsed=5, used=200, builds_wasmtime=True)
+        >>> many_cores.seconds_left() + 5 == WASMTIME_CHAIN
+        True
+        >>> Progress(1, elapsed=5, used=5, done=STEPS - 1).seconds_left() == LARGEST_STEP
+        True
+        """
+        work = self.sample * OWN_COST * self.steps / STEPS - self.used
+        chain = 0.0
+        if self.builds_wasmtime:
+            work += self.sample * WASMTIME_COST
+            chain = self.sample * WASMTIME_CHAIN - self.elapsed
+        else:
+            work = min(work, self.sample * LARGEST_STEP * (self.steps - self.done))
+        return round(max(work * self.elapsed / max(self.used, 1), chain, 0))
+
+    def __str__(self) -> str:
+        minutes = max(round(self.seconds_left() / 60), 1)
+        return f"step {self.done} of {self.steps}, about {minutes} min left"
 
 
 def time_sample() -> float:
@@ -32,76 +77,58 @@ def time_sample() -> float:
     return os.times().children_user + os.times().children_system
 
 
-class Build:
-    """The progress of the build, as parsed from its output. Times are in seconds.
-
-    >>> build = Build(cores=2, now=0)
-    >>> build.take("   Compiling syn v2.0.1", now=1), build.take("error: no", now=2)
-    (True, False)
-    >>> build.report(now=60, sample=5)
-    'Wasmtime, crate 1 (syn): about 9 min left'
-    >>> build.take("[1/55] Building", now=300) and build.take("[44/55] Linking", now=500)
-    True
-    >>> build.report(now=500, sample=5)
-    'Ambient VCP, step 44 of 55: about 1 min left'
-
-    If the build is slower than the sample predicted, the estimate uses its actual pace.
-
-    >>> build.report(now=2700, sample=5)
-    'Ambient VCP, step 44 of 55: about 10 min left'
-    """
-
-    def __init__(self, cores: int, now: float) -> None:
-        self.cores = cores
-        self.part_began = now
-        self.crates: list[str] = []
-        self.done, self.steps = 0, OWN_STEPS
-
-    def take(self, line: str, now: float) -> bool:
-        """Returns whether the line is just a progress line from Cargo or Ninja."""
-        if crate := re.match(r" +Compiling (\S+)", line):
-            self.crates.append(crate[1])
-        elif step := re.match(r"\[(\d+)/(\d+)\] ", line):
-            if self.done == 0:
-                self.part_began = now
-            self.done, self.steps = int(step[1]), int(step[2])
-        else:
-            return False
-        return True
-
-    def report(self, now: float, sample: float) -> str:
-        spent = now - self.part_began
-        left = sample * OWN_COST * self.steps / OWN_STEPS / min(self.cores, OWN_CORES)
-        where = "Preparing"
-        if self.done:
-            where = f"Ambient VCP, step {self.done} of {self.steps}"
-            left = max(left - spent, spent * (self.steps - self.done) / self.done)
-        elif self.crates:
-            where = f"Wasmtime, crate {len(self.crates)} ({self.crates[-1]})"
-            left += max(sample * WASMTIME_COST / min(self.cores, WASMTIME_CORES) - spent, 0)
-        return f"{where}: about {math.ceil(left / 60)} min left"
+def family_of(pid: int) -> Iterator[tuple[str, float]]:
+    """Yields the name and the processor time of a process and of each of its descendants. The time
+    includes that of children that have ended."""
+    processes = {}
+    for file in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError):  # The process has just ended.
+            name, _, rest = file.read_text(errors="replace").partition("(")[2].rpartition(")")
+            fields = rest.split()  # proc(5) lists them, from `state` on.
+            processes[int(file.parent.name)] = name, int(fields[1]), sum(map(int, fields[11:15]))
+    family = [pid] if pid in processes else []
+    while family:
+        member = family.pop()
+        name, _, ticks = processes[member]
+        yield name, ticks / os.sysconf("SC_CLK_TCK")
+        family += [child for child, (_, parent, _) in processes.items() if parent == member]
 
 
-def keep_reporting(build: Build, ended: threading.Event) -> None:
-    sample = 0.0
-    while not ended.wait(REPORT_SECONDS):
-        sample = sample or time_sample()
-        print(f"        {build.report(time.monotonic(), sample)}", flush=True)
+def ends_soon(build: subprocess.Popen[bytes]) -> bool:
+    with suppress(subprocess.TimeoutExpired):
+        build.wait(REPORT_SECONDS)
+    return build.returncode is not None
 
 
-def main(cores: str) -> None:
-    build, ended = Build(int(cores), time.monotonic()), threading.Event()
-    threading.Thread(target=keep_reporting, args=(build, ended)).start()
+def report_on(build: subprocess.Popen[bytes], log: Path) -> None:
+    began, progress = time.monotonic(), None
+    # On a terminal, each report replaces the last one.
+    end = "\x1b[K\r" if sys.stdout.isatty() else "\n"
+    while not ends_soon(build):
+        progress = progress or Progress(time_sample())
+        family = list(family_of(build.pid))
+        progress.elapsed = time.monotonic() - began
+        progress.used = sum(seconds for _, seconds in family)
+        progress.builds_wasmtime |= any(name == "cargo" for name, _ in family)
+        if counts := re.findall(rb"^\[(\d+)/(\d+)\] ", log.read_bytes(), re.MULTILINE):
+            progress.done, progress.steps = map(int, counts[-1])
+        print(f"        {progress}", end=end, flush=True)
+    print(end=end.strip("\n"))
+
+
+def main(log: str, *command: str) -> int:
+    with open(log, "ab") as output:
+        build = subprocess.Popen(command, stdout=output, stderr=output,
+                                 env=os.environ | {"NINJA_STATUS": "[%f/%t] "})
     try:
-        for raw in sys.stdin.buffer:
-            line = raw.decode(errors="replace")
-            if not build.take(line, time.monotonic()):
-                print(line, end="", flush=True)
-    except KeyboardInterrupt:
-        sys.exit(130)
+        report_on(build, Path(log))
     finally:
-        ended.set()
+        build.terminate()
+    return build.wait()
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    try:
+        sys.exit(main(*sys.argv[1:]))
+    except KeyboardInterrupt:
+        sys.exit(130)

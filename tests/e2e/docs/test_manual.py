@@ -40,7 +40,6 @@ def prepare_verification(reader):
 
 
 PREPARE = {
-    "README.md": lambda reader: reader.has_python_package(),
     "docs/guides/command-line.md": lambda reader: reader.has_programs("report"),
     "docs/guides/many-tasks.md": prepare_many_tasks,
     "docs/guides/receipts.md":

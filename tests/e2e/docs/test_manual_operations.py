@@ -74,8 +74,8 @@ class Terminal(Shell):
     def __init__(self, machine, debs):
         super().__init__(machine.prefix(), timeout=TIMEOUT_SEC)
         self.machine = machine
-        machine.copy(debs, "build/pgo")
-        machine.run("ln -s build/pgo/*.deb .")
+        machine.copy(debs, "build/dist")
+        machine.run("ln -s build/dist/*.deb .")
 
     def install_coordinator(self):
         self.run_block(section(COORDINATOR, "From the package")[0])

@@ -47,6 +47,15 @@ def test_every_slow_page_has_a_test():
     assert [page for page in contents.SLOW if f'reader.follow("{page}"' not in source] == []
 
 
+def test_the_readme(reader):
+    give_wheels(reader)
+    give_python_interpreter(reader)
+    built = reader.checkout / "build/release"
+    succeed(built / "bin/vcp", "modules", "add", built / "examples/wordcount.wasm",
+            "--name", "wordcount", env=reader.env)
+    reader.follow("README.md")
+
+
 def test_the_readme_of_the_python_package(reader):
     give_python_interpreter(reader)
     reader.has_python_package()

@@ -7,7 +7,7 @@ def _in(folder, names):
 
 
 # test_manual.py
-QUICK = ["README.md", "SECURITY.md", "examples/README.md",
+QUICK = ["SECURITY.md", "examples/README.md",
          *_in("docs", "README concepts release-notes tutorial"),
          *_in("docs/guides",
               "checkpoints command-line many-tasks receipts rest verification web-page"),
@@ -17,7 +17,7 @@ QUICK = ["README.md", "SECURITY.md", "examples/README.md",
                  sandbox segments""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
-SLOW = ["clients/python/README.md", "docs/reference/libraries.md",
+SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",
         *_in("docs/guides", """checking-rounds circuits federated-learning flower programs proving
                                python record-privacy secure-aggregation statistics webhooks""")]
 

@@ -74,7 +74,7 @@ class Interpreter:
 
     def read(self) -> bytes:
         """Returns the module. If the package comes from a checkout, builds an interpreter of the
-        default version when necessary, which takes minutes. The others can take hours."""
+        default version when necessary, which is slow. The others can take hours."""
         if (content := self.pinned_copy()) is not None:
             return content
         if checkout := next(_checkouts(), None):
@@ -103,7 +103,8 @@ class Interpreter:
 
     def _build(self, checkout: Path) -> None:
         command = [str(checkout / "interpreter" / "build"), *self.build_options]
-        notice = f"ambient_vcp: running {' '.join(command)}; the first build takes minutes"
+        duration = "can take half an hour or more" if self.provides else "takes minutes"
+        notice = f"ambient_vcp: running {' '.join(command)}; the first build {duration}"
         print(notice, file=sys.stderr, flush=True)
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
         if done.returncode not in (0, OTHER_HASH):
