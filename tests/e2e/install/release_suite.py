@@ -22,6 +22,7 @@ from harness.postgresql.shared import Database
 from harness.programs import HEARTBEAT_INTERVAL, Daemon, NodeAgent, Programs
 from harness.stretches import travellers
 from harness.stretches.turns import Turns
+from harness.tools.inference import inference_program
 from harness.tools.packages import CACHE, installed, succeed
 
 DIST = Path(__file__).resolve().parents[3] / "build" / "dist"
@@ -155,6 +156,10 @@ def assert_offers_both_architectures(daemon: Daemon) -> None:
 def wheel() -> Path:
     [found] = DIST.glob("ambient_vcp-*-manylinux_*_x86_64.whl")
     return found
+
+
+def test_the_release_has_the_inference_program() -> None:
+    assert (DIST / "infer.wasm").read_bytes() == inference_program().read_bytes()
 
 
 def test_the_checksums_cover_every_file() -> None:

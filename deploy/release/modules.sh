@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash disable=SC2154
+# Adds the WebAssembly modules of a release to $dist. To be sourced after debian.sh.
+
+add_inference_program() {
+  # Everything else can be built with Debian's Rust.
+  if ! command -v rustup >/dev/null; then
+    say 'WARNING: this release will lack infer.wasm, which needs Rust from https://rustup.rs'
+    return
+  fi
+  say 'Building the inference program'
+  logged "$root/clients/inference/build" "$dist"
+}
+
+add_interpreters() {
+  local option
+  for option in '' --numpy --pandas --3.13 --3.13-numpy --scipy --sklearn; do
+    say "Building the Python interpreter $option"
+    # This also fails if the module lacks the hash that the package expects.
+    logged "$root/clients/python/interpreter/build" $option
+  done
+  cp "$root"/clients/python/src/ambient_vcp/python*.wasm "$dist"
+  say 'Building QuickJS'
+  logged "$root/examples/javascript/build" "$cache/javascript"
+  cp "$cache/javascript/js.wasm" "$dist"
+}
