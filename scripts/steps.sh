@@ -2,20 +2,23 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The steps of scripts/test, which sources this file. A step is a function step_NAME that fails on a
 # finding. Since a step may be interrupted, it also reports each finding immediately, either in a
-# line that begins with "FAILED: " or in a file in the directory $VCP_FINDINGS.
+# line that begins with "FAILED: " or in a file in the directory $VCP_FINDINGS. Their order
+# changes, so each step builds what it needs.
 
 plain_steps=(build quick)
-# The sanitizers come early, so that a slow machine reaches them within the time limit.
-all_steps=(sources build quick asan tsan slow tidy instructions compile fuzz package inference)
-long_steps=("${all_steps[@]}" repeats cmake suites browsers peers calls models learning wheels
+# This is the order on a machine without verdicts. The sanitizers come early, so that a slow one
+# reaches them within the time limit.
+all_steps=(sources build quick api asan tsan slow tidy instructions compile fuzz package inference)
+long_steps=("${all_steps[@]}" costly repeats cmake suites browsers peers calls models learning wheels
   science scipy buckets surviving toolchain clusters release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
-required_steps=(sources build quick)
+required_steps=(sources build quick api)
 
 declare -A titles=(
   [sources]='Format, linters and types'
   [build]='The build'
-  [quick]='The quick tests'
+  [quick]="Unit tests, the simulation, and each feature's main path"
+  [api]='Most other black-box tests'
   [tidy]='clang-tidy'
   [slow]='The slow tests'
   [compile]='Compiling benchmarks and fuzz targets'
@@ -25,6 +28,7 @@ declare -A titles=(
   [package]='Packages and systemd'
   [inference]='The inference program, with a tiny model for each job'
   [tsan]='ThreadSanitizer'
+  [costly]='The costliest cases of the slow tests'
   [repeats]='Black-box tests again, over TLS and on PostgreSQL'
   [cmake]='A plain CMake build without optional libraries'
   [suites]="WebAssembly's own test suites"
@@ -47,9 +51,9 @@ declare -A titles=(
 
 # run_ctest PRESET OPTION...: prints a line for each test program, and the output of those that fail.
 run_ctest() {
-  local directory=$root/build/$1 status=0 at_once=$jobs
+  local directory=$root/build/$1 status=0 at_once=$((jobs + 1))
   # Black-box tests wait for half of their time, unless a sanitizer slows the programs down.
-  [ "$1" != release ] || at_once=$((jobs + (jobs + 1) / 2))
+  [ "$1" != release ] || at_once=$((2 * jobs))
   shift
   ctest --test-dir "$directory" --parallel "$at_once" --output-on-failure --no-tests=error \
     --no-label-summary "$@" |
@@ -82,11 +86,17 @@ step_sources() {
 }
 
 step_build() {
-  build release
+  build release quick_tests
 }
 
 step_quick() {
-  run_ctest release --label-exclude 'slow|systemd|repeat'
+  build release quick_tests
+  run_ctest release --label-regex quick
+}
+
+step_api() {
+  build release
+  run_ctest release --label-exclude 'quick|slow|systemd|repeat'
 }
 
 step_tidy() {
@@ -95,7 +105,17 @@ step_tidy() {
 }
 
 step_slow() {
+  build release
+  VCP_TESTS_SHARED_DIR=$(mktemp -d) && export VCP_TESTS_SHARED_DIR
+  trap 'rm -rf "$VCP_TESTS_SHARED_DIR"' EXIT
   run_ctest release --label-regex slow
+}
+
+step_costly() {
+  local files
+  build release
+  mapfile -t files < <(grep -lF mark.costly "$root"/tests/e2e/*/test_*.py)
+  "$python" -m pytest -q -m costly "${files[@]}" --bin-dir "$root/build/release/bin"
 }
 
 step_compile() {
@@ -104,6 +124,7 @@ step_compile() {
 }
 
 step_instructions() {
+  build release vcpd vcp-load
   "$python" "$root/bench/load/instructions.py" --bin-dir "$root/build/release/bin" --check
 }
 
@@ -118,6 +139,7 @@ step_fuzz() {
 }
 
 step_package() {
+  build release
   "$root/scripts/check-packages"
   run_ctest release --label-regex systemd
 }

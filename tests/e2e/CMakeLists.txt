@@ -3,6 +3,10 @@
 # none can be forgotten. By hand:
 #   python3 -m pytest tests/e2e --bin-dir build/release/bin [-k NAME] [-x]
 
+# A plain scripts/test runs these: the main path of each feature that needs no database, browser,
+# bucket or interpreter. `manual` follows the tutorial and the guides.
+set(quick circuits demand fl_nodes fl_training invitations manual model_clients pipelines proven
+          python_maps quickstart reuse sets stretches tasks tokens upgrade verification webhooks)
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
          page_history page_operator page_submitter page_views
@@ -10,7 +14,7 @@ set(slow bucket_content client_failover clients cmake compiled_circuits database
          snapshot startup_matrix tab tab_node tab_stretches timeouts wheel witnesses_takeover
          direct s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
-         webhook_delivery webhook_guard webhook_takeover webhooks)
+         webhook_delivery webhook_guard webhook_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared bucket_content
@@ -30,8 +34,9 @@ function(api_test name)
   cmake_parse_arguments(arg "" "" "LABELS;SUBJECTS;OPTIONS" ${ARGN})
   list(TRANSFORM arg_SUBJECTS REPLACE "(.+)" "*/test_\\1.py")
   file(GLOB files ${arg_SUBJECTS})
+  # Without -B, Python keeps the bytecode of the tests and of packages such as SciPy.
   add_test(NAME api.${name}
-           COMMAND Python3::Interpreter -B -m pytest -q ${files} ${arg_OPTIONS}
+           COMMAND Python3::Interpreter -m pytest -q -m "not costly" ${files} ${arg_OPTIONS}
                    --bin-dir "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
   # The limit only ends a test that hangs; the tests bound their own waits.
   set(timeout 1200)
@@ -40,6 +45,8 @@ function(api_test name)
   endif()
   set_tests_properties(api.${name} PROPERTIES TIMEOUT ${timeout} LABELS "api;${arg_LABELS}")
 endfunction()
+
+add_dependencies(quick_tests vcp vcp-node vcpd)
 
 file(GLOB subjects CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */test_*.py)
 list(TRANSFORM subjects REPLACE "^.*/test_(.+)\\.py$" "\\1")
@@ -53,7 +60,7 @@ endif()
 
 foreach(subject IN LISTS subjects)
   set(labels "")
-  foreach(label slow durability lifetimes)
+  foreach(label quick slow durability lifetimes)
     if(subject IN_LIST ${label})
       list(APPEND labels ${label})
     endif()
@@ -67,7 +74,8 @@ api_test(cli.tls SUBJECTS cli OPTIONS --tls)
 api_test(more.tls LABELS repeat SUBJECTS circuits fl_nodes OPTIONS --tls)
 
 # The longest entries start first, so that no core is idle at the end of a step.
-foreach(subject manual_slow outages database_faults lost_commits cheating witnesses python_exit)
+foreach(subject manual_slow tab_node lost_commits database_faults outages timeouts tab page page_submitter
+                page_history page_views obstacles preparing takeover witnesses manual)
   if(subject IN_LIST subjects)
     set_tests_properties(api.${subject} PROPERTIES COST 100)
   endif()

@@ -10,11 +10,11 @@ pytest.register_assert_rewrite("harness.expect", "harness.tasks", "harness.node"
 
 from harness.identity import Identity  # noqa: E402
 from harness.node import FakeNode  # noqa: E402
-from harness.programs import NO_LOGIN, Daemon, NodeAgent, Programs  # noqa: E402
+from harness.programs import NO_LOGIN, SHARING, Daemon, NodeAgent, Programs  # noqa: E402
 from harness.postgresql.shared import Database  # noqa: E402
 from harness.tools.s3 import SERVERS  # noqa: E402
 
-pytest_plugins = ["harness.addresses", "harness.verdicts"]
+pytest_plugins = ["harness.addresses", "harness.times", "harness.verdicts"]
 
 os.environ.update(NO_LOGIN)  # for the Python package in this process and in its children
 
@@ -130,7 +130,7 @@ def make_node(server, names):
 @pytest.fixture(scope="module")
 def real_node(server, programs, tmp_path_factory):
     """A vcp-node that serves the shared server."""
-    agent = NodeAgent(programs, tmp_path_factory.mktemp("node"), server)
+    agent = NodeAgent(programs, tmp_path_factory.mktemp("node"), server, args=SHARING)
     agent.start()
     yield agent
     programs.end(agent)

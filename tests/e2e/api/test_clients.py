@@ -61,6 +61,7 @@ def test_openapi_python_client(python, session, tmp_path):
     works(run(python / "python", script, *told))
 
 
+@pytest.mark.costly
 def test_openapi_generator(python, session, tmp_path):
     assert shutil.which("java"), "openapi-generator needs Java: run scripts/install-dependencies"
     document, told = session

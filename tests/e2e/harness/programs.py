@@ -23,6 +23,10 @@ HEARTBEAT_INTERVAL = "VCP_HEARTBEAT_INTERVAL_MS"
 # Hides the login of the person who runs the tests. Nobody can create this file.
 NO_LOGIN = {"VCP_LOGIN_FILE": "/dev/null/login.json"}
 
+# In the step `slow`, nodes with these flags compile each interpreter only once between them.
+_SHARED_DIR = os.environ.get("VCP_TESTS_SHARED_DIR")
+SHARING = ["--shared-dir", _SHARED_DIR] if _SHARED_DIR else []
+
 
 class Programs:
     """Where the programs are, and everything that was started from there.

@@ -97,6 +97,7 @@ def test_every_installed_header_stands_alone(prefix, tmp_path):
         run("c++", "-std=c++23", "-fsyntax-only", "-I", prefix / "include", source)
 
 
+@pytest.mark.costly
 def test_a_project_fetches_the_libraries(tmp_path):
     """Compiles one library and the project's own file, which needs the libraries' settings."""
     build = tmp_path / "build"

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The verdicts of scripts/test, with fake steps in place of the real ones."""
 
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -11,7 +12,7 @@ SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 
 # `time_passes` advances the script's clock past its time limit, so that no test has to wait.
 STEPS = """
-plain_steps=(build first second) all_steps=(build) long_steps=(build) required_steps=(build)
+plain_steps=(build) all_steps=(build first second) long_steps=(build) required_steps=(build)
 declare -A titles=([build]=Build [first]=First [second]=Second)
 trap 'SECONDS=99999' USR1
 time_passes() { kill -USR1 $$; }
@@ -23,18 +24,21 @@ step_second() { echo 'the second step ran'; }
 
 @pytest.fixture
 def run_steps(tmp_path):
-    scripts = tmp_path / "scripts"
-    scripts.mkdir()
+    scripts = tmp_path / "checkout/scripts"
+    scripts.mkdir(parents=True)
     for name in ("test", "lib.sh"):
         shutil.copy(SCRIPTS / name, scripts)
     (scripts / "install-dependencies").symlink_to(shutil.which("true"))
-    (tmp_path / ".gitignore").write_text("/build/\n")
-    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (scripts.parent / ".gitignore").write_text("/build/\n")
+    subprocess.run(["git", "init", "--quiet", scripts.parent], check=True)
 
-    def run(first, build="true"):
-        (scripts / "steps.sh").write_text(STEPS % {"build": build, "first": first})
-        done = subprocess.run([scripts / "test", "--minutes", "75"], capture_output=True,
-                              text=True, timeout=120, check=False)
+    def run(first, *options, build="true", checkout="checkout"):
+        (tmp_path / checkout / "scripts/steps.sh").write_text(
+            STEPS % {"build": build, "first": first})
+        done = subprocess.run(
+            [tmp_path / checkout / "scripts/test", "--all", "--minutes", "75", *options],
+            env=os.environ | {"XDG_CACHE_HOME": str(tmp_path / "cache")},
+            capture_output=True, text=True, timeout=120, check=False)
         return done.returncode, done.stdout.splitlines()
 
     return run
@@ -73,5 +77,46 @@ def test_only_steps_that_passed_are_remembered(run_steps):
     run_steps("false")
     status, lines = run_steps("false")
     assert status == 1
-    assert "Passed: Second (earlier; nothing has changed since)" in lines
+    assert titles("Reused", lines) == ["Second"]
     assert "the second step ran" in run_steps("true")[1]
+
+
+def titles(verdict, lines):
+    return [line.split()[1] for line in lines if line.startswith(f"{verdict}: ")]
+
+
+def test_another_checkout_reuses_verdicts_but_runs_the_plain_steps(run_steps, tmp_path):
+    shutil.copytree(tmp_path / "checkout", tmp_path / "clone", symlinks=True)
+    run_steps("true")
+    _, lines = run_steps("true", checkout="clone")
+    assert (titles("Passed", lines), titles("Reused", lines)) == (["Build"], ["First", "Second"])
+
+
+def test_a_failure_withdraws_an_earlier_pass(run_steps, tmp_path):
+    step = f"test ! -e {tmp_path}/broken"
+    assert run_steps(step)[0] == 0
+    (tmp_path / "broken").touch()
+    assert run_steps(step, "--again")[0] == run_steps(step)[0] == 1
+
+
+def test_a_pass_is_not_stored_if_a_file_changed_meanwhile(run_steps, tmp_path):
+    run_steps("touch $root/new")
+    (tmp_path / "checkout/new").unlink()
+    assert "First" in titles("Passed", run_steps("touch $root/new")[1])
+
+
+def test_nothing_is_reused_without_git(run_steps, tmp_path):
+    shutil.rmtree(tmp_path / "checkout/.git")
+    run_steps("true")
+    assert titles("Passed", run_steps("true")[1]) == ["Build", "First", "Second"]
+
+
+def test_the_step_with_the_oldest_verdict_runs_first(run_steps):
+    run_steps("true")
+    run_steps("true", "--step", "first")
+    assert titles("Passed", run_steps(": changed")[1]) == ["Build", "Second", "First"]
+
+
+def test_a_step_that_never_finishes_leaves_the_others_their_turn(run_steps):
+    run_steps("time_passes; sleep 600")
+    assert titles("Passed", run_steps("time_passes; sleep 600")[1]) == ["Build", "Second"]

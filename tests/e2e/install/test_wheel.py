@@ -57,6 +57,7 @@ def test_a_wheel_works(python, daemon, tmp_path):
     assert installed_version(python) == daemon.anonymous.get("health").json()["version"]
 
 
+@pytest.mark.costly
 def test_a_source_distribution_works_away_from_the_checkout(python, daemon, tmp_path):
     succeed(python, "-m", "hatchling", "build", "--target", "sdist", "--directory", tmp_path,
             cwd=ROOT / "clients" / "python")
@@ -66,6 +67,7 @@ def test_a_source_distribution_works_away_from_the_checkout(python, daemon, tmp_
     assert installed_version(python) == daemon.anonymous.get("health").json()["version"]
 
 
+@pytest.mark.costly
 def test_a_git_repository_works(python, daemon):
     url = f"ambient-vcp @ git+file://{ROOT}#subdirectory=clients/python"
     pip(python, "install", "--no-deps", "--no-build-isolation", "--force-reinstall", url)

@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 from harness import zk
+from harness.programs import SHARING
 from harness.tools.packages import succeed
 
 from . import pages
@@ -25,7 +26,7 @@ class Reader:
     """
 
     def __init__(self, programs, daemon, start_node, directory):
-        start_node(daemon, node_id="quickstart")
+        start_node(daemon, node_id="quickstart", args=SHARING)
         self.daemon = daemon
         self._start_node = start_node
         self.checkout = directory / "ambient-vcp"

@@ -10,7 +10,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import b64, ok, output_of
 from harness.fakes.relay import Relay
-from harness.programs import NodeAgent
+from harness.programs import HEARTBEAT_INTERVAL, LEASE_TTL, NodeAgent
 from harness.wait import eventually
 
 
@@ -63,7 +63,7 @@ def start_node_behind(programs, tmp_path):
 
 def test_a_node_outlasts_whatever_answers_in_place_of_its_coordinator(
         start_daemon, relay_to, start_node_behind):
-    daemon = start_daemon()
+    daemon = start_daemon(env={LEASE_TTL: "8000", HEARTBEAT_INTERVAL: "2000"})
     relay = relay_to(daemon)
     node = start_node_behind(daemon, relay, args=["--heartbeat-sec", "1"])
     for answer in NOT_THE_COORDINATOR.values():
@@ -71,7 +71,7 @@ def test_a_node_outlasts_whatever_answers_in_place_of_its_coordinator(
         relay.answer(answer)
         eventually(lambda enough=enough: relay.answered >= enough, "the node asking")
     relay.answer(None)
-    # The lease may have gone to a poll that the relay had just cut, which delays it by 30 s.
+    # The lease may have gone to a poll that the relay had just cut, and must then expire.
     task = tasks.completed(daemon.submitter(), modules.echo(), wait=60, input=b64(b"still here"))
     assert output_of(task) == b"still here"
     assert node.running()

@@ -12,6 +12,11 @@ from kill.outages import Troubled
 from kill.run import run
 
 
+def test_each_kind_of_fault_loses_nothing(programs, request, tmp_path):
+    check_ledger(programs, request, tmp_path, len(Troubled.FAULTS))
+
+
+@pytest.mark.costly
 def test_nothing_acknowledged_is_lost_doubled_or_changed(programs, request, tmp_path):
     check_ledger(programs, request, tmp_path, request.config.getoption("--kills"))
 

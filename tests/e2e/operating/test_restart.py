@@ -207,7 +207,8 @@ def test_long_polls_end_and_the_daemon_with_them(daemon):
     assert set(outcomes) <= {200, 201, 503}, outcomes
 
 
-def test_an_open_batch_keeps_what_it_acknowledged(daemon):
+def test_an_open_batch_keeps_what_it_acknowledged(start_daemon):
+    daemon = start_daemon(args=["--drain-timeout-ms", 2000])
     client = daemon.submitter()
     line = tasks.lines(tasks.parked(tasks.upload(client, modules.echo())))
     with daemon.raw() as raw:

@@ -157,6 +157,9 @@ def test_reading_does_not_wait_for_the_client_to_read(server):
         for start in range(0, len(data), 2**20):
             raw.send(chunk(data[start:start + 2**20]))
         raw.send(b"0\r\n\r\n")
+        # Reading through the small buffer would take most of a minute.
+        raw.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2**20)
+        raw.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_WINDOW_CLAMP, 2**20)
         answers = status(raw.response(), 200).ndjson()
     assert [answer["index"] for answer in answers] == list(range(count))
 

@@ -181,6 +181,7 @@ def test_the_views_of_a_full_mesh_are_accessible_and_fit_a_phone(driver, server,
     assert faults == []
 
 
+@pytest.mark.costly
 def test_the_reference_is_accessible_and_fits_a_phone(driver, server):
     page = Page(driver, server)
     driver.get(f"{server.url}/docs")

@@ -128,6 +128,7 @@ print(os.listdir("/out"), os.readlink("/out/link"), os.stat("/out/link"), input(
 """
 
 
+@pytest.mark.costly
 def test_a_python_script_with_files_in_and_out(pair: Pair) -> None:
     outcome = pair.agree(
         python_interpreter().read_bytes(),

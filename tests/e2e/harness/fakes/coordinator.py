@@ -25,6 +25,7 @@ class FakeCoordinator:
         self.answers = {}         # replacement responses, by the last segment of the path
         self.results = queue.Queue()
         self.beats = 0
+        self.held = []  # the leases that the last heartbeat named
         self.asked = []           # the paths of the requests
         self._leases = queue.Queue()
         self._epochs = itertools.count(1)
@@ -84,6 +85,7 @@ class FakeCoordinator:
         if last == "nodes":
             return 201, {"node_id": json.loads(body)["node_id"], "node_token": "vcp_own"}
         if last == "heartbeat":
+            self.held = json.loads(body)["leases"]
             self.beats += 1
             return 200, {"health_score": 50, "node_status": "online", "safe_mode": False,
                          "cancelled": []}
