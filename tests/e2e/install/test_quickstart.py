@@ -54,7 +54,8 @@ def test_it_ends_with_a_verified_result_on_one_screen(quickstart: Quickstart) ->
     assert done.returncode == 0, done.stdout + done.stderr
     lines = [line.strip() for line in done.stdout.splitlines()]
     assert len(lines) <= 24 and "100 the" in lines and "a compiler speaks" not in lines
-    assert "matches: module_id, input, output" in lines
+    [matches] = [line.removeprefix("matches: ") for line in lines if line.startswith("matches: ")]
+    assert {"module_id", "argv", "input", "output"} <= set(matches.split(", "))
     assert lines[-2].startswith("weakest link: rechecked")
 
 
