@@ -24,9 +24,8 @@ endif()
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 find_program(CCACHE ccache)
 if(CCACHE AND NOT DEFINED CMAKE_CXX_COMPILER_LAUNCHER)
-  # ccache's depend mode saves a run of the preprocessor.
   set(_launcher "${CMAKE_COMMAND}" -E env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1
-                CCACHE_DEPEND=1 "${CCACHE}")
+                "${CCACHE}")
   set(CMAKE_C_COMPILER_LAUNCHER ${_launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${_launcher})
 endif()
