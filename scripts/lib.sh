@@ -2,6 +2,7 @@
 # shellcheck shell=bash disable=SC2034
 # What the scripts share: where things are, and how they tell what they do. To be sourced.
 
+unset CDPATH # With it, cd prints the folder.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/ambient-vcp
 jobs=$(nproc)

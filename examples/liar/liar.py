@@ -111,7 +111,7 @@ def compute(mesh: Mesh, number: int) -> int:
                     "--verify=refereed", "--no-wait")
     [result] = json.loads(mesh.vcp("tasks", "wait", task))
     judgements = {it["node_id"]: it["judgement"] for it in mesh.show("tasks", task)["answers"]}
-    remark = "caught: the coordinator's own run differs" if judgements["liar"] == "disputed" else ""
+    remark = "caught by the coordinator's run" if judgements["liar"] == "disputed" else ""
     row = ROW.format(f"{number}!", judgements["honest"], judgements["liar"], result, remark)
     print(row.rstrip(), flush=True)
     return int(result)
@@ -128,8 +128,8 @@ def demonstrate(mesh: Mesh) -> None:
         sys.exit("liar.py: the mesh accepted a wrong result")
     liar = mesh.show("nodes", "liar")
     print(f"\nAll {len(results)} results are right, as Python's math.factorial confirms.")
-    print(f"The liar was caught {liar['disputed']} times. It is on probation until "
-          f"{liar['probation_left']} more answers are confirmed.")
+    print(f"The liar was caught {liar['disputed']} times, and is on probation.")
+    print(f"Its next {liar['probation_left']} answers must be confirmed to end that.")
 
 
 def main() -> None:
@@ -144,7 +144,7 @@ def main() -> None:
             sys.exit(f"liar.py: cannot find {program}; run scripts/quickstart, or see --bin-dir")
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
-    with ExitStack() as cleanup:
+    with suppress(BrokenPipeError), ExitStack() as cleanup:
         demonstrate(Mesh(path, cleanup))
 
 

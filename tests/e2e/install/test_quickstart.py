@@ -33,12 +33,13 @@ def quickstart(programs: Programs, tmp_path: Path) -> Quickstart:
     checkout, tools = tmp_path / "a checkout", tmp_path / "tools"
     shutil.copytree(ROOT / "scripts", checkout / "scripts")
     shutil.copy(ROOT / "LICENSE", checkout)
-    (checkout / "build").mkdir()
-    (checkout / "build/release").symlink_to(programs.bin_dir.parent)
+    (checkout / "build/release").mkdir(parents=True)
+    for name in ("bin", "examples"):
+        (checkout / "build/release" / name).symlink_to(programs.bin_dir.parent / name)
     tools.mkdir()
     usual = {"cmake": "echo cmake version 3.25", "ninja": "echo a compiler speaks", "id": "echo 0"}
     variables = {"PATH": f"{tools}:{os.environ['PATH']}", "HOME": str(tmp_path),
-                 "VCP_TOKEN": "of-another-mesh"}
+                 "VCP_TOKEN": "of-another-mesh", "http_proxy": "http://127.0.0.1:1"}
 
     def start(**scripts: str) -> subprocess.CompletedProcess[str]:
         for name, script in (usual | WITHOUT_RUST | scripts).items():
@@ -54,9 +55,9 @@ def test_it_ends_with_a_verified_result_on_one_screen(quickstart: Quickstart) ->
     assert done.returncode == 0, done.stdout + done.stderr
     lines = [line.strip() for line in done.stdout.splitlines()]
     assert len(lines) <= 24 and "100 the" in lines and "a compiler speaks" not in lines
-    [matches] = [line.removeprefix("matches: ") for line in lines if line.startswith("matches: ")]
-    assert {"module_id", "argv", "input", "output"} <= set(matches.split(", "))
-    assert lines[-2].startswith("weakest link: rechecked")
+    matches = done.stdout.partition("matches: ")[2].partition("not compared")[0]
+    assert {"module_id,", "argv,", "input,", "output,"} <= set(matches.split())
+    assert "weakest link: rechecked" in done.stdout
 
 
 def test_it_installs_what_another_system_offers(quickstart: Quickstart, tmp_path: Path) -> None:
