@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # How much each part of the code is optimised. The default build barely optimises code that runs
-# rarely, which halves the time that it takes to compile. Releases optimise all code.
+# rarely, so that it compiles sooner. Releases optimise all code.
 
 set(VCP_QUICK_BUILD OFF)
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT VCP_OPTIMISE_ALL)
@@ -22,7 +22,8 @@ function(vcp_runs_rarely target)
 endfunction()
 
 # vcp_parts_run_rarely(TARGET PATH...): does the same for the sources whose paths begin like one of
-# these, by moving them into a library of their own. Call it once the target is complete.
+# these, by moving them into a library of their own. Call it once the target is complete. Both
+# parts parse the same headers, so this pays only for a very large target.
 function(vcp_parts_run_rarely target)
   if(NOT VCP_QUICK_BUILD)
     return()

@@ -13,5 +13,3 @@ vcp_embed(layout_files HEADER_IN models/finding NAMESPACE vcp::cli TYPE LayoutFi
 vcp_program(vcp FOLDERS . LINKS vcp::circom vcp::client vcp::config vcp::log vcp::node vcp::terminal vcp::wasm
                                 vcp::rounds vcp::wasm2r1cs vcp::zk CLI11::CLI11 nlohmann_json::nlohmann_json
                                 vcp_bundler_files vcp_layout_files)
-# The other parts handle each row of a sweep, or each item of a model.
-vcp_parts_run_rarely(vcp commands launch login_file main models/finding proofs receipts submit)

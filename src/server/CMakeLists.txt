@@ -50,9 +50,6 @@ foreach(target vcp_server vcp_rest vcpd)
 endforeach()
 
 # Nothing here runs for each task, lease, proof or parameter of a model.
-vcp_parts_run_rarely(vcp_server backup invitations modules tokens training/choice training/commands
-                     training/editor training/nodes training/outages training/round_receipts
-                     training/sites webhooks/commands)
 vcp_parts_run_rarely(vcp_rest api/all_endpoints backup invitations links modules proofs/routes/circuit
                      rest/bulk_deletion rest/openapi retention "sets/routes/(dependents|retry)"
                      "system/routes/(demand|gauge_text|page)" "tasks/routes/(cancel|expla|retry)" tokens

@@ -44,7 +44,7 @@ def test_the_default_build_is_optimised_and_tolerates_warnings(tmp_path):
     assert "-O2" in flags and "-Og" not in flags
     assert "-Werror" not in flags
     assert "/Unity/" in flags[-1]
-    assert "-Og" in flags_of("vcp_server_rare", tmp_path)
+    assert "-Og" in flags_of("vcp_rest_rare", tmp_path)
 
 
 @pytest.mark.parametrize("option", ["-DVCP_OPTIMISE_ALL=ON", "-DCMAKE_BUILD_TYPE=Release"])
