@@ -26,7 +26,7 @@ SAMPLE = b'#include <regex>\nstd::regex sample("");\n'
 # can shorten, all steps of our own code, and the largest of those.
 WASMTIME_COST, WASMTIME_CHAIN = 110, 55
 OWN_COST, LARGEST_STEP = 170, 28
-STEPS = 93
+STEPS = 94
 
 
 @dataclass

@@ -10,6 +10,7 @@ add_inference_program() {
   fi
   say 'Building the inference program'
   logged "$root/clients/inference/build" "$dist"
+  chmod -x "$dist/infer.wasm"
 }
 
 add_interpreters() {
