@@ -48,7 +48,7 @@ std::string name_of(const testing::TestInfo& test) {
   return std::string(test.test_suite_name()) + "." + test.name();
 }
 
-/// Appends each test's elapsed and processor seconds to a file, as harness/times.py does.
+/// Appends each test's elapsed and processor seconds to a file, as e2e/timing.py does.
 class Times final : public testing::EmptyTestEventListener {
  public:
   explicit Times(const char* path) : path_(path) {}
