@@ -5,7 +5,7 @@ list(TRANSFORM bundler PREPEND packages/)
 list(APPEND bundler interpreter.py base/errors.py)
 set(client "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp")
 list(TRANSFORM bundler PREPEND "${client}/")
-vcp_embed(bundler_files HEADER_IN submit NAMESPACE vcp::cli TYPE BundlerFile PREFIX vcp_bundler/
+vcp_embed(bundler_files HEADER_IN tasks/scripts NAMESPACE vcp::cli TYPE BundlerFile PREFIX vcp_bundler/
           BASE "${client}" FILES ${bundler})
 vcp_embed(layout_files HEADER_IN models/finding NAMESPACE vcp::cli TYPE LayoutFile PREFIX models/
           FILES "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp/models/model_files.json")

@@ -9,13 +9,13 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "command.hpp"
+#include "api/connection.hpp"
+#include "api/ids.hpp"
+#include "api/session.hpp"
+#include "base/output/columns.hpp"
+#include "commands/command.hpp"
 #include "commands/completion.hpp"
-#include "connection.hpp"
-#include "ids.hpp"
-#include "output/columns.hpp"
-#include "session.hpp"
-#include "submit/advice.hpp"
+#include "tasks/advice.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"

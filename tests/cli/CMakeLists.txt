@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 # Only the files under test are compiled, because the whole program takes long with sanitizers.
-set(tested signal_callback.cpp
+set(tested base/signal_callback.cpp
            commands/completion.cpp
-           sweep/csv.cpp
-           sweep/csv_values.cpp
-           sweep/json_cells.cpp
-           output/curve.cpp
-           files/files.cpp
-           id_kinds.cpp
-           json/exact.cpp
-           json/responses.cpp
-           json/text.cpp
-           output/columns.cpp
-           files/output_file.cpp
-           files/result_record.cpp
-           output/progress.cpp
-           submit/submission.cpp
+           base/csv/csv.cpp
+           base/csv/csv_values.cpp
+           base/csv/json_cells.cpp
+           base/output/curve.cpp
+           base/files/files.cpp
+           api/id_kinds.cpp
+           base/json/exact.cpp
+           api/responses.cpp
+           base/json/text.cpp
+           base/output/columns.cpp
+           base/files/output_file.cpp
+           tasks/results/result_record.cpp
+           base/output/progress.cpp
+           tasks/submission.cpp
            sweep/sweep.cpp)
 list(TRANSFORM tested PREPEND "${CMAKE_SOURCE_DIR}/src/cli/")
 vcp_sources(tests)

@@ -5,14 +5,14 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "base/files/files.hpp"
+#include "base/files/output_file.hpp"
+#include "base/json/exact.hpp"
+#include "base/output/columns.hpp"
+#include "base/output/curve.hpp"
+#include "base/output/progress.hpp"
 #include "commands/completion.hpp"
-#include "files/files.hpp"
-#include "files/output_file.hpp"
-#include "json/exact.hpp"
-#include "output/columns.hpp"
-#include "output/curve.hpp"
-#include "output/progress.hpp"
-#include "submit/submission.hpp"
+#include "tasks/submission.hpp"
 #include "vcp/terminal/table.hpp"
 #include "vcp/terminal/terminal.hpp"
 

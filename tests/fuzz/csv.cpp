@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Every row of a table that can be read has a cell for each column, and reads back the same once it
 // is written. The same input is also split into cells as a task's output.
-#include "sweep/csv.hpp"
+#include "base/csv/csv.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "sweep/csv_values.hpp"
-#include "sweep/json_cells.hpp"
+#include "base/csv/csv_values.hpp"
+#include "base/csv/json_cells.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);

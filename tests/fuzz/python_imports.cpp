@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whatever a script contains, the name of a module that it imports has no slash, and a reading
 // of the clock is one that it mentions.
-#include "files/python_imports.hpp"
+#include "tasks/scripts/python_imports.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "files/python_clock.hpp"
+#include "tasks/scripts/python_clock.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view source(reinterpret_cast<const char*>(data), size);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // No path in a result record escapes its directory, and every record round-trips.
-#include "files/result_record.hpp"
+#include "tasks/results/result_record.hpp"
 
 #include <cstddef>
 #include <cstdint>

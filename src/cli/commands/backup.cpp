@@ -3,8 +3,8 @@
 #include <limits>
 #include <memory>
 
+#include "base/files/output_file.hpp"
 #include "command.hpp"
-#include "files/output_file.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/base/try.hpp"

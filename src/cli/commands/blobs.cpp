@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
+#include "api/print.hpp"
 #include "command.hpp"
-#include "output/print.hpp"
 
 namespace vcp::cli {
 

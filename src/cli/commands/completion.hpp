@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "id_kinds.hpp"
+#include "api/id_kinds.hpp"
 
 namespace vcp::cli {
 

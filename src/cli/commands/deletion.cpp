@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
+#include "api/print.hpp"
+#include "api/responses.hpp"
+#include "base/options.hpp"
 #include "command.hpp"
-#include "duration_option.hpp"
-#include "json/responses.hpp"
-#include "output/print.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"

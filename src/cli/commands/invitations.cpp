@@ -6,9 +6,9 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "duration_option.hpp"
-#include "output/print.hpp"
-#include "output/warning.hpp"
+#include "api/print.hpp"
+#include "base/options.hpp"
+#include "base/output/warning.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"

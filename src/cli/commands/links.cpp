@@ -4,10 +4,10 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "api/print.hpp"
+#include "api/responses.hpp"
+#include "base/options.hpp"
 #include "command.hpp"
-#include "duration_option.hpp"
-#include "json/responses.hpp"
-#include "output/print.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 

@@ -8,11 +8,11 @@
 #include <memory>
 #include <system_error>
 
+#include "api/connection.hpp"
+#include "api/login_file.hpp"
+#include "api/print.hpp"
+#include "api/responses.hpp"
 #include "command.hpp"
-#include "connection.hpp"
-#include "json/responses.hpp"
-#include "login_file.hpp"
-#include "output/print.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/token.hpp"

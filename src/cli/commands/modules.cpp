@@ -7,11 +7,11 @@
 #include <filesystem>
 #include <memory>
 
+#include "api/ids.hpp"
+#include "api/print.hpp"
+#include "base/files/files.hpp"
+#include "base/interpreters.hpp"
 #include "command.hpp"
-#include "files/files.hpp"
-#include "ids.hpp"
-#include "interpreters.hpp"
-#include "output/print.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/child_process.hpp"
 #include "vcp/base/text/plain_text.hpp"

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "json/responses.hpp"
-#include "session.hpp"
+#include "api/responses.hpp"
+#include "api/session.hpp"
 
 namespace vcp::cli {
 

@@ -2,9 +2,9 @@
 #include <memory>
 #include <vector>
 
+#include "api/print.hpp"
 #include "command.hpp"
 #include "invitations.hpp"
-#include "output/print.hpp"
 #include "vcp/client/url.hpp"
 
 namespace vcp::cli {

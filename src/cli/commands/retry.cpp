@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "api/print.hpp"
+#include "api/responses.hpp"
 #include "command.hpp"
-#include "json/responses.hpp"
-#include "output/print.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"

@@ -3,12 +3,12 @@
 #include <array>
 #include <memory>
 
+#include "api/print.hpp"
+#include "base/output/warning.hpp"
 #include "command.hpp"
 #include "models/vectors.hpp"
-#include "output/print.hpp"
-#include "output/warning.hpp"
-#include "sweep/set_results.hpp"
-#include "sweep/set_waiting.hpp"
+#include "sets/set_results.hpp"
+#include "sets/set_waiting.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "json/responses.hpp"
-#include "output/print.hpp"
-#include "submit/task_log.hpp"
+#include "api/print.hpp"
+#include "api/responses.hpp"
+#include "tasks/task_log.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "api/session.hpp"
 #include "command.hpp"
-#include "session.hpp"
 
 /// Shows the attempts of a task.
 namespace vcp::cli {

@@ -3,9 +3,9 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "api/print.hpp"
+#include "api/responses.hpp"
 #include "command.hpp"
-#include "json/responses.hpp"
-#include "output/print.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/token.hpp"
 #include "vcp/client/url.hpp"

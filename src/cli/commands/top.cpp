@@ -5,9 +5,9 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "api/print.hpp"
+#include "base/key_reader.hpp"
 #include "command.hpp"
-#include "output/print.hpp"
-#include "proofs/key_reader.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
 

@@ -3,8 +3,8 @@
 #include <array>
 #include <memory>
 
+#include "api/print.hpp"
 #include "command.hpp"
-#include "output/print.hpp"
 
 namespace vcp::cli {
 

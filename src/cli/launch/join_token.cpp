@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "json/responses.hpp"
-#include "json/text.hpp"
+#include "api/responses.hpp"
+#include "base/json/text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/token.hpp"
 

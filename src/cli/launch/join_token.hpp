@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "session.hpp"
+#include "api/session.hpp"
 #include "vcp/base/result.hpp"
 
 /// The token with which the nodes of a launcher join.

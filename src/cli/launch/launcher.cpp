@@ -8,8 +8,8 @@
 #include <iostream>
 #include <thread>
 
-#include "output/warning.hpp"
-#include "signal_callback.hpp"
+#include "base/output/warning.hpp"
+#include "base/signal_callback.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"

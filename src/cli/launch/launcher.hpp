@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "json/responses.hpp"
-#include "session.hpp"
+#include "api/responses.hpp"
+#include "api/session.hpp"
 #include "slurm.hpp"
 #include "vcp/base/time.hpp"
 

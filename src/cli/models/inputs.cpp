@@ -6,9 +6,9 @@
 #include <system_error>
 #include <utility>
 
-#include "files/files.hpp"
-#include "output/warning.hpp"
-#include "sweep/csv.hpp"
+#include "base/csv/csv.hpp"
+#include "base/files/files.hpp"
+#include "base/output/warning.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/encoding.hpp"

@@ -6,16 +6,16 @@
 #include <utility>
 #include <vector>
 
-#include "files/files.hpp"
-#include "finding/layout.hpp"
-#include "output/warning.hpp"
+#include "base/files/files.hpp"
+#include "base/output/warning.hpp"
+#include "models/finding/layout.hpp"
 #include "sets/batch.hpp"
 #include "sets/creation.hpp"
 #include "sets/frames.hpp"
 #include "sets/items.hpp"
-#include "submit/task_files.hpp"
-#include "sweep/set_waiting.hpp"
+#include "sets/set_waiting.hpp"
 #include "sweep/sweep.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 

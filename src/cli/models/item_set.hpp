@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "api/responses.hpp"
+#include "api/session.hpp"
 #include "inputs.hpp"
-#include "json/responses.hpp"
 #include "preparation.hpp"
-#include "session.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {

@@ -6,18 +6,18 @@
 #include <string_view>
 #include <utility>
 
-#include "files/files.hpp"
-#include "files/output_file.hpp"
+#include "api/print.hpp"
+#include "base/files/files.hpp"
+#include "base/files/output_file.hpp"
+#include "base/output/warning.hpp"
 #include "inputs.hpp"
 #include "item_set.hpp"
-#include "output/print.hpp"
-#include "output/warning.hpp"
 #include "sets/items.hpp"
-#include "submit/delivery.hpp"
-#include "submit/task_files.hpp"
-#include "sweep/set_waiting.hpp"
+#include "sets/set_waiting.hpp"
 #include "sweep/sweep.hpp"
 #include "sweep/sweep_checks.hpp"
+#include "tasks/delivery.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/base/try.hpp"
 #include "vectors.hpp"
 

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "command.hpp"
+#include "commands/command.hpp"
 #include "preparation.hpp"
-#include "sweep/set_results.hpp"
+#include "sets/set_results.hpp"
 
 /// Runs the commands of `vcp models`.
 namespace vcp::cli {

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "files/output_file.hpp"
+#include "base/files/output_file.hpp"
+#include "base/json/exact.hpp"
+#include "base/output/warning.hpp"
 #include "inputs.hpp"
 #include "item_set.hpp"
-#include "json/exact.hpp"
-#include "output/warning.hpp"
 #include "sets/items.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/ascii.hpp"

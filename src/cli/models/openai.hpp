@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "command.hpp"
+#include "commands/command.hpp"
 #include "preparation.hpp"
 
 namespace vcp::cli {

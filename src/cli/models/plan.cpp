@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "finding/layout.hpp"
-#include "finding/outline.hpp"
-#include "json/exact.hpp"
-#include "json/responses.hpp"
-#include "submit/task_files.hpp"
-#include "submit/task_log.hpp"
-#include "submit/waiting.hpp"
+#include "api/responses.hpp"
+#include "base/json/exact.hpp"
+#include "models/finding/layout.hpp"
+#include "models/finding/outline.hpp"
+#include "tasks/task_files.hpp"
+#include "tasks/task_log.hpp"
+#include "tasks/waiting.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/plain_text.hpp"

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "finding/model_files.hpp"
-#include "session.hpp"
-#include "submit/submission.hpp"
+#include "api/session.hpp"
+#include "models/finding/model_files.hpp"
+#include "tasks/submission.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {

@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/output/warning.hpp"
 #include "commands/modules.hpp"
-#include "finding/layout.hpp"
-#include "output/warning.hpp"
-#include "submit/task_files.hpp"
+#include "models/finding/layout.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {

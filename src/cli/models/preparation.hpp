@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "api/session.hpp"
 #include "plan.hpp"
-#include "session.hpp"
-#include "submit/submission.hpp"
+#include "tasks/submission.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {

@@ -8,8 +8,8 @@
 #include <limits>
 #include <map>
 
-#include "files/output_file.hpp"
-#include "output/warning.hpp"
+#include "base/files/output_file.hpp"
+#include "base/output/warning.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {

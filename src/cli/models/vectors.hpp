@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sweep/set_results.hpp"
+#include "sets/set_results.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 

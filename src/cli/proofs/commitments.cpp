@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "file_kinds.hpp"
-#include "files/files.hpp"
-#include "files/secret_files.hpp"
-#include "json/text.hpp"
-#include "output/print.hpp"
+#include "api/print.hpp"
+#include "base/files/file_kinds.hpp"
+#include "base/files/files.hpp"
+#include "base/files/secret_files.hpp"
+#include "base/json/text.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/text/text.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "command.hpp"
+#include "commands/command.hpp"
 #include "salts.hpp"
 #include "vcp/wasm2r1cs/call.hpp"
 

@@ -9,14 +9,14 @@
 #include <system_error>
 #include <vector>
 
-#include "files/files.hpp"
-#include "files/secret_files.hpp"
-#include "json/exact.hpp"
-#include "output/print.hpp"
-#include "output/warning.hpp"
+#include "api/print.hpp"
+#include "base/files/files.hpp"
+#include "base/files/secret_files.hpp"
+#include "base/json/exact.hpp"
+#include "base/output/warning.hpp"
 #include "registration.hpp"
 #include "salts.hpp"
-#include "submit/waiting.hpp"
+#include "tasks/waiting.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"

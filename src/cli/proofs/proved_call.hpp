@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "command.hpp"
+#include "commands/command.hpp"
 #include "commitments.hpp"
-#include "submit/submission.hpp"
+#include "tasks/submission.hpp"
 
 namespace vcp::cli {
 

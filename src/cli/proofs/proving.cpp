@@ -7,12 +7,12 @@
 #include <iostream>
 #include <memory>
 
-#include "cache_directory.hpp"
-#include "file_kinds.hpp"
-#include "files/files.hpp"
-#include "files/output_file.hpp"
-#include "files/secret_files.hpp"
-#include "output/warning.hpp"
+#include "base/files/cache_directory.hpp"
+#include "base/files/file_kinds.hpp"
+#include "base/files/files.hpp"
+#include "base/files/output_file.hpp"
+#include "base/files/secret_files.hpp"
+#include "base/output/warning.hpp"
 #include "salts.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/kept_log.hpp"

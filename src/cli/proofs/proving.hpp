@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "command.hpp"
+#include "commands/command.hpp"
 #include "vcp/wasm/compiler.hpp"
 
 namespace vcp::cli {

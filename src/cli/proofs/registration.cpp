@@ -4,8 +4,8 @@
 #include <iostream>
 #include <vector>
 
-#include "files/files.hpp"
-#include "json/responses.hpp"
+#include "api/responses.hpp"
+#include "base/files/files.hpp"
 #include "proving.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"

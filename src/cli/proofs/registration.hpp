@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "api/session.hpp"
 #include "commitments.hpp"
-#include "session.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {

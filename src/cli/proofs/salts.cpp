@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <system_error>
 
-#include "file_kinds.hpp"
-#include "json/exact.hpp"
-#include "output/warning.hpp"
+#include "base/files/file_kinds.hpp"
+#include "base/json/exact.hpp"
+#include "base/output/warning.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "files/output_file.hpp"
-#include "json/exact.hpp"
+#include "base/files/output_file.hpp"
+#include "base/json/exact.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/wasm/checkpoints.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "session.hpp"
+#include "api/session.hpp"
 #include "vcp/base/byte_source.hpp"
 #include "vcp/base/checkpoint.hpp"
 #include "vcp/base/json.hpp"

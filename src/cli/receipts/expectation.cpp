@@ -7,15 +7,14 @@
 #include <system_error>
 #include <utility>
 
-#include "count_option.hpp"
+#include "base/files/files.hpp"
+#include "base/json/exact.hpp"
+#include "base/options.hpp"
 #include "expected_limits.hpp"
 #include "files.hpp"
-#include "files/files.hpp"
 #include "folder.hpp"
-#include "json/exact.hpp"
 #include "proofs/commitments.hpp"
-#include "submit/task_files.hpp"
-#include "text_option.hpp"
+#include "tasks/task_files.hpp"
 #include "trust.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/hash.hpp"

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string_view>
 
-#include "json/exact.hpp"
-#include "submit/submission.hpp"
+#include "base/json/exact.hpp"
+#include "tasks/submission.hpp"
 #include "vcp/model/task_spec.hpp"
 
 namespace vcp::cli {

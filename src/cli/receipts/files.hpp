@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "session.hpp"
-#include "submit/task_files.hpp"
+#include "api/session.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <utility>
 
-#include "files/files.hpp"
-#include "files/result_record.hpp"
-#include "json/exact.hpp"
-#include "output/warning.hpp"
+#include "base/files/files.hpp"
+#include "base/json/exact.hpp"
+#include "base/output/warning.hpp"
+#include "tasks/results/result_record.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"

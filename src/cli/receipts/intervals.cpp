@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/files/output_file.hpp"
+#include "base/output/progress.hpp"
 #include "checkpoint_list.hpp"
-#include "files/output_file.hpp"
-#include "output/progress.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
 

@@ -4,8 +4,8 @@
 #include <functional>
 #include <string>
 
+#include "api/session.hpp"
 #include "rerun.hpp"
-#include "session.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/node/execute.hpp"

@@ -11,13 +11,13 @@
 #include <type_traits>
 #include <utility>
 
-#include "cache_directory.hpp"
+#include "base/files/cache_directory.hpp"
+#include "base/files/files.hpp"
+#include "base/json/exact.hpp"
 #include "files.hpp"
-#include "files/files.hpp"
 #include "intervals.hpp"
-#include "json/exact.hpp"
-#include "submit/compilation.hpp"
-#include "submit/task_files.hpp"
+#include "tasks/local/compilation.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "session.hpp"
+#include "api/session.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"

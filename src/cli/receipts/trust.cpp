@@ -11,10 +11,10 @@
 #include <thread>
 #include <utility>
 
+#include "base/files/files.hpp"
+#include "base/json/exact.hpp"
+#include "base/output/warning.hpp"
 #include "changed_key.hpp"
-#include "files/files.hpp"
-#include "json/exact.hpp"
-#include "output/warning.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/text.hpp"

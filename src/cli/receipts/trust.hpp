@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "session.hpp"
+#include "api/session.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/log/receipt_check.hpp"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "json/responses.hpp"
+#include "api/responses.hpp"
 
 namespace vcp::cli {
 

@@ -8,10 +8,10 @@
 #include <thread>
 #include <utility>
 
-#include "json/responses.hpp"
-#include "json/text.hpp"
-#include "output/progress.hpp"
-#include "signal_callback.hpp"
+#include "api/responses.hpp"
+#include "base/json/text.hpp"
+#include "base/output/progress.hpp"
+#include "base/signal_callback.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "session.hpp"
+#include "api/session.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {

@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/output/warning.hpp"
 #include "batch.hpp"
 #include "frames.hpp"
-#include "output/warning.hpp"
-#include "submit/advice.hpp"
-#include "submit/task_log.hpp"
+#include "tasks/advice.hpp"
+#include "tasks/task_log.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 

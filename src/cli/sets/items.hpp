@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "json/responses.hpp"
-#include "session.hpp"
+#include "api/responses.hpp"
+#include "api/session.hpp"
 #include "vcp/base/result.hpp"
 
 /// Reads the tasks of a set, and the items in them.

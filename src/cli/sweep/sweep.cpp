@@ -10,7 +10,7 @@
 #include <optional>
 #include <string_view>
 
-#include "csv.hpp"
+#include "base/csv/csv.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 

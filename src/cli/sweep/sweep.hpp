@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "submit/submission.hpp"
+#include "tasks/submission.hpp"
 #include "vcp/base/result.hpp"
 
 /// Expands one submission into the tasks of a parameter sweep.

@@ -14,8 +14,8 @@
 #include <system_error>
 #include <vector>
 
-#include "csv_values.hpp"
-#include "output/warning.hpp"
+#include "base/csv/csv_values.hpp"
+#include "base/output/warning.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {

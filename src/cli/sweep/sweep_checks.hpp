@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "json/responses.hpp"
-#include "set_results.hpp"
-#include "submit/submission.hpp"
+#include "api/responses.hpp"
+#include "sets/set_results.hpp"
 #include "sweep.hpp"
+#include "tasks/submission.hpp"
 #include "vcp/base/result.hpp"
 
 /// Detects sweep settings that are valid but probably unintended.

@@ -6,8 +6,8 @@
 #include <span>
 #include <utility>
 
-#include "files/script_modules.hpp"
-#include "submit/packages.hpp"
+#include "tasks/scripts/packages.hpp"
+#include "tasks/scripts/script_modules.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {

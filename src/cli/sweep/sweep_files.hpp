@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "session.hpp"
-#include "submit/submission.hpp"
-#include "submit/task_files.hpp"
+#include "api/session.hpp"
 #include "sweep.hpp"
 #include "sweep_paths.hpp"
+#include "tasks/submission.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {

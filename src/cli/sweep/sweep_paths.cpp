@@ -5,7 +5,7 @@
 #include <system_error>
 #include <utility>
 
-#include "output/warning.hpp"
+#include "base/output/warning.hpp"
 
 namespace vcp::cli {
 

@@ -6,14 +6,14 @@
 #include <map>
 #include <utility>
 
+#include "api/responses.hpp"
+#include "base/files/files.hpp"
+#include "base/output/warning.hpp"
 #include "commands/modules.hpp"
-#include "files/files.hpp"
-#include "json/responses.hpp"
-#include "output/warning.hpp"
 #include "sets/creation.hpp"
-#include "submit/task_files.hpp"
 #include "sweep_checks.hpp"
 #include "sweep_files.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
 

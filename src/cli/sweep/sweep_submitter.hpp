@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "session.hpp"
-#include "set_results.hpp"
+#include "api/session.hpp"
+#include "sets/set_results.hpp"
 #include "sweep.hpp"
 #include "sweep_paths.hpp"
 

@@ -5,11 +5,11 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "files/result_record.hpp"
-#include "json/responses.hpp"
-#include "json/text.hpp"
-#include "output/columns.hpp"
-#include "submit/submission.hpp"
+#include "api/responses.hpp"
+#include "base/json/text.hpp"
+#include "base/output/columns.hpp"
+#include "tasks/results/result_record.hpp"
+#include "tasks/submission.hpp"
 
 namespace vcp::cli {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sweep/csv_values.hpp"
+#include "base/csv/csv_values.hpp"
 
 #include <gtest/gtest.h>
 

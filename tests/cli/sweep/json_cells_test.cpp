@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sweep/json_cells.hpp"
+#include "base/csv/json_cells.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sweep/csv.hpp"
+#include "base/csv/csv.hpp"
 
 namespace vcp::cli {
 namespace {

@@ -31,7 +31,7 @@ def test_the_response_types_of_vcp_and_the_page_are_up_to_date(programs, tmp_pat
     generator = "scripts/generate-responses"
     subprocess.run([sys.executable, "-B", ROOT / generator, programs.bin_dir, tmp_path],
                    check=True, timeout=120)
-    for name in ("src/cli/json/response_types.hpp", "web/schemas.json"):
+    for name in ("src/cli/api/response_types.hpp", "web/schemas.json"):
         assert (ROOT / name).read_text() == (tmp_path / name).read_text(), (
             f"{name} is out of date; run: {generator} {programs.bin_dir}")
 

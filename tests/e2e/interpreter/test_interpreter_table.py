@@ -11,7 +11,7 @@ ROOT = Path(__file__).parents[3]
 
 
 def test_vcp_has_the_same_names_options_and_memory():
-    header = (ROOT / "src/cli/interpreters.hpp").read_text()
+    header = (ROOT / "src/cli/base/interpreters.hpp").read_text()
     constants = {name: int(value) for name, value in re.findall(r"(k\w+) = (\d+);", header)}
     rows = [dict(re.findall(r'\.(\w+) = "?([\w.-]+)', row))
             for row in re.findall(r"\{\.name = [^}]*\}", header)]

@@ -5,8 +5,8 @@
 #include <sstream>
 #include <system_error>
 
-#include "files/files.hpp"
-#include "files/output_file.hpp"
+#include "base/files/files.hpp"
+#include "base/files/output_file.hpp"
 #include "layout.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/system/child_process.hpp"

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "json/text.hpp"
+#include "base/json/text.hpp"
 #include "layout_files.hpp"
 #include "vcp/base/file_list.hpp"
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <system_error>
 
+#include "base/output/warning.hpp"
 #include "layout.hpp"
-#include "output/warning.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 

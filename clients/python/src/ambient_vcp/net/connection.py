@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Decides which coordinator to call, with which token, and whom to trust. The command line has the
-same rules in src/cli/connection.cpp."""
+same rules in src/cli/api/connection.cpp."""
 
 from __future__ import annotations
 

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "print.hpp"
+
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "base/files/output_file.hpp"
+#include "base/json/exact.hpp"
+#include "responses.hpp"
+#include "vcp/base/system/output.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// Wraps items in the API's list format: `{"items": […], "next_cursor": null}`.
+std::string items_json(const std::vector<std::string>& items) {
+  Json list = Json::array();
+  for (const std::string& item : items) list.push_back(raw_json(item));
+  return to_text({{"items", std::move(list)}, {"next_cursor", nullptr}});
+}
+
+}  // namespace
+
+void declare_list(CLI::App& app, ListArguments& arguments) {
+  app.add_option("--limit", arguments.limit, "maximum number of entries to show")
+      ->check(CLI::Range(1, 1'000'000))
+      ->capture_default_str();
+  app.add_flag("--json", arguments.json, "print JSON");
+}
+
+void add_list(CLI::App& group, const std::string& help, Commands& commands,
+              const std::function<void(CLI::App&)>& declare,
+              const std::function<Result<Exit>(Session&)>& list) {
+  CLI::App* verb = group.add_subcommand("list", help);
+  for (CLI::App* app : {verb, &group}) {
+    declare(*app);
+    commands.push_back({app, list});
+  }
+}
+
+Result<Exit> print(std::string_view text) {
+  VCP_TRY(finish_output(std::cout));
+  OutputFile output("-");  // Unlike a stream, this reports why a write failed.
+  return to_exit(output.write(text));
+}
+
+Result<Exit> save(Session& session, std::string target, const std::string& path) {
+  OutputFile file(path);
+  auto done = session.download(std::move(target),
+                               [&file](std::string_view part) { return file.write(part); });
+  if (done) done = file.finish();
+  return to_exit(std::move(done));
+}
+
+Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,
+                        Columns columns) {
+  VCP_TRY_ASSIGN(auto items, session.list(target, arguments.limit));
+  if (arguments.json) return print(items_json(items) + "\n");
+  VCP_TRY_ASSIGN(auto table, table_of(items, columns));
+  return print(table);
+}
+
+Result<Exit> print_object(const Result<std::string>& response, bool as_json) {
+  VCP_TRY(response);
+  if (as_json) return print(*response + "\n");
+  json::Document document;
+  VCP_TRY_ASSIGN(auto object, read(document, *response));
+  return print(describe(object, "output").render());  // The output is long and in base64.
+}
+
+Result<Exit> print_member(const Result<std::string>& response, std::string_view member,
+                          bool as_json) {
+  if (!response || as_json) return print_object(response, as_json);
+  VCP_TRY_ASSIGN(const std::string text, string_member(response, member));
+  auto printed = print(text + "\n");
+  // The resource has been created regardless, so the user needs its id.
+  if (!printed && member.ends_with("_id")) printed.error().message += "; its id is " + text;
+  return printed;
+}
+
+Result<Exit> to_exit(Result<> done) {
+  VCP_TRY(done);
+  return Exit::success;
+}
+
+}  // namespace vcp::cli

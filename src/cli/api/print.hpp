@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/output/columns.hpp"
+#include "commands/command.hpp"
+#include "session.hpp"
+
+/// Prints the server's responses to standard output.
+namespace vcp::cli {
+
+/// The options that all list commands share.
+struct ListArguments {
+  std::size_t limit = 100;
+  bool json = false;
+};
+
+/// Declares `--limit` and `--json`.
+void declare_list(CLI::App& app, ListArguments& arguments);
+
+/// Makes both `vcp GROUP list` and plain `vcp GROUP` run `list`. `declare` adds the options to
+/// each. Call it after adding the group's other subcommands, because the first match is run.
+void add_list(CLI::App& group, const std::string& help, Commands& commands,
+              const std::function<void(CLI::App&)>& declare,
+              const std::function<Result<Exit>(Session&)>& list);
+
+/// Writes text to standard output without buffering. Fails if the write does, so that partial
+/// output is not mistaken for the whole.
+[[nodiscard]] Result<Exit> print(std::string_view text);
+
+/// Downloads `target` to a file, or to standard output if `path` is empty.
+[[nodiscard]] Result<Exit> save(Session& session, std::string target, const std::string& path);
+
+/// Prints the list at `target` as a table, or as JSON with `--json`.
+[[nodiscard]] Result<Exit> print_list(Session& session, const std::string& target,
+                                      const ListArguments& arguments, Columns columns);
+
+/// Prints a response as a table of its members, or unchanged if `as_json` is set.
+[[nodiscard]] Result<Exit> print_object(const Result<std::string>& response, bool as_json);
+
+/// Prints one member of a response, or the whole response if `as_json` is set.
+[[nodiscard]] Result<Exit> print_member(const Result<std::string>& response,
+                                        std::string_view member, bool as_json);
+
+/// Converts a result to a command's outcome without printing anything.
+[[nodiscard]] Result<Exit> to_exit(Result<> done);
+
+}  // namespace vcp::cli

@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+// vcp models: the arguments of the commands that run the inference program on a model's files.
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "base/files/files.hpp"
+#include "base/options.hpp"
+#include "command.hpp"
+#include "models/jobs.hpp"
+#include "models/openai.hpp"
+#include "models/vectors.hpp"
+#include "sweep/sweep_checks.hpp"
+#include "vcp/base/try.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+/// The options of `vcp submit` that also make sense for a model.
+constexpr auto kModelTaskOptions = std::to_array<std::string_view>(
+    {"--verify", "--gas", "--memory-mb", "--max-time-sec", "--checkpoints", "--checkpoint-gas",
+     "--region", "--label", "--priority", "--name", "--tag", "--seed", "--reuse"});
+
+constexpr std::uint32_t kModelTimeSec = 3600;
+
+struct ModelArguments : ModelJob {
+  // Only for `embed`.
+  std::optional<std::string> prefix = {};
+  std::optional<std::uint32_t> dimensions = {};
+
+  // Only for `classify`.
+  std::uint32_t top = 5;
+
+  // Only for `transcribe`.
+  std::string language = {};
+  bool translates = false;
+
+  // Only for `generate`.
+  std::optional<std::string> prompt = {};
+  std::uint32_t max_tokens = 256;
+  std::string temperature = "0";
+  std::optional<std::string> system = {};
+  std::string date = {};
+  bool is_raw = false;
+  bool json = false;
+
+  // Only for `batch`.
+  std::string output = {};
+};
+
+/// A subcommand of `vcp models`, with the values of its options.
+struct ModelCommand {
+  CLI::App& app;
+  ModelArguments& arguments;
+};
+
+using RunModelCommand = std::function<Result<Exit>(Session&, ModelArguments&)>;
+
+/// Adds a command with the options that all have.
+ModelCommand add_model_command(CLI::App& models, Commands& commands, const std::string& name,
+                               const std::string& help, std::string model, RunModelCommand run) {
+  CLI::App& app = *models.add_subcommand(name, help);
+  const auto arguments = std::make_shared<ModelArguments>();
+  ModelRequest& request = arguments->request;
+  request.model = std::move(model);
+  request.task.module = "infer";
+  request.task.default_time_sec = kModelTimeSec;
+  request.task.argv = {name};
+  declare_options(app, request.task);
+  for (CLI::Option* option : app.get_options()) {
+    const bool is_kept = option == app.get_help_ptr() ||
+                         std::ranges::count(kModelTaskOptions, option->get_name()) > 0;
+    if (!is_kept) app.remove_option(option);
+  }
+  app.get_option("--memory-mb")->description("memory limit in MiB (default: enough for the model)");
+  app.add_option("--model", request.model,
+                 "the model: NAME[@REVISION] on huggingface.co, a folder or an .onnx file")
+      ->type_name("MODEL")
+      ->capture_default_str();
+  app.add_option("--weights", request.weights,
+                 "the model's file of weights to use, such as onnx/model_quantized.onnx")
+      ->type_name("NAME")
+      ->check(check_utf8);
+  app.add_option("--ignore-setting", request.ignored_settings,
+                 "run the model although the program does not know this setting; can be repeated")
+      ->type_name("NAME")
+      ->check(check_utf8)
+      ->allow_extra_args(false);
+  app.add_option("--program", request.task.module, "the inference program: a file, a name or an id")
+      ->type_name("FILE")
+      ->capture_default_str();
+  add_count(app, "--per-task", arguments->per_task,
+            "the most items in one task; limits then apply to all of them together (default: as "
+            "many as suit the model)")
+      ->check(CLI::Range(1, 1'000'000));
+  commands.push_back({&app, [arguments, run = std::move(run)](Session& s) -> Result<Exit> {
+                        const Result<> good = check(arguments->request.task);
+                        return good ? run(s, *arguments) : usage_error(good.error().message);
+                      }});
+  return {.app = app, .arguments = *arguments};
+}
+
+/// Declares where the items come from, and where their results go.
+CLI::Option* declare_items(const ModelCommand& command, const std::string& name,
+                           const std::string& what) {
+  CLI::Option* const inputs =
+      command.app
+          .add_option(name, command.arguments.inputs,
+                      what + ": a folder, one file, or a table in CSV or JSON Lines")
+          ->check(CLI::ExistingPath.description(""))
+          ->type_name("PATH")
+          ->required();
+  command.app
+      .add_option("--column", command.arguments.column,
+                  "the column or member of that table with the texts, or the paths of files "
+                  "(default: the only column, or the member text)")
+      ->type_name("NAME");
+  declare(command.app, command.arguments.target);
+  command.app.add_flag("--no-wait", command.arguments.request.no_wait,
+                       "print the set's id and exit");
+  return inputs;
+}
+
+/// Passes an option on to the program, unless its value is empty.
+void pass_option(ModelArguments& arguments, const std::string& option, const std::string& value) {
+  if (!value.empty()) arguments.request.task.argv.push_back(option + "=" + value);
+}
+
+void add_embed(CLI::App& models, Commands& commands) {
+  const ModelCommand command = add_model_command(
+      models, commands, "embed", "Turn texts into vectors",
+      "sentence-transformers/all-MiniLM-L6-v2", [](Session& s, ModelArguments& given) {
+        if (given.prefix) given.request.task.argv.push_back("--prefix=" + *given.prefix);
+        if (given.dimensions) pass_option(given, "--dimensions", std::to_string(*given.dimensions));
+        return run_model_job(s, given);
+      });
+  const auto& [app, arguments] = command;
+  declare_items(command, "texts", "UTF-8 texts");
+  app.add_option("--prefix", arguments.prefix, "text to put before each text, such as 'query: '")
+      ->check(check_utf8);
+  add_count(app, "--dimensions", arguments.dimensions, "keep only this many numbers of each vector")
+      ->check(CLI::Range(1, 1'000'000));
+  declare_npy(app, arguments.npy)->excludes("--no-wait");
+}
+
+void add_rerank(CLI::App& models, Commands& commands) {
+  const ModelCommand command =
+      add_model_command(models, commands, "rerank", "Score how well each text answers a query",
+                        "cross-encoder/ms-marco-MiniLM-L6-v2", run_model_job);
+  command.app.add_option("query", command.arguments.query, "the query")
+      ->check(check_utf8)
+      ->required();
+  declare_items(command, "texts", "UTF-8 texts");
+}
+
+void add_classify(CLI::App& models, Commands& commands) {
+  const ModelCommand command =
+      add_model_command(models, commands, "classify", "Find the classes of images or texts",
+                        "timm/resnet18.a1_in1k", [](Session& s, ModelArguments& given) {
+                          pass_option(given, "--top", std::to_string(given.top));
+                          return run_model_job(s, given);
+                        });
+  const auto& [app, arguments] = command;
+  declare_items(command, "items", "JPEG, PNG and WebP images, or texts for a model of texts");
+  add_count(app, "--top", arguments.top, "number of classes to list for each item")
+      ->check(CLI::Range(1, 1'000'000))
+      ->capture_default_str();
+  app.add_option("--labels", arguments.request.labels, "file with the name of each class on a line")
+      ->type_name("FILE")
+      ->check(CLI::ExistingFile);
+}
+
+void add_transcribe(CLI::App& models, Commands& commands) {
+  const ModelCommand command =
+      add_model_command(models, commands, "transcribe", "Turn speech into text",
+                        "openai/whisper-tiny", [](Session& s, ModelArguments& given) {
+                          pass_option(given, "--language", given.language);
+                          if (given.translates) given.request.task.argv.emplace_back("--translate");
+                          return run_model_job(s, given);
+                        });
+  const auto& [app, arguments] = command;
+  declare_items(command, "recordings", "WAV, FLAC and MP3 files");
+  app.add_option("--language", arguments.language, "the language, such as en (default: detect it)")
+      ->type_name("CODE")
+      ->check(check_utf8);
+  app.add_flag("--translate", arguments.translates, "translate the speech into English");
+}
+
+Result<Exit> generate_text(Session& session, ModelArguments& arguments) {
+  pass_option(arguments, "--max-tokens", std::to_string(arguments.max_tokens));
+  pass_option(arguments, "--temperature", arguments.temperature);
+  std::vector<std::string>& argv = arguments.request.task.argv;
+  if (arguments.system) argv.push_back("--system=" + *arguments.system);
+  pass_option(arguments, "--date", arguments.date);
+  if (arguments.is_raw) argv.emplace_back("--raw");
+  if (!arguments.inputs.empty()) return run_model_job(session, arguments);
+  if (!arguments.prompt) return usage_error("prompt is required, unless --prompts is given");
+  VCP_TRY_ASSIGN(std::string prompt, *arguments.prompt == "-" ? read_standard_input(kMaxInputBytes)
+                                                              : *arguments.prompt);
+  return run_model_task(session, arguments, std::move(prompt), arguments.json);
+}
+
+void add_generate(CLI::App& models, Commands& commands) {
+  const ModelCommand command =
+      add_model_command(models, commands, "generate", "Answer prompts with a language model",
+                        "HuggingFaceTB/SmolLM2-135M-Instruct", generate_text);
+  const auto& [app, arguments] = command;
+  auto* prompt = app.add_option("prompt", arguments.prompt, "the prompt, or - for standard input");
+  auto* many = declare_items(command, "--prompts", "many prompts")->required(false);
+  many->excludes(prompt);
+  // Here --raw is about the prompt, so the option for tables gives way.
+  app.remove_option(app.get_option("--raw"));
+  for (const char* name : {"--column", "--csv", "--out", "--per-task"}) {
+    app.get_option(name)->needs(many);
+  }
+  app.get_option("--no-wait")->description("print the id of the task or the set, and exit");
+  add_count(app, "--max-tokens", arguments.max_tokens, "maximum length of the answer")
+      ->check(CLI::Range(1, 1'000'000))
+      ->capture_default_str();
+  app.add_option("--temperature", arguments.temperature,
+                 "0 takes the most probable tokens; above 0, they are drawn using the task's seed")
+      ->check(CLI::Range(0.0, 100.0).description(""))
+      ->type_name("FLOAT")
+      ->capture_default_str();
+  auto* system =
+      app.add_option("--system", arguments.system, "the chat's system message")->check(check_utf8);
+  app.add_option("--date", arguments.date, "today's date for chat templates, as YYYY-MM-DD")
+      ->type_name("DATE")
+      ->check(check_utf8);
+  app.add_flag("--raw", arguments.is_raw, "continue the prompt, without the chat template")
+      ->excludes(system);
+  app.add_flag("--json", arguments.json, "print the task as JSON instead of its output")
+      ->excludes(many);
+}
+
+void add_request_file(CLI::App& models, Commands& commands) {
+  const auto [app, arguments] = add_model_command(
+      models, commands, "batch", "Answer a file of requests in the format of OpenAI's batch API",
+      "", [](Session& s, ModelArguments& given) -> Result<Exit> {
+        VCP_TRY(check_result_file(given.output, {given.inputs}));
+        return run_request_file(s, given.request, given.inputs, given.output, given.per_task);
+      });
+  app.get_option("--model")->description("the model for all requests, instead of those they name");
+  app.add_option("requests", arguments.inputs,
+                 "JSON Lines with requests for /v1/embeddings and /v1/chat/completions")
+      ->type_name("FILE")
+      ->required();
+  app.add_option("-o,--output", arguments.output, "write the responses to this file")
+      ->type_name("FILE");
+}
+
+}  // namespace
+
+void add_models(CLI::App& app, Commands& commands) {
+  CLI::App& models = *app.add_subcommand("models", "Run models from huggingface.co on the mesh");
+  add_embed(models, commands);
+  add_rerank(models, commands);
+  add_classify(models, commands);
+  const ModelCommand entities =
+      add_model_command(models, commands, "entities", "Find names of people and places in texts",
+                        "dslim/bert-base-NER", run_model_job);
+  declare_items(entities, "texts", "UTF-8 texts");
+  add_transcribe(models, commands);
+  add_generate(models, commands);
+  const ModelCommand tensors = add_model_command(
+      models, commands, "run", "Run any ONNX model on raw tensors", "", run_model_job);
+  declare_items(tensors, "tensors", "safetensors, .npy, or JSON objects of named arrays");
+  tensors.app.get_option("--model")->required();
+  add_request_file(models, commands);
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "api/print.hpp"
+#include "api/responses.hpp"
+#include "base/files/file_kinds.hpp"
+#include "base/files/files.hpp"
+#include "base/files/output_file.hpp"
+#include "base/json/exact.hpp"
+#include "base/output/warning.hpp"
+#include "commands/command.hpp"
+#include "proofs/commitments.hpp"
+#include "proofs/proving.hpp"
+#include "vcp/base/random.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/zk/files.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kMaxFileBytes = std::size_t{256} << 20;
+
+struct ProofArguments {
+  std::string key;
+  std::string proof;
+  std::string statement;
+  std::string batch;
+  std::vector<std::string> allowed;
+  std::optional<std::string> commitment;
+  std::string manifest;
+  bool json = false;
+};
+
+/// Reports an unreadable or malformed file, and returns exit code 2.
+Exit unreadable(const Error& error) {
+  std::cerr << "vcp: " << error.message << '\n';
+  return Exit::usage;
+}
+
+/// Adds a verdict to an object, and returns the object's text.
+std::string verdict_json(Json object, const zk::Outcome& outcome) {
+  object["valid"] = outcome.valid;
+  if (!outcome.valid) object["reason"] = outcome.reason;
+  if (outcome.is_unreadable) object["unreadable"] = true;
+  if (outcome.development_key) object["unsafe_development_key"] = true;
+  return to_text(object);
+}
+
+/// Prints a verdict and returns its exit code, or 2 if printing fails, so that a lost verdict is
+/// not mistaken for a different one.
+Exit report_verdict(std::string_view text, bool valid) {
+  if (const auto printed = print(text); !printed) return unreadable(printed.error());
+  return valid ? Exit::success : Exit::failure;
+}
+
+Exit print_outcome(const zk::Outcome& outcome, bool as_json) {
+  std::string line = outcome.valid ? "valid" : "invalid: " + outcome.reason;
+  if (outcome.development_key) warn_of_development_key();
+  if (as_json) line = verdict_json({}, outcome);
+  return report_verdict(line + "\n", outcome.valid);
+}
+
+Exit print_outcomes(const std::vector<zk::Outcome>& outcomes, bool as_json) {
+  bool all = true;
+  std::string text;
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    all = all && outcomes[i].valid;
+    if (outcomes[i].development_key) warn_of_development_key();
+    if (as_json) {
+      text += verdict_json({{"index", i}}, outcomes[i]) + '\n';
+    } else if (!outcomes[i].valid) {
+      const char* const verdict = outcomes[i].is_unreadable ? " is unreadable: " : " is invalid: ";
+      text += "proof " + std::to_string(i) + verdict + outcomes[i].reason + "\n";
+    }
+  }
+  if (!as_json && all) text += "all " + std::to_string(outcomes.size()) + " are valid\n";
+  const Exit exit = report_verdict(text, all);
+  return !all && std::ranges::all_of(outcomes, &zk::Outcome::is_unreadable) ? Exit::usage : exit;
+}
+
+using SharedVerifiers = std::shared_ptr<const zk::ReceiptVerifiers>;
+
+Result<Exit> verify_many(const ProofArguments& arguments, std::string_view key,
+                         const SharedVerifiers& verifiers) {
+  VCP_TRY_ASSIGN(const auto proofs, read_file(arguments.batch, kMaxFileBytes));
+  SystemRandom random;
+  VCP_TRY_ASSIGN(const auto outcomes, zk::verify_batch_file(key, proofs, verifiers, random));
+  return print_outcomes(outcomes, arguments.json);
+}
+
+Result<Exit> verify_one(const ProofArguments& arguments, std::string_view key,
+                        const SharedVerifiers& verifiers) {
+  std::optional<ExpectedCommitment> expected;
+  if (arguments.commitment) {
+    VCP_TRY_ASSIGN(auto given, ExpectedCommitment::read(*arguments.commitment, arguments.manifest));
+    expected = std::move(given);
+  }
+  VCP_TRY_ASSIGN(const auto proof, read_file(arguments.proof, kMaxFileBytes));
+  VCP_TRY_ASSIGN(const auto statement, read_file(arguments.statement, kMaxFileBytes));
+  auto outcome = zk::verify_files({.key = key, .proof = proof, .statement = statement}, verifiers);
+  if (!outcome || !outcome->valid) {
+    // A seal and a journal cannot be told apart by their content, so try the other order. Even if
+    // that verifies, fail: the user would then read the public signals from the wrong file.
+    const auto swapped =
+        zk::verify_files({.key = key, .proof = statement, .statement = proof}, verifiers);
+    if (swapped && swapped->valid) {
+      return fail(Code::invalid, "PROOF and PUBLIC are swapped: " + arguments.statement +
+                                     " is the proof, and goes before " + arguments.proof);
+    }
+  }
+  VCP_TRY(outcome);
+  if (outcome->valid && expected) {
+    outcome->reason = expected->find_flaw(statement);
+    outcome->valid = outcome->reason.empty();
+    if (outcome->valid) {
+      std::cerr << "vcp: note: the key decides which program was proved, and is not compared with "
+                   "the manifest. See \"Check someone else's key\" in circuits.md\n";
+    }
+  }
+  return print_outcome(*outcome, arguments.json);
+}
+
+Result<Exit> verify_proof(const ProofArguments& arguments) {
+  const bool batch = !arguments.batch.empty();
+  if (batch != arguments.proof.empty() || batch != arguments.statement.empty()) {
+    return usage_error("give KEY PROOF PUBLIC, or KEY --batch FILE");
+  }
+  const auto verifiers = zk::ReceiptVerifiers::make(arguments.allowed);
+  if (!verifiers) return usage_error(verifiers.error().message);
+  const auto key = read_file(arguments.key, kMaxFileBytes);
+  // A program can write any bytes, so its output may look like any other kind of file.
+  const FileKind statement =
+      key && is_zkvm_program(*key) ? FileKind::unknown : FileKind::public_signals;
+  const FileArguments files{.inputs = {{"KEY", arguments.key, FileKind::verification_key},
+                                       {"PROOF", arguments.proof, FileKind::proof},
+                                       {"PUBLIC", arguments.statement, statement},
+                                       {"--batch", arguments.batch, FileKind::batch},
+                                       {"--manifest", arguments.manifest, FileKind::manifest}}};
+  const auto verdict = files.run([&]() -> Result<Exit> {
+    VCP_TRY(key);
+    return batch ? verify_many(arguments, *key, *verifiers)
+                 : verify_one(arguments, *key, *verifiers);
+  });
+  return verdict ? *verdict : unreadable(verdict.error());
+}
+
+struct GetArguments {
+  std::string task;
+  std::string proof;
+  std::string statement;
+};
+
+/// Prints the proof with which a task was accepted, or saves it as files for `vcp proofs verify`.
+Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
+  VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + arguments.task));
+  if (task.proof_id.empty())
+    return fail(Code::not_found, "task " + arguments.task + " has no proof");
+  if (task.unsafe_development_key) warn_of_development_key();
+  const auto evidence = session.get("/proofs/" + task.proof_id);
+  if (!evidence || (arguments.proof.empty() && arguments.statement.empty())) {
+    return print_object(evidence, true);
+  }
+  json::Document parsed;
+  VCP_TRY_ASSIGN(const auto proof, read(parsed, *evidence));
+  Result<> written;
+  if (!arguments.proof.empty()) {
+    written = write_file(arguments.proof, text_at(proof, "proof"), 0666);
+  }
+  const std::string signals = text_at(proof, "public_signals");
+  if (!written || arguments.statement.empty()) return to_exit(std::move(written));
+  if (!signals.empty()) return to_exit(write_file(arguments.statement, signals, 0666));
+  // A zkVM proof has no public signals: its statement is the task's output.
+  return save(session, "/tasks/" + arguments.task + "/output", arguments.statement);
+}
+
+Result<Exit> run_get_proof(Session& session, const GetArguments& arguments) {
+  const FileArguments files{
+      .outputs = {{"--proof", arguments.proof, FileKind::proof},
+                  {"--public", arguments.statement, FileKind::public_signals}}};
+  return files.run([&session, &arguments] { return get_proof(session, arguments); });
+}
+
+void add_get(CLI::App& group, Commands& commands) {
+  CLI::App* verb = group.add_subcommand("get", "Print the proof with which a task was accepted");
+  auto arguments = std::make_shared<GetArguments>();
+  verb->add_option("id", arguments->task, "the task")->type_name("TASK")->required();
+  verb->add_option("--proof", arguments->proof, "write the proof to this file instead")
+      ->type_name("FILE");
+  verb->add_option("--public", arguments->statement,
+                   "write the proved statement to this file instead")
+      ->type_name("FILE");
+  commands.push_back({verb, [arguments](Session& s) { return run_get_proof(s, *arguments); }});
+}
+
+}  // namespace
+
+void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler) {
+  CLI::App* group = app.add_subcommand("proofs", "Create and verify zero-knowledge proofs");
+  CLI::App* verify = group->add_subcommand(
+      "verify", "Verify a proof offline; exits with 0 if valid, 1 if invalid, 2 if unreadable");
+  auto arguments = std::make_shared<ProofArguments>();
+  verify
+      ->add_option(
+          "KEY", arguments->key,
+          "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
+      ->required();
+  verify->add_option("PROOF", arguments->proof, "the proof, or the seal of a receipt");
+  verify->add_option("PUBLIC", arguments->statement,
+                     "the proof's public signals, journal or public values");
+  CLI::Option* const batch =
+      verify->add_option("--batch", arguments->batch, "JSON file with many proofs for this key")
+          ->type_name("FILE");
+  CLI::Option* const commitment =
+      add_text(*verify, "--commitment", arguments->commitment,
+               "accept the proof only if it has this commitment to the private arguments");
+  CLI::Option* const manifest = verify->add_option(
+      "--manifest", arguments->manifest,
+      "NAME.json from vcp circuits compile, used only to locate the commitment. "
+      "It is not compared with KEY: to check that they match, compile the module again "
+      "and run vcp circuits verify-key and export-key");
+  commitment->needs(manifest)->excludes(batch);
+  manifest->type_name("FILE")->needs(commitment);
+  verify->add_option("--allow-withdrawn", arguments->allowed,
+                     "accept receipts of a withdrawn release, such as 'risc0 2.0'");
+  verify->add_flag("--json", arguments->json, "print JSON");
+  commands.push_back(offline_command(verify, [arguments] { return verify_proof(*arguments); }));
+  add_get(*group, commands);
+  add_commit(*group, commands);
+  add_proving(*group, commands, compiler);
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "api/print.hpp"
+#include "base/csv/csv.hpp"
+#include "base/csv/csv_values.hpp"
+#include "base/files/files.hpp"
+#include "base/files/output_file.hpp"
+#include "base/options.hpp"
+#include "base/output/warning.hpp"
+#include "command.hpp"
+#include "sets/set_results.hpp"
+#include "sets/set_waiting.hpp"
+#include "sweep/sweep.hpp"
+#include "sweep/sweep_checks.hpp"
+#include "sweep/sweep_paths.hpp"
+#include "sweep/sweep_submitter.hpp"
+#include "tasks/scripts/packages.hpp"
+#include "tasks/task_files.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/config/config.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+constexpr std::size_t kMaxTableBytes = std::size_t{1} << 30;
+
+Result<> add_table(Combinations& all, const std::string& path) {
+  VCP_TRY_ASSIGN(const auto bytes, read_file(path, kMaxTableBytes));
+  auto csv = read_csv(bytes);
+  if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
+  drop_row_numbers(*csv);
+  if (const Result<> room = all.check_room(csv->names.size()); !room) {
+    return fail(Code::invalid, path + ": has too many columns: " + room.error().message);
+  }
+  auto warnings = read_numbers(*csv);
+  if (!warnings) return fail(warnings.error().code, path + ": " + warnings.error().message);
+  std::ranges::move(find_odd_rows(*csv), std::back_inserter(*warnings));
+  for (const std::string& warning : *warnings) print_warning(path + ": " + warning);
+  return all.add(std::move(csv->names), std::move(csv->rows));
+}
+
+/// Adds the parameter `file`, whose values are the sorted names of a folder's non-hidden files.
+Result<> add_folder(Combinations& all, const std::string& path) {
+  VCP_TRY_ASSIGN(auto names, list_input_folder(path));
+  std::vector<std::vector<std::string>> rows;
+  for (std::string& name : names) rows.push_back({std::move(name)});
+  return all.add({"file"}, std::move(rows));
+}
+
+bool uses_run(const Submission& pattern) {
+  return std::ranges::any_of(templates_of(pattern), [](const std::string& text) {
+    const std::vector<std::string> names = find_placeholders(text, {{"run", "0"}}).names;
+    return std::ranges::find(names, "run") != names.end();
+  });
+}
+
+Result<Combinations> combine(const SweepArguments& arguments, FreeTable parameters,
+                             bool has_count) {
+  Combinations all;
+  if (const Result<> room = all.check_room(parameters.size()); !room) {
+    return fail(Code::invalid, arguments.file + ": " + room.error().message);
+  }
+  for (auto& [name, values] : parameters) {
+    if (values.empty()) {
+      return fail(Code::invalid,
+                  arguments.file + ": " + name +
+                      " is an empty list, so there are no parameters to run the program with");
+    }
+    warn_about_odd_numbers(name, values);
+    std::vector<std::vector<std::string>> rows;
+    for (std::string& value : values) rows.push_back({std::move(value)});
+    VCP_TRY(all.add({name}, std::move(rows)));
+  }
+  Result<> added;
+  if (!arguments.table.empty()) added = add_table(all, arguments.table);
+  if (added && !arguments.folder.empty()) added = add_folder(all, arguments.folder);
+  VCP_TRY(added);
+  all.repeat(arguments.count, has_count && uses_run(arguments.pattern));
+  return all;
+}
+
+/// Resolves the paths that are the same for all tasks.
+void find_paths(SweepArguments& arguments, SweepPaths& paths) {
+  Submission& pattern = arguments.pattern;
+  pattern.module = paths.find_program(pattern.module);
+  arguments.table = paths.find("parameters_file", arguments.table);
+  arguments.folder = paths.find("input_folder", arguments.folder);
+  arguments.reads_folder =
+      !arguments.folder.empty() && pattern.input.empty() && pattern.inputs.empty();
+  if (arguments.reads_folder) pattern.input = "{file}";
+  if (!arguments.no_wait) {
+    paths.check_output("out", arguments.target.folder);
+    paths.check_output("csv", arguments.target.csv);
+  } else if (!arguments.target.folder.empty() || !arguments.target.csv.empty()) {
+    print_warning("with --no-wait nothing is written; `vcp sets output` takes --out and --csv");
+  }
+}
+
+Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, SweepPaths& paths,
+                                const Combinations& all, std::uint32_t count) {
+  if (!arguments.target.folder.empty() && !arguments.no_wait) {
+    VCP_TRY(make_folder(arguments.target.folder));
+  }
+  VCP_TRY_ASSIGN(SubmittedSweep submitted, submit_sweep(session, arguments, paths, all, count));
+  const std::string& set = submitted.set_id;
+  if (arguments.no_wait) return print(set + "\n");
+  const auto exit = wait_for_set(session, set);
+  VCP_TRY(exit);
+  const bool may_want_out = !arguments.file.empty() && !arguments.target.folder.empty();
+  // With scratch space, a program that writes its result elsewhere does not even fail.
+  const bool may_have_written = *exit == Exit::failure || arguments.pattern.scratch_mb;
+  if (may_have_written && may_want_out && !arguments.pattern.out_mb &&
+      !arguments.pattern.segments) {
+    print_warning("the tasks had no /out; if the program writes files, add --out-mb N");
+  }
+  arguments.target.inputs = std::move(submitted.sources);
+  if (const auto collected = collect(session, set, arguments.target); !collected) {
+    return fail(collected.error().code,
+                collected.error().message + "; `vcp sets output " + set + "` writes the outputs");
+  }
+  return exit;
+}
+
+Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
+  SweepPaths paths(app, arguments.file);
+  auto parameters = read_settings_file(app, arguments.file, "parameters");
+  if (!parameters) return usage_error(parameters.error().message);
+  if (arguments.pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
+  if (!arguments.packages.empty() && !starts_python_program(arguments.pattern.argv)) {
+    return usage_error("package: argv must begin with a script, -c CODE or -m MODULE");
+  }
+  VCP_TRY(check_length(arguments.pattern, "`checkpoints = true` in the file, or --checkpoints"));
+  find_paths(arguments, paths);
+  VCP_TRY_ASSIGN(const auto all,
+                 combine(arguments, std::move(*parameters), app.count("--count") > 0));
+  VCP_TRY_ASSIGN(const auto count, all.count());
+  if (const Result<> used = check_parameter_use(app, arguments.pattern, all.at(0)); !used) {
+    return usage_error(arguments.file + ": " + used.error().message);
+  }
+  return submit_and_collect(session, arguments, paths, all, count);
+}
+
+}  // namespace
+
+void add_set_submit(CLI::App& sets, Commands& commands) {
+  CLI::App* run_app =
+      sets.add_subcommand("submit", "Run a program with many parameters, described by a TOML file");
+  auto arguments = std::make_shared<SweepArguments>();
+  // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
+  run_app
+      ->add_option("sweep", arguments->file,
+                   "TOML file that describes the sweep; it can also set any of these options")
+      ->type_name("FILE")
+      ->required();
+  run_app
+      ->add_option("--program", arguments->pattern.module,
+                   "WebAssembly file, binary or text, or a module's name or id")
+      ->type_name("FILE");
+  run_app->add_option("--argv", arguments->pattern.argv, "the program's arguments")
+      ->check(check_utf8)
+      ->allow_extra_args(false);
+  run_app
+      ->add_option("--parameters-file", arguments->table,
+                   "CSV file with a column for each parameter")
+      ->type_name("FILE");
+  run_app
+      ->add_option("--input-folder", arguments->folder,
+                   "run the program on each file in this folder")
+      ->type_name("FOLDER");
+  add_count(*run_app, "--count", arguments->count,
+            "run each combination of parameters this many times")
+      ->check(CLI::Range(1, 1'000'000));
+  run_app
+      ->add_option("--on-failure", arguments->on_failure,
+                   "what to do with the other tasks when one fails")
+      ->type_name("{continue,cancel}");
+  run_app->add_flag("--copies", arguments->copies,
+                    "copy a task to idle nodes if it takes much longer than the others");
+  declare_files(*run_app, arguments->pattern.files);
+  declare_packages(*run_app, arguments->packages);
+  declare(*run_app, arguments->target);
+  declare_options(*run_app, arguments->pattern);
+  run_app->add_flag("--no-wait", arguments->no_wait, "print the set's id and exit");
+  commands.push_back(
+      {run_app, [run_app, arguments](Session& s) { return run(s, *run_app, *arguments); }});
+}
+
+}  // namespace vcp::cli

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "delivery.hpp"
+
+#include <unistd.h>
+
+#include <iostream>
+#include <string_view>
+
+#include "advice.hpp"
+#include "api/print.hpp"
+#include "base/files/output_file.hpp"
+#include "base/output/warning.hpp"
+#include "run_segments.hpp"
+#include "task_log.hpp"
+#include "tasks/results/result_files.hpp"
+#include "vcp/base/json.hpp"
+#include "vcp/base/try.hpp"
+#include "waiting.hpp"
+
+namespace vcp::cli {
+
+namespace {
+
+Result<Exit> write_output(Session& session, const TaskInfo& task) {
+  if (!task.result->output) return save(session, "/tasks/" + task.task_id + "/output", {});
+  VCP_TRY_ASSIGN(const std::string bytes, output_of(task));
+  return print(bytes);
+}
+
+Result<> write_results(Session& session, const TaskInfo& task, ResultFolder& folder) {
+  const bool completed = is_completed(task);
+  if (!keeps_files(task)) {
+    if (completed) print_warning("--out: the task has no files: they are kept only with --out-mb");
+    return folder.finish(EarlierResults::keep);
+  }
+  VCP_TRY(fetch_files(session, task, folder));
+  if (may_have_lost_files(session, task)) print_warning(kNoFilesKept);
+  return folder.finish(completed ? EarlierResults::remove : EarlierResults::keep);
+}
+
+/// Returns whether the task has checkpoints, even if it has not reached the first.
+bool shows_checkpoints(const std::string& task) {
+  json::Document document;
+  const auto object = document.parse(task);
+  return object && object->find("checkpoints");
+}
+
+}  // namespace
+
+Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
+                     const std::string& folder, const std::set<std::string>& inputs) {
+  PrintedLog log(STDERR_FILENO);
+  VCP_TRY_ASSIGN(const auto ended,
+                 wait_for_end(session, std::move(submitted), as_json ? nullptr : &log));
+  const TaskInfo& task = ended.info;
+  const std::string& reason = task.failure.reason;
+  if (as_json) {
+    VCP_TRY(print(ended.text + "\n"));
+  } else if (task.result) {
+    std::cerr << log.next(shown_log(task)) << std::flush;
+    if (is_completed(task) || reason == "exit_code") {
+      if (const auto written = write_output(session, task); !written) {
+        return fail(written.error().code, written.error().message + "; `vcp tasks output " +
+                                              task.task_id + "` writes it again");
+      }
+    }
+  }
+  if (!folder.empty()) {
+    ResultFolder results(folder, inputs);
+    if (const Result<> written = write_results(session, task, results); !written) {
+      return fail(written.error().code, written.error().message + "; `vcp tasks files " +
+                                            task.task_id + " -o FOLDER` fetches the files again");
+    }
+  }
+  if (is_completed(task)) return Exit::success;
+  std::cerr << "vcp: task " << task.task_id << ' ' << outcome_of(task)
+            << advice_for(reason, task.failure.detail, task.result ? shown_log(task) : "",
+                          shows_checkpoints(ended.text));
+  if (task_wants_next(task)) {
+    std::cerr << ", which asks for another segment; to allow more, use --segments";
+  }
+  std::cerr << '\n';
+  return Exit::failure;
+}
+
+}  // namespace vcp::cli
