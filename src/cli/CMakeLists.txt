@@ -2,7 +2,7 @@
 # vcp prepares Python packages with the Python client's code, and works without that being installed.
 set(bundler __init__.py archive.py bundle.py command.py loader.py resolver.py run_pip.py)
 list(TRANSFORM bundler PREPEND packages/)
-list(APPEND bundler interpreter.py base/errors.py)
+list(APPEND bundler interpreter.py base/errors.py base/released_words.py)
 set(client "${PROJECT_SOURCE_DIR}/clients/python/src/ambient_vcp")
 list(TRANSFORM bundler PREPEND "${client}/")
 vcp_embed(bundler_files HEADER_IN tasks/scripts NAMESPACE vcp::cli TYPE BundlerFile PREFIX vcp_bundler/

@@ -8,6 +8,8 @@ import logging
 import warnings
 from typing import Any
 
+from .released_words import predates_checkpoints, with_cause
+
 CLOSED = "the mesh was closed"
 FORKED = "a mesh cannot be used after a fork: create one in the child process"
 
@@ -63,35 +65,36 @@ class Unreachable(MeshError):
 
 
 def _advice_on_limits(fields: dict[str, str]) -> str:
-    if fields.get("/timeout") == "unknown member":
+    if "/timeout" in fields:
         return "; use time_limit=SECONDS"
-    unknown = (pointer for pointer, detail in fields.items() if detail == "unknown member")
-    names = (pointer.removeprefix("/limits").removeprefix("/") for pointer in unknown)
+    known = {f"/limits/{member}" for member in LIMITS.values()}
+    names = (it.removeprefix("/limits").removeprefix("/") for it in fields if it not in known)
     members = ", ".join(f'"{LIMITS[name]}": ...' for name in names if name in LIMITS)
     return f"; use limits={{{members}}}" if members else ""
 
 
-def _advice_on_checkpoints(fields: dict[str, str]) -> str:
-    if "unknown member" in (fields.get("/checkpoints"), fields.get("/checkpoint_gas")):
+def _advice_on_checkpoints(fields: dict[str, str], cause: str | None) -> str:
+    if predates_checkpoints(fields):
         return "; checkpoints need a coordinator of release 0.4.0 or later"
-    is_missing = any("needs checkpoints" in detail for detail in fields.values())
-    return "; use checkpoints=True" if is_missing else ""
+    return "; use checkpoints=True" if cause == "needs_checkpoints" else ""
 
 
 class ApiError(MeshError):
     """The coordinator refused a request.
 
     `kind` is one word, such as "not_found". `fields` maps JSON pointers of invalid fields to what
-    is wrong with them.
+    is wrong with them. `cause` tells some errors of one kind apart, such as "job_paused", and is
+    None for the rest.
     """
 
     def __init__(self, problem: dict[str, Any]) -> None:
         self.status: int = problem["status"]
         self.kind: str = problem["error"]
+        self.cause: str | None = with_cause(problem).get("cause")
         self.fields: dict[str, str] = {
             wrong.get("pointer", ""): wrong["detail"] for wrong in problem.get("errors", [])
         }
-        advice = _advice_on_limits(self.fields) + _advice_on_checkpoints(self.fields)
+        advice = _advice_on_limits(self.fields) + _advice_on_checkpoints(self.fields, self.cause)
         super().__init__(problem["detail"] + advice)
 
     def __reduce__(self) -> tuple[Any, ...]:

@@ -19,9 +19,9 @@ from .progress import Progress
 QUICK, SLOW = 0.05, 5.0  # polling interval in seconds, which grows while the client is idle
 UPLOAD_TIMEOUT_SECONDS = 300
 RESERVED = ("num_samples", "kind")  # These entries of an update's metadata are not metrics.
-HINTS = {  # by a part of the reason for which an update was refused
-    "paused": "; it will be sent again when the job resumes",
-    "different update": "; check that no other site uses this token or name",
+HINTS = {  # by the cause for which an update was refused
+    "job_paused": "; it will be sent again when the job resumes",
+    "different_update": "; check that no other site uses this token or name",
 }
 
 
@@ -162,11 +162,11 @@ class Client:
         except ApiError as refused:
             if refused.status != 409:
                 raise
-            hint = next((hint for cause, hint in HINTS.items() if cause in str(refused)), "")
+            hint = HINTS.get(refused.cause or "", "")
             logger.warning(
                 "the update for round %d was not accepted: %s%s", upload.round, refused, hint
             )
-            if "paused" not in str(refused):
+            if refused.cause != "job_paused":
                 self._last_sent = upload.round
             return False
         logger.info("the update for round %d was accepted", upload.round)

@@ -15,6 +15,7 @@ from typing import Any, Generic, ParamSpec, TypeVar
 
 from .. import guest
 from ..base.errors import warn
+from ..base.released_words import reports_changed_type
 from ..calls.runtime import arguments, preamble
 from ..interpreter import DEFAULT_VERSION, checked_version
 from ..many.copies import with_copy_group
@@ -226,7 +227,7 @@ class Calls:
         if self.repeats_warnings and any(it != DEFAULT_VERSION for it in versions):
             self._warnings.read(log)
         if changes := CHANGES.search(log):
-            would_help = not self._function._exact and "arrives as" in changes[1]
+            would_help = not self._function._exact and reports_changed_type(changes[1])
             hint = "; @mesh.function(exact=True) keeps tuples and keys" if would_help else ""
             warn(f"the result of {self._definition.name} contains {changes[1]}{hint}")
         answer = Answer.read(task)

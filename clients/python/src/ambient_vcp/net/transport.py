@@ -191,10 +191,10 @@ class Api:
             leads = answer.status_code == 429 and problem["error"] != "unknown"
             return _Failure(problem["detail"], _retry_after(answer), leads)
         self._met = True
-        # The key conflicts while the coordinator is still handling the previous attempt.
-        if answer.status_code == 409 and "Idempotency-Key" in problem["detail"]:
+        refusal = ApiError(problem)
+        if refusal.cause == "request_in_progress":  # It is still handling the previous attempt.
             return _Failure(problem["detail"], leads=True)
-        raise ApiError(problem)
+        raise refusal
 
     async def _exchange(self, request: httpx.Request, read: bool) -> httpx.Response:
         """Sends a request. If a long one breaks, finds out whether the server is refusing it."""

@@ -12,6 +12,7 @@ from collections.abc import AsyncIterator, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..base.released_words import failure_causes, reports_unreadable_batch
 from ..net.transport import Api
 from ..tasks.answers import TaskInfo
 
@@ -75,8 +76,9 @@ def items_in(task: TaskInfo) -> range | None:
 def needs_splitting(task: TaskInfo) -> bool:
     """Returns whether a batch has failed in a way that one item, or their number, may have caused.
     The program reports a bad item in its frame, so its own exit code usually blames the model."""
-    words = f"{task.detail} {task.shown_log}"
-    blames_model = task.reason == "exit_code" and not re.search("memory_mb|not a batch", words)
+    lacks_memory = "memory_limit" in failure_causes(task.data)
+    blames_items = lacks_memory or reports_unreadable_batch(task.shown_log)
+    blames_model = task.reason == "exit_code" and not blames_items
     return task.status == "failed" and len(items_in(task) or ()) > 1 and not blames_model
 
 

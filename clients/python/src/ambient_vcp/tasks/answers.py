@@ -10,9 +10,11 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from functools import cached_property
+from importlib import resources
 from typing import Any, ClassVar
 
 from ..base.errors import MeshError, WrongFile, warn
+from ..base.released_words import failure_causes
 from ..base.tables import Row
 from ..receipts import Receipt
 from ..receipts.checks.basics import entry
@@ -21,22 +23,17 @@ from .logs import with_cut_shown
 
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
-MORE_MEMORY = 'To allow more memory, use limits={"memory_mb": ...}.'
 NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'
-# Advice for the user, keyed by the reason of a failure or by a limit that its detail names.
-ADVICE_ON_LIMITS = {
-    "out_of_memory": MORE_MEMORY,
-    "out_of_gas": 'To allow more gas, use limits={"gas": ...}.',
-    "timeout": "To allow more time, use time_limit=..., with checkpoints=True above an hour.",
-    "output_too_large": 'To allow more, raise "output_bytes" or "files_bytes" in limits={...}.',
-    "(limits.memory_mb)": MORE_MEMORY,
-    "(limits.scratch_bytes)": 'To allow more scratch space, use limits={"scratch_bytes": ...}.',
-    "(limits.dev_null)": 'For /dev/null, use limits={"dev_null": 1}.',
+# Advice for the user, keyed by the reason or a cause of a failure. `vcp` embeds the same file.
+ADVICE_FILE = resources.files("ambient_vcp") / "tasks" / "advice.json"
+ADVICE_ON_CAUSES: dict[str, str] = {
+    cause: texts["python"]
+    for cause, texts in json.loads(ADVICE_FILE.read_bytes()).items()
 }
 # Advice for the user, keyed by how the last line of a Python traceback begins.
 ADVICE = {
-    r"[\w.]*MemoryError\b": MORE_MEMORY,
-    r"FileNotFoundError: .*'/dev/null'": ADVICE_ON_LIMITS["(limits.dev_null)"],
+    r"[\w.]*MemoryError\b": ADVICE_ON_CAUSES["memory_limit"],
+    r"FileNotFoundError: .*'/dev/null'": ADVICE_ON_CAUSES["no_dev_null"],
     r"FileNotFoundError: .*'/tmp/[^/]*'": "A function has /tmp only if it uses tempfile or out=.",
     r"FileNotFoundError: (?!.*'/dev/null')": (
         "A task does not see this machine's files. Send them with files=[...], or give a function "
@@ -187,8 +184,8 @@ class TaskFailed(MeshError):
         return f"task {task.id} {task.status}{where}{why}{item}{said}{self._advice()}"
 
     def _advice(self) -> str:
-        cause = f"{self.reason} {self.task.detail}"
-        advice = [text for words, text in ADVICE_ON_LIMITS.items() if words in cause]
+        causes = (self.reason, *failure_causes(self.task.data))
+        advice = [text for cause, text in ADVICE_ON_CAUSES.items() if cause in causes]
         advice += advice_on_traceback(self.log)
         return "".join(f"\n{text}" for text in dict.fromkeys(advice))
 

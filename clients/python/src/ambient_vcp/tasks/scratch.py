@@ -3,11 +3,9 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
-# A refusal is the only response that has the limit.
-LIMIT = re.compile(r"at most (\d+) bytes of scratch space")
+from ..base.released_words import with_cause
 
 
 class Preferred(int):
@@ -28,9 +26,13 @@ def preferred(size: int, least: int) -> Preferred:
 def shrink(body: dict[str, Any], outcome: dict[str, Any]) -> bool:
     """Lowers the scratch space of a submission that was refused for it, if a smaller one will do.
     This happens in place, so that the receipt is compared with what was granted."""
-    limit = LIMIT.search(str(outcome.get("problem", "")))
-    size = body.get("limits", {}).get("scratch_bytes") if limit else None
-    if limit is None or not isinstance(size, Preferred) or int(limit[1]) < size.least:
+    if "problem" not in outcome:
         return False
-    body["limits"]["scratch_bytes"] = preferred(int(limit[1]), size.least)
+    problem = with_cause(outcome["problem"])
+    if problem.get("cause") != "scratch_over_limit":
+        return False
+    size = body.get("limits", {}).get("scratch_bytes")
+    if not isinstance(size, Preferred) or problem["limit"] < size.least:
+        return False
+    body["limits"]["scratch_bytes"] = preferred(problem["limit"], size.least)
     return True
