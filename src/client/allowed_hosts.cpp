@@ -4,11 +4,11 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
 #include <initializer_list>
 #include <utility>
 
 #include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::client {
@@ -18,14 +18,6 @@ namespace {
 constexpr IpAddress kMappedIpv4{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 constexpr unsigned kIpv4Offset = 12;
 constexpr unsigned kIpAddressBits = 128;
-
-std::optional<std::uint16_t> parse_small_number(std::string_view text) {
-  std::uint16_t value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc{} || stop != end) return std::nullopt;
-  return value;
-}
 
 bool is_in_networks(const IpAddress& address, std::initializer_list<std::string_view> networks) {
   return std::ranges::any_of(networks, [&address](std::string_view network) {
@@ -103,7 +95,7 @@ std::optional<IpNetwork> IpNetwork::parse(std::string_view text) {
   const auto address = parse_ip_address(std::string(text.substr(0, slash)));
   if (!address) return std::nullopt;
   if (slash == std::string_view::npos) return IpNetwork{.first = *address, .bits = kIpAddressBits};
-  const auto given = parse_small_number(text.substr(slash + 1));
+  const auto given = parse_number<std::uint16_t>(text.substr(slash + 1));
   const unsigned implied = text.contains(':') ? 0 : 8 * kIpv4Offset;
   if (!given || implied + *given > kIpAddressBits) return std::nullopt;
   return IpNetwork{.first = *address, .bits = implied + *given};
@@ -140,7 +132,7 @@ std::optional<AllowedHosts::Rule> AllowedHosts::parse_rule(std::string_view text
   Rule rule;
   if (text.contains("]:") || std::ranges::count(text, ':') == 1) {
     const std::size_t colon = text.rfind(':');
-    rule.port = parse_small_number(text.substr(colon + 1));
+    rule.port = parse_number<std::uint16_t>(text.substr(colon + 1));
     if (rule.port.value_or(0) == 0) return std::nullopt;
     text = text.substr(0, colon);
   }

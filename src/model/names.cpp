@@ -67,13 +67,6 @@ std::string_view to_string(OnFailure choice) { return name_of(choice); }
 std::string_view to_string(AfterFailure choice) { return name_of(choice); }
 
 std::optional<NodeType> parse_node_type(std::string_view text) { return value_of<NodeType>(text); }
-std::optional<NodeStatus> parse_node_status(std::string_view text) {
-  return value_of<NodeStatus>(text);
-}
-std::optional<TaskType> parse_task_type(std::string_view text) { return value_of<TaskType>(text); }
-std::optional<TaskStatus> parse_task_status(std::string_view text) {
-  return value_of<TaskStatus>(text);
-}
 std::optional<Strategy> parse_strategy(std::string_view text) { return value_of<Strategy>(text); }
 
 }  // namespace vcp::model

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/model/rules.hpp"
 
-#include <charconv>
-#include <system_error>
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::model {
 
@@ -17,9 +16,8 @@ Rules rules_of(std::string_view engine) {
   if (!last.starts_with(kPrefix)) return {};
   last.remove_prefix(kPrefix.size());
   Rules rules;
-  const char* const end = last.data() + last.size();
-  const auto [stop, error] = std::from_chars(last.data(), end, rules.version);
-  return error == std::errc() && stop == end ? rules : Rules{};
+  rules.version = parse_number<decltype(rules.version)>(last).value_or(rules.version);
+  return rules;
 }
 
 }  // namespace vcp::model

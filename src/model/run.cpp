@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/model/run.hpp"
 
-#include <charconv>
 #include <concepts>
 
+#include "vcp/base/text/number.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::model {
@@ -11,10 +11,7 @@ namespace vcp::model {
 namespace {
 
 std::optional<std::uint64_t> parse_quoted_count(std::string_view digits) {
-  std::uint64_t count = 0;
-  const char* const end = digits.data() + digits.size();
-  const auto [stop, error] = std::from_chars(digits.data(), end, count);
-  return error == std::errc() && stop == end ? std::optional(count) : std::nullopt;
+  return parse_number(digits);
 }
 
 /// Reads the members of a record as a receipt has them, where a large count is a string.

@@ -2,10 +2,11 @@
 #pragma once
 
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string_view>
+
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::node {
 
@@ -20,9 +21,9 @@ using Release = std::array<std::uint32_t, 3>;
       if (!text.starts_with('.')) return std::nullopt;
       text.remove_prefix(1);
     }
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc()) return std::nullopt;
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+    const auto taken = take_number<std::uint32_t>(text);
+    if (!taken) return std::nullopt;
+    number = *taken;
   }
   return text.empty() ? std::optional(release) : std::nullopt;
 }

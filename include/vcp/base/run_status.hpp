@@ -34,8 +34,6 @@ enum class RunStatus : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(RunStatus outcome);
 
-[[nodiscard]] std::optional<RunStatus> parse_run_status(std::string_view text);
-
 /// Returns whether any other node would get the same outcome, which makes a retry pointless.
 [[nodiscard]] bool is_deterministic(RunStatus outcome);
 

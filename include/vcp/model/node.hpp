@@ -27,7 +27,6 @@ enum class NodeStatus : std::uint8_t { online, safe_mode, draining, offline };
 [[nodiscard]] std::string_view to_string(NodeType type);
 [[nodiscard]] std::optional<NodeType> parse_node_type(std::string_view text);
 [[nodiscard]] std::string_view to_string(NodeStatus status);
-[[nodiscard]] std::optional<NodeStatus> parse_node_status(std::string_view text);
 
 using protocol::Capabilities;
 using protocol::Telemetry;

@@ -26,7 +26,6 @@ enum class TaskStatus : std::uint8_t { pending, running, verifying, completed, f
 [[nodiscard]] std::span<const std::string_view> names_of(TaskStatus);
 
 [[nodiscard]] std::string_view to_string(TaskStatus status);
-[[nodiscard]] std::optional<TaskStatus> parse_task_status(std::string_view text);
 
 /// Returns whether a task with this status has ended.
 [[nodiscard]] constexpr bool is_final(TaskStatus status) { return status >= TaskStatus::completed; }

@@ -31,7 +31,6 @@ enum class Strategy : std::uint8_t { weighted, round_robin, least_loaded, latenc
 [[nodiscard]] std::span<const std::string_view> names_of(Strategy);
 
 [[nodiscard]] std::string_view to_string(TaskType type);
-[[nodiscard]] std::optional<TaskType> parse_task_type(std::string_view text);
 [[nodiscard]] std::string_view to_string(Strategy strategy);
 [[nodiscard]] std::optional<Strategy> parse_strategy(std::string_view text);
 

@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::client::s3 {
@@ -41,13 +41,6 @@ Result<std::string_view> element(std::string_view xml, std::string_view name) {
   return not_s3(name);
 }
 
-std::optional<std::uint64_t> number_in(std::string_view text, int base = 10) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 /// Returns the character that `&entity;` stands for. Servers escape only ASCII.
 std::optional<char> character_of(std::string_view entity) {
   constexpr std::array<std::pair<std::string_view, char>, 5> kNamed{
@@ -56,8 +49,8 @@ std::optional<char> character_of(std::string_view entity) {
     if (entity == name) return character;
   }
   if (!entity.starts_with('#')) return std::nullopt;
-  const auto code =
-      entity.starts_with("#x") ? number_in(entity.substr(2), 16) : number_in(entity.substr(1));
+  const auto code = entity.starts_with("#x") ? parse_number(entity.substr(2), 16)
+                                             : parse_number(entity.substr(1));
   if (!code || *code > 0x7f) return std::nullopt;
   return static_cast<char>(*code);
 }
@@ -135,7 +128,7 @@ Result<Page<Bucket::Object>> parse_objects(std::string_view xml) {
   }
   while (const auto entry = next_element(list, "Contents")) {
     VCP_TRY_ASSIGN(std::string key, text_of(*entry, "Key"));
-    const auto size = number_in(element(*entry, "Size").value_or(""));
+    const auto size = parse_number(element(*entry, "Size").value_or(""));
     const auto modified = parse_rfc3339(element(*entry, "LastModified").value_or(""));
     if (!size || !modified) return not_s3(size ? "LastModified" : "Size");
     page.items.push_back({.key = std::move(key), .size = *size, .modified = *modified});

@@ -2,12 +2,12 @@
 #include "settings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <initializer_list>
 #include <utility>
 
 #include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::client::s3 {
@@ -174,10 +174,8 @@ Result<> find_server(const Sources& sources, const std::string& bucket, Settings
 Result<std::optional<int>> find_attempts(const Sources& sources) {
   const Setting setting = sources.first_of({"AWS_MAX_ATTEMPTS", "max_attempts"});
   if (!setting) return std::nullopt;
-  int attempts = 0;
-  const char* const end = setting.value.data() + setting.value.size();
-  if (std::from_chars(setting.value.data(), end, attempts).ptr != end || attempts < 1 ||
-      attempts > kMostAttempts) {
+  const int attempts = parse_number<int>(setting.value).value_or(0);
+  if (attempts < 1 || attempts > kMostAttempts) {
     return fail(Code::invalid,
                 setting.name + " must be a number from 1 to " + std::to_string(kMostAttempts));
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/base/run_status.hpp"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -31,12 +30,6 @@ constexpr std::array<std::string_view, 17> kRunStatusNames{"ok",
 std::span<const std::string_view> names_of(RunStatus) { return kRunStatusNames; }
 
 std::string_view to_string(RunStatus status) { return kRunStatusNames[std::to_underlying(status)]; }
-
-std::optional<RunStatus> parse_run_status(std::string_view text) {
-  const auto index = std::ranges::find(kRunStatusNames, text) - kRunStatusNames.begin();
-  if (index == std::ssize(kRunStatusNames)) return std::nullopt;
-  return static_cast<RunStatus>(index);
-}
 
 bool is_deterministic(RunStatus outcome) {
   switch (outcome) {

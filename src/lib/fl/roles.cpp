@@ -3,12 +3,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <string_view>
 #include <utility>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::fl {
@@ -70,10 +70,8 @@ bool has_one_int64(const Tensor& tensor) {
 void recognise_by_position(Layout& layout) {
   std::map<std::uint64_t, Tensor*> tensors;
   for (Tensor& tensor : layout.tensors) {
-    const char* const last = tensor.name.data() + tensor.name.size();
-    std::uint64_t position = 0;
-    const auto [end, error] = std::from_chars(tensor.name.data(), last, position);
-    if (error != std::errc{} || end != last || !tensors.emplace(position, &tensor).second) return;
+    const auto position = parse_number(tensor.name);
+    if (!position || !tensors.emplace(*position, &tensor).second) return;
   }
   Tensor* mean = nullptr;
   Tensor* variance = nullptr;

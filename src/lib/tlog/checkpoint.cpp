@@ -2,7 +2,6 @@
 #include "vcp/log/checkpoint.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <cstring>
 #include <optional>
@@ -10,6 +9,7 @@
 
 #include "vcp/base/check.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::log {
@@ -25,11 +25,7 @@ std::optional<std::string_view> take_line(std::string_view& text) {
 }
 
 std::optional<std::uint64_t> parse_size(std::string_view digits) {
-  std::uint64_t size = 0;
-  const char* const last = digits.data() + digits.size();
-  const auto [end, error] = std::from_chars(digits.data(), last, size);
-  if (error != std::errc{} || end != last) return std::nullopt;
-  return digits.size() == 1 || digits.front() != '0' ? std::optional(size) : std::nullopt;
+  return digits.size() > 1 && digits.front() == '0' ? std::nullopt : parse_number(digits);
 }
 
 std::optional<Digest> parse_root(std::string_view text) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The paths of C2SP tlog-tiles: "tile/<level>/<index>[.p/<width>]".
-#include <charconv>
 
+#include "vcp/base/text/number.hpp"
 #include "vcp/log/tile.hpp"
 
 namespace vcp::log {
@@ -14,12 +14,9 @@ constexpr std::uint64_t kMaxLevel = 63;
 constexpr std::uint64_t kGroup = 1000;  // each path element holds three digits
 
 /// Parses a decimal number that is at most `max`. Accepts any number of digits.
-std::optional<std::uint64_t> parse_number(std::string_view digits, std::uint64_t max) {
-  std::uint64_t value = 0;
-  const char* const last = digits.data() + digits.size();
-  const auto [end, error] = std::from_chars(digits.data(), last, value);
-  if (error != std::errc{} || end != last || value > max) return std::nullopt;
-  return value;
+std::optional<std::uint64_t> parse_at_most(std::string_view digits, std::uint64_t max) {
+  const auto value = parse_number(digits);
+  return value && *value <= max ? value : std::nullopt;
 }
 
 void append_group(std::string& out, std::uint64_t group) {
@@ -45,7 +42,7 @@ std::optional<std::uint64_t> parse_index(std::string_view text) {
   while (true) {
     const bool more = text.starts_with('x');
     if (more) text.remove_prefix(1);
-    const auto group = parse_number(text.substr(0, 3), kGroup - 1);
+    const auto group = parse_at_most(text.substr(0, 3), kGroup - 1);
     if (!group || text.size() < 3) return std::nullopt;
     index = index * kGroup + *group;
     text.remove_prefix(3);
@@ -77,13 +74,13 @@ std::optional<TilePath> parse_tile_path(std::string_view text) {
   if (level.size() == rest.size()) return std::nullopt;
   rest.remove_prefix(level.size() + 1);
   if (level != kEntries) {
-    const auto number = parse_number(level, kMaxLevel);
+    const auto number = parse_at_most(level, kMaxLevel);
     if (!number) return std::nullopt;
     path.level = static_cast<std::uint8_t>(*number);
   }
 
   if (const std::size_t partial = rest.find(kPartial); partial != std::string_view::npos) {
-    const auto width = parse_number(rest.substr(partial + kPartial.size()), kTileWidth - 1);
+    const auto width = parse_at_most(rest.substr(partial + kPartial.size()), kTileWidth - 1);
     if (!width || *width == 0) return std::nullopt;
     path.width = static_cast<std::uint32_t>(*width);
     rest = rest.substr(0, partial);

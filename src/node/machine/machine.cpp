@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 #include <sstream>
 #include <string_view>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::node {
 
@@ -21,18 +21,11 @@ namespace fs = std::filesystem;
 
 namespace {
 
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t value = 0;
-  auto [stop, ec] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (ec != std::errc() || stop == text.data()) return std::nullopt;
-  return value;
-}
-
 /// Returns the first line of a /proc or /sys file, or an empty string if it cannot be read.
 std::string line_of(const fs::path& path) { return first_line(path).value_or(""); }
 
 std::optional<std::uint64_t> read_number(const fs::path& path) {
-  return parse_number(line_of(path));
+  return leading_number(line_of(path));
 }
 
 /// Returns the value in KiB of a /proc/meminfo line such as "MemTotal:  123 kB".
@@ -42,7 +35,7 @@ std::optional<std::uint64_t> meminfo(const fs::path& root, std::string_view name
     if (!line.starts_with(name) || line.size() <= name.size() || line[name.size()] != ':') continue;
     std::string_view rest = std::string_view(line).substr(name.size() + 1);
     rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
-    return parse_number(rest);
+    return leading_number(rest);
   }
   return std::nullopt;
 }

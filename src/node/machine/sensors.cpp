@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string_view>
 #include <utility>
 
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::node {
 
@@ -44,13 +44,11 @@ std::string text_of(const fs::path& path) { return first_line(path).value_or("")
 
 void add(const fs::path& file, std::string chip, const std::string& label,
          std::vector<Found>& found) {
-  const std::string text = text_of(file);
-  int millidegrees = 0;
-  const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), millidegrees);
-  if (error != std::errc() || stop == text.data()) return;
+  const auto millidegrees = leading_number<int>(text_of(file));
+  if (!millidegrees) return;
   std::string name = label.empty() ? chip : chip + "/" + label;
   found.push_back({.chip = std::move(chip),
-                   .reading = {.celsius = millidegrees / 1000.0, .sensor = std::move(name)}});
+                   .reading = {.celsius = *millidegrees / 1000.0, .sensor = std::move(name)}});
 }
 
 std::vector<fs::path> files_in(const fs::path& directory) {

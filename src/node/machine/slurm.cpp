@@ -2,9 +2,9 @@
 #include "slurm.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "vcp/base/system/child_process.hpp"
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::node::slurm {
 
@@ -13,15 +13,6 @@ namespace {
 std::string_view variable(const Environment& environment, const char* name) {
   const char* const value = environment(name);
   return value == nullptr ? "" : value;
-}
-
-/// Removes a number from the front of `text` and returns it.
-std::optional<std::uint32_t> take_number(std::string_view& text) {
-  std::uint32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc()) return std::nullopt;
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return number;
 }
 
 bool take(std::string_view& text, std::string_view prefix) {
@@ -33,10 +24,10 @@ bool take(std::string_view& text, std::string_view prefix) {
 /// Returns one host's number in a list such as "4(x2),1", which stands for 4, 4 and 1.
 std::optional<std::uint32_t> number_of_host(std::string_view list, std::uint32_t host) {
   do {
-    const auto number = take_number(list);
+    const auto number = take_number<std::uint32_t>(list);
     std::optional<std::uint32_t> times = 1;
     if (take(list, "(x")) {
-      times = take_number(list);
+      times = take_number<std::uint32_t>(list);
       if (!take(list, ")")) break;
     }
     if (!number || !times || !(list.empty() || list.starts_with(','))) break;
@@ -84,7 +75,7 @@ std::string job_id(const Environment& environment) {
 
 Result<std::optional<Duration>> time_left(const Environment& environment, Time now) {
   std::string_view stated = variable(environment, "SLURM_JOB_END_TIME");
-  if (const auto end = take_number(stated); end && stated.empty()) {
+  if (const auto end = take_number<std::uint32_t>(stated); end && stated.empty()) {
     const Duration left = Time(std::chrono::seconds(*end)) - now;
     // The variable does not change when a job is suspended or extended, so it can be in the past.
     if (left.count() > 0) return std::optional(left);
@@ -102,13 +93,13 @@ Result<std::optional<Duration>> time_left(const Environment& environment, Time n
 std::optional<std::chrono::seconds> parse_time(std::string_view text) {
   std::optional<std::uint32_t> days = 0;
   if (text.contains('-')) {
-    days = take_number(text);
+    days = take_number<std::uint32_t>(text);
     if (!days || !take(text, "-")) return std::nullopt;
   }
   std::chrono::seconds time{0};
   int fields = 0;
   do {
-    const auto field = take_number(text);
+    const auto field = take_number<std::uint32_t>(text);
     if (!field || ++fields > 3) return std::nullopt;
     time = 60 * time + std::chrono::seconds(*field);
   } while (take(text, ":"));

@@ -2,12 +2,12 @@
 #include "binding.hpp"
 
 #include <array>
-#include <charconv>
 #include <expected>
 #include <utility>
 #include <vector>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::server {
 namespace {
@@ -36,12 +36,10 @@ std::optional<Binding> parse_element(std::string_view entry) {
   constexpr std::string_view kHead = "output[";
   if (!entry.starts_with(kHead) || !entry.ends_with(']')) return std::nullopt;
   const std::string_view digits = entry.substr(kHead.size(), entry.size() - kHead.size() - 1);
-  OutputElement element;
-  const char* const end = digits.data() + digits.size();
-  const auto [stop, error] = std::from_chars(digits.data(), end, element.index);
+  const auto index = parse_number<decltype(OutputElement::index)>(digits);
   const bool canonical = digits.size() == 1 || !digits.starts_with('0');
-  if (error != std::errc{} || stop != end || !canonical) return std::nullopt;
-  return element;
+  if (!index || !canonical) return std::nullopt;
+  return OutputElement{.index = *index};
 }
 
 Fr half(const Digest& digest, bool high) {

@@ -2,9 +2,9 @@
 #include "bucket.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -61,9 +61,8 @@ Result<> erase_below(store::Batch& batch, const store::Backend& records, std::st
 /// Splits off the number after the last hyphen. Callers check the key by writing it again.
 std::uint64_t take_last_number(std::string_view& key) {
   const std::size_t hyphen = key.rfind('-');
-  std::uint64_t number = 0;
-  if (hyphen == std::string_view::npos) return number;
-  std::from_chars(key.data() + hyphen + 1, key.data() + key.size(), number);
+  if (hyphen == std::string_view::npos) return 0;
+  const std::uint64_t number = leading_number(key.substr(hyphen + 1)).value_or(0);
   key = key.substr(0, hyphen);
   return number;
 }

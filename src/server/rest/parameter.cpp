@@ -4,6 +4,8 @@
 #include <array>
 #include <charconv>
 
+#include "vcp/base/text/number.hpp"
+
 namespace vcp::rest {
 
 namespace param {
@@ -19,14 +21,12 @@ Schema Flag::schema() const {
 }
 
 Parsed<std::uint64_t> Integer::parse(std::string_view text) const {
-  std::uint64_t value = 0;
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, value);
-  if (error != std::errc{} || end != last || value < least || value > greatest) {
+  const auto value = parse_number(text);
+  if (!value || *value < least || *value > greatest) {
     return std::unexpected("must be an integer from " + std::to_string(least) + " to " +
                            std::to_string(greatest));
   }
-  return value;
+  return *value;
 }
 
 Schema Integer::schema() const {
@@ -37,10 +37,8 @@ Schema Integer::schema() const {
 }
 
 Parsed<Duration> Seconds::parse(std::string_view text) const {
-  double seconds = 0;
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, seconds, std::chars_format::fixed);
-  if (error != std::errc{} || end != last || !(seconds >= 0 && seconds <= greatest)) {
+  const double seconds = parse_number<double>(text, std::chars_format::fixed).value_or(-1);
+  if (!(seconds >= 0 && seconds <= greatest)) {
     return std::unexpected("must be a number of seconds from 0 to " + std::to_string(greatest));
   }
   return std::chrono::round<Duration>(std::chrono::duration<double>(seconds));

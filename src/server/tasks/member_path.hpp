@@ -2,10 +2,11 @@
 #pragma once
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string_view>
+
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::server {
 
@@ -18,10 +19,9 @@ struct MemberPath {
 /// Splits `INDEX` or `INDEX/PATH`. Returns nullopt for any other text.
 [[nodiscard]] inline std::optional<MemberPath> split_member_path(std::string_view text) {
   const std::size_t slash = std::min(text.find('/'), text.size());
-  MemberPath member{.path = text.substr(std::min(slash + 1, text.size()))};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + slash, member.index);
-  if (error != std::errc{} || end != text.data() + slash) return std::nullopt;
-  return member;
+  const auto index = parse_number<std::uint32_t>(text.substr(0, slash));
+  if (!index) return std::nullopt;
+  return MemberPath{.index = *index, .path = text.substr(std::min(slash + 1, text.size()))};
 }
 
 }  // namespace vcp::server

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "escape.hpp"
 
-#include <charconv>
 #include <optional>
+
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::json {
 namespace {
@@ -12,11 +13,7 @@ constexpr std::size_t kUnicodeEscape = 6;  // \u0000
 /// Parses the code unit of a \uXXXX escape at the start of `text`.
 std::optional<std::uint32_t> code_unit(std::string_view text) {
   if (text.size() < kUnicodeEscape || text[0] != '\\' || text[1] != 'u') return std::nullopt;
-  std::uint32_t unit = 0;
-  const char* const last = text.data() + kUnicodeEscape;
-  const auto [end, error] = std::from_chars(text.data() + 2, last, unit, 16);
-  if (error != std::errc{} || end != last) return std::nullopt;
-  return unit;
+  return parse_number<std::uint32_t>(text.substr(2, kUnicodeEscape - 2), 16);
 }
 
 bool is_high_surrogate(std::uint32_t unit) { return unit >= 0xD800 && unit <= 0xDBFF; }

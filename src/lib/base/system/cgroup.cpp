@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cmath>
 #include <fstream>
 #include <map>
@@ -15,6 +14,7 @@
 #include <utility>
 
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/text/number.hpp"
 
 namespace vcp {
 
@@ -74,15 +74,8 @@ void add_levels(const Mount& mount, const fs::path& group, std::vector<fs::path>
   levels.push_back(mount.point);
 }
 
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || stop == text.data()) return std::nullopt;
-  return value;
-}
-
 std::optional<std::uint64_t> read_number(const fs::path& path) {
-  return parse_number(first_line(path).value_or(""));
+  return leading_number(first_line(path).value_or(""));
 }
 
 /// Returns the smaller value, ignoring any that is absent.

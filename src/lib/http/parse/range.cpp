@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
 #include "ascii.hpp"
 #include "problem.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::http {
@@ -15,9 +15,7 @@ std::optional<std::uint64_t> parse_position(std::string_view text) {
   for (char c : text) {
     if (!is_digit(c)) return std::nullopt;
   }
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc{} ? value : UINT64_MAX;
+  return parse_number(text).value_or(UINT64_MAX);
 }
 
 std::unexpected<Error> not_satisfiable(std::uint64_t size) {

@@ -6,12 +6,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <system_error>
 #include <utility>
 
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -73,8 +73,7 @@ fs::path file_name(std::uint64_t first) {
 /// Returns the first record number encoded in a file's name, or 0 if the name has another form.
 std::uint64_t first_record_of(const fs::path& path) {
   const std::string name = path.filename().string();
-  std::uint64_t number = 0;
-  std::from_chars(name.data(), name.data() + name.size(), number, 16);
+  const std::uint64_t number = leading_number(name, 16).value_or(0);
   return file_name(number) == name ? number : 0;
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "member.hpp"
 
-#include <charconv>
 #include <utility>
 
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/log/canonical_json.hpp"
 
@@ -31,8 +31,7 @@ std::optional<double> Member::number() const {
 std::optional<std::int64_t> Member::count() const {
   const std::optional<std::string> digits = text();
   if (!digits) return integer();
-  std::int64_t value = 0;
-  std::from_chars(digits->data(), digits->data() + digits->size(), value);
+  const auto value = parse_number<std::int64_t>(*digits).value_or(-1);
   if (value < 0 || std::to_string(value) != *digits) return std::nullopt;
   return value;
 }

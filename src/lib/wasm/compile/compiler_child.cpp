@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
@@ -22,6 +21,7 @@
 #include "rewrite/rewrite.hpp"
 #include "run/stack.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
 namespace vcp::wasm {
@@ -171,10 +171,9 @@ void run(const ChildOptions& options, std::string_view input) {
 }
 
 std::uint64_t number(const char* text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text, text + std::strlen(text), value);
-  if (error != std::errc{} || *end != '\0') _exit(EXIT_FAILURE);
-  return value;
+  const auto value = parse_number(text);
+  if (!value) _exit(EXIT_FAILURE);
+  return *value;
 }
 
 }  // namespace

@@ -4,11 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <span>
-#include <system_error>
 #include <utility>
 
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::daemon {
@@ -35,10 +34,7 @@ std::optional<MeshId> mesh_after(std::string_view prefix, std::string_view line)
 /// Returns the number if the line consists of `prefix` and a number.
 std::optional<std::uint64_t> number_after(std::string_view prefix, std::string_view line) {
   if (!line.starts_with(prefix)) return std::nullopt;
-  line.remove_prefix(prefix.size());
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(line.begin(), line.end(), number);
-  return error == std::errc() && end == line.end() ? std::optional(number) : std::nullopt;
+  return parse_number(line.substr(prefix.size()));
 }
 
 std::string end_lines(const std::vector<std::string>& logs) {

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/ip/address.hpp>
-#include <charconv>
 #include <cmath>
 #include <filesystem>
 #include <sstream>
@@ -17,6 +16,7 @@
 #include "daemon/lifecycle.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/service/plain_formatter.hpp"
@@ -59,11 +59,9 @@ Result<> set_policy(std::string_view part, scheduler::OwnerPolicy& policy) {
   if (name != "weight" && quota == kQuotas.end()) {
     return fail(Code::invalid, "owners: unknown setting '" + std::string(name) + "'");
   }
-  double value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, value);
+  const double value = parse_number<double>(text).value_or(0);
   const bool whole = name == "weight" || value == std::floor(value);
-  if (error != std::errc{} || stop != end || !(value > 0 && value <= 1e15) || !whole) {
+  if (!(value > 0 && value <= 1e15) || !whole) {
     return fail(Code::invalid, "owners: '" + std::string(part) + "' needs a value above 0");
   }
   if (quota == kQuotas.end()) {

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
-#include <charconv>
 #include <exception>
 #include <sstream>
 #include <utility>
 
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::daemon {
@@ -29,11 +29,7 @@ std::string add_checkpoint_body(const WitnessClient::Request& request) {
 /// Parses the body of a 409 response: a decimal number and a newline.
 std::optional<std::uint64_t> parse_witness_size(std::string_view body) {
   if (body.ends_with('\n')) body.remove_suffix(1);
-  std::uint64_t size = 0;
-  const char* const last = body.data() + body.size();
-  const auto [end, error] = std::from_chars(body.data(), last, size);
-  if (error != std::errc{} || end != last) return std::nullopt;
-  return size;
+  return parse_number(body);
 }
 
 /// Returns the wait that a response asks for. The HTTP client has converted a date to seconds.

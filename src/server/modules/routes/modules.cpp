@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "content/routes/compressed_modules.hpp"
 #include "content/routes/content.hpp"
@@ -18,6 +17,7 @@
 #include "rest/responses.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/system/mapped_file.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -150,9 +150,7 @@ struct ModuleUpload {
 /// Reads the body into memory. Returns nothing, and reads nothing, unless it is known to be short.
 Async<Result<std::optional<ModuleUpload>>> receive_if_short(State& api, http::Exchange& exchange) {
   const http::Request& request = exchange.request();
-  const std::string_view header = request.header("Content-Length");
-  std::uint64_t length = 0;
-  std::from_chars(header.data(), header.data() + header.size(), length);
+  const std::uint64_t length = leading_number(request.header("Content-Length")).value_or(0);
   if (request.has_header("Transfer-Encoding") || length > kMaxBufferedModuleBytes) {
     co_return std::nullopt;
   }

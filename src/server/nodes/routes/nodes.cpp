@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "content/routes/content.hpp"
 #include "nodes/node_protocol.hpp"
@@ -17,6 +16,7 @@
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 
@@ -153,13 +153,9 @@ Position position_of(const model::Node& node, NodeOrder order) {
 /// Decodes a cursor, which is "NUMBER ID", or just the id if the list is sorted by id.
 std::optional<Position> read_position(std::string_view cursor, NodeOrder order) {
   if (order == NodeOrder::id) return Position{0, cursor};
-  Position position;
-  const auto [end, error] =
-      std::from_chars(cursor.data(), cursor.data() + cursor.size(), position.first);
-  position.second = cursor.substr(static_cast<std::size_t>(end - cursor.data()));
-  if (error != std::errc() || !position.second.starts_with(' ')) return std::nullopt;
-  position.second.remove_prefix(1);
-  return position;
+  const auto number = take_number<Position::first_type>(cursor);
+  if (!number || !cursor.starts_with(' ')) return std::nullopt;
+  return Position{*number, cursor.substr(1)};
 }
 
 Async<Handled> list_nodes(State& api, Request& request, Query query) {

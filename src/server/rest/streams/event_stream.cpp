@@ -4,10 +4,10 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
-#include <charconv>
 #include <utility>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::rest {
 
@@ -24,13 +24,8 @@ Async<void> watch_closing(Async<void> closing, std::shared_ptr<StreamWakeup> wak
 Result<std::optional<std::uint64_t>> last_event_id(const http::Request& request) {
   constexpr std::string_view kHeader = "Last-Event-ID";
   if (!request.has_header(kHeader)) return std::nullopt;
-  const std::string_view text = request.header(kHeader);
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) {
-    return fail_field(std::string(kHeader), "is not a valid event id");
-  }
-  return id;
+  if (const auto id = parse_number(request.header(kHeader))) return id;
+  return fail_field(std::string(kHeader), "is not a valid event id");
 }
 
 Async<bool> start_events(http::Exchange& exchange, std::shared_ptr<StreamWakeup> wake) {

@@ -2,7 +2,6 @@
 // Handlers for sets: groups of tasks that are submitted, watched, cancelled and retried together.
 #include "sets.hpp"
 
-#include <charconv>
 #include <vector>
 
 #include "rest/authorization.hpp"
@@ -20,6 +19,7 @@
 #include "tasks/routes/tasks.hpp"
 #include "tasks/short_ids.hpp"
 #include "tasks/watches.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -126,11 +126,8 @@ constexpr std::string_view kForeignCursor = "is not a cursor from this list";
 
 Result<std::uint32_t> first_index(const std::optional<std::string>& cursor) {
   if (!cursor) return 0;
-  const std::string& text = *cursor;
-  std::uint32_t index = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), index);
-  if (error != std::errc{} || end != text.data() + text.size()) return bad_cursor(kForeignCursor);
-  return index;
+  if (const auto index = parse_number<std::uint32_t>(*cursor)) return *index;
+  return bad_cursor(kForeignCursor);
 }
 
 Async<Handled> post_set(State& api, Request& request) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "declaration.hpp"
 
-#include <charconv>
 #include <string>
 
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -19,12 +19,8 @@ constexpr const char* kUndeclared =
 }  // namespace
 
 Parsed<double> ClaimedEpsilon::parse(std::string_view text) {
-  double epsilon = 0;
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, epsilon);
-  if (error == std::errc{} && end == last && epsilon >= 0 && epsilon <= kGreatestClaim) {
-    return epsilon;
-  }
+  const double epsilon = parse_number<double>(text).value_or(-1);
+  if (epsilon >= 0 && epsilon <= kGreatestClaim) return epsilon;
   return std::unexpected("must be a number from 0 to 1000000");
 }
 

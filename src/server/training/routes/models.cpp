@@ -2,8 +2,6 @@
 // Uploads the first global model of a job, and downloads any of them.
 #include "models.hpp"
 
-#include <charconv>
-
 #include "access.hpp"
 #include "content/routes/content.hpp"
 #include "declaration.hpp"
@@ -11,6 +9,7 @@
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
 #include "training/commands.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -61,10 +60,8 @@ Error too_large(std::uint64_t max_bytes) {
 
 /// Rejects a body whose Content-Length is too large before any of it is read.
 Result<> check_length(const Request& request, std::uint64_t max_bytes) {
-  const std::string_view text = request.header("Content-Length");
-  std::uint64_t length = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), length);
-  if (error == std::errc{} && length > max_bytes) return std::unexpected(too_large(max_bytes));
+  const std::uint64_t length = leading_number(request.header("Content-Length")).value_or(0);
+  if (length > max_bytes) return std::unexpected(too_large(max_bytes));
   return {};
 }
 

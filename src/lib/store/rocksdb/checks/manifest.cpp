@@ -5,13 +5,13 @@
 #include <rocksdb/file_system.h>
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "log_tail.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -40,9 +40,7 @@ Result<std::string> current_name(const std::filesystem::path& store) {
 }
 
 std::uint64_t number_in(std::string_view name) {
-  std::uint64_t number = 0;
-  std::from_chars(name.data() + kPrefix.size(), name.data() + name.size(), number);
-  return number;
+  return leading_number(name.substr(kPrefix.size())).value_or(0);
 }
 
 /// Fingerprints the first `size` bytes of a manifest, or the whole file if it is shorter.
