@@ -5,7 +5,6 @@
 #include <atomic>
 #include <boost/asio/co_spawn.hpp>
 #include <exception>
-#include <mutex>
 #include <utility>
 
 #include "content/disk_cache.hpp"
@@ -22,6 +21,7 @@
 #include "machine/watch.hpp"
 #include "outage_tracker.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
 #include "wakeup.hpp"
@@ -129,9 +129,9 @@ class Agent::Impl {
   Wakeup watch_wakeup_;      // watch() should recheck stage_
   Wakeup settled_wakeup_;    // something finished that drain() may be waiting for
 
-  mutable std::mutex mutex_;  // guards the members below
-  std::string node_id_;
-  std::optional<Error> refused_;
+  mutable Mutex mutex_;
+  std::string node_id_ VCP_GUARDED_BY(mutex_);
+  std::optional<Error> refused_ VCP_GUARDED_BY(mutex_);
 
   Workers workers_;  // declared last, because its threads use the other members
 };
@@ -199,7 +199,7 @@ Async<Result<>> Agent::Impl::run() {
   start(log_sharing_.run(is_ending));
   while (!stop_requested_) co_await stop_wakeup_.wait(std::chrono::minutes(1));
   co_await drain();
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (refused_) co_return std::unexpected(*refused_);
   co_return Result<>();
 }
@@ -238,7 +238,7 @@ Async<Result<>> Agent::Impl::register_node() {
     auto registered = co_await link_.register_node(current);
     if (registered) {
       {
-        const std::scoped_lock lock(mutex_);
+        const MutexLock lock(mutex_);
         node_id_ = *registered;
       }
       registered_ = true;
@@ -260,7 +260,7 @@ Async<void> Agent::Impl::register_again() {
   lease_table_.cancel_all();
   auto registered = co_await register_node();
   if (!registered) {
-    std::unique_lock lock(mutex_);
+    MutexLock lock(mutex_);
     refused_ = std::move(registered.error());
     lock.unlock();
     stop();
@@ -481,7 +481,7 @@ AgentSummary Agent::Impl::summary() const {
                        .running = lease_table_.running(),
                        .held = lease_table_.size(),
                        .reported = reporter_.accepted()};
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   summary.node_id = node_id_;
   return summary;
 }

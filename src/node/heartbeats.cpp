@@ -29,7 +29,7 @@ Async<Result<HeartbeatReply>> Heartbeats::send(Heartbeat beat) {
 }
 
 void Heartbeats::remember(const HeartbeatReply& reply, std::optional<double> latency_ms) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (latency_ms) latency_ms_ = 0.7 * latency_ms_.value_or(*latency_ms) + 0.3 * *latency_ms;
   node_status_ = reply.node_status;
   asked_interval_ = reply.interval;
@@ -43,7 +43,7 @@ void Heartbeats::remember(const HeartbeatReply& reply, std::optional<double> lat
 }
 
 std::chrono::milliseconds Heartbeats::wait() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   auto wait = longest_wait_;
   if (asked_interval_.count() > 0) wait = std::min(wait, asked_interval_);
   if (lease_time_) wait = std::min(wait, *lease_time_ / 3);
@@ -53,25 +53,25 @@ std::chrono::milliseconds Heartbeats::wait() const {
 bool Heartbeats::set_lease_time(std::chrono::milliseconds time) {
   const auto before = wait();
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     lease_time_ = time;
   }
   return wait() < before;
 }
 
 std::optional<double> Heartbeats::latency_ms() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return latency_ms_;
 }
 
 std::string Heartbeats::block_reason() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (is_drained(node_status_)) return "an administrator has drained it";
   return node_status_ == "safe_mode" ? "the coordinator has put it in safe mode" : "";
 }
 
 std::string Heartbeats::newer_version() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return newer_version_;
 }
 

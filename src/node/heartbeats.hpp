@@ -2,12 +2,12 @@
 #pragma once
 
 #include <chrono>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "vcp/base/async.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/node/link.hpp"
 
 namespace vcp::node {
@@ -44,12 +44,13 @@ class Heartbeats {
   Link& link_;
   const std::chrono::milliseconds longest_wait_;
 
-  mutable std::mutex mutex_;  // guards the members below
-  std::optional<double> latency_ms_;
-  std::optional<std::chrono::milliseconds> lease_time_;
-  std::chrono::milliseconds asked_interval_{0};  // the coordinator's wish; 0 if it has none
-  std::string node_status_;
-  std::string newer_version_;
+  mutable Mutex mutex_;
+  std::optional<double> latency_ms_ VCP_GUARDED_BY(mutex_);
+  std::optional<std::chrono::milliseconds> lease_time_ VCP_GUARDED_BY(mutex_);
+  std::chrono::milliseconds asked_interval_ VCP_GUARDED_BY(mutex_){
+      0};  // the coordinator's wish; 0 if it has none
+  std::string node_status_ VCP_GUARDED_BY(mutex_);
+  std::string newer_version_ VCP_GUARDED_BY(mutex_);
 };
 
 /// Returns whether an administrator has drained a node with this status.

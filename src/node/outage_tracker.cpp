@@ -20,7 +20,7 @@ constexpr std::size_t kMaxReasonBytes = 2'000;
 }  // namespace
 
 void OutageTracker::failed(std::string_view what, const Error& why) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const bool begins = !outage_;
   if (begins) {
     outage_ = Outage{.since = clock_.now(), .steady_since = std::chrono::steady_clock::now()};
@@ -36,7 +36,7 @@ void OutageTracker::failed(std::string_view what, const Error& why) {
 }
 
 void OutageTracker::succeeded() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!outage_) return;
   const auto silence = std::chrono::round<std::chrono::seconds>(std::chrono::steady_clock::now() -
                                                                 outage_->steady_since);
@@ -45,7 +45,7 @@ void OutageTracker::succeeded() {
 }
 
 std::optional<std::string> OutageTracker::outage() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!outage_) return std::nullopt;
   return "has been cut off since " + to_rfc3339(outage_->since) + ": " + outage_->reason;
 }

@@ -2,13 +2,13 @@
 #pragma once
 
 #include <chrono>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/time.hpp"
 
 namespace vcp::node {
@@ -40,8 +40,8 @@ class OutageTracker {
   };
 
   const Clock& clock_;
-  mutable std::mutex mutex_;
-  std::optional<Outage> outage_;
+  mutable Mutex mutex_;
+  std::optional<Outage> outage_ VCP_GUARDED_BY(mutex_);
 };
 
 /// Returns the error's message as a single line of limited length, since parts of it come from the

@@ -44,11 +44,6 @@ if(TARGET PkgConfig::TCMALLOC)
   target_link_libraries(vcpd PRIVATE PkgConfig::TCMALLOC)
 endif()
 
-# Clang checks the use of locks; see vcp/base/system/mutex.hpp.
-foreach(target vcp_server vcp_rest vcpd)
-  target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
-endforeach()
-
 # Nothing here runs for each task, lease, proof or parameter of a model.
 vcp_parts_run_rarely(vcp_rest api/all_endpoints backup invitations links modules proofs/routes/circuit
                      rest/bulk_deletion rest/openapi retention "sets/routes/(dependents|retry)"

@@ -3,10 +3,10 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/http/server.hpp"
 
 namespace vcp::http {
@@ -43,9 +43,9 @@ class Certificate {
 
   const TlsFiles names_;  ///< for error messages
   const std::function<Result<TlsPem>()> source_;
-  std::mutex reloading_;
-  mutable std::mutex mutex_;
-  std::shared_ptr<TlsContext> context_;
+  Mutex reloading_;
+  mutable Mutex mutex_;
+  std::shared_ptr<TlsContext> context_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::http

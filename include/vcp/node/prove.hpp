@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <list>
 #include <memory>
-#include <mutex>
 
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/node/execute.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/compiler.hpp"
@@ -55,9 +55,9 @@ class Proofs {
   Random& random_;
   std::atomic<unsigned> running_{0};
 
-  std::mutex opening_;  // acquired before mutex_
-  std::mutex mutex_;
-  std::list<ProverPtr> provers_;  // most recently used first
+  Mutex opening_;  // acquired before mutex_
+  Mutex mutex_;
+  std::list<ProverPtr> provers_ VCP_GUARDED_BY(mutex_);  // most recently used first
 };
 
 }  // namespace vcp::node

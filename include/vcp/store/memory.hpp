@@ -4,9 +4,9 @@
 #include <array>
 #include <map>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/backend.hpp"
 
 namespace vcp::store {
@@ -28,11 +28,11 @@ class MemoryBackend final : public Backend {
  private:
   using Records = std::map<std::string, std::string, std::less<>>;
 
-  [[nodiscard]] const Records& records(Table table) const;
+  [[nodiscard]] const Records& records(Table table) const VCP_REQUIRES_SHARED(mutex_);
 
-  mutable std::shared_mutex mutex_;
-  std::array<Records, kTables> tables_;
-  std::optional<Error> failure_;
+  mutable SharedMutex mutex_;
+  std::array<Records, kTables> tables_ VCP_GUARDED_BY(mutex_);
+  std::optional<Error> failure_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::store

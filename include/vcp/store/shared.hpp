@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -13,6 +12,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/backend.hpp"
 #include "vcp/store/content.hpp"
 
@@ -124,9 +124,10 @@ class SharedStore {
   const std::unique_ptr<Health> health_;
   std::shared_ptr<ConnectionPool> pool_;  // shared_ptr: needs no destructor in non-libpq builds
   std::unique_ptr<Replica> replica_;
-  mutable std::mutex mutex_;
-  std::string leader_;
-  std::string obstacle_;  // why this coordinator cannot lead even though the database works
+  mutable Mutex mutex_;
+  std::string leader_ VCP_GUARDED_BY(mutex_);
+  std::string obstacle_
+      VCP_GUARDED_BY(mutex_);  // why this coordinator cannot lead even though the database works
 };
 
 /// Returns a digest of all records of a mesh. The result does not depend on the kind of backend.

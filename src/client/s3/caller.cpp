@@ -2,10 +2,10 @@
 #include "caller.hpp"
 
 #include <boost/asio/post.hpp>
-#include <condition_variable>
 #include <utility>
 
 #include "answers.hpp"
+#include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/client/blocking.hpp"
@@ -96,10 +96,7 @@ Result<> Caller::retry(const std::function<Result<>(bool& advanced)>& attempt) {
     const bool renewed = code == Code::forbidden && current_keys() != used;
     if (code != Code::unavailable && !renewed) return result;
     if (failures >= settings_.attempts.value_or(options_.attempts)) return result;
-    std::mutex alone;
-    std::unique_lock lock(alone);
-    std::condition_variable_any().wait_for(lock, closing_.get_token(), backoff.next(),
-                                           [] { return false; });
+    sleep_for(backoff.next(), closing_.get_token());
   }
 }
 
@@ -112,7 +109,7 @@ std::string Caller::signed_url(const std::string& key, std::chrono::seconds life
 /// Reads the profile each time, which costs little beside a request. While its file is being
 /// replaced it may have no keys, and the last ones then stay in use.
 Keys Caller::current_keys() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (settings_.source_of_keys) {
     auto keys = read_keys(*settings_.source_of_keys);
     if (keys && !keys->id.empty()) keys_ = std::move(*keys);
@@ -131,7 +128,7 @@ Message Caller::message_of(const Call& call) const {
 }
 
 Result<std::unique_ptr<Caller::Connection>> Caller::take_connection() {
-  if (const std::scoped_lock lock(mutex_); !idle_.empty()) {
+  if (const MutexLock lock(mutex_); !idle_.empty()) {
     auto connection = std::move(idle_.back());
     idle_.pop_back();
     return connection;
@@ -142,7 +139,7 @@ Result<std::unique_ptr<Caller::Connection>> Caller::take_connection() {
 }
 
 void Caller::keep(std::unique_ptr<Connection> connection) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   idle_.push_back(std::move(connection));
 }
 

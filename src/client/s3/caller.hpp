@@ -4,13 +4,13 @@
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
 #include "settings.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/client/http.hpp"
 
 namespace vcp::client::s3 {
@@ -60,9 +60,9 @@ class Caller {
   const Options options_;
   std::stop_source closing_;
 
-  std::mutex mutex_;
-  Keys keys_;
-  std::vector<std::unique_ptr<Connection>> idle_;
+  Mutex mutex_;
+  Keys keys_ VCP_GUARDED_BY(mutex_);
+  std::vector<std::unique_ptr<Connection>> idle_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::client::s3

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
-#include <mutex>
 #include <span>
 #include <thread>
 #include <utility>
@@ -12,6 +11,7 @@
 
 #include "rocksdb/commit_record.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -51,7 +51,7 @@ class Committer::State {
 
   ~State() {
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       stopping_ = true;
     }
     changed_.notify_one();
@@ -60,7 +60,7 @@ class Committer::State {
   void commit(std::uint64_t number, Batch batch, Done done) {
     bool wake = false;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       VCP_CHECK(failure_ || number == last_given_ + 1);
       last_given_ = number;
       wake = queue_.empty();
@@ -73,7 +73,7 @@ class Committer::State {
   void step() {
     std::vector<Waiting> taken;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       std::swap(taken, queue_);
     }
     write_all(taken);
@@ -83,7 +83,7 @@ class Committer::State {
   [[nodiscard]] std::size_t queued() const { return queued_.load(std::memory_order_relaxed); }
 
   [[nodiscard]] std::optional<Error> failure() const {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     return failure_;
   }
 
@@ -106,8 +106,8 @@ class Committer::State {
 
   /// Waits for batches and dequeues all of them. Returns false when stopping with an empty queue.
   bool take(std::vector<Waiting>& taken) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
+    MutexLock lock(mutex_);
+    changed_.wait(lock, [this]() VCP_REQUIRES(mutex_) { return stopping_ || !queue_.empty(); });
     std::swap(taken, queue_);
     return !taken.empty();
   }
@@ -120,7 +120,7 @@ class Committer::State {
     Result<> written = backend_.commit(merged_);
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - start;
     if (!written) {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       failure_ = written.error();
       return written;
     }
@@ -145,12 +145,12 @@ class Committer::State {
   std::function<void(const Sample&)> observe_;
   Batch merged_;  // used only by the writing thread
 
-  mutable std::mutex mutex_;  // guards the members below
+  mutable Mutex mutex_;
   std::condition_variable changed_;
-  std::vector<Waiting> queue_;
-  std::uint64_t last_given_ = 0;
-  std::optional<Error> failure_;
-  bool stopping_ = false;
+  std::vector<Waiting> queue_ VCP_GUARDED_BY(mutex_);
+  std::uint64_t last_given_ VCP_GUARDED_BY(mutex_) = 0;
+  std::optional<Error> failure_ VCP_GUARDED_BY(mutex_);
+  bool stopping_ VCP_GUARDED_BY(mutex_) = false;
 
   std::atomic<std::uint64_t> durable_ = 0;
   std::atomic<std::size_t> queued_ = 0;

@@ -28,7 +28,7 @@ void LocalCopies::load() {
 
 ContentStore::Kept LocalCopies::keep(const Digest& digest) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     Entry& entry = entries_[digest];
     if (entry.keepers++ == 0) idle_.erase(entry.last_use);
   }
@@ -36,7 +36,7 @@ ContentStore::Kept LocalCopies::keep(const Digest& digest) {
 }
 
 void LocalCopies::release(const Digest& digest) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Entry& entry = entries_.at(digest);
   if (--entry.keepers > 0) return;
   if (entry.bytes == 0) {
@@ -48,14 +48,14 @@ void LocalCopies::release(const Digest& digest) {
 }
 
 bool LocalCopies::has(const Digest& digest) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = entries_.find(digest);
   return found != entries_.end() && found->second.bytes > 0;
 }
 
 void LocalCopies::add(const Digest& digest, std::uint64_t bytes) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     Entry& entry = entries_.at(digest);
     bytes_ -= entry.bytes;
     entry.bytes = std::max(bytes, kLeastCountedBytes);
@@ -65,42 +65,42 @@ void LocalCopies::add(const Digest& digest, std::uint64_t bytes) {
 }
 
 Result<> LocalCopies::remove(const Digest& digest) {
-  return unlink(digest, std::unique_lock(mutex_));
+  std::optional<File> last_use;
+  const MutexLock lock(mutex_);
+  return unlink(digest, last_use);
 }
 
 void LocalCopies::trim() {
   while (true) {
-    std::unique_lock lock(mutex_);
+    std::optional<File> last_use;
+    const MutexLock lock(mutex_);
     if (bytes_ <= max_bytes_ || idle_.empty()) return;
     const Digest oldest = idle_.begin()->second;
-    if (const Result<> removed = unlink(oldest, std::move(lock)); !removed) {
+    if (const Result<> removed = unlink(oldest, last_use); !removed) {
       spdlog::warn("cannot remove a cached file: {}", removed.error().message);
     }
   }
 }
 
-Result<> LocalCopies::unlink(const Digest& digest, std::unique_lock<std::mutex> lock) {
+Result<> LocalCopies::unlink(const Digest& digest, std::optional<File>& last_use) {
   if (const auto found = entries_.find(digest); found != entries_.end()) {
     Entry& entry = found->second;
     bytes_ -= std::exchange(entry.bytes, 0);
     idle_.erase(entry.last_use);
     if (entry.keepers == 0) entries_.erase(found);
   }
-  // Freeing a large file is slow. It happens when the file is closed, outside the lock.
-  const Result<File> last_use = File::open(files_.path(digest), O_RDONLY);
-  Result<> removed = files_.remove(digest);
-  lock.unlock();
-  return removed;
+  if (auto file = File::open(files_.path(digest), O_RDONLY)) last_use = std::move(*file);
+  return files_.remove(digest);
 }
 
 Result<> LocalCopies::fetch_alone(const Digest& digest, const std::function<Result<>()>& fetch) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   Entry& entry = entries_.at(digest);
   fetched_.wait(lock, [&entry] { return !entry.is_being_fetched; });
   entry.is_being_fetched = true;
   lock.unlock();
   const auto end_turn = [this](Entry* ended) {
-    const std::lock_guard again(mutex_);
+    const MutexLock again(mutex_);
     ended->is_being_fetched = false;
     fetched_.notify_all();
   };

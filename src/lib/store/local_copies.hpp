@@ -6,10 +6,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
+#include <optional>
 #include <unordered_map>
 
 #include "vcp/base/system/digest_directory.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/content.hpp"
 
 namespace vcp::store {
@@ -50,17 +51,21 @@ class LocalCopies : public std::enable_shared_from_this<LocalCopies> {
   };
 
   void release(const Digest& digest);
-  [[nodiscard]] Result<> unlink(const Digest& digest, std::unique_lock<std::mutex> lock);
+  /// Freeing a large file is slow, so it stays open in `last_use`, which should outlive the lock.
+  [[nodiscard]] Result<> unlink(const Digest& digest, std::optional<File>& last_use)
+      VCP_REQUIRES(mutex_);
 
   const DigestDirectory files_;
   const std::uint64_t max_bytes_;
 
-  mutable std::mutex mutex_;
+  mutable Mutex mutex_;
   std::condition_variable fetched_;
-  std::unordered_map<Digest, Entry> entries_;  // the files that exist or are kept
-  std::map<std::uint64_t, Digest> idle_;       // those that are not kept, by their last use
-  std::uint64_t uses_ = 0;
-  std::uint64_t bytes_ = 0;
+  std::unordered_map<Digest, Entry> entries_
+      VCP_GUARDED_BY(mutex_);  // the files that exist or are kept
+  std::map<std::uint64_t, Digest> idle_
+      VCP_GUARDED_BY(mutex_);  // those that are not kept, by their last use
+  std::uint64_t uses_ VCP_GUARDED_BY(mutex_) = 0;
+  std::uint64_t bytes_ VCP_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vcp::store

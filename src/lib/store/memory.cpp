@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/store/memory.hpp"
 
-#include <mutex>
 #include <ranges>
 #include <utility>
 
 namespace vcp::store {
 
 Result<> MemoryBackend::commit(const Batch& batch) {
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (failure_) return std::unexpected(*failure_);
-  batch.for_each([this](const Batch::Write& write) {
+  batch.for_each([this](const Batch::Write& write) VCP_REQUIRES(mutex_) {
     Records& records = tables_.at(std::to_underlying(write.table));
     if (write.erase) {
       records.erase(std::string(write.key));
@@ -22,7 +21,7 @@ Result<> MemoryBackend::commit(const Batch& batch) {
 }
 
 Result<std::optional<std::string>> MemoryBackend::get(Table table, std::string_view key) const {
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const auto found = records(table).find(key);
   if (found == records(table).end()) return std::nullopt;
   return found->second;
@@ -32,7 +31,7 @@ Result<> MemoryBackend::scan(
     Table table, std::string_view first, std::string_view last, Order order,
     const std::function<bool(std::string_view, std::string_view)>& visit) const {
   if (!last.empty() && last <= first) return {};
-  const std::shared_lock lock(mutex_);
+  const SharedLock lock(mutex_);
   const Records& all = records(table);
   const auto end = last.empty() ? all.end() : all.lower_bound(last);
   const auto range = std::ranges::subrange(all.lower_bound(first), end);
@@ -46,7 +45,7 @@ Result<> MemoryBackend::scan(
 }
 
 void MemoryBackend::fail_commits(Error error) {
-  const std::unique_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   failure_ = std::move(error);
 }
 

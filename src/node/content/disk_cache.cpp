@@ -54,7 +54,7 @@ DiskCache::DiskCache(fs::path directory, std::uint64_t max_bytes)
 }
 
 std::shared_ptr<const MappedFile> DiskCache::find(const Digest& id) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = index_.find(id);
   if (found == index_.end()) return nullptr;
   const auto entry = found->second;
@@ -75,12 +75,12 @@ std::shared_ptr<const MappedFile> DiskCache::find(const Digest& id) {
 }
 
 bool DiskCache::contains(const Digest& id) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return index_.contains(id);
 }
 
 bool DiskCache::has_room(std::uint64_t bytes) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return bytes_ + *lent_ + bytes <= max_bytes_;
 }
 
@@ -105,7 +105,7 @@ Result<> DiskCache::admit(const Digest& id, Incoming& incoming) {
   VCP_TRY(incoming.finish(id));
   const TemporaryFile& file = incoming.file_;
   VCP_TRY_ASSIGN(MappedFile mapped, with_cache_error(MappedFile::open(file.path(), O_NOFOLLOW)));
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (index_.contains(id)) return {};
   evict_for(file.size());
   VCP_TRY(with_cache_error(files_.publish(file.path(), id)));
@@ -115,7 +115,7 @@ Result<> DiskCache::admit(const Digest& id, Incoming& incoming) {
 
 Result<> DiskCache::resize(Room& room, std::uint64_t bytes) {
   if (bytes > max_bytes_) return larger_than_cache(max_bytes_);
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (*lent_ - room.bytes_ + bytes > max_bytes_) {
     return fail(Code::no_space, "the states of other tasks fill this node's cache");
   }

@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <list>
 #include <memory>
-#include <mutex>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "vcp/base/result.hpp"
 #include "vcp/base/system/digest_directory.hpp"
 #include "vcp/base/system/mapped_file.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::node {
 
@@ -88,20 +88,20 @@ class DiskCache {
 
   DiskCache(std::filesystem::path directory, std::uint64_t max_bytes);
 
-  void evict_for(std::uint64_t bytes);
-  void drop(Entries::iterator entry);
-  void forget(Entries::iterator entry);
-  void insert(Entry entry);
+  void evict_for(std::uint64_t bytes) VCP_REQUIRES(mutex_);
+  void drop(Entries::iterator entry) VCP_REQUIRES(mutex_);
+  void forget(Entries::iterator entry) VCP_REQUIRES(mutex_);
+  void insert(Entry entry) VCP_REQUIRES(mutex_);
 
   DigestDirectory files_;
   std::uint64_t max_bytes_;
-  std::mutex mutex_;
-  std::uint64_t bytes_ = 0;
+  Mutex mutex_;
+  std::uint64_t bytes_ VCP_GUARDED_BY(mutex_) = 0;
   // The size of all rooms. It grows only under the mutex.
   std::shared_ptr<std::atomic<std::uint64_t>> lent_ =
       std::make_shared<std::atomic<std::uint64_t>>(0);
-  Entries entries_;
-  std::unordered_map<Digest, Entries::iterator> index_;
+  Entries entries_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<Digest, Entries::iterator> index_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::node

@@ -81,7 +81,7 @@ void Fetcher::provide(const LeaseEntryPtr& held) {
 
 /// Queues a download, unless it is under way. `waiter` may be null.
 void Fetcher::enqueue(Wanted wanted, const LeaseEntryPtr& waiter) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   if (stopped_) return;
   auto [waiting, first] = waiting_.try_emplace(wanted.id);
   if (waiter) waiting->second.push_back(waiter);
@@ -97,13 +97,13 @@ void Fetcher::enqueue(Wanted wanted, const LeaseEntryPtr& waiter) {
 
 /// Returns the error of an earlier download if the content was too large for the cache.
 std::optional<std::string> Fetcher::too_large_reason(const Digest& content) const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto known = too_large_.find(content);
   return known == too_large_.end() ? std::nullopt : std::optional(known->second);
 }
 
 std::optional<Fetcher::Wanted> Fetcher::next() {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (wanted_.empty()) {
     --active_;
     return std::nullopt;
@@ -176,7 +176,7 @@ Async<Result<>> Fetcher::fetch(const Wanted& wanted, Claim& claim) {
       furthest = 0;
     }
     std::function<bool()> stopped = [this] {
-      const std::scoped_lock lock(mutex_);
+      const MutexLock lock(mutex_);
       return stopped_;
     };
     if (stopped()) co_return result;
@@ -232,7 +232,7 @@ void Fetcher::done(const Wanted& wanted, const Result<>& result) {
           ": " + result.error().message;
   }
   const bool too_large = !result && result.error().code == Code::too_large;
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   if (too_large) {
     if (too_large_.size() >= kMaxTooLarge) too_large_.clear();
     too_large_.emplace(content, why);
@@ -256,12 +256,12 @@ void Fetcher::done(const Wanted& wanted, const Result<>& result) {
 }
 
 std::size_t Fetcher::active() const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return active_;
 }
 
 void Fetcher::stop() {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   stopped_ = true;
   wanted_.clear();
   waiting_.clear();
@@ -270,12 +270,12 @@ void Fetcher::stop() {
 void Fetcher::measured(std::uint64_t bytes, std::chrono::duration<double> time) {
   if (bytes < kMeasuredBytes || time.count() <= 0) return;
   double mbps = static_cast<double>(bytes) * 8 / 1e6 / time.count();
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   bandwidth_mbps_ = bandwidth_mbps_ ? 0.7 * *bandwidth_mbps_ + 0.3 * mbps : mbps;
 }
 
 std::optional<double> Fetcher::bandwidth_mbps() const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return bandwidth_mbps_;
 }
 

@@ -3,7 +3,6 @@
 
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -15,6 +14,7 @@
 #include "shared_downloads.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/node/link.hpp"
 
 namespace vcp::node {
@@ -74,13 +74,14 @@ class Fetcher {
   Random& random_;
   std::function<void(std::size_t)> on_done_;
 
-  mutable std::mutex mutex_;
-  std::deque<Wanted> wanted_;
-  std::unordered_map<Digest, std::vector<LeaseEntryPtr>> waiting_;
-  std::unordered_map<Digest, std::string> too_large_;  ///< oversized content, with its error
-  std::size_t active_ = 0;
-  bool stopped_ = false;
-  std::optional<double> bandwidth_mbps_;
+  mutable Mutex mutex_;
+  std::deque<Wanted> wanted_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<Digest, std::vector<LeaseEntryPtr>> waiting_ VCP_GUARDED_BY(mutex_);
+  std::unordered_map<Digest, std::string> too_large_
+      VCP_GUARDED_BY(mutex_);  ///< oversized content, with its error
+  std::size_t active_ VCP_GUARDED_BY(mutex_) = 0;
+  bool stopped_ VCP_GUARDED_BY(mutex_) = false;
+  std::optional<double> bandwidth_mbps_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::node

@@ -7,7 +7,7 @@
 namespace vcp::node {
 
 Result<> KeptStates::resize(const Room& room, std::uint64_t bytes) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   while (true) {
     Result<> resized = cache_.resize(*room, bytes);
     if (resized || resized.error().code != Code::no_space || kept_.empty()) return resized;
@@ -21,27 +21,27 @@ ByteSource KeptStates::keep(const std::string& task_id, const Checkpoint& at, By
       .size = file.size,
       .read = [read = std::move(file.read), room = std::move(room)](
                   std::uint64_t offset, std::span<char> out) { return read(offset, out); }};
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   kept_.push_back({.task_id = task_id, .at = at, .file = counted, .since = Clock::now()});
   if (kept_.size() > max_count_) kept_.pop_front();
   return counted;
 }
 
 std::optional<ByteSource> KeptStates::find(const Checkpoint& at) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = std::ranges::find(kept_, at, &Kept::at);
   return found == kept_.end() ? std::nullopt : std::optional(found->file);
 }
 
 void KeptStates::drop_up_to(const std::string& task_id, const Checkpoint& at) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase_if(kept_, [&](const Kept& kept) {
     return kept.at == at || (kept.task_id == task_id && kept.at.gas <= at.gas);
   });
 }
 
 void KeptStates::drop_kept_before(Clock::time_point time) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   while (!kept_.empty() && kept_.front().since < time) kept_.pop_front();
 }
 

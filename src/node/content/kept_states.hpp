@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
@@ -14,6 +13,7 @@
 #include "vcp/base/byte_source.hpp"
 #include "vcp/base/checkpoint.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::node {
 
@@ -54,8 +54,8 @@ class KeptStates {
 
   DiskCache& cache_;
   const std::size_t max_count_;
-  mutable std::mutex mutex_;
-  std::deque<Kept> kept_;  // oldest first
+  mutable Mutex mutex_;
+  std::deque<Kept> kept_ VCP_GUARDED_BY(mutex_);  // oldest first
 };
 
 }  // namespace vcp::node

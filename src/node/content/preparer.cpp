@@ -36,7 +36,7 @@ void Preparer::offer(const std::vector<protocol::PublishedModule>& modules) {
   const std::uint64_t largest = (options_.memory_mb << 20) / kMemoryPerModuleByte;
   std::uint64_t left = options_.prepare_bytes;
   std::vector<Candidate> chosen;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const protocol::PublishedModule& module : modules) {
     if (chosen.size() == protocol::kMaxModulesToPrepare) break;
     if (module.size > std::min(left, largest)) continue;
@@ -48,7 +48,7 @@ void Preparer::offer(const std::vector<protocol::PublishedModule>& modules) {
 }
 
 void Preparer::step(Clock::time_point now, Conditions conditions) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (compilation_.valid()) {
     if (compilation_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
       return supervise(now, conditions);

@@ -4,13 +4,13 @@
 #include <chrono>
 #include <cstdint>
 #include <future>
-#include <mutex>
 #include <stop_token>
 #include <vector>
 
 #include "disk_cache.hpp"
 #include "fetcher.hpp"
 #include "leases/lease_table.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/node/agent.hpp"
 
 namespace vcp::node {
@@ -50,23 +50,25 @@ class Preparer {
     Clock::time_point not_before = {};
   };
 
-  void supervise(Clock::time_point now, Conditions conditions);
-  void conclude(Clock::time_point now);
-  [[nodiscard]] bool advance(Candidate& candidate, Clock::time_point now);
+  void supervise(Clock::time_point now, Conditions conditions) VCP_REQUIRES(mutex_);
+  void conclude(Clock::time_point now) VCP_REQUIRES(mutex_);
+  [[nodiscard]] bool advance(Candidate& candidate, Clock::time_point now) VCP_REQUIRES(mutex_);
   [[nodiscard]] Result<> compile(const Digest& module, const std::stop_token& stop) const;
-  [[nodiscard]] Candidate* find_candidate(const Digest& module);
+  [[nodiscard]] Candidate* find_candidate(const Digest& module) VCP_REQUIRES(mutex_);
 
   const AgentOptions& options_;
   DiskCache& cache_;
   Fetcher& fetcher_;
   const LeaseTable& lease_table_;
 
-  std::mutex mutex_;  // guards the members below
-  std::vector<Candidate> candidates_;
-  Digest compiling_;
-  Clock::time_point undisturbing_at_;  // when the compilation was last in no task's way
-  std::stop_source stop_;
-  std::future<Result<>> compilation_;  // declared last, because its thread uses the other members
+  Mutex mutex_;
+  std::vector<Candidate> candidates_ VCP_GUARDED_BY(mutex_);
+  Digest compiling_ VCP_GUARDED_BY(mutex_);
+  Clock::time_point undisturbing_at_
+      VCP_GUARDED_BY(mutex_);  // when the compilation was last in no task's way
+  std::stop_source stop_ VCP_GUARDED_BY(mutex_);
+  std::future<Result<>> compilation_
+      VCP_GUARDED_BY(mutex_);  // declared last, because its thread uses the other members
 };
 
 }  // namespace vcp::node

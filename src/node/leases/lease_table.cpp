@@ -83,7 +83,7 @@ LeaseEntryPtr LeaseTable::accept(Lease lease) {
     limit_checkpoints(held->lease);
   }
   held->since = LeaseEntry::Clock::now();
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!held_.try_emplace(held->lease.epoch, held).second) return nullptr;  // duplicate lease
   ++unstarted_;
   if (std::optional<Refusal> refusal = refusal_of(held->lease)) {
@@ -128,7 +128,7 @@ void LeaseTable::limit_output(LeaseEntry& held) const {
 }
 
 void LeaseTable::ready(const LeaseEntryPtr& held) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (held->state != LeaseEntry::State::fetching || held->discarded) return;
   enter(*held, LeaseEntry::State::waiting);
   waiting_.push_back(held);
@@ -136,13 +136,13 @@ void LeaseTable::ready(const LeaseEntryPtr& held) {
 }
 
 void LeaseTable::abandon(const LeaseEntryPtr& held, RunStatus status, std::string detail) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (held->state != LeaseEntry::State::fetching || held->discarded) return;
   end(held, status, std::move(detail));
 }
 
 void LeaseTable::refuse(const LeaseEntryPtr& held, std::string detail) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (held->state != LeaseEntry::State::fetching || held->discarded) return;
   end(held, RunStatus::handed_back, std::move(detail), true);
 }
@@ -153,8 +153,8 @@ bool LeaseTable::can_start() const {
 }
 
 LeaseEntryPtr LeaseTable::take() {
-  std::unique_lock lock(mutex_);
-  startable_.wait(lock, [this] { return shut_down_ || can_start(); });
+  MutexLock lock(mutex_);
+  startable_.wait(lock, [this]() VCP_REQUIRES(mutex_) { return shut_down_ || can_start(); });
   if (shut_down_) return nullptr;
   auto held = std::move(waiting_.front());
   waiting_.pop_front();
@@ -166,14 +166,14 @@ LeaseEntryPtr LeaseTable::take() {
 }
 
 void LeaseTable::set_preparing(LeaseEntry& held, bool preparing) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto now = LeaseEntry::Clock::now();
   if (held.preparing_since) held.preparation_time += now - *held.preparing_since;
   held.preparing_since = preparing ? std::optional(now) : std::nullopt;
 }
 
 std::size_t LeaseTable::preparing_since_before(LeaseEntry::Clock::time_point time) const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return static_cast<std::size_t>(std::ranges::count_if(held_, [time](const auto& each) {
     const LeaseEntry& held = *each.second;
     if (held.state == LeaseEntry::State::fetching) return held.since < time;
@@ -182,13 +182,13 @@ std::size_t LeaseTable::preparing_since_before(LeaseEntry::Clock::time_point tim
 }
 
 bool LeaseTable::needs_module(const Digest& module) const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::ranges::any_of(
       held_, [&module](const auto& each) { return each.second->lease.module_id == module; });
 }
 
 bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds thread_time) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::erase(running_, held);
   running_memory_mb_ -= held->lease.needed_mb();
   if (can_start()) startable_.notify_one();
@@ -232,7 +232,7 @@ void LeaseTable::end(const LeaseEntryPtr& held, RunStatus status, std::string de
 std::vector<Report> LeaseTable::take_finished(std::size_t max_count, std::size_t max_bytes) {
   std::vector<Report> reports;
   std::size_t bytes = 0;
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   while (!finished_.empty() && reports.size() < max_count) {
     Report& next = *finished_.front()->report;
     bytes += next.output.size() + next.log.size() + next.public_signals.size();
@@ -246,7 +246,7 @@ std::vector<Report> LeaseTable::take_finished(std::size_t max_count, std::size_t
 }
 
 void LeaseTable::requeue(std::vector<Report> reports) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (Report& report : reports) {
     auto found = held_.find(report.epoch);
     if (found == held_.end()) continue;
@@ -261,7 +261,7 @@ void LeaseTable::requeue(std::vector<Report> reports) {
 }
 
 void LeaseTable::settle(Epoch epoch) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   drop_finished(epoch);
 }
 
@@ -278,7 +278,7 @@ void LeaseTable::drop_finished(Epoch epoch) {
 }
 
 void LeaseTable::cancel(Epoch epoch) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   auto found = held_.find(epoch);
   if (found == held_.end()) return;
   auto held = found->second;
@@ -290,7 +290,7 @@ void LeaseTable::cancel(Epoch epoch) {
 }
 
 void LeaseTable::cancel_all() {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   auto all = std::exchange(held_, {});
   finished_.clear();
   sent_ = 0;
@@ -315,7 +315,7 @@ void LeaseTable::drop_waiting(const LeaseEntryPtr& held) {
 }
 
 void LeaseTable::hand_back_unstarted() {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<LeaseEntryPtr> leases;
   for (const auto& [epoch, held] : held_) {
     if (!has_started(*held)) leases.push_back(held);
@@ -324,7 +324,7 @@ void LeaseTable::hand_back_unstarted() {
 }
 
 void LeaseTable::hand_back_ready_before(LeaseEntry::Clock::time_point time) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<LeaseEntryPtr> leases;
   for (const LeaseEntryPtr& held : waiting_) {
     if (held->since < time) leases.push_back(held);
@@ -340,7 +340,7 @@ void LeaseTable::hand_back(const std::vector<LeaseEntryPtr>& leases) {
 }
 
 void LeaseTable::hand_back_running() {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& held : running_) {
     const bool is_pausing = held->stretch && held->stretch->hand_over.stop_requested();
     if (!is_pausing) stop_to_hand_back(*held);
@@ -348,7 +348,7 @@ void LeaseTable::hand_back_running() {
 }
 
 void LeaseTable::hand_over_stretches(LeaseEntry::Clock::time_point deadline) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<LeaseEntryPtr> unstarted;
   for (const auto& [epoch, held] : held_) {
     if (!held->stretch) continue;
@@ -361,13 +361,13 @@ void LeaseTable::hand_over_stretches(LeaseEntry::Clock::time_point deadline) {
 }
 
 void LeaseTable::passed_checkpoint(LeaseEntry& held) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   held.stretch->has_checkpoint = true;
   if (held.stretch->hand_back_at) held.stretch->hand_over.request_stop();
 }
 
 void LeaseTable::hand_back_overdue(LeaseEntry::Clock::time_point now) {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& held : running_) {
     if (!held->stretch || held->stretch->has_checkpoint) continue;
     const auto& deadline = held->stretch->hand_back_at;
@@ -376,18 +376,18 @@ void LeaseTable::hand_back_overdue(LeaseEntry::Clock::time_point now) {
 }
 
 void LeaseTable::close() {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   closed_ = true;
 }
 
 void LeaseTable::shut_down() {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   shut_down_ = true;
   startable_.notify_all();
 }
 
 Load LeaseTable::load() const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Load load{.slots = bounds_.slots,
             .threads = bounds_.threads,
             .finished = static_cast<std::uint32_t>(finished_.size()),
@@ -403,7 +403,7 @@ Load LeaseTable::load() const {
 
 std::vector<Renewal> LeaseTable::renewals() const {
   std::vector<Renewal> renewals;
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   auto now = LeaseEntry::Clock::now();
   renewals.reserve(held_.size());
   for (const auto& [epoch, held] : held_) {
@@ -413,7 +413,7 @@ std::vector<Renewal> LeaseTable::renewals() const {
 }
 
 bool LeaseTable::has_logs() const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return std::ranges::any_of(running_,
                              [](const LeaseEntryPtr& held) { return !held->log.empty(); });
 }
@@ -421,7 +421,7 @@ bool LeaseTable::has_logs() const {
 std::vector<LogPart> LeaseTable::logs(std::span<const FollowedLog> followed) const {
   std::vector<LogPart> parts;
   std::size_t room = kMaxLogBytes;
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const FollowedLog& log : followed) {
     const auto found = held_.find(log.epoch);
     if (found == held_.end() || found->second->lease.task_id != log.task_id) continue;
@@ -438,17 +438,17 @@ std::vector<LogPart> LeaseTable::logs(std::span<const FollowedLog> followed) con
 }
 
 std::size_t LeaseTable::size() const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return held_.size();
 }
 
 std::size_t LeaseTable::running() const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return running_.size();
 }
 
 bool LeaseTable::has_finished() const {
-  std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return !finished_.empty();
 }
 

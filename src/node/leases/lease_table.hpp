@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <stop_token>
@@ -17,6 +16,7 @@
 #include "content/disk_cache.hpp"
 #include "live_log.hpp"
 #include "prefetch.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/node/lease.hpp"
 
 namespace vcp::node {
@@ -161,36 +161,37 @@ class LeaseTable {
   [[nodiscard]] bool has_finished() const;
 
  private:
-  void enter(LeaseEntry& held, LeaseEntry::State state);
+  void enter(LeaseEntry& held, LeaseEntry::State state) VCP_REQUIRES(mutex_);
   /// The reason why a lease is handed back on arrival.
   struct Refusal {
     std::string reason;
     bool unfit = false;  ///< this node can never run it
   };
-  [[nodiscard]] std::optional<Refusal> refusal_of(const Lease& lease) const;
+  [[nodiscard]] std::optional<Refusal> refusal_of(const Lease& lease) const VCP_REQUIRES(mutex_);
   void limit_output(LeaseEntry& held) const;
-  void hand_back(const std::vector<LeaseEntryPtr>& leases);
-  void end(const LeaseEntryPtr& held, RunStatus status, std::string detail, bool unfit = false);
-  void discard(const LeaseEntryPtr& held);
-  void drop_waiting(const LeaseEntryPtr& held);
-  void drop_finished(Epoch epoch);
-  [[nodiscard]] bool can_start() const;
+  void hand_back(const std::vector<LeaseEntryPtr>& leases) VCP_REQUIRES(mutex_);
+  void end(const LeaseEntryPtr& held, RunStatus status, std::string detail, bool unfit = false)
+      VCP_REQUIRES(mutex_);
+  void discard(const LeaseEntryPtr& held) VCP_REQUIRES(mutex_);
+  void drop_waiting(const LeaseEntryPtr& held) VCP_REQUIRES(mutex_);
+  void drop_finished(Epoch epoch) VCP_REQUIRES(mutex_);
+  [[nodiscard]] bool can_start() const VCP_REQUIRES(mutex_);
 
   const Bounds bounds_;
-  mutable std::mutex mutex_;
+  mutable Mutex mutex_;
   std::condition_variable startable_;
-  std::unordered_map<Epoch, LeaseEntryPtr> held_;
-  std::deque<LeaseEntryPtr> waiting_;
-  std::deque<LeaseEntryPtr> finished_;
-  std::vector<LeaseEntryPtr> running_;
-  std::size_t unstarted_ = 0;  // entries of `held_` that have not started
-  std::size_t sent_ = 0;       // entries of `held_` whose results are in flight
-  std::uint32_t paused_ = 0;   // entries of `held_` whose results are states
-  std::uint64_t running_memory_mb_ = 0;
-  std::uint64_t unsent_file_bytes_ = 0;
-  std::optional<Load::Seconds> per_task_;
-  bool closed_ = false;
-  bool shut_down_ = false;
+  std::unordered_map<Epoch, LeaseEntryPtr> held_ VCP_GUARDED_BY(mutex_);
+  std::deque<LeaseEntryPtr> waiting_ VCP_GUARDED_BY(mutex_);
+  std::deque<LeaseEntryPtr> finished_ VCP_GUARDED_BY(mutex_);
+  std::vector<LeaseEntryPtr> running_ VCP_GUARDED_BY(mutex_);
+  std::size_t unstarted_ VCP_GUARDED_BY(mutex_) = 0;  // entries of `held_` that have not started
+  std::size_t sent_ VCP_GUARDED_BY(mutex_) = 0;  // entries of `held_` whose results are in flight
+  std::uint32_t paused_ VCP_GUARDED_BY(mutex_) = 0;  // entries of `held_` whose results are states
+  std::uint64_t running_memory_mb_ VCP_GUARDED_BY(mutex_) = 0;
+  std::uint64_t unsent_file_bytes_ VCP_GUARDED_BY(mutex_) = 0;
+  std::optional<Load::Seconds> per_task_ VCP_GUARDED_BY(mutex_);
+  bool closed_ VCP_GUARDED_BY(mutex_) = false;
+  bool shut_down_ VCP_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace vcp::node

@@ -7,19 +7,19 @@
 namespace vcp::node {
 
 bool LiveLog::append(std::string_view part) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const bool first = text_.empty();
   text_ += part;
   return first;
 }
 
 bool LiveLog::empty() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return text_.empty();
 }
 
 std::string LiveLog::after(std::uint64_t from, std::size_t max) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   // Followers get only the prefix that the result's log will keep, wherever it is truncated.
   const std::string_view start = utf8_prefix(text_, kKeptLogBytes / 2);
   if (from >= start.size()) return {};

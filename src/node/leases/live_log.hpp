@@ -3,9 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <string_view>
+
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::node {
 
@@ -21,8 +22,8 @@ class LiveLog {
   [[nodiscard]] std::string after(std::uint64_t from, std::size_t max) const;
 
  private:
-  mutable std::mutex mutex_;
-  std::string text_;
+  mutable Mutex mutex_;
+  std::string text_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::node

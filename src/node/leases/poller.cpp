@@ -70,12 +70,12 @@ void Poller::failed(const Error& error, int in_a_row) {
 }
 
 void Poller::set_failure(std::string reason) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   failure_ = std::move(reason);
 }
 
 std::string Poller::failure() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return failure_;
 }
 

@@ -4,13 +4,13 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "prefetch.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/node/link.hpp"
 #include "wakeup.hpp"
 
@@ -51,8 +51,8 @@ class Poller {
   const Hooks hooks_;
   Wakeup room_;
 
-  mutable std::mutex mutex_;
-  std::string failure_;
+  mutable Mutex mutex_;
+  std::string failure_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::node

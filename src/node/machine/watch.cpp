@@ -29,7 +29,7 @@ MachineWatch::MachineWatch(const AgentOptions& options, Machine& machine, const 
 
 bool MachineWatch::sample() {
   Sample sample = machine_.sample(std::chrono::steady_clock::now());
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   // Samples taken in quick succession may see no counter change; keep the previous values then.
   if (!sample.cpu_percent) sample.cpu_percent = sample_.cpu_percent;
   if (!sample.power_watts) sample.power_watts = sample_.power_watts;
@@ -48,27 +48,27 @@ bool MachineWatch::sample() {
 }
 
 std::string MachineWatch::paused() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return paused_;
 }
 
 void MachineWatch::succeeded() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   breaker_.succeeded();
 }
 
 void MachineWatch::failed() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   breaker_.failed(clock_.steady());
 }
 
 std::uint32_t MachineWatch::admits(std::uint32_t wanted, std::uint32_t unfinished) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return paused_.empty() ? breaker_.admits(wanted, unfinished, clock_.steady()) : 0;
 }
 
 Telemetry MachineWatch::telemetry() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Telemetry telemetry{.cpu_usage_percent = sample_.cpu_percent,
                       .memory_usage_percent = sample_.memory_percent,
                       .power_watts = sample_.power_watts,

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <string>
 
 #include "breaker.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/node/agent.hpp"
 
 namespace vcp::node {
@@ -38,11 +38,11 @@ class MachineWatch {
   Machine& machine_;
   const Clock& clock_;
 
-  mutable std::mutex mutex_;  // guards the members below
-  Breaker breaker_;
-  Sample sample_;
-  double others_cpu_percent_ = 100;
-  std::string paused_;
+  mutable Mutex mutex_;
+  Breaker breaker_ VCP_GUARDED_BY(mutex_);
+  Sample sample_ VCP_GUARDED_BY(mutex_);
+  double others_cpu_percent_ VCP_GUARDED_BY(mutex_) = 100;
+  std::string paused_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::node

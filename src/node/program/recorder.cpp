@@ -89,7 +89,7 @@ Execute Recorder::recording(Execute run) {
 }
 
 void Recorder::set_state(std::string state) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (state == activity_.state) return;
   activity_.state = std::move(state);
   changed_ = state_changed_ = true;
@@ -97,19 +97,19 @@ void Recorder::set_state(std::string state) {
 }
 
 void Recorder::set_node_id(const std::string& node_id) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   changed_ = changed_ || node_id != activity_.node_id;
   activity_.node_id = node_id;
 }
 
 void Recorder::set_newer_version(const std::string& version) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   changed_ = changed_ || version != activity_.newer_version;
   activity_.newer_version = version;
 }
 
 std::string Recorder::set_failure(const Error& error) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   changed_ = true;
   activity_.failure =
       "it has been cut off since " + to_rfc3339(clock_.now()) + ": " + plain_text(error.message);
@@ -117,7 +117,7 @@ std::string Recorder::set_failure(const Error& error) {
 }
 
 std::uint64_t Recorder::begin(const Lease& lease) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   changed_ = true;
   Run run{.task_id = lease.task_id,
           .owner = lease.owner,
@@ -138,7 +138,7 @@ Job Recorder::with_progress(const Job& job, std::uint64_t number) {
   Job copy = job;
   copy.on_checkpoint = [this, &job, number](const Checkpoint& reached) {
     if (job.on_checkpoint) job.on_checkpoint(reached);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     changed_ = true;
     if (auto& stretch = activity_.running.at(number).stretch) stretch->gas = reached.gas;
   };
@@ -146,7 +146,7 @@ Job Recorder::with_progress(const Job& job, std::uint64_t number) {
 }
 
 void Recorder::end(std::uint64_t number, const Report& report) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   changed_ = true;
   Run run = std::move(activity_.running.extract(number).mapped());
   run.status = to_string(report.status);
@@ -171,7 +171,7 @@ void Recorder::log(const Run& run) {
 
 /// Logs one summary line for the past minute's runs that were not logged individually.
 void Recorder::log_summary() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   lines_ = 0;
   const Cost rest = std::exchange(rest_, {});
   if (rest.tasks > 0) spdlog::info("ran {} more tasks: {}", rest.tasks, describe(rest));
@@ -181,8 +181,9 @@ void Recorder::write(const std::stop_token& stop) {
   auto minute_began = std::chrono::steady_clock::now();
   while (!stop.stop_requested()) {
     {
-      std::unique_lock lock(mutex_);
-      wake_.wait_for(lock, stop, kSaveInterval, [this] { return state_changed_; });
+      MutexLock lock(mutex_);
+      wake_.wait_for(lock, stop, kSaveInterval,
+                     [this]() VCP_REQUIRES(mutex_) { return state_changed_; });
       state_changed_ = false;
     }
     if (const auto now = std::chrono::steady_clock::now(); now >= minute_began + 1min) {
@@ -196,7 +197,7 @@ void Recorder::write(const std::stop_token& stop) {
 void Recorder::save() {
   Activity snapshot;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (!std::exchange(changed_, false)) return;
     snapshot = activity_;
   }

@@ -3,12 +3,12 @@
 
 #include <condition_variable>
 #include <filesystem>
-#include <mutex>
 #include <string>
 #include <thread>
 
 #include "activity.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/node/execute.hpp"
 
@@ -42,7 +42,7 @@ class Recorder {
   std::uint64_t begin(const Lease& lease);
   Job with_progress(const Job& job, std::uint64_t run);
   void end(std::uint64_t run, const Report& report);
-  void log(const Run& run);
+  void log(const Run& run) VCP_REQUIRES(mutex_);
   void log_summary();
   void write(const std::stop_token& stop);
   void save();
@@ -50,14 +50,14 @@ class Recorder {
   const std::filesystem::path file_;
   const Clock& clock_;
 
-  std::mutex mutex_;  // guards the members below
+  Mutex mutex_;
   std::condition_variable_any wake_;
-  Activity activity_;
-  std::uint64_t next_run_ = 0;
-  bool changed_ = true;
-  bool state_changed_ = false;  ///< state changes are saved immediately
-  std::size_t lines_ = 0;       ///< runs logged individually in this minute
-  Cost rest_;                   ///< total cost of this minute's other runs
+  Activity activity_ VCP_GUARDED_BY(mutex_);
+  std::uint64_t next_run_ VCP_GUARDED_BY(mutex_) = 0;
+  bool changed_ VCP_GUARDED_BY(mutex_) = true;
+  bool state_changed_ VCP_GUARDED_BY(mutex_) = false;  ///< state changes are saved immediately
+  std::size_t lines_ VCP_GUARDED_BY(mutex_) = 0;       ///< runs logged individually in this minute
+  Cost rest_ VCP_GUARDED_BY(mutex_);                   ///< total cost of this minute's other runs
 
   std::jthread writer_;  // declared last, because it uses the other members
 };

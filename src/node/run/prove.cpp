@@ -128,7 +128,7 @@ Report Proofs::prove(const Job& job, Report report) {
 }
 
 Proofs::ProverPtr Proofs::open_prover(const Digest& id) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found =
       std::ranges::find(provers_, id, [](const auto& each) { return each->digest(); });
   if (found == provers_.end()) return nullptr;
@@ -138,12 +138,12 @@ Proofs::ProverPtr Proofs::open_prover(const Digest& id) {
 
 Result<Proofs::ProverPtr> Proofs::prover(const Digest& id, const SharedBytes& zkey) {
   if (auto open = open_prover(id)) return open;
-  const std::scoped_lock opening(opening_);  // opening uses all threads, so open one key at a time
+  const MutexLock opening(opening_);  // opening uses all threads, so open one key at a time
   if (auto open = open_prover(id)) return open;
   VCP_TRY_ASSIGN(auto opened, zk::Prover::open(zkey.bytes, zkey.owner, options_.checked_keys,
                                                options_.threads, random_));
   auto fresh = std::make_shared<const zk::Prover>(std::move(opened));
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   provers_.push_front(fresh);
   if (provers_.size() > kOpenKeys) provers_.pop_back();
   return fresh;

@@ -26,21 +26,28 @@
 
 namespace vcp {
 
-class VCP_THREAD_SAFETY(capability("mutex")) Mutex : public std::mutex {};
-class VCP_THREAD_SAFETY(capability("mutex")) SharedMutex : public std::shared_mutex {};
-
-/// Holds a Mutex or a SharedMutex exclusively. Works with std::condition_variable_any.
-template <class AnyMutex>
-class VCP_THREAD_SAFETY(scoped_lockable) MutexLock {
+class VCP_THREAD_SAFETY(capability("mutex")) Mutex : public std::mutex {
  public:
-  explicit MutexLock(AnyMutex& mutex) VCP_THREAD_SAFETY(acquire_capability(mutex)) : lock_(mutex) {}
+  using Standard = std::mutex;
+};
+
+class VCP_THREAD_SAFETY(capability("mutex")) SharedMutex : public std::shared_mutex {
+ public:
+  using Standard = std::shared_mutex;
+};
+
+/// Holds a Mutex or a SharedMutex exclusively. Condition variables accept it.
+template <class AnyMutex>
+class VCP_THREAD_SAFETY(scoped_lockable) MutexLock
+    : public std::unique_lock<typename AnyMutex::Standard> {
+  using Lock = std::unique_lock<typename AnyMutex::Standard>;
+
+ public:
+  explicit MutexLock(AnyMutex& mutex) VCP_THREAD_SAFETY(acquire_capability(mutex)) : Lock(mutex) {}
   ~MutexLock() VCP_THREAD_SAFETY(release_capability()) = default;
 
-  void lock() VCP_THREAD_SAFETY(acquire_capability()) { lock_.lock(); }
-  void unlock() VCP_THREAD_SAFETY(release_capability()) { lock_.unlock(); }
-
- private:
-  std::unique_lock<AnyMutex> lock_;
+  void lock() VCP_THREAD_SAFETY(acquire_capability()) { Lock::lock(); }
+  void unlock() VCP_THREAD_SAFETY(release_capability()) { Lock::unlock(); }
 };
 
 /// Holds a SharedMutex for reading.

@@ -4,10 +4,10 @@
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <stop_token>
 
 #include "vcp/base/async.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp {
 
@@ -24,9 +24,9 @@ class Signal {
   [[nodiscard]] Async<void> wait();
 
  private:
-  std::mutex mutex_;
-  bool set_ = false;
-  std::move_only_function<void()> waiter_;
+  Mutex mutex_;
+  bool set_ VCP_GUARDED_BY(mutex_) = false;
+  std::move_only_function<void()> waiter_ VCP_GUARDED_BY(mutex_);
 };
 
 /// Waits for the signal, and sets it at `time` or on a stop request if it has not been set by then.

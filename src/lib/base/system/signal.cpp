@@ -31,7 +31,7 @@ struct Alarm {
 void Signal::set() {
   std::move_only_function<void()> waiter;
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     set_ = true;
     waiter = std::exchange(waiter_, nullptr);
   }
@@ -39,7 +39,7 @@ void Signal::set() {
 }
 
 void Signal::reset() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   set_ = false;
 }
 
@@ -50,7 +50,7 @@ Async<void> Signal::wait() {
       asio::post(executor, std::move(kept));
     };
     {
-      const std::scoped_lock lock(mutex_);
+      const MutexLock lock(mutex_);
       if (!set_) {
         waiter_ = std::move(resume);
         return;

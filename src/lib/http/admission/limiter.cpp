@@ -13,7 +13,7 @@ constexpr std::uint64_t kOverflowKey = 0;
 }  // namespace
 
 Limiter::Verdict Limiter::take(std::uint64_t key, std::int64_t now_ms) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   rotate_generations(now_ms);
   Bucket& mine = bucket(key, now_ms);
   const double refill = static_cast<double>(now_ms - mine.at_ms) * rate_ / 1000.0;

@@ -2,8 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <unordered_map>
+
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::http {
 
@@ -36,14 +37,14 @@ class Limiter {
   };
   using Generation = std::unordered_map<std::uint64_t, Bucket>;
 
-  void rotate_generations(std::int64_t now_ms);
-  Bucket& bucket(std::uint64_t key, std::int64_t now_ms);
+  void rotate_generations(std::int64_t now_ms) VCP_REQUIRES(mutex_);
+  Bucket& bucket(std::uint64_t key, std::int64_t now_ms) VCP_REQUIRES(mutex_);
 
   const std::uint32_t rate_;
-  std::mutex mutex_;
-  Generation young_;
-  Generation old_;
-  std::int64_t rotated_ms_ = 0;
+  Mutex mutex_;
+  Generation young_ VCP_GUARDED_BY(mutex_);
+  Generation old_ VCP_GUARDED_BY(mutex_);
+  std::int64_t rotated_ms_ VCP_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vcp::http

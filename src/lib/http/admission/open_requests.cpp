@@ -13,7 +13,7 @@ Result<OpenRequests::Slot> OpenRequests::enter(const Principal& principal) {
   const bool node = principal.role == Role::node;
   const std::size_t limit = node ? std::min(kMaxPerNode, max_per_owner_) : max_per_owner_;
   std::string who = (node ? "node " + principal.subject : "owner " + principal.owner);
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::size_t& open = open_[who];
   if (open >= limit) {
     return fail(Code::rate_limited, who + " has " + std::to_string(open) +
@@ -25,7 +25,7 @@ Result<OpenRequests::Slot> OpenRequests::enter(const Principal& principal) {
 }
 
 void OpenRequests::leave(const std::string& who) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = open_.find(who);
   if (--found->second == 0) open_.erase(found);
 }

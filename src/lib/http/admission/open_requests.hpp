@@ -2,12 +2,12 @@
 #pragma once
 
 #include <cstddef>
-#include <mutex>
 #include <string>
 #include <unordered_map>
 #include <utility>
 
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/http/principal.hpp"
 
 namespace vcp::http {
@@ -43,8 +43,8 @@ class OpenRequests {
   void leave(const std::string& who);
 
   const std::size_t max_per_owner_;
-  std::mutex mutex_;
-  std::unordered_map<std::string, std::size_t> open_;
+  Mutex mutex_;
+  std::unordered_map<std::string, std::size_t> open_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::http

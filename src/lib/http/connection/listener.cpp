@@ -108,7 +108,7 @@ void Listener::start() {
 }
 
 void Listener::stop() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!std::exchange(stopped_, true) && acceptor_.is_open()) {
     // Wake the coroutine and let it close the acceptor, which is not thread-safe.
     ::shutdown(acceptor_.native_handle(), SHUT_RDWR);
@@ -121,7 +121,7 @@ Async<void> Listener::accept(std::shared_ptr<Listener> self) {
     auto accepted = co_await self->acceptor_.async_accept(asio::as_tuple(use_async));
     auto& [error, socket] = accepted;
     {
-      const std::scoped_lock lock(self->mutex_);
+      const MutexLock lock(self->mutex_);
       if (self->stopped_) break;
     }
     if (!error) {
@@ -132,7 +132,7 @@ Async<void> Listener::accept(std::shared_ptr<Listener> self) {
       co_await retry_timer.async_wait(use_async);
     }
   }
-  const std::scoped_lock lock(self->mutex_);
+  const MutexLock lock(self->mutex_);
   boost::system::error_code ignored;
   self->acceptor_.close(ignored);
 }

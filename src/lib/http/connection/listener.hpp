@@ -4,13 +4,13 @@
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "context.hpp"
 #include "transport.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::http {
 
@@ -40,9 +40,9 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   const std::shared_ptr<Context> context_;
   Endpoint endpoint_;
-  std::mutex mutex_;  ///< guards the members below
-  Acceptor acceptor_;
-  bool stopped_ = false;
+  Mutex mutex_;
+  Acceptor acceptor_;  ///< Accepting and closing take the mutex.
+  bool stopped_ VCP_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace vcp::http

@@ -24,7 +24,7 @@ void expire(Watch& watch, int descriptor) {
 }  // namespace
 
 std::size_t Watch::end_long_poll() {
-  const std::scoped_lock lock(probing_);
+  const MutexLock lock(probing_);
   return long_poll_.exchange(LongPoll::none) == LongPoll::probed ? kProbe.size() : 0;
 }
 
@@ -40,7 +40,7 @@ std::optional<short> Watch::awaited_events() const {
 /// client that has gone answers it with a reset.
 void Watch::on_hang_up(short events) {
   if (endless) return closing.set();
-  const std::scoped_lock lock(probing_);
+  const MutexLock lock(probing_);
   if (long_poll_ == LongPoll::none) return;
   if (is_encrypted_ || (events & (POLLERR | POLLHUP)) != 0) {
     abandoned_.request_stop();
@@ -55,13 +55,13 @@ Sweeper::Sweeper(Executor executor, std::chrono::milliseconds period)
 void Sweeper::start() { arm(); }
 
 void Sweeper::stop() {
-  const std::scoped_lock lock(timer_mutex_);
+  const MutexLock lock(timer_mutex_);
   stopped_ = true;
   timer_.cancel();
 }
 
 void Sweeper::arm() {
-  const std::scoped_lock lock(timer_mutex_);
+  const MutexLock lock(timer_mutex_);
   if (stopped_) return;
   timer_.expires_after(period_);
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
@@ -72,13 +72,13 @@ void Sweeper::arm() {
 }
 
 void Sweeper::join(Watch& watch) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   watch.index_ = watches_.size();
   watches_.push_back(&watch);
 }
 
 void Sweeper::leave(Watch& watch) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   BOOST_ASSERT(watches_[watch.index_] == &watch);
   watches_[watch.index_] = watches_.back();
   watches_[watch.index_]->index_ = watch.index_;
@@ -86,14 +86,14 @@ void Sweeper::leave(Watch& watch) {
 }
 
 std::size_t Sweeper::size() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return watches_.size();
 }
 
 void Sweeper::sweep() {
   wall_seconds_ = wall_seconds_now();
   const std::int64_t now = steady_ms();
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (Watch* watch : watches_) {
     if (watch->write_deadline <= now) {
       watch->write_deadline = Watch::kNever;
@@ -105,7 +105,7 @@ void Sweeper::sweep() {
   find_disconnected();
 }
 
-/// Checks the connections of all streams and long polls in one system call. Needs `mutex_`.
+/// Checks the connections of all streams and long polls in one system call.
 void Sweeper::find_disconnected() {
   std::vector<Watch*> waiting;
   std::vector<pollfd> sockets;
@@ -122,7 +122,7 @@ void Sweeper::find_disconnected() {
 }
 
 void Sweeper::drain() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (Watch* watch : watches_) {
     if (watch->idle) ::shutdown(watch->descriptor_, SHUT_RD);
     watch->closing.set();
@@ -130,7 +130,7 @@ void Sweeper::drain() {
 }
 
 void Sweeper::shutdown_all() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (Watch* watch : watches_) {
     if (!watch->idle) {
       // Close with a reset, or a client whose upload has filled the window would wait for it to

@@ -7,13 +7,13 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string_view>
 #include <vector>
 
 #include "vcp/base/async.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/system/signal.hpp"
 
 namespace vcp::http {
@@ -61,7 +61,7 @@ class Watch {
 
   const int descriptor_;
   const bool is_encrypted_;
-  std::mutex probing_;  ///< keeps the probe and the response apart
+  Mutex probing_;  ///< keeps the probe and the response apart
   std::atomic<LongPoll> long_poll_ = LongPoll::none;
   std::stop_source abandoned_;
   std::size_t index_ = 0;
@@ -100,15 +100,15 @@ class Sweeper : public std::enable_shared_from_this<Sweeper> {
 
   void arm();
   void sweep();
-  void find_disconnected();
+  void find_disconnected() VCP_REQUIRES(mutex_);
 
   const std::chrono::milliseconds period_;
   std::atomic<std::int64_t> wall_seconds_;
-  mutable std::mutex mutex_;
-  std::vector<Watch*> watches_;
-  std::mutex timer_mutex_;
-  Timer timer_;
-  bool stopped_ = false;
+  mutable Mutex mutex_;
+  std::vector<Watch*> watches_ VCP_GUARDED_BY(mutex_);
+  Mutex timer_mutex_;
+  Timer timer_ VCP_GUARDED_BY(timer_mutex_);
+  bool stopped_ VCP_GUARDED_BY(timer_mutex_) = false;
 };
 
 }  // namespace vcp::http

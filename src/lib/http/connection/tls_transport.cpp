@@ -148,16 +148,16 @@ Result<std::shared_ptr<Certificate>> Certificate::load(TlsFiles files) {
 }
 
 Result<> Certificate::reload() {
-  const std::scoped_lock reloading(reloading_);
+  const MutexLock reloading(reloading_);
   VCP_TRY_ASSIGN(const TlsPem pem, source_());
   VCP_TRY_ASSIGN(std::shared_ptr<TlsContext> loaded, load_tls(pem, names_));
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   context_ = std::move(loaded);
   return {};
 }
 
 std::shared_ptr<TlsContext> Certificate::context() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return context_;
 }
 

@@ -29,7 +29,7 @@ void Health::failed(Work work, const Error& error) { note(work, error, false); }
 void Health::gave_up(Work work, const Error& error) { note(work, error, true); }
 
 void Health::note(Work work, const Error& error, bool is_lasting) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   State& state = states_[std::to_underlying(work)];
   Error reason = for_clients(error);
   const bool begins = !state.error && !has_write_error();
@@ -44,7 +44,7 @@ void Health::note(Work work, const Error& error, bool is_lasting) {
 }
 
 void Health::succeeded(Work work) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!std::exchange(states_[std::to_underlying(work)], {}).error || has_write_error()) return;
   spdlog::info("the database works again: able to {}", kWorkNames[std::to_underlying(work)]);
   if (std::ranges::none_of(states_, [](const State& each) { return each.error.has_value(); })) {
@@ -57,7 +57,7 @@ void Health::reset() {
 }
 
 std::optional<Error> Health::error(Work work) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const State& state = states_[std::to_underlying(work)];
   return state.is_lasting ? state.error : std::nullopt;
 }
@@ -70,13 +70,14 @@ std::optional<Error> Health::outage() const {
 }
 
 unsigned Health::no_space_failures(Work work) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return states_[std::to_underlying(work)].no_space_failures;
 }
 
 bool Health::has_write_error() const {
-  return std::ranges::any_of(
-      kWrites, [this](Work work) { return states_[std::to_underlying(work)].error.has_value(); });
+  return std::ranges::any_of(kWrites, [this](Work work) VCP_REQUIRES(mutex_) {
+    return states_[std::to_underlying(work)].error.has_value();
+  });
 }
 
 }  // namespace vcp::store

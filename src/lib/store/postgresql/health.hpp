@@ -4,12 +4,12 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "vcp/base/result.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::store {
 
@@ -50,11 +50,12 @@ class Health {
   };
 
   void note(Work work, const Error& error, bool is_lasting);
-  [[nodiscard]] bool has_write_error() const;
+  [[nodiscard]] bool has_write_error() const VCP_REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;
-  std::array<State, kKindsOfWork> states_;
-  std::vector<std::string> logged_;  // the causes logged since all work last succeeded
+  mutable Mutex mutex_;
+  std::array<State, kKindsOfWork> states_ VCP_GUARDED_BY(mutex_);
+  std::vector<std::string> logged_
+      VCP_GUARDED_BY(mutex_);  // the causes logged since all work last succeeded
 };
 
 }  // namespace vcp::store

@@ -113,13 +113,13 @@ Result<> SharedStore::depose(std::string_view line) {
 
 std::optional<Error> SharedStore::outage() const {
   if (std::optional<Error> outage = health_->outage()) return outage;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (obstacle_.empty()) return std::nullopt;
   return Error{.code = Code::unavailable, .message = "it cannot lead; see its log for the reason"};
 }
 
 std::string SharedStore::leader() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return leader_;
 }
 
@@ -165,7 +165,7 @@ Result<> SharedStore::note_failure(const Error& error) {
 }
 
 void SharedStore::set_obstacle(std::string obstacle) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (obstacle == obstacle_) return;
   obstacle_ = std::move(obstacle);
   if (obstacle_.empty()) {
@@ -177,7 +177,7 @@ void SharedStore::set_obstacle(std::string obstacle) {
 
 Result<> SharedStore::note_leader(const Leader& leader, const Leader& before) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     leader_ = leader.url;
   }
   // A successful read proves little, but a renewal shows that the database accepts writes.

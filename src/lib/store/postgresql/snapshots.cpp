@@ -6,6 +6,7 @@
 
 #include "postgresql/libpq/log_parts.hpp"
 #include "postgresql/libpq/snapshot.hpp"
+#include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -28,7 +29,7 @@ Snapshots::Snapshots(ConnectionPool& pool, Pacer& pacer, const LeaderLease& leas
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void Snapshots::add_to_log(std::size_t bytes) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   log_bytes_ += bytes;
   grown_.notify_one();
 }
@@ -52,16 +53,16 @@ void Snapshots::run(const std::stop_token& stop) {
       is_counted = true;
     } else if (should_continue()) {
       health_.gave_up(Work::snapshot, done.error());
-      std::unique_lock lock(mutex_);
-      grown_.wait_for(lock, stop, kSnapshotRetryDelay, [] { return false; });
+      sleep_for(kSnapshotRetryDelay, stop);
     }
   }
 }
 
 bool Snapshots::wait_until_due(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
-  return grown_.wait(lock, stop,
-                     [this] { return log_bytes_ >= std::max(after_bytes_, snapshot_bytes_); });
+  MutexLock lock(mutex_);
+  return grown_.wait(lock, stop, [this]() VCP_REQUIRES(mutex_) {
+    return log_bytes_ >= std::max(after_bytes_, snapshot_bytes_);
+  });
 }
 
 /// Waits with exponential backoff after running out of space, because a snapshot that does not fit
@@ -70,8 +71,7 @@ bool Snapshots::back_off(const std::stop_token& stop) {
   const unsigned failures = health_.no_space_failures(Work::snapshot);
   if (failures == 0) return true;
   const auto pause = kSnapshotRetryDelay * (1U << std::min(failures - 1, kMaxBackoffDoublings));
-  std::unique_lock lock(mutex_);
-  grown_.wait_for(lock, stop, pause, [] { return false; });
+  sleep_for(pause, stop);
   return !stop.stop_requested();
 }
 
@@ -81,14 +81,14 @@ Result<> Snapshots::count(Connection& connection) {
   VCP_TRY_ASSIGN(
       const auto snapshot,
       connection.run("select coalesce(sum(length(piece)), 0)::bigint from vcp_snapshot"));
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   log_bytes_ += log;
   snapshot_bytes_ = snapshot.number(0, 0);
   return {};
 }
 
 Result<> Snapshots::write(Connection& connection) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const std::uint64_t covered = log_bytes_;
   lock.unlock();
   VCP_TRY_ASSIGN(const std::uint64_t bytes, write_snapshot(connection, pacer_, replica_.records(),

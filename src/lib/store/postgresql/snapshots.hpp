@@ -4,7 +4,6 @@
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <stop_token>
 #include <thread>
 
@@ -13,6 +12,7 @@
 #include "postgresql/libpq/connection_pool.hpp"
 #include "postgresql/libpq/pacing.hpp"
 #include "replica.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::store {
 
@@ -40,10 +40,10 @@ class Snapshots {
   Replica& replica_;
   const std::uint64_t after_bytes_;
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable_any grown_;
-  std::uint64_t log_bytes_ = 0;  // since the last snapshot
-  std::uint64_t snapshot_bytes_ = 0;
+  std::uint64_t log_bytes_ VCP_GUARDED_BY(mutex_) = 0;  // since the last snapshot
+  std::uint64_t snapshot_bytes_ VCP_GUARDED_BY(mutex_) = 0;
   std::jthread thread_;  // declared last, because it uses the other members
 };
 

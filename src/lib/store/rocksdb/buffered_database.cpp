@@ -24,7 +24,7 @@ BufferedDatabase::BufferedDatabase(Database database, Flushed flushed, std::size
 
 BufferedDatabase::~BufferedDatabase() {
   static_cast<void>(flush());  // a failure is logged, and the commits are safe elsewhere
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   stopping_ = true;
   changed_.notify_all();
 }
@@ -32,8 +32,10 @@ BufferedDatabase::~BufferedDatabase() {
 // --- Writing
 
 Result<> BufferedDatabase::add(const Batch& batch, std::uint64_t record) {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return failure_ || filling_->bytes() < 2 * buffer_bytes_; });
+  MutexLock lock(mutex_);
+  changed_.wait(lock, [this]() VCP_REQUIRES(mutex_) {
+    return failure_ || filling_->bytes() < 2 * buffer_bytes_;
+  });
   if (failure_) return std::unexpected(*failure_);
   filling_->add(batch);
   record_ = record;
@@ -42,23 +44,25 @@ Result<> BufferedDatabase::add(const Batch& batch, std::uint64_t record) {
 }
 
 Result<> BufferedDatabase::flush() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   std::uint64_t needed = flushes_done_ + (full_ ? 1 : 0);
   if (filling_->bytes() > 0) {
     ++needed;
     flush_now_ = true;
     changed_.notify_all();
   }
-  changed_.wait(lock, [this, needed] { return failure_ || flushes_done_ >= needed; });
+  changed_.wait(
+      lock, [this, needed]() VCP_REQUIRES(mutex_) { return failure_ || flushes_done_ >= needed; });
   if (failure_) return std::unexpected(*failure_);
   return {};
 }
 
 void BufferedDatabase::run() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   while (true) {
-    changed_.wait(lock,
-                  [this] { return stopping_ || flush_now_ || filling_->bytes() >= buffer_bytes_; });
+    changed_.wait(lock, [this]() VCP_REQUIRES(mutex_) {
+      return stopping_ || flush_now_ || filling_->bytes() >= buffer_bytes_;
+    });
     if (stopping_) return;
     const std::uint64_t record = record_;
     if (record > 0) filling_->add(applied_up_to(record));
@@ -88,7 +92,7 @@ void BufferedDatabase::run() {
 }
 
 std::size_t BufferedDatabase::buffered_bytes() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return filling_->bytes() + (full_ ? full_->bytes() : 0);
 }
 
@@ -96,7 +100,7 @@ std::size_t BufferedDatabase::buffered_bytes() const {
 
 Result<std::optional<std::string>> BufferedDatabase::get(Table table, std::string_view key) const {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     auto entry = filling_->find(table, key);
     if (!entry && full_) entry = full_->find(table, key);
     if (entry) return std::optional<std::string>(entry->value);
@@ -122,7 +126,7 @@ class BufferedDatabase::Scan {
     options.iterate_lower_bound = &lower_;
     if (!last.empty()) options.iterate_upper_bound = &upper_;
     {
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       // Created under the lock, so that the files cannot contain a newer buffer's writes.
       files_.reset(from.database_.db->NewIterator(options, from.database_[table]));
       for (const auto& buffer : {std::shared_ptr<const WriteBuffer>(from.filling_), from.full_}) {
@@ -156,7 +160,7 @@ class BufferedDatabase::Scan {
   void advance(std::string_view key) {
     for (Buffer& buffer : buffers_) {
       if (!buffer.head || buffer.head->key != key) continue;
-      const std::lock_guard lock(mutex_);
+      const MutexLock lock(mutex_);
       buffer.head = buffer.cursor.next();
     }
     if (files_->Valid() && files_->key() == to_slice(key)) {
@@ -173,7 +177,7 @@ class BufferedDatabase::Scan {
     std::optional<WriteBuffer::Entry> head;
   };
 
-  std::mutex& mutex_;
+  Mutex& mutex_;
   const bool ascending_;
   const rocksdb::Slice lower_;
   const rocksdb::Slice upper_;

@@ -6,13 +6,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
 
 #include "rocks_database.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "write_buffer.hpp"
 
 namespace vcp::store {
@@ -66,15 +66,16 @@ class BufferedDatabase {
   const Flushed flushed_;
   const std::size_t buffer_bytes_;
 
-  mutable std::mutex mutex_;  ///< guards the members below and the contents of `filling_`
+  mutable Mutex mutex_;  ///< guards the members below and the contents of `filling_`
   std::condition_variable changed_;
-  std::shared_ptr<WriteBuffer> filling_ = std::make_shared<WriteBuffer>();
-  std::shared_ptr<const WriteBuffer> full_;  ///< the buffer being flushed; usually null
-  std::uint64_t record_ = 0;                 ///< the last log record added
-  std::uint64_t flushes_done_ = 0;
-  bool flush_now_ = false;
-  bool stopping_ = false;
-  std::optional<Error> failure_;
+  std::shared_ptr<WriteBuffer> filling_ VCP_GUARDED_BY(mutex_) = std::make_shared<WriteBuffer>();
+  std::shared_ptr<const WriteBuffer> full_
+      VCP_GUARDED_BY(mutex_);                        ///< the buffer being flushed; usually null
+  std::uint64_t record_ VCP_GUARDED_BY(mutex_) = 0;  ///< the last log record added
+  std::uint64_t flushes_done_ VCP_GUARDED_BY(mutex_) = 0;
+  bool flush_now_ VCP_GUARDED_BY(mutex_) = false;
+  bool stopping_ VCP_GUARDED_BY(mutex_) = false;
+  std::optional<Error> failure_ VCP_GUARDED_BY(mutex_);
 
   std::jthread thread_;  ///< declared last, so that it joins before the rest is destroyed
 };

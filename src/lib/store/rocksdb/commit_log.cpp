@@ -156,7 +156,7 @@ Result<> CommitLog::begin_file() {
   VCP_TRY(sync_directory(directory_));
   file_ = std::move(*file);
   end_ = zeros_ = 0;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   files_.push_back(last_ + 1);
   return {};
 }
@@ -178,7 +178,7 @@ Result<> CommitLog::append(std::string_view contents) {
 }
 
 Result<> CommitLog::cut(std::uint64_t covered) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   while (files_.size() > 1 && files_[1] <= covered + 1) {
     VCP_TRY(remove_path(directory_ / file_name(files_[0])));
     files_.erase(files_.begin());

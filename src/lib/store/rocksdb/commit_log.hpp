@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +14,7 @@
 
 #include "vcp/base/result.hpp"
 #include "vcp/base/system/file.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 // The write-ahead log for commits that are not yet in RocksDB's table files. Records are numbered,
 // and each is synced before the next is written. A record overwrites preallocated zeros, so its
@@ -94,10 +94,11 @@ class CommitLog {
   const LogSecret secret_;
   std::uint64_t last_;
   std::optional<File> file_;
-  std::uint64_t end_ = 0;             ///< the end offset of the last record in the file
-  std::uint64_t zeros_ = 0;           ///< the end offset of the preallocated zeros
-  std::mutex mutex_;                  ///< guards `files_`
-  std::vector<std::uint64_t> files_;  ///< the first record number of each file
+  std::uint64_t end_ = 0;    ///< the end offset of the last record in the file
+  std::uint64_t zeros_ = 0;  ///< the end offset of the preallocated zeros
+  Mutex mutex_;
+  std::vector<std::uint64_t> files_
+      VCP_GUARDED_BY(mutex_);  ///< the first record number of each file
 };
 
 }  // namespace vcp::store

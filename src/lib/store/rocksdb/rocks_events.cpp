@@ -30,7 +30,7 @@ void ManifestListener::OnCompactionCompleted(rocksdb::DB* db,
 }
 
 void ManifestListener::update(const rocksdb::DB& db) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const Result<Manifest> manifest = read_manifest(db.GetName());
   const Result<> written =
       manifest ? marker_->write_manifest(*manifest) : std::unexpected(manifest.error());

@@ -7,10 +7,10 @@
 
 #include <cstdarg>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "commit_marker.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::store {
 
@@ -45,8 +45,8 @@ class ManifestListener final : public rocksdb::EventListener {
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;
 
  private:
-  std::mutex mutex_;
-  std::shared_ptr<CommitMarker> marker_;
+  Mutex mutex_;
+  std::shared_ptr<CommitMarker> marker_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::store

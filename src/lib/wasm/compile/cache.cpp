@@ -5,7 +5,6 @@
 #include <chrono>
 #include <future>
 #include <list>
-#include <mutex>
 #include <semaphore>
 #include <string>
 #include <thread>
@@ -13,6 +12,7 @@
 #include <utility>
 
 #include "artifact_store.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 
@@ -101,12 +101,12 @@ struct ModuleCache::State {
   using Loaded = Result<CompiledPtr>;
 
   CompiledPtr find_in_memory(const Digest& digest) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     return recent.find(digest);
   }
 
   void remember(const Digest& digest, const CompiledPtr& module) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     recent.insert(digest, module);
   }
 
@@ -194,7 +194,7 @@ struct ModuleCache::State {
   Loaded get(const WantedModule& wanted, std::string_view binary, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
       std::promise<Loaded> promise;
-      std::unique_lock lock(mutex);
+      MutexLock lock(mutex);
       if (auto module = recent.find(wanted.key)) return module;
       if (const auto known = refused.find(wanted.key); known != refused.end()) {
         return std::unexpected(known->second);
@@ -221,13 +221,13 @@ struct ModuleCache::State {
   }
 
   void refuse(const Digest& digest, const Error& why) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     if (refused.size() >= kMaxRefused) refused.clear();
     refused.emplace(digest, why);
   }
 
   void forget_work(const Digest& digest) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     in_flight.erase(digest);
   }
 
@@ -245,10 +245,11 @@ struct ModuleCache::State {
   ArtifactStore disk;
   std::counting_semaphore<> compilations;
 
-  std::mutex mutex;  // guards the members below
-  RecentModules recent;
-  std::unordered_map<Digest, Work> in_flight;
-  std::unordered_map<Digest, Error> refused;  ///< modules that exceeded this machine's limits
+  Mutex mutex;
+  RecentModules recent VCP_GUARDED_BY(mutex);
+  std::unordered_map<Digest, Work> in_flight VCP_GUARDED_BY(mutex);
+  std::unordered_map<Digest, Error> refused
+      VCP_GUARDED_BY(mutex);  ///< modules that exceeded this machine's limits
 };
 
 ModuleCache::ModuleCache(std::unique_ptr<State> state) : state_(std::move(state)) {}

@@ -57,7 +57,7 @@ PausableProgram::PausableProgram(wasm_engine_t& engine, std::string_view binary,
 Result<std::shared_ptr<const SecondCopy>> PausableProgram::second_copy(
     std::uint32_t function, const std::stop_token& stop) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (const auto found = copies_.find(function); found != copies_.end()) return found->second;
   }
   VCP_TRY_ASSIGN(RewrittenModule rewritten, rewrite_second_copy(plan_, function));
@@ -69,7 +69,7 @@ Result<std::shared_ptr<const SecondCopy>> PausableProgram::second_copy(
                  .function = function,
                  .name = std::string(function_name(binary_, function)),
                  .bytes = rewritten.binary.size()});
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (copies_.size() >= kMaxSecondCopies || copied_bytes_ > kMaxSecondCopyBytes) {
     copies_.clear();
     copied_bytes_ = 0;

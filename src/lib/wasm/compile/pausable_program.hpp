@@ -5,13 +5,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <stop_token>
 #include <string>
 #include <string_view>
 
 #include "rewrite/offset_map.hpp"
 #include "rewrite/pause/pause_plan.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/wasm/engine.hpp"
 #include "wasmtime_api.hpp"
 
@@ -51,9 +51,9 @@ class PausableProgram {
   std::string binary_;  ///< without its data
   DecodedModule module_;
   PausePlan plan_;
-  std::mutex mutex_;  // guards the members below
-  std::map<std::uint32_t, std::shared_ptr<const SecondCopy>> copies_;
-  std::size_t copied_bytes_ = 0;
+  Mutex mutex_;
+  std::map<std::uint32_t, std::shared_ptr<const SecondCopy>> copies_ VCP_GUARDED_BY(mutex_);
+  std::size_t copied_bytes_ VCP_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vcp::wasm

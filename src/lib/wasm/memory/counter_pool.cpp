@@ -30,7 +30,7 @@ CounterPool::CounterPool(MemoryLayout layout)
 CounterPool::~CounterPool() { munmap(reservation_, reserved_bytes_); }
 
 CounterPool::Pointer CounterPool::acquire() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (free_.empty()) {
     VCP_CHECK(used_ < kMaxCounters);
     free_.push_back(static_cast<Counters*>(reservation_) + used_++);
@@ -41,7 +41,7 @@ CounterPool::Pointer CounterPool::acquire() {
 }
 
 void CounterPool::Release::operator()(Counters* counters) const {
-  const std::lock_guard lock(pool->mutex_);
+  const MutexLock lock(pool->mutex_);
   pool->free_.push_back(counters);
 }
 

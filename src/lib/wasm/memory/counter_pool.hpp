@@ -3,11 +3,11 @@
 
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "compile/configuration.hpp"
 #include "rewrite/counters.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::wasm {
 
@@ -37,9 +37,9 @@ class CounterPool {
  private:
   std::size_t reserved_bytes_;
   void* reservation_;
-  std::mutex mutex_;  // guards the members below
-  std::size_t used_ = 0;
-  std::vector<void*> free_;
+  Mutex mutex_;
+  std::size_t used_ VCP_GUARDED_BY(mutex_) = 0;
+  std::vector<void*> free_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::wasm

@@ -7,10 +7,10 @@
 #include <cstring>
 #include <iterator>
 #include <map>
-#include <mutex>
 #include <span>
 #include <utility>
 
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/wasm/immutable_file.hpp"
 #include "written_pages.hpp"
 
@@ -22,12 +22,12 @@ namespace {
 class ImmutableFile {
  public:
   explicit ImmutableFile(MappedFile mapped) : file(std::move(mapped)) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     ends[begin_of(file.bytes())] = begin_of(file.bytes()) + file.bytes().size();
   }
 
   ~ImmutableFile() {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     ends.erase(begin_of(file.bytes()));
   }
 
@@ -35,7 +35,7 @@ class ImmutableFile {
   ImmutableFile& operator=(const ImmutableFile&) = delete;
 
   [[nodiscard]] static bool any_contains(std::string_view bytes) {
-    const std::lock_guard lock(mutex);
+    const MutexLock lock(mutex);
     const auto after = ends.upper_bound(begin_of(bytes));
     return after != ends.begin() && begin_of(bytes) + bytes.size() <= std::prev(after)->second;
   }
@@ -47,8 +47,9 @@ class ImmutableFile {
     return reinterpret_cast<std::uintptr_t>(bytes.data());
   }
 
-  static inline std::mutex mutex;
-  static inline std::map<std::uintptr_t, std::uintptr_t> ends;  // by the first address
+  static inline Mutex mutex;
+  static inline std::map<std::uintptr_t, std::uintptr_t> ends
+      VCP_GUARDED_BY(mutex);  // by the first address
 };
 
 std::size_t offset_in_page(const void* address) {

@@ -222,7 +222,7 @@ MemoryPool::Slot MemoryPool::acquire(std::size_t bytes, const MemoryImage* image
 
 /// Prefers the latest slot with this image, and otherwise takes the one that was free the longest.
 MemoryPool::Slot MemoryPool::take_free(std::uint64_t image_id) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (free_.empty()) return {};
   const auto after = std::ranges::find(free_.rbegin(), free_.rend(), image_id, &Slot::image_id);
   const auto found = after == free_.rend() ? free_.begin() : std::prev(after.base());
@@ -242,7 +242,7 @@ void MemoryPool::release(Slot slot, const MemoryImage* image) {
   const bool is_clean = restored > 0 ? discard(slot, restored) : clear_slot(slot);
   const std::size_t kept = restored > 0 ? restored : std::min(slot.accessible, kKeptBytes);
   if (is_clean && resize_reserved(slot, kept)) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (free_.size() < kMaxFreeSlots) {
       free_.push_back(slot);
       return;

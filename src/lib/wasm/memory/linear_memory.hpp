@@ -3,13 +3,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 #include <vector>
 
 #include "compile/configuration.hpp"
 #include "memory_image.hpp"
 #include "rewrite/counters.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "wasmtime_api.hpp"
 
 namespace vcp::wasm {
@@ -83,8 +83,8 @@ class MemoryPool {
   [[nodiscard]] Slot take_free(std::uint64_t image_id);
 
   MemoryLayout layout_;
-  std::mutex mutex_;
-  std::vector<Slot> free_;
+  Mutex mutex_;
+  std::vector<Slot> free_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::wasm

@@ -4,10 +4,10 @@
 #include <chrono>
 #include <condition_variable>
 #include <map>
-#include <mutex>
 #include <thread>
 
 #include "rewrite/counters.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::wasm {
 
@@ -38,11 +38,11 @@ class Watchdog {
  private:
   void loop(const std::stop_token& stop);
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable_any changed_;
-  Deadlines deadlines_;
+  Deadlines deadlines_ VCP_GUARDED_BY(mutex_);
   /// It is not moved when a call ends, so that a series of short calls never wakes the thread.
-  Clock::time_point next_wake_ = Clock::time_point::max();
+  Clock::time_point next_wake_ VCP_GUARDED_BY(mutex_) = Clock::time_point::max();
   std::jthread thread_;
 };
 

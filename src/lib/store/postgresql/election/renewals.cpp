@@ -25,22 +25,23 @@ Renewals::~Renewals() {
 }
 
 Result<> Renewals::flush() {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   const std::uint64_t next = wanted_ = sent_ + 1;
   changed_.notify_all();
-  while (!changed_.wait_for(lock, kRetryInterval, [&] { return confirmed_ >= next; })) {
+  while (!changed_.wait_for(lock, kRetryInterval,
+                            [&]() VCP_REQUIRES(mutex_) { return confirmed_ >= next; })) {
     if (!lease_.holds()) return leadership_lost();
   }
   return {};
 }
 
 Renewals::Duration Renewals::round_trip() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return round_trip_;
 }
 
 void Renewals::run(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   while (lease_.holds() && !stop.stop_requested()) {
     ++sent_;
     lock.unlock();
@@ -54,7 +55,8 @@ void Renewals::run(const std::stop_token& stop) {
     confirmed_ = sent_;
     round_trip_ = std::min(round_trip_, std::chrono::steady_clock::now() - begun);
     changed_.notify_all();
-    changed_.wait_until(lock, stop, begun + kRenewalInterval, [this] { return wanted_ > sent_; });
+    changed_.wait_until(lock, stop, begun + kRenewalInterval,
+                        [this]() VCP_REQUIRES(mutex_) { return wanted_ > sent_; });
   }
   if (!stop.stop_requested()) lease_.lose();
 }

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
-#include <mutex>
 #include <stop_token>
 #include <thread>
 
@@ -12,6 +11,7 @@
 #include "postgresql/health.hpp"
 #include "postgresql/libpq/connection_pool.hpp"
 #include "postgresql/libpq/postgres_tables.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::store {
 
@@ -41,12 +41,13 @@ class Renewals {
   Health& health_;
   PostgresTables tables_;
 
-  mutable std::mutex mutex_;
+  mutable Mutex mutex_;
   std::condition_variable_any changed_;
-  std::uint64_t sent_ = 0;  // this and the next two are renewal sequence numbers
-  std::uint64_t wanted_ = 0;
-  std::uint64_t confirmed_ = 0;
-  Duration round_trip_ = kLeaseDuration;
+  std::uint64_t sent_ VCP_GUARDED_BY(mutex_) =
+      0;  // this and the next two are renewal sequence numbers
+  std::uint64_t wanted_ VCP_GUARDED_BY(mutex_) = 0;
+  std::uint64_t confirmed_ VCP_GUARDED_BY(mutex_) = 0;
+  Duration round_trip_ VCP_GUARDED_BY(mutex_) = kLeaseDuration;
   std::jthread thread_;  // declared last, because it uses the other members
 };
 

@@ -7,7 +7,7 @@ namespace vcp::store {
 
 Result<Connection> ConnectionPool::take(WaitPolicy wait_policy) {
   if (std::optional<Connection> idle = take_idle(wait_policy)) return std::move(*idle);
-  std::unique_lock lock(mutex_);
+  MutexLock lock(mutex_);
   Endpoint endpoint = last_;
   lock.unlock();
   Result<Connection> opened = Connection::open(url_, std::move(wait_policy), endpoint);
@@ -18,7 +18,7 @@ Result<Connection> ConnectionPool::take(WaitPolicy wait_policy) {
 }
 
 std::optional<Connection> ConnectionPool::take_idle(WaitPolicy wait_policy) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (idle_.empty()) return std::nullopt;
   Connection connection = std::move(idle_.back());
   idle_.pop_back();
@@ -27,12 +27,12 @@ std::optional<Connection> ConnectionPool::take_idle(WaitPolicy wait_policy) {
 }
 
 void ConnectionPool::give_back(Connection connection) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   idle_.push_back(std::move(connection));
 }
 
 void ConnectionPool::close_idle() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   idle_.clear();
 }
 

@@ -3,13 +3,13 @@
 
 #include <atomic>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "connection.hpp"
+#include "vcp/base/system/mutex.hpp"
 
 namespace vcp::store {
 
@@ -38,9 +38,9 @@ class ConnectionPool {
  private:
   const std::string url_;
   std::atomic<bool> cannot_connect_ = false;
-  std::mutex mutex_;
-  Endpoint last_;
-  std::vector<Connection> idle_;
+  Mutex mutex_;
+  Endpoint last_ VCP_GUARDED_BY(mutex_);
+  std::vector<Connection> idle_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::store

@@ -18,26 +18,29 @@ constexpr std::chrono::seconds kRemovalRoundLimit{1};
 
 /// An exclusive lock on one digest. Without it, two transactions for the same content would wait
 /// for each other's locks in the database and time out.
-class DatabaseContents::Claim {
+class DatabaseContents::DigestLock {
  public:
-  Claim(DatabaseContents& contents, const Digest& digest) : contents_(contents), digest_(digest) {
-    std::unique_lock lock(contents_.mutex_);
-    contents_.released_.wait(lock, [this] { return contents_.claimed_.insert(digest_).second; });
-  }
-  /// Tries to lock without waiting. The claim converts to false if the digest is already locked.
-  Claim(DatabaseContents& contents, const Digest& digest, std::try_to_lock_t /*unused*/)
+  DigestLock(DatabaseContents& contents, const Digest& digest)
       : contents_(contents), digest_(digest) {
-    const std::lock_guard lock(contents_.mutex_);
+    MutexLock lock(contents_.mutex_);
+    contents_.released_.wait(lock, [this]() VCP_REQUIRES(contents_.mutex_) {
+      return contents_.claimed_.insert(digest_).second;
+    });
+  }
+  /// Tries to lock without waiting. The lock converts to false if the digest is already locked.
+  DigestLock(DatabaseContents& contents, const Digest& digest, std::try_to_lock_t /*unused*/)
+      : contents_(contents), digest_(digest) {
+    const MutexLock lock(contents_.mutex_);
     is_held_ = contents_.claimed_.insert(digest_).second;
   }
-  ~Claim() {
+  ~DigestLock() {
     if (!is_held_) return;
-    const std::lock_guard lock(contents_.mutex_);
+    const MutexLock lock(contents_.mutex_);
     contents_.claimed_.erase(digest_);
     contents_.released_.notify_all();
   }
-  Claim(const Claim&) = delete;
-  Claim& operator=(const Claim&) = delete;
+  DigestLock(const DigestLock&) = delete;
+  DigestLock& operator=(const DigestLock&) = delete;
 
   explicit operator bool() const { return is_held_; }
 
@@ -48,7 +51,7 @@ class DatabaseContents::Claim {
 };
 
 Result<> DatabaseContents::put(const Digest& digest, const File& file) {
-  const Claim claim(*this, digest);
+  const DigestLock claim(*this, digest);
   return run(Work::upload, [&](Connection& connection) {
     // An unacknowledged removal may still commit, so the existing pieces cannot be relied on.
     const Result<> settled = is_leftover(digest) ? erase(connection, digest) : Result<>();
@@ -82,7 +85,7 @@ Result<std::optional<std::string>> DatabaseContents::piece(const Digest& digest,
 }
 
 Result<> DatabaseContents::remove(const Digest& digest) {
-  const Claim claim(*this, digest);
+  const DigestLock claim(*this, digest);
   if (!lease_.holds()) return leadership_lost();
   if (log_.has_failed()) {
     return fail(Code::unavailable, "a commit with an unknown outcome may refer to it");
@@ -95,7 +98,7 @@ Result<> DatabaseContents::remove(const Digest& digest) {
     if (erased) return {};
     if (!lease_.holds()) return leadership_lost();
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   leftovers_.insert(digest);
   if (!erased && is_database_error(erased.error())) health_.gave_up(Work::removal, erased.error());
   return {};
@@ -103,14 +106,14 @@ Result<> DatabaseContents::remove(const Digest& digest) {
 
 void DatabaseContents::remove_leftovers(const WaitPolicy& keeps_waiting) {
   if (untried_.empty()) {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     untried_.assign(leftovers_.begin(), leftovers_.end());
   }
   const auto until = std::chrono::steady_clock::now() + kRemovalRoundLimit;
   while (!untried_.empty() && keeps_waiting({}) && std::chrono::steady_clock::now() < until) {
     const Digest digest = untried_.back();
     untried_.pop_back();
-    const Claim claim(*this, digest, std::try_to_lock);
+    const DigestLock claim(*this, digest, std::try_to_lock);
     if (!claim || !is_leftover(digest)) continue;  // it is being or has been stored again
     const Result<> erased =
         pool_.use(keeps_waiting, [&](Connection& connection) { return erase(connection, digest); });
@@ -120,7 +123,7 @@ void DatabaseContents::remove_leftovers(const WaitPolicy& keeps_waiting) {
     }
     return;
   }
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (leftovers_.empty()) health_.succeeded(Work::removal);
 }
 
@@ -171,7 +174,7 @@ Result<> DatabaseContents::erase(Connection& connection, const Digest& digest) {
   if (done) done = delete_in_steps(connection, pacer_, pieces, digest.view());
   if (done) done = commit_as_leader(connection);
   VCP_TRY(done);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   leftovers_.erase(digest);
   return {};
 }
@@ -187,7 +190,7 @@ Result<> DatabaseContents::commit_as_leader(Connection& connection) {
 }
 
 bool DatabaseContents::is_leftover(const Digest& digest) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return leftovers_.contains(digest);
 }
 

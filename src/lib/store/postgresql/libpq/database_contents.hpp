@@ -3,7 +3,6 @@
 
 #include <condition_variable>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <unordered_set>
@@ -15,6 +14,7 @@
 #include "postgresql/health.hpp"
 #include "postgresql/retrier.hpp"
 #include "postgresql/shared_log.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/store/content.hpp"
 
 namespace vcp::store {
@@ -41,7 +41,7 @@ class DatabaseContents final : public ContentOrigin {
   void remove_leftovers(const WaitPolicy& keeps_waiting);
 
  private:
-  class Claim;
+  class DigestLock;
 
   /// Returns piece `number` of the content, counting from 0, or nullopt past the last piece.
   [[nodiscard]] Result<std::optional<std::string>> piece(const Digest& digest,
@@ -61,10 +61,10 @@ class DatabaseContents final : public ContentOrigin {
   const SharedLog& log_;
   std::vector<Digest> untried_;  // leftovers not yet retried in this round
 
-  std::mutex mutex_;
+  Mutex mutex_;
   std::condition_variable released_;
-  std::unordered_set<Digest> claimed_;
-  std::unordered_set<Digest> leftovers_;
+  std::unordered_set<Digest> claimed_ VCP_GUARDED_BY(mutex_);
+  std::unordered_set<Digest> leftovers_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::store
