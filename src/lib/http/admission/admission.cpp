@@ -2,11 +2,13 @@
 #include "admission.hpp"
 
 #include <algorithm>
+#include <string>
+#include <vector>
 
-#include "cors.hpp"
 #include "parse/ascii.hpp"
 #include "parse/field_rules.hpp"
 #include "problem.hpp"
+#include "vcp/http/message.hpp"
 
 namespace vcp::http {
 namespace {
@@ -96,6 +98,29 @@ Response allow_response(const Endpoint& endpoint, bool asked) {
   Response response =
       asked ? Response{.status = 204} : refusal(405, "this path does not support the method");
   return with_header(std::move(response), "Allow", endpoint.allow);
+}
+
+/// Appends the headers that let pages from `origins` read the response (Fetch standard, section
+/// 3.3), or for OPTIONS the preflight headers. Does nothing if `origins` is empty.
+void append_cors_fields(std::string& fields, const std::vector<std::string>& origins,
+                        const Request& request) {
+  if (origins.empty()) return;
+  fields += "Vary: Origin\r\n";
+  const auto named = std::ranges::find(origins, request.header("Origin"));
+  if (named == origins.end()) return;
+  fields += "Access-Control-Allow-Origin: " + *named + "\r\n";
+  if (request.method == Method::options) {
+    fields +=
+        "Access-Control-Allow-Methods: GET, HEAD, POST, PUT, DELETE\r\n"
+        "Access-Control-Allow-Headers: Authorization, Content-Type, Idempotency-Key, If-Match, "
+        "If-None-Match, If-Range, Last-Event-ID, Range, X-Request-Id, traceparent\r\n"
+        "Access-Control-Max-Age: 600\r\n";
+  } else {
+    fields +=
+        "Access-Control-Expose-Headers: Content-Disposition, Content-Range, ETag, "
+        "Idempotent-Replayed, Link, Location, RateLimit, RateLimit-Policy, Retry-After, "
+        "X-FL-Round, X-Request-Id\r\n";
+  }
 }
 
 }  // namespace
