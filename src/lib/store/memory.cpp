@@ -9,8 +9,8 @@ namespace vcp::store {
 Result<> MemoryBackend::commit(const Batch& batch) {
   const MutexLock lock(mutex_);
   if (failure_) return std::unexpected(*failure_);
-  batch.for_each([this](const Batch::Write& write) VCP_REQUIRES(mutex_) {
-    Records& records = tables_.at(std::to_underlying(write.table));
+  batch.for_each([&tables = tables_](const Batch::Write& write) {
+    Records& records = tables.at(std::to_underlying(write.table));
     if (write.erase) {
       records.erase(std::string(write.key));
     } else {
