@@ -18,6 +18,8 @@ using json::Value;
   if (errors_.size() < kMaxKept) errors_.push_back({std::move(pointer), std::move(detail)});
 }
 
+void FieldErrors::add_cause(FieldError entry) { errors_.push_back(std::move(entry)); }
+
 Result<> FieldErrors::result() const {
   if (errors_.empty()) return {};
   const FieldError& first = errors_.front();

@@ -21,6 +21,9 @@ class FieldErrors {
  public:
   void add(std::string pointer, std::string detail);
 
+  /// Gives the result a cause, which `cause_entry` has made. A field must have been added first.
+  void add_cause(FieldError entry);
+
   /// Returns an `invalid` error that lists the collected errors, or success if there are none.
   [[nodiscard]] Result<> result() const;
   [[nodiscard]] bool empty() const { return errors_.empty(); }

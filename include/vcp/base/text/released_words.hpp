@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "vcp/base/cause.hpp"
+#include "vcp/base/run_status.hpp"
+
+// This is the only C++ unit that recognises our own messages by their words. It serves where a
+// released format has no room for a cause. Released programs read the same words, so they must not
+// change. Python has base/released_words.py, and the page has released_words.js.
+namespace vcp {
+
+/// The start of a detail with the cause `native_stack_full`.
+inline constexpr std::string_view kFullStackDetail = "this machine's stack of ";
+
+/// The end of a detail with the cause `predecessor_incomplete`.
+inline constexpr std::string_view kPredecessorDetail = ", which it was to come after";
+
+/// Returns the causes of a failure, the likeliest first. Nodes' reports and stored tasks hold them
+/// only in the detail. Text that the detail quotes from the program is never taken for a cause.
+[[nodiscard]] std::vector<FailureCause> failure_causes(RunStatus status, std::string_view detail);
+
+[[nodiscard]] bool has_cause(RunStatus status, std::string_view detail, FailureCause cause);
+
+/// Returns the cause of a problem from a coordinator before 0.5.0, if it is one that vcp reacts to.
+[[nodiscard]] std::optional<Cause> cause_of_older_problem(const Error& problem);
+
+/// Returns whether a coordinator refused a submission because it is too old for checkpoints.
+[[nodiscard]] bool predates_checkpoints(std::string_view message);
+
+// The following read the last line of a task's log. A program can write anything there, so these
+// are its own statements and never become causes.
+
+/// Returns whether the inference program says that it could not read its input as a batch.
+[[nodiscard]] bool reports_unreadable_batch(std::string_view line);
+
+/// Returns the text of the warning that a result outside /out was discarded, if the line is one.
+[[nodiscard]] std::optional<std::string_view> discarded_result_warning(std::string_view line);
+
+}  // namespace vcp
