@@ -25,8 +25,6 @@ vcp_bench(bench_log micro/log.cpp LINKS vcp::log benchmark::benchmark_main)
 vcp_bench(bench_receipts micro/receipts.cpp LINKS vcp::server benchmark::benchmark_main)
 vcp_bench(bench_placement micro/placement.cpp LINKS vcp::scheduler benchmark::benchmark_main)
 target_include_directories(bench_placement PRIVATE "${CMAKE_SOURCE_DIR}/src/scheduler")
-vcp_bench(trust_simulation trust.cpp LINKS vcp::scheduler)
-target_include_directories(trust_simulation PRIVATE "${CMAKE_SOURCE_DIR}/src/scheduler")
 
 vcp_bench(http_null load/harness/http_null.cpp LINKS vcp::http)
 vcp_bench(ended_tasks load/harness/ended_tasks.cpp LINKS vcp::server)

@@ -19,8 +19,6 @@ node, so a small scale gives a higher figure.
 """
 
 import argparse
-import os
-import resource
 import sys
 import tempfile
 import time
@@ -31,6 +29,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/e2e"))
 
 from harness import modules  # noqa: E402
 from harness.expect import ok  # noqa: E402
+from harness.machines.usage import children_seconds  # noqa: E402
 from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
 from harness.stretches.program import (  # noqa: E402
     ENDED,
@@ -70,17 +69,6 @@ def stirring(gas: int, memory_mb: int) -> str:
     return source
 
 
-def seconds_of(process: Any) -> float:
-    """Returns the processor time of a running program and of the children that it has awaited."""
-    fields = Path(f"/proc/{process.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
-
-
-def seconds_of_ended_children() -> float:
-    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
-
-
 def wait_for(daemon: Any, task_id: str) -> Json:
     while (task := shown(daemon.admin, task_id, wait=600))["status"] not in ENDED:
         pass
@@ -105,7 +93,7 @@ def measure_lie(daemon: Any, folder: Path, memory_mb: int, intervals: int) -> bo
     with ReportRelay(daemon, lie) as relay:
         start("liar", relay.url)
         start("honest")
-        before = seconds_of(daemon)
+        before = daemon.cpu_seconds(with_children=True)
         task_id = submit(daemon.admin, stirring(intervals * interval + interval // 10, memory_mb),
                          intervals * memory_mb, limits={"memory_mb": memory_mb},
                          verification={"mode": "quorum", "referee": True})
@@ -113,7 +101,7 @@ def measure_lie(daemon: Any, folder: Path, memory_mb: int, intervals: int) -> bo
             pass
         start("replacement")
         wait_for(daemon, task_id)
-    seconds = seconds_of(daemon) - before
+    seconds = daemon.cpu_seconds(with_children=True) - before
     ran = referee_gas(daemon) / interval
     assert ok(daemon.admin.get("nodes/liar"))["disputed"] == 1
     scaled = seconds * DEFAULT_MEMORY_MB / memory_mb
@@ -125,15 +113,16 @@ def measure_lie(daemon: Any, folder: Path, memory_mb: int, intervals: int) -> bo
 def work_for(daemon: Any, folder: Path, task_id: str, lifetime: float) -> tuple[Json, float, int]:
     """Runs a task on a node that is killed after each `lifetime`, and then starts with no files.
     Returns the task, the nodes' time and the number of kills."""
-    before, kills = seconds_of_ended_children(), 0
+    before, kills = children_seconds(), 0
     while True:
         node = NodeAgent(daemon.programs, folder / f"{task_id}-{kills}", daemon).start()
-        while seconds_of(node) < lifetime and shown(daemon.admin, task_id)["status"] not in ENDED:
+        while (node.cpu_seconds(with_children=True) < lifetime
+               and shown(daemon.admin, task_id)["status"] not in ENDED):
             time.sleep(0.1)
         node.kill()
         daemon.admin.delete(f"nodes/{node.node_id}")  # This saves waiting for its lease to expire.
         if shown(daemon.admin, task_id)["status"] in ENDED:
-            return wait_for(daemon, task_id), seconds_of_ended_children() - before, kills
+            return wait_for(daemon, task_id), children_seconds() - before, kills
         kills += 1
 
 

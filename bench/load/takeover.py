@@ -6,7 +6,6 @@
 """
 
 import argparse
-import os
 import re
 import sys
 import tempfile
@@ -28,13 +27,6 @@ def moment(daemon: Daemon, words: str) -> float:
     return datetime.fromisoformat(line.split()[0].replace("Z", "+00:00")).timestamp()
 
 
-def cpu_seconds(daemon: Daemon) -> float:
-    """Returns the CPU time that the daemon has used so far."""
-    assert daemon.process is not None
-    fields = Path(f"/proc/{daemon.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0],
                                      formatter_class=argparse.ArgumentDefaultsHelpFormatter)
@@ -50,10 +42,10 @@ def main() -> None:
             pair.leader.load("batch", "--count", min(BATCH, options.pending - first))
         for _ in range(options.rounds):
             time.sleep(1)
-            before = cpu_seconds(pair.other)
+            before = pair.other.cpu_seconds()
             killed = datetime.now(UTC).timestamp()
             pair.crash()
-            used = cpu_seconds(pair.leader) - before
+            used = pair.leader.cpu_seconds() - before
             leads = moment(pair.leader, "this coordinator leads")
             serves = moment(pair.leader, "vcpd .* serves")
             print(f"{serves - killed:.1f} s without service: {leads - killed:.1f} s until the next"

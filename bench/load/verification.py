@@ -39,20 +39,14 @@ def arithmetic(programs, benchmark, proofs):
     return rate, sum(time["cpu_time"] for time in times) / CORES / second / proofs * 1e6
 
 
-def cpu_seconds(daemon):
-    """What the server has taken of the processor so far."""
-    fields = pathlib.Path(f"/proc/{daemon.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
 def through_http(daemon, target, body, proofs, seconds, work_dir):
     """The same of POST `target` with `body`, which holds so many."""
     body_file = work_dir / "body.json"
     body_file.write_text(json.dumps(body))
-    before = cpu_seconds(daemon)
+    before = daemon.cpu_seconds()
     requests = daemon.load("post", "--target", target, "--body", body_file, "--seconds", seconds,
                            "--connections", 4 * CORES, timeout=seconds + 120)[0]
-    used = cpu_seconds(daemon) - before
+    used = daemon.cpu_seconds() - before
     return proofs * requests["rate"], used / (proofs * requests["count"]) * 1e6
 
 

@@ -9,7 +9,6 @@ Exits with 1 if the median of the warm nodes is above the goal.
 """
 
 import argparse
-import resource
 import statistics
 import sys
 import tempfile
@@ -20,6 +19,7 @@ sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "clients/python/src")]
 
 from ambient_vcp import Mesh  # noqa: E402
 from harness.machines.jobs import launch_ephemeral  # noqa: E402
+from harness.machines.usage import children_seconds  # noqa: E402
 from harness.programs import Daemon, Programs  # noqa: E402
 from harness.tools.interpreters import python_interpreter  # noqa: E402
 
@@ -30,18 +30,12 @@ def square(number: int) -> int:
     return number * number
 
 
-def seconds_of_children() -> float:
-    """Returns the processor time of the child processes that have ended."""
-    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
-
-
 def first_task(daemon: Daemon, mesh: Mesh, folder: Path, number: int) -> float:
-    before = seconds_of_children()
+    before = children_seconds()
     node = launch_ephemeral(daemon, folder / f"node-{number}", "--shared-dir", folder / "shared")
     assert mesh.function(square)(number) == number * number
     assert node.terminate() == 0
-    return seconds_of_children() - before
+    return children_seconds() - before
 
 
 def main() -> int:

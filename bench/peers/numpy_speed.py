@@ -11,7 +11,6 @@ The start is measured on a node, because only there does the interpreter stay lo
 
 import argparse
 import os
-import resource
 import subprocess
 import sys
 import tempfile
@@ -22,6 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests" / "e2e"), str(ROOT / "clients" / "python" / "src")]
 
 from ambient_vcp import Mesh  # noqa: E402
+from harness.machines.usage import children_seconds, process_seconds  # noqa: E402
 from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
 from harness.tools.interpreters import native_numpy, numpy_interpreter  # noqa: E402
 
@@ -50,20 +50,14 @@ def seconds(command: Sequence[str | Path]) -> float:
     # glibc would otherwise give large arrays back to the kernel, which slows the native side.
     settings = {"OPENBLAS_NUM_THREADS": "1", "MALLOC_MMAP_THRESHOLD_": str(1 << 25),
                 "MALLOC_TRIM_THRESHOLD_": str(1 << 30)}  # fmt: skip
-    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    before = children_seconds()
     subprocess.run(command, env=os.environ | settings, check=True)
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+    return children_seconds() - before
 
 
 def least_seconds(pythons: Sequence[Sequence[str | Path]], code: str, rounds: int) -> list[float]:
     turns = [[seconds([*python, "-c", code]) for python in pythons] for _ in range(rounds)]
     return [min(times) for times in zip(*turns, strict=True)]
-
-
-def process_seconds(pid: int) -> float:
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def start_seconds(bin_dir: Path, interpreter: Path, code: str, memory_mb: int = 256) -> float:

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the comparisons of this folder share."""
 
-import os
-import resource
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,6 +9,7 @@ from pathlib import Path
 from huggingface_hub import snapshot_download
 
 from ambient_vcp import Mesh
+from harness.machines import usage
 
 
 @dataclass(frozen=True)
@@ -28,19 +28,14 @@ class Bench:
 
     def processor_seconds(self) -> float:
         """Returns the time used so far by this process, its finished children and the mesh."""
-        usages = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
-        seconds = sum(usage.ru_utime + usage.ru_stime for usage in usages)
-        for pid in self.servers:
-            fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-            seconds += sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
-        return seconds
+        mesh = sum(usage.process_seconds(pid, with_children=True) for pid in self.servers)
+        return time.process_time() + usage.children_seconds() + mesh
 
     def take_peak_mb(self) -> int:
         """Returns the node's largest resident memory since the last call."""
-        node = Path(f"/proc/{self.servers[-1]}")
-        peak_kb = int((node / "status").read_text().partition("VmHWM:")[2].split()[0])
-        (node / "clear_refs").write_text("5")  # This resets the peak.
-        return peak_kb >> 10
+        peak = usage.peak_mb(self.servers[-1])
+        Path(f"/proc/{self.servers[-1]}/clear_refs").write_text("5")  # This resets the peak.
+        return peak
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 from .expect import ok
+from .machines import usage
 from .rest import Client, Raw
 from .wait import eventually
 
@@ -126,8 +127,10 @@ class Process:
 
     def peak_mb(self):
         """Returns the peak resident memory of the process."""
-        status = Path(f"/proc/{self.process.pid}/status").read_text()
-        return int(status.partition("VmHWM:")[2].split()[0]) // 1024
+        return usage.peak_mb(self.process.pid)
+
+    def cpu_seconds(self, with_children=False):
+        return usage.process_seconds(self.process.pid, with_children)
 
     def ended_quietly(self):
         return self.process is None or (self.process.poll() == 0 and not self.stderr())

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A stand-in for a frozen coordinator: it accepts connections, but stops responding."""
 
-import contextlib
 import math
 import socket
 import threading
-from collections.abc import Callable
+
+from .listener import Listener, connect, shut_down, start
 
 
-class Freezer:
+class Freezer(Listener):
     """Forwards connections from one loopback port to another.
 
     Requests always reach the server. After `response_bytes` bytes, responses stop permanently on
@@ -16,14 +16,12 @@ class Freezer:
     """
 
     def __init__(self, port: int, response_bytes: float = math.inf) -> None:
-        self._to = ("127.0.0.1", port)
+        self._to = port
         self._left = response_bytes
         self._requests = bytearray()
         self._lock = threading.Lock()
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self._sockets = [self._listener]
-        self.url = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
-        _start(self._accept)
+        self._sockets: list[socket.socket] = []
+        super().__init__(self._serve)
 
     def freeze(self) -> None:
         with self._lock:
@@ -35,20 +33,15 @@ class Freezer:
             return self._requests.count(text.encode())
 
     def close(self) -> None:
+        super().close()
         for each in list(self._sockets):
-            with contextlib.suppress(OSError):
-                each.shutdown(socket.SHUT_RDWR)
+            shut_down(each)
             each.close()
 
-    def _accept(self) -> None:
-        while True:
-            client = self._listener.accept()[0]
-            server = socket.create_connection(self._to)
-            self._sockets += [client, server]
-            _start(self._pass_requests, client, server)
-            _start(self._pass_responses, server, client)
-
-    def _pass_requests(self, client: socket.socket, server: socket.socket) -> None:
+    def _serve(self, client: socket.socket) -> None:
+        server = connect(self._to)
+        self._sockets += [client, server]
+        start(self._pass_responses, server, client)
         while data := client.recv(65536):
             with self._lock:
                 self._requests += data
@@ -63,11 +56,3 @@ class Freezer:
             client.sendall(data[:size])
         if self._left:
             client.shutdown(socket.SHUT_RDWR)
-
-
-def _start(work: Callable[..., None], *sockets: socket.socket) -> None:
-    def run() -> None:
-        with contextlib.suppress(OSError):  # One side has closed its connection.
-            work(*sockets)
-
-    threading.Thread(target=run, daemon=True).start()

@@ -2,12 +2,13 @@
 """Simulates the network in front of a coordinator: latency, or a proxy that responds itself."""
 
 import collections
-import socket
 import threading
 import time
 
+from .listener import Listener, connect, shut_down, start
 
-class Relay:
+
+class Relay(Listener):
     """Forwards connections from one loopback port to another, adding `delay` seconds each way.
 
     It can also respond in place of the server; `answered` counts these responses.
@@ -15,24 +16,18 @@ class Relay:
 
     def __init__(self, port, delay=0.0):
         self.answered = 0
-        self._to = ("127.0.0.1", port)
+        self._to = port
         self._delay = delay
         self._answer = None
         self._part = None
         self._open = set()
-        self._server = socket.create_server(("127.0.0.1", 0))
-        self.port = self._server.getsockname()[1]
-        _start(self._accept)
-
-    @property
-    def url(self):
-        return f"http://127.0.0.1:{self.port}"
+        super().__init__(self._serve)
 
     def answer(self, data):
         """Responds to every further request with `data`. None resumes forwarding."""
         self._answer = data
         for connection in list(self._open):
-            _shut_down(connection)
+            shut_down(connection)
 
     def answer_some(self, part, data):
         """Responds with `data` to requests whose target contains `part`. None turns this off."""
@@ -40,21 +35,12 @@ class Relay:
 
     def lead_to(self, port):
         """Forwards to another loopback port from now on, and ends the open connections."""
-        self._to = ("127.0.0.1", port)
+        self._to = port
         self.answer(None)
 
     def close(self):
         self.answer(b"")
-        _shut_down(self._server)
-        self._server.close()
-
-    def _accept(self):
-        while True:
-            try:
-                client = self._server.accept()[0]
-            except OSError:
-                return
-            _start(self._serve, client)
+        super().close()
 
     def _serve(self, client):
         answer = self._answer
@@ -65,20 +51,18 @@ class Relay:
                     self.answered += 1
             return
         try:
-            behind = socket.create_connection(self._to)
+            behind = connect(self._to)
         except OSError:
             client.close()
             return
-        for connection in (client, behind):
-            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            self._open.add(connection)
-        _start(self._pass_on, behind, client)
+        self._open.update((client, behind))
+        start(self._pass_on, behind, client)
         self._pass_on(client, behind, may_answer=True)
 
     def _pass_on(self, source, target, may_answer=False):
         due = collections.deque()
         more = threading.Condition()
-        _start(self._deliver, due, more, target)
+        start(self._deliver, due, more, target)
         data = b"some"
         while data:
             try:
@@ -102,19 +86,5 @@ class Relay:
                 more.wait_for(lambda: due)
                 moment, data = due.popleft()
             time.sleep(max(0, moment - time.monotonic()))
-            try:
-                target.sendall(data)
-            except OSError:
-                return
-        _shut_down(target)
-
-
-def _shut_down(connection):
-    try:
-        connection.shutdown(socket.SHUT_RDWR)
-    except OSError:
-        pass  # The other side has already closed it.
-
-
-def _start(target, *arguments):
-    threading.Thread(target=target, args=arguments, daemon=True).start()
+            target.sendall(data)
+        shut_down(target)

@@ -3,17 +3,16 @@
 
 import contextlib
 import socket
-import socketserver
-import threading
 from collections.abc import Iterator
+
+from .listener import Listener, connect, shut_down, start
 
 
 def _pump(source: socket.socket, target: socket.socket) -> None:
     with contextlib.suppress(OSError):  # One side has closed its connection.
         while data := source.recv(65536):
             target.sendall(data)
-    with contextlib.suppress(OSError):
-        target.shutdown(socket.SHUT_RDWR)
+    shut_down(target)
 
 
 @contextlib.contextmanager
@@ -21,34 +20,26 @@ def subpath_proxy(port: int, prefix: str) -> Iterator[tuple[str, list[str]]]:
     """Yields the proxy's URL, and the list of the paths outside it that have been requested."""
     strays: list[str] = []
 
-    class Handler(socketserver.BaseRequestHandler):
-        def handle(self) -> None:
+    def serve(client: socket.socket) -> None:
+        with client:
             data = b""
             while b"\r\n\r\n" not in data:
-                if not (more := self.request.recv(65536)):
+                if not (more := client.recv(65536)):
                     return
                 data += more
             line, _, rest = data.partition(b"\r\n")
             method, target, version = line.decode().split()
             if target != prefix and not target.startswith(f"{prefix}/"):
                 strays.append(target)
-                self.request.sendall(b"HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n")
+                client.sendall(b"HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n")
                 return
             # Each connection carries one request, so that only its first line needs a change.
             line = f"{method} {target.removeprefix(prefix) or '/'} {version}\r\n".encode()
             rest = rest.replace(b"Connection: keep-alive\r\n", b"", 1)
-            with socket.create_connection(("127.0.0.1", port)) as behind:
+            with connect(port) as behind:
                 behind.sendall(line + b"Connection: close\r\n" + rest)
-                threading.Thread(target=_pump, args=(self.request, behind), daemon=True).start()
-                _pump(behind, self.request)
+                start(_pump, client, behind)
+                _pump(behind, client)
 
-    class Server(socketserver.ThreadingTCPServer):
-        daemon_threads = True
-        request_queue_size = 64
-
-    with Server(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield f"http://127.0.0.1:{server.server_address[1]}{prefix}", strays
-        finally:
-            server.shutdown()
+    with Listener(serve) as proxy:
+        yield proxy.url + prefix, strays
