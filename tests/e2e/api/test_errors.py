@@ -156,11 +156,12 @@ def test_a_wrong_type_is_named(owner, module, member, value):
                    f"/{member}")
 
 
-@pytest.mark.parametrize("value", ["1e3", "1.0"])
-def test_an_integer_written_otherwise_is_understood_or_named(owner, module, value):
+@pytest.mark.parametrize("value", ["5e0", "5.0"])
+def test_an_integer_written_otherwise_is_understood(owner, module, value):
     text = json.dumps(tasks.parked(module, priority="HERE")).replace('"HERE"', value)
-    answer = post(owner, text.replace("1e3", "5e0"))
-    assert answer.status in (201, 422), answer
+    answer = post(owner, text)
+    assert answer.status == 201, answer
+    assert answer.json()["priority"] == 5
 
 
 @pytest.mark.parametrize("value", ["99999999999999999999", "-99999999999999999999", "1e400",

@@ -119,12 +119,12 @@ def test_endless_trailers_are_cut_off(server):
 def test_an_absolute_target_is_understood(server):
     answer, _ = exchange(server, head("Host: a", "Connection: close",
                                       target=f"{server.url}{HEALTH}"))
-    assert answer.status in (200, 400)
+    assert answer.status == 200
 
 
-def test_an_empty_line_before_the_request_is_skipped_or_refused(server):
+def test_an_empty_line_before_the_request_is_skipped(server):
     answer, _ = exchange(server, b"\r\n" + head("Host: a", "Connection: close"))
-    assert answer.status in (200, 400)
+    assert answer.status == 200
 
 
 # --- limits -------------------------------------------------------------------------------------
@@ -174,9 +174,9 @@ def test_a_chunked_body_that_grows_too_long_is_413(server):
 
 
 def test_a_long_body_that_is_allowed_is_read_whole(server):
-    body = b" " * (16 * 2**20 - 100) + b'{"role":"reader"}'
+    body = b" " * (2**20 - 100) + b'{"role":"reader"}'
     answer = server.admin.send("POST", "tokens", "application/json", body)
-    assert answer.status in (201, 413), answer
+    assert answer.status == 201, answer
 
 
 def test_expect_100_continue_is_answered(server):

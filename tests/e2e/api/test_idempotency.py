@@ -124,13 +124,10 @@ def test_a_concurrent_request_with_the_key_is_409_while_the_first_waits(client, 
         client.post("tasks?wait=30", json=body, headers=key, timeout=60)))
     waiter.start()
     lease = node.lease_one()
-    concurrent = client.post("tasks?wait=30", json=body, headers=key, timeout=60) \
-        if waiter.is_alive() else None
+    problem(client.post("tasks?wait=30", json=body, headers=key, timeout=60), 409)
     status(node.result(lease, b"x"), 200)
     waiter.join()
     assert first[0].status == 201
-    if concurrent is not None:
-        assert concurrent.status in (201, 409)
 
 
 @pytest.mark.parametrize("path, media_type, body", [

@@ -233,8 +233,7 @@ def test_a_join_token_registers_nodes_and_nothing_else(server, path):
 @pytest.mark.parametrize("path", READS)
 def test_a_reader_reads_what_a_submitter_reads(server, path):
     reader, submitter = (server.role(role).get(path) for role in ("reader", "submitter"))
-    assert reader.status == submitter.status
-    assert reader.status in (200, 404)
+    assert reader.status == submitter.status == (404 if "none" in path else 200)
 
 
 @pytest.mark.parametrize("write", NODE_CALLS, ids=readable)

@@ -96,7 +96,7 @@ def test_everything_acknowledged_is_there_within_ten_seconds_of_a_kill(pair):
     assert sorted(listed) == sorted(acknowledged.values())
     key = next(iter(acknowledged))
     assert submit(pair, key, module_id) == acknowledged[key]
-    assert client.get(f"blobs/{module_id}/content").status in (200, 404)
+    assert client.get(f"modules/{module_id}/content").body.startswith(b"\0asm")
     assert client.get(f"modules/{module_id}").status == 200
 
 

@@ -123,14 +123,16 @@ def test_a_range_outside_is_416(client, blob, asked):
     assert answer.header("Content-Range") == f"bytes */{len(content)}"
 
 
-@pytest.mark.parametrize("asked", ["bytes=x-y", "items=0-1", "bytes=5-1", "bytes=",
-                                   "bytes=99999999999999999999999-"])
-def test_a_range_that_is_none_is_ignored_or_416(client, blob, asked):
+@pytest.mark.parametrize("asked", ["bytes=x-y", "items=0-1", "bytes=5-1", "bytes="])
+def test_a_range_that_is_none_is_ignored(client, blob, asked):
     content, path = blob
     answer = client.get(f"{path}/content", headers={"Range": asked})
-    assert answer.status in (200, 416), answer
-    if answer.status == 200:
-        assert answer.body == content
+    assert answer.status == 200, answer
+    assert answer.body == content
+
+
+def test_a_range_that_begins_beyond_any_integer_is_416(client, blob):
+    problem(client.get(f"{blob[1]}/content", headers={"Range": f"bytes={10**23}-"}), 416)
 
 
 def test_whole_content_says_that_ranges_are_served(client, blob):

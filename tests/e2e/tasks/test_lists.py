@@ -268,9 +268,8 @@ def test_a_cursor_of_another_owner_shows_nothing_of_theirs(server, owner, names)
     cursor = owner.get("tasks?limit=2").json()["next_cursor"]
     other = server.submitter(names("owner"))
     answer = other.get(f"tasks?limit=10&cursor={cursor}")
-    assert answer.status in (200, 422)
-    if answer.status == 200:
-        assert answer.json()["items"] == []
+    assert answer.status == 200
+    assert answer.json()["items"] == []
 
 
 def test_a_reader_sees_what_its_owner_has(server, owner):

@@ -287,7 +287,8 @@ def test_results_of_another_node_are_refused(client, make_node):
     lease = holder.leased(client)
     line = {"task_id": lease["task_id"], **holder.result_body(lease, b"stolen")}
     answer = thief.results([line])
-    assert answer.status in (200, 403), answer
+    assert answer.status == 200, answer
+    assert json.loads(answer.body)["problem"]["detail"] == "/node_id: belongs to another node"
     assert show(client, lease)["status"] == "running"
 
 

@@ -85,6 +85,7 @@ Async<Handled> put_fl_evaluation(State& api, Request& request, Query query) {
 
 Result<std::string> metrics_csv(const server::FlJobs& jobs, const server::FlJob& job,
                                 bool with_clients) {
+  // Each row needs the clients of all rounds. Reading twice keeps only one round in memory.
   server::FlEvaluators evaluators;
   for (std::uint64_t number = 1; number <= job.rounds_done(); ++number) {
     VCP_TRY_ASSIGN(const auto evaluations, jobs.evaluations(job.id, number));
