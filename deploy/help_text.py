@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads a program's commands and options from its --help, as CLI11 2.1 to 2.4 prints it."""
+"""Reads a program's commands and options from its --help.
+
+The daemons print it as CLI11 2.1 to 2.4 does, and vcp as in src/cli/commands/help.cpp.
+"""
 
 import os
 import re
@@ -31,6 +34,9 @@ SIGNATURE = re.compile(r"""
     (?:\ Excludes:\ (?P<excludes>.*))?
     """, re.VERBOSE)
 
+# vcp appends restrictions to the description instead, such as `[range: 1 to 9]`.
+NOTE = re.compile(r" ?\[(required|range|one of|needs|not with|default)(?:: ([^]]*))?\]")
+
 
 @dataclass(frozen=True)
 class Option:
@@ -46,6 +52,7 @@ class Option:
     choices: tuple[str, ...]
     needs: tuple[str, ...]
     excludes: tuple[str, ...]
+    heading: str = "Options"
 
     @property
     def name(self) -> str:
@@ -85,6 +92,7 @@ class Command:
     arguments: str  # The positional arguments, as the usage line shows them.
     options: tuple[Option, ...]
     subcommands: tuple["Command", ...]
+    examples: tuple[str, ...]
 
     @property
     def name(self) -> str:
@@ -105,15 +113,38 @@ def read(executable: str, subcommand: tuple[str, ...] = ()) -> Command:
     intro, _, rest = text.partition("Usage: ")
     usage, _, rest = rest.partition("\n")
     options, subcommands = [], []
-    for heading, lines in re.findall(r"^(\S.*):\n((?:  .*\n)*)", rest, re.MULTILINE):
-        for signature, description in _entries(lines):
-            if heading == "Subcommands":
+    sections = dict(re.findall(r"^(\S.*):\n((?:  .*\n)*)", rest, re.MULTILINE))
+    examples = sections.pop("Example", "") + sections.pop("Examples", "")
+    is_vcp = os.path.basename(executable) == "vcp"
+    for heading, lines in sections.items():
+        for signature, description in _wrapped_entries(lines) if is_vcp else _entries(lines):
+            if heading.startswith("Subcommands"):
                 subcommands.append(read(executable, (*subcommand, signature.split(",")[0])))
             elif not (subcommand and signature == "-h,--help"):
-                options.append(_option(signature, description))
+                options.append(_annotated_option(signature, description, heading) if is_vcp
+                               else _option(signature, description))
     arguments = usage.partition("[OPTIONS]")[2].replace("[SUBCOMMAND]", "").strip()
     return Command((os.path.basename(executable), *subcommand), " ".join(intro.split()), arguments,
-                   tuple(options), tuple(subcommands))
+                   tuple(options), tuple(subcommands), tuple(map(_tidy, examples.splitlines())))
+
+
+def _wrapped_entries(lines: str) -> Iterator[tuple[str, str]]:
+    for entry in re.findall(r"^  (\S.*\n(?:   .*\n)*)", lines, re.MULTILINE):
+        signature, _, description = entry.partition("  ")
+        yield _tidy(signature), _tidy(description)
+
+
+def _annotated_option(signature: str, text: str, heading: str) -> Option:
+    names, _, value = signature.removesuffix(" ...").partition(" ")
+    notes = dict(NOTE.findall(text))
+    lists = {label: tuple(note.split(", ")) for label, note in notes.items()}
+    least, _, greatest = notes.get("range", "").partition(" to ")
+    return Option(
+        names=tuple(names.split(",")), value=value, text=NOTE.sub("", text),
+        default=MACHINE_DEFAULTS.get(names, notes.get("default", "")), required="required" in notes,
+        repeats=signature.endswith(" ..."), bounds=(least, greatest) if least else None,
+        choices=lists.get("one of", ()), needs=lists.get("needs", ()),
+        excludes=lists.get("not with", ()), heading=heading)
 
 
 def _entries(lines: str) -> Iterator[tuple[str, str]]:

@@ -8,7 +8,9 @@ DIRECTORY defaults to docs/reference.
 
 import re
 import sys
+from collections import Counter
 from collections.abc import Iterable
+from itertools import groupby
 from pathlib import Path
 
 import help_text
@@ -49,6 +51,9 @@ The exit status is 0 on success, 1 after a failure, and 2 for wrong usage.
 | `NO_COLOR` | turns colours off |
 | `https_proxy` and others | [proxies](../operating/nodes.md#reaching-the-coordinator) |""",
 }
+
+# An option that at least this many commands have is described at the top of the page.
+COMMON_USES = 10
 
 CODE = re.compile(r"((?<![\w-])--[a-z][a-z-]*|\bVCP_[A-Z_]+|\b(?:https?|postgresql)://[^\s),;]*)")
 
@@ -105,14 +110,35 @@ def commands_table(command: Command) -> str:
                  ([link(each), prose(each.intro)] for each in command.subcommands))
 
 
-def command_section(command: Command) -> list[str]:
+def new_options(command: Command, described: dict[Option, str]) -> list[str]:
+    """Describes a command's options, but only refers to those that the page already has.
+
+    `described` maps those to a link. Commands share whole groups of options, so the options that
+    have a heading of their own in the help are added to it.
+    """
+    own = [option for option in command.options if option not in described]
+    shared: dict[str, list[str]] = {}
+    for option in command.options:
+        if option in described:
+            shared.setdefault(described[option], []).append(f"`{option.name}`")
+    grouped = [option for option in own if option.heading not in ("Arguments", "Options")]
+    described.update(dict.fromkeys(grouped, link(command)))
+    parts = [options_table(option for option in own if option not in grouped)]
+    for heading, options in groupby(grouped, lambda option: option.heading):
+        parts += [f"**{heading}**", options_table(options)]
+    return parts + [f"It also takes {', '.join(names)} (see {place})."
+                    for place, names in shared.items()]
+
+
+def command_section(command: Command, described: dict[Option, str]) -> list[str]:
     heading = f"{'#' * len(command.words)} {command.name}"
     intro = prose(command.intro).removesuffix(".") + "."
     if not command.subcommands:
         usage = [command.name, "[OPTIONS]" if any(o.is_flag for o in command.options) else "",
                  command.arguments]
-        return [heading, f"`{' '.join(filter(None, usage))}`", intro,
-                options_table(command.options)]
+        examples = [f"For example: `{each}`" for each in command.examples if each != command.name]
+        return [heading, f"`{' '.join(filter(None, usage))}`", " ".join([intro, *examples]),
+                *new_options(command, described)]
     for each in command.subcommands:
         if each.words[-1] == "list" and each.options == command.options:
             return [heading, f"{intro} Without a subcommand, it runs {link(each)}.",
@@ -122,16 +148,23 @@ def command_section(command: Command) -> list[str]:
 
 def render(program: Command) -> str:
     parts = [NOTICE, f"# {program.name}", f"{prose(program.intro)} {INTRODUCTIONS[program.name]}"]
+    described: dict[Option, str] = {}
     if any(option.name == "--config" for option in program.options):
         flags = [each for each in program.options if each.name in help_text.COMMAND_LINE_ONLY]
         settings = [each for each in program.options if each not in flags]
         parts += ["## Options", options_table(flags),
                   "## Settings", SETTINGS, settings_table(settings)]
     else:
+        uses = Counter(option for command in program.descendants() for option in command.options
+                       if option.heading == "Options")
+        described = {option: "[common options](#common-options)"
+                     for option, count in uses.items() if count >= COMMON_USES}
         parts += ["## Options", options_table(program.options),
+                  "## Common options", "Each command says whether it takes these.",
+                  options_table(described),
                   "## Commands", commands_table(program)]
     for command in program.descendants():
-        parts += command_section(command)
+        parts += command_section(command, described)
     return "\n\n".join(filter(None, parts)) + "\n"
 
 

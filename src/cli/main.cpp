@@ -15,6 +15,7 @@
 #include "base/output/columns.hpp"
 #include "commands/command.hpp"
 #include "commands/completion.hpp"
+#include "commands/help.hpp"
 #include "tasks/advice.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
@@ -25,7 +26,7 @@
 
 namespace {
 
-using vcp::cli::Commands;
+using Commands = std::vector<vcp::cli::Command>;
 using vcp::cli::Exit;
 using Settings = vcp::cli::ConnectionSettings;
 
@@ -37,6 +38,7 @@ void declare(CLI::App& app, Settings& settings) {
   app.set_version_flag("--version", "vcp " + std::string(vcp::kVersion));
   app.add_option("--server", settings.server,
                  "URL of the coordinator, or VCP_SERVER; separate several with commas")
+      ->option_text("URL")
       ->default_str(vcp::client::SessionOptions().server);
   app.add_option("--token-file", settings.token_file,
                  "file with a bearer token; alternatively, set VCP_TOKEN to the token itself")
@@ -49,6 +51,13 @@ void declare(CLI::App& app, Settings& settings) {
                  "the token)")
       ->check(CLI::Validator(vcp::client::fingerprint_problem, "FINGERPRINT"));
   app.fallthrough();
+  app.formatter_fn([](const CLI::App* command, const std::string&, CLI::AppFormatMode) {
+    return vcp::cli::format_help(*command);
+  });
+}
+
+void list_under(CLI::App& app, const std::string& heading, const std::vector<std::string>& names) {
+  for (const std::string& name : names) app.get_subcommand(name)->group(heading);
 }
 
 void print(const vcp::Error& error) {
@@ -75,16 +84,13 @@ vcp::Result<std::unique_ptr<vcp::cli::Session>> open_session(const Settings& set
 /// Returns the help of the command named by `words`, stopping at the first unknown word.
 std::string help_of(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* named = &app;
-  std::string before;
   for (const std::string& word : words) {
     const auto found = named->get_subcommands(
         [&word](const CLI::App* candidate) { return candidate->check_name(word); });
     if (found.empty()) break;
-    before += (before.empty() ? "" : " ") + named->get_name();
     named = found.front();
   }
-  return named->get_formatter()->make_help(
-      named, (before.empty() ? "" : before + " ") + named->get_name(), CLI::AppFormatMode::Normal);
+  return vcp::cli::format_help(*named);
 }
 
 vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Commands& commands,
@@ -127,39 +133,39 @@ void print_completions(CLI::App& app, const std::vector<std::string>& words,
 
 }  // namespace
 
-vcp::cli::Exit vcp::cli::usage_error(std::string_view message) {
-  std::cerr << "vcp: " << message << '\n';
-  return Exit::usage;
-}
-
 int main(int argc, char** argv) {
   const auto compiler = vcp::wasm::CompilerProgram::enter(argc, argv);
   CLI::App app{"Submits tasks to a coordinator and manages its mesh.", "vcp"};
   Settings settings;
   declare(app, settings);
   Commands commands;
-  vcp::cli::add_submit(app, commands);
-  vcp::cli::add_run(app, commands, compiler);
-  vcp::cli::add_sets(app, commands);
-  vcp::cli::add_models(app, commands);
-  vcp::cli::add_tasks(app, commands);
-  vcp::cli::add_nodes(app, commands, settings);
-  vcp::cli::add_modules(app, commands);
-  vcp::cli::add_blobs(app, commands);
-  vcp::cli::add_circuits(app, commands);
-  vcp::cli::add_proofs(app, commands, compiler);
-  vcp::cli::add_receipts(app, commands, compiler);
-  vcp::cli::add_fl(app, commands);
-  vcp::cli::add_login(app, commands, settings);
-  vcp::cli::add_open(app, commands);
-  vcp::cli::add_tokens(app, commands);
-  vcp::cli::add_webhooks(app, commands);
-  vcp::cli::add_usage(app, commands);
-  vcp::cli::add_top(app, commands);
-  vcp::cli::add_backup(app, commands);
+  const vcp::cli::Group root{app, commands};
+  vcp::cli::add_submit(root);
+  vcp::cli::add_run(root, compiler);
+  vcp::cli::add_sets(root);
+  vcp::cli::add_models(root);
+  vcp::cli::add_tasks(root);
+  vcp::cli::add_nodes(root, settings);
+  vcp::cli::add_modules(root);
+  vcp::cli::add_blobs(root);
+  vcp::cli::add_circuits(root);
+  vcp::cli::add_proofs(root, compiler);
+  vcp::cli::add_receipts(root, compiler);
+  vcp::cli::add_fl(root);
+  vcp::cli::add_login(root, settings);
+  vcp::cli::add_open(root);
+  vcp::cli::add_tokens(root);
+  vcp::cli::add_webhooks(root);
+  vcp::cli::add_usage(root);
+  vcp::cli::add_top(root);
+  vcp::cli::add_backup(root);
+  list_under(app, "Subcommands for checking results", {"circuits", "proofs", "receipts"});
+  list_under(app, "Subcommands for access", {"login", "logout", "open", "tokens"});
+  list_under(app, "Subcommands for operators", {"nodes", "usage", "top", "backup"});
   std::string shell;
   CLI::App* script = app.add_subcommand("completion", "Print a completion script for a shell");
-  script->add_option("shell", shell, "the shell; for example: source <(vcp completion bash)")
+  script->footer("bash")
+      ->add_option("shell", shell, "the shell; for example: source <(vcp completion bash)")
       ->check(CLI::IsMember({"bash", "zsh", "fish"}))
       ->required();
   std::vector<std::string> words;

@@ -9,6 +9,7 @@
 #include "responses.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/client/url.hpp"
 
 namespace vcp::cli {
 
@@ -23,23 +24,6 @@ std::string items_json(const std::vector<std::string>& items) {
 
 }  // namespace
 
-void declare_list(CLI::App& app, ListArguments& arguments) {
-  app.add_option("--limit", arguments.limit, "maximum number of entries to show")
-      ->check(CLI::Range(1, 1'000'000))
-      ->capture_default_str();
-  app.add_flag("--json", arguments.json, "print JSON");
-}
-
-void add_list(CLI::App& group, const std::string& help, Commands& commands,
-              const std::function<void(CLI::App&)>& declare,
-              const std::function<Result<Exit>(Session&)>& list) {
-  CLI::App* verb = group.add_subcommand("list", help);
-  for (CLI::App* app : {verb, &group}) {
-    declare(*app);
-    commands.push_back({app, list});
-  }
-}
-
 Result<Exit> print(std::string_view text) {
   VCP_TRY(finish_output(std::cout));
   OutputFile output("-");  // Unlike a stream, this reports why a write failed.
@@ -52,6 +36,15 @@ Result<Exit> save(Session& session, std::string target, const std::string& path)
                                [&file](std::string_view part) { return file.write(part); });
   if (done) done = file.finish();
   return to_exit(std::move(done));
+}
+
+std::string query_of(const std::vector<std::pair<std::string, std::string>>& filters) {
+  std::string query;
+  for (const auto& [name, value] : filters) {
+    if (value.empty()) continue;
+    query += (query.empty() ? "?" : "&") + name + "=" + client::percent_encode(value);
+  }
+  return query;
 }
 
 Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,

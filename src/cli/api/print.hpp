@@ -2,12 +2,11 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <string>
 #include <vector>
 
+#include "base/exit.hpp"
 #include "base/output/columns.hpp"
-#include "commands/command.hpp"
 #include "session.hpp"
 
 /// Prints the server's responses to standard output.
@@ -19,21 +18,15 @@ struct ListArguments {
   bool json = false;
 };
 
-/// Declares `--limit` and `--json`.
-void declare_list(CLI::App& app, ListArguments& arguments);
-
-/// Makes both `vcp GROUP list` and plain `vcp GROUP` run `list`. `declare` adds the options to
-/// each. Call it after adding the group's other subcommands, because the first match is run.
-void add_list(CLI::App& group, const std::string& help, Commands& commands,
-              const std::function<void(CLI::App&)>& declare,
-              const std::function<Result<Exit>(Session&)>& list);
-
 /// Writes text to standard output without buffering. Fails if the write does, so that partial
 /// output is not mistaken for the whole.
 [[nodiscard]] Result<Exit> print(std::string_view text);
 
 /// Downloads `target` to a file, or to standard output if `path` is empty.
 [[nodiscard]] Result<Exit> save(Session& session, std::string target, const std::string& path);
+
+/// Returns a query such as "?status=failed&name=fit" with the filters whose value is not empty.
+[[nodiscard]] std::string query_of(const std::vector<std::pair<std::string, std::string>>& filters);
 
 /// Prints the list at `target` as a table, or as JSON with `--json`.
 [[nodiscard]] Result<Exit> print_list(Session& session, const std::string& target,

@@ -8,6 +8,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/ascii.hpp"
@@ -16,6 +17,49 @@
 #include "vcp/config/duration.hpp"
 
 namespace vcp::cli {
+
+/// Puts the options that are declared from now on under a heading in the help.
+inline void begin_options(CLI::App& app, const std::string& heading) {
+  app.option_defaults()->group(heading);
+}
+
+/// Returns the text between two brackets in a type name such as "TEXT:{online,offline}", or "".
+/// CLI11 reveals an option's choices and range only there.
+inline std::string part_of_type(const CLI::Option& option, char open, char close) {
+  const std::string type = option.get_type_name();
+  const std::size_t start = type.find(open);
+  return start == std::string::npos ? "" : type.substr(start + 1, type.find(close) - start - 1);
+}
+
+inline CLI::Option* add_json(CLI::App& app, bool& json, const std::string& help = "print JSON") {
+  return app.add_flag("--json", json, help);
+}
+
+/// Adds an option that names a file, in which a leading ~ stands for the home directory.
+template <class Path>
+CLI::Option* add_path(CLI::App& app, const std::string& name, Path& path, const std::string& help) {
+  return app.add_option(name, path, help)->type_name("FILE");
+}
+
+/// Adds an option that can be given several times, with one value each.
+inline CLI::Option* add_repeated(CLI::App& app, const std::string& name,
+                                 std::vector<std::string>& values, const std::string& help) {
+  return app.add_option(name, values, help)->allow_extra_args(false);
+}
+
+/// Adds an option that is set even by an empty value, so that an unset shell variable is noticed.
+inline CLI::Option* add_text(CLI::App& app, const std::string& name,
+                             std::optional<std::string>& value, const std::string& help) {
+  return app.add_option_function<std::string>(
+      name, [&value](const std::string& text) { value = text; }, help);
+}
+
+/// Adds an option for a number in a range. The help shows its present value as the default.
+template <class Number, class Bound>
+CLI::Option* add_bounded(CLI::App& app, const std::string& name, Number& number, Bound least,
+                         Bound most, const std::string& help) {
+  return app.add_option(name, number, help)->check(CLI::Range(least, most))->capture_default_str();
+}
 
 /// Rewrites a whole number such as 1e13 in plain digits, or returns an error if it exceeds `most`.
 /// Leaves any other text unchanged, so that the option's own conversion refuses it.
@@ -70,6 +114,13 @@ inline CLI::Option* add_gas(CLI::App& app, const std::string& name,
 /// Returns what is wrong with a duration, or "" if it is valid. Suits the check of an option.
 [[nodiscard]] inline std::string duration_problem(const std::string& text) {
   return parse_duration(text) ? "" : "must be a whole number followed by s, m, h or d";
+}
+
+/// Adds an option for a duration such as 30d, which is kept as text.
+inline CLI::Option* add_duration(CLI::App& app, const std::string& name, std::string& duration,
+                                 const std::string& help) {
+  CLI::Option* const option = app.add_option(name, duration, help)->type_name("DURATION");
+  return option->check(duration_problem)->capture_default_str();
 }
 
 /// Adds an option whose value is a number of seconds, or a duration such as 30d.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <iostream>
 #include <limits>
-#include <memory>
 
 #include "base/files/output_file.hpp"
 #include "command.hpp"
@@ -60,12 +59,11 @@ Result<Exit> back_up(Session& session, const std::string& path) {
 
 }  // namespace
 
-void add_backup(CLI::App& app, Commands& commands) {
-  CLI::App* backup = app.add_subcommand("backup", "Back up the server while it runs");
+void add_backup(const Group& root) {
   const auto path = std::make_shared<std::string>();
-  backup->add_option("FILE", *path, "the tar archive to write, or - for standard output")
+  root.add({"backup", "Back up the server while it runs", kPlain, "mesh.tar"}, path, back_up)
+      ->add_option("FILE", *path, "the tar archive to write, or - for standard output")
       ->required();
-  commands.push_back({backup, [path](Session& session) { return back_up(session, *path); }});
 }
 
 }  // namespace vcp::cli

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/options.hpp"
+
 namespace vcp::cli {
 
 namespace {
@@ -47,15 +49,6 @@ function __vcp_complete
 end
 complete -c vcp -f -a '(__vcp_complete)'
 )";
-
-/// Returns the names between the braces of a type such as "TEXT:{online,offline}".
-std::vector<std::string> choices_of(const CLI::Option& option) {
-  const std::string type = option.get_type_name();
-  const std::size_t open = type.find('{');
-  const std::size_t close = type.find('}');
-  if (open == std::string::npos || close == std::string::npos) return {};
-  return CLI::detail::split(type.substr(open + 1, close - open - 1), ',');
-}
 
 /// Tracks which subcommand and option the words typed so far have reached.
 class Position {
@@ -136,7 +129,9 @@ class Position {
 
   static void add_values(const CLI::Option& option, const ListIds& list,
                          std::vector<Candidate>& found) {
-    for (std::string& choice : choices_of(option)) found.push_back({std::move(choice), {}});
+    if (const std::string choices = part_of_type(option, '{', '}'); !choices.empty()) {
+      for (std::string& each : CLI::detail::split(choices, ',')) found.push_back({std::move(each)});
+    }
     if (const IdKind* kind = id_kind(option.get_type_name()))
       std::ranges::move(list(*kind), std::back_inserter(found));
   }

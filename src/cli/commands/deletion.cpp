@@ -5,17 +5,15 @@
 #include <chrono>
 #include <cstdint>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "api/print.hpp"
 #include "api/responses.hpp"
-#include "base/options.hpp"
 #include "command.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -41,23 +39,22 @@ struct Removal {
   [[nodiscard]] std::string path() const { return "/" + noun + "s"; }
 };
 
-std::shared_ptr<Removal> declare_removal(CLI::App& group, const std::string& noun,
-                                         const std::string& help, const std::string& age_help) {
+std::shared_ptr<Removal> declare_removal(const Group& group, const Verb& declared,
+                                         Result<Exit> (*run)(Session&, const Removal&),
+                                         const std::string& age_help) {
   auto removal = std::make_shared<Removal>();
-  removal->noun = noun;
-  removal->verb = group.add_subcommand("rm", help);
+  removal->noun = lower_case(group.id.type);
+  removal->verb = group.add(declared, removal, run);
   CLI::App& verb = *removal->verb;
-  std::string type = noun;
-  for (char& c : type) c = static_cast<char>(c - 'a' + 'A');
-  removal->one = verb.add_option("id", removal->id, "the " + noun)->type_name(type);
+  removal->one = verb.add_option("id", removal->id, group.id.help)->type_name(group.id.type);
   verb.add_option("--older-than", removal->age, age_help + ", such as 12h or 30d")
       ->type_name("AGE")
       ->check(duration_problem)
       ->excludes(removal->one);
   CLI::Option* const owner =
       verb.add_option("--owner", removal->owner, "for administrators: delete this owner's data");
-  if (noun != "blob") owner->excludes(removal->one);  // Only blob ids can be ambiguous.
-  verb.add_flag("--json", removal->json, "print JSON")->excludes(removal->one);
+  if (removal->noun != "blob") owner->excludes(removal->one);  // Only blob ids can be ambiguous.
+  add_json(verb, removal->json)->excludes(removal->one);
   return removal;
 }
 
@@ -190,47 +187,44 @@ CLI::Option* add_selector(const Removal& removal, const std::string& name,
   return removal.verb->add_flag(name, help)->disable_flag_override()->excludes(removal.one);
 }
 
-std::shared_ptr<Removal> add_work_rm(CLI::App& group, Commands& commands, const std::string& noun,
-                                     const std::string& help) {
-  auto removal =
-      declare_removal(group, noun, help, "delete those that ended at least this long ago");
+std::shared_ptr<Removal> add_work_rm(const Group& group, const std::string& help) {
+  auto removal = declare_removal(group, {"rm", help, kPlain, "--older-than 30d"}, remove_work,
+                                 "delete those that ended at least this long ago");
   add_selector(*removal, "--all", "delete all that have ended");
   removal->verb->add_option("--name", "delete those with this name")
       ->type_name("TEXT")
       ->excludes(removal->one);
-  commands.push_back({removal->verb, [removal](Session& s) { return remove_work(s, *removal); }});
   return removal;
 }
 
 }  // namespace
 
-void add_tasks_rm(CLI::App& tasks, Commands& commands) {
-  const auto removal =
-      add_work_rm(tasks, commands, "task", "Delete ended tasks with their results and receipts");
+void add_tasks_rm(const Group& tasks) {
+  const auto removal = add_work_rm(tasks, "Delete ended tasks with their results and receipts");
   removal->verb->add_option("--status", "delete tasks that ended in this state")
       ->type_name("TEXT")
       ->check(CLI::IsMember({"completed", "failed", "cancelled"}))
       ->excludes(removal->one);
   removal->verb->add_option("--tag", "delete tasks with this tag, as K=V; can be repeated")
+      ->option_text("K=V")
       ->type_name("TEXT")
       ->take_all()
       ->excludes(removal->one);
 }
 
-void add_sets_rm(CLI::App& sets, Commands& commands) {
-  add_work_rm(sets, commands, "set", "Delete ended sets with all of their tasks");
+void add_sets_rm(const Group& sets) {
+  add_work_rm(sets, "Delete ended sets with all of their tasks");
 }
 
-void add_blobs_rm(CLI::App& blobs, Commands& commands) {
+void add_blobs_rm(const Group& blobs) {
   const auto removal =
-      declare_removal(blobs, "blob", "Delete blobs",
+      declare_removal(blobs, {"rm", "Delete blobs", kPlain, "--orphaned"}, remove_blobs,
                       "delete only blobs last uploaded or used at least this long ago");
   CLI::Option* const orphaned =
       add_selector(*removal, "--orphaned", "delete blobs whose tasks have all been deleted");
   add_selector(*removal, "--unused",
                "delete orphaned blobs, and blobs that no task has used since their upload")
       ->excludes(orphaned);
-  commands.push_back({removal->verb, [removal](Session& s) { return remove_blobs(s, *removal); }});
 }
 
 }  // namespace vcp::cli

@@ -3,12 +3,10 @@
 
 #include <array>
 #include <iostream>
-#include <memory>
 #include <nlohmann/json.hpp>
 
-#include "api/print.hpp"
-#include "base/options.hpp"
 #include "base/output/warning.hpp"
+#include "command.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -17,8 +15,7 @@ namespace vcp::cli {
 
 namespace {
 
-struct InvitationArguments {
-  std::string id;
+struct InvitationArguments : CommonArguments {
   std::string owner;
   std::string name;
   std::string inviter;
@@ -27,8 +24,6 @@ struct InvitationArguments {
   std::string url;
   bool service = false;
   bool link = false;
-  ListArguments list;
-  bool json = false;
 };
 
 /// The coordinator as the other machine will see it.
@@ -188,26 +183,23 @@ void declare_invite(CLI::App& verb, InvitationArguments& arguments) {
       "make the line install a systemd service, instead of running the node in a terminal");
   verb.add_flag("--link", arguments.link, "print only the link, which makes a browser tab a node")
       ->excludes(service);
-  verb.add_option("--max-nodes", arguments.max_nodes, "how many machines or tabs can join")
-      ->check(CLI::Range(1, 100'000))
-      ->capture_default_str();
-  verb.add_option("--valid-for", arguments.valid_for,
-                  "time until the invitation expires, such as 30m or 7d; at most a year")
-      ->type_name("DURATION")
-      ->check(duration_problem)
-      ->capture_default_str();
+  add_bounded(verb, "--max-nodes", arguments.max_nodes, 1, 100'000,
+              "how many machines or tabs can join");
+  add_duration(verb, "--valid-for", arguments.valid_for,
+               "time until the invitation expires, such as 30m or 7d; at most a year");
   verb.add_option("--owner", arguments.owner,
                   "owner of the nodes; quorums can count an owner's nodes as one (default: a new "
                   "owner)");
   verb.add_option("--name", arguments.name, "whom the invitation is for, as shown in the list");
-  verb.add_option("--from", arguments.inviter, "who is asking, as shown on the other machine");
+  verb.add_option("--from", arguments.inviter, "who is asking, as shown on the other machine")
+      ->option_text("NAME");
   verb.add_option("--url", arguments.url,
                   "address under which the other machine reaches the coordinator; separate several "
                   "with commas (default: that of --server or, if that is "
                   "loopback, the coordinator's address on its network)")
       ->type_name("URL")
       ->check(urls_problem);
-  verb.add_flag("--json", arguments.json, "print JSON, with the members command and link");
+  add_json(verb, arguments.json, "print JSON, with the members command and link");
 }
 
 }  // namespace
@@ -227,29 +219,20 @@ std::string urls_problem(const std::string& text) {
   return urls ? std::string() : urls.error().message;
 }
 
-void add_invitations(CLI::App& nodes, Commands& commands) {
+void add_invitations(const Group& nodes) {
   auto arguments = std::make_shared<InvitationArguments>();
 
-  CLI::App* const inviting = nodes.add_subcommand(
-      "invite", "Print a line that makes a Linux machine a node, and a link for browsers");
-  declare_invite(*inviting, *arguments);
-  commands.push_back({inviting, [arguments](Session& s) { return invite(s, *arguments); }});
-
-  CLI::App* const listing = nodes.add_subcommand("invitations", "List invitations");
-  declare_list(*listing, arguments->list);
-  commands.push_back({listing, [arguments](Session& s) {
-                        return print_list(s, "/invitations", arguments->list, kInvitationColumns);
-                      }});
-
-  CLI::App* const revoking =
-      nodes.add_subcommand("uninvite", "Revoke an invitation; the nodes that have joined stay");
-  revoking->add_option("id", arguments->id, "the invitation's id, from vcp nodes invitations")
-      ->type_name("INVITATION")
-      ->required();
-  commands.push_back({revoking, [arguments](Session& s) {
-                        const std::string id = client::percent_encode(arguments->id);
-                        return to_exit(s.remove("/invitations/" + id));
-                      }});
+  const Group group{
+      nodes.app, nodes.commands, {"INVITATION", "the invitation's id, from vcp nodes invitations"}};
+  CLI::App* verb = group.add(
+      {"invite", "Print a line that makes a Linux machine a node, and a link for browsers", kPlain,
+       "--max-nodes 5 --valid-for 7d"},
+      arguments, invite);
+  declare_invite(*verb, *arguments);
+  group.add({"invitations", "List invitations", kList}, arguments,
+            list_resources(kInvitationColumns));
+  group.add({"uninvite", "Revoke an invitation; the nodes that have joined stay", kId}, arguments,
+            remove_resource);
 }
 
 }  // namespace vcp::cli

@@ -3,12 +3,9 @@
 
 #include <string>
 
-#include "command.hpp"
+#include "api/session.hpp"
 
 namespace vcp::cli {
-
-/// Adds `invite`, `invitations` and `uninvite` to the group `vcp nodes`.
-void add_invitations(CLI::App& nodes, Commands& commands);
 
 /// Returns `servers`, the session's own URLs, unless they are on loopback and the coordinator knows
 /// an address that other machines can reach. Warns if it does not.

@@ -6,9 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <iostream>
-#include <memory>
 
-#include "api/print.hpp"
 #include "base/files/cache_directory.hpp"
 #include "base/output/warning.hpp"
 #include "command.hpp"
@@ -246,9 +244,8 @@ void declare_launched_jobs(CLI::App& verb, LaunchArguments& arguments) {
   add_launch_duration(verb, "--time-limit", arguments.time_limit, "1m",
                       "time limit of each job, such as 30m or 4h; a plain number is seconds")
       ->required();
-  verb.add_option("--backlog", arguments.backlog, "most jobs that wait in Slurm's queue")
-      ->check(CLI::Range(1, 100'000))
-      ->capture_default_str();
+  add_bounded(verb, "--backlog", arguments.backlog, 1, 100'000,
+              "most jobs that wait in Slurm's queue");
   add_launch_duration(verb, "--idle-exit", arguments.idle_exit, "1s",
                       "time without work after which a job ends")
       ->capture_default_str();
@@ -271,26 +268,26 @@ void declare_launched_jobs(CLI::App& verb, LaunchArguments& arguments) {
     const bool is_own = name.starts_with("--") && verb.get_option_no_throw(name) != nullptr;
     return is_own ? name + " is a flag of the launcher, so it must come before --" : "";
   };
-  verb.add_option("--sbatch,OPTIONS", arguments.sbatch_options,
-                  "options for sbatch, after --, such as --partition=short --cpus-per-task=8")
-      ->allow_extra_args(false)
+  add_repeated(verb, "--sbatch,OPTIONS", arguments.sbatch_options,
+               "options for sbatch, after --, such as --partition=short --cpus-per-task=8")
+      ->option_text("OPTION")
       ->check(sbatch_option_problem)
       ->check(misplaced);
 }
 
 void declare_launched_nodes(CLI::App& verb, LaunchArguments& arguments) {
-  verb.add_option("--label", arguments.labels, "label of the nodes, as KEY=VALUE; can be repeated")
-      ->allow_extra_args(false)
+  add_repeated(verb, "--label", arguments.labels,
+               "label of the nodes, as KEY=VALUE; can be repeated")
+      ->option_text("K=V")
       ->check(pool_label_problem);
   verb.add_option("--region", arguments.region, "region of the nodes")->capture_default_str();
   verb.add_flag("--gpu", arguments.gpu, "make the nodes report a GPU");
   verb.add_option("--memory-mb", arguments.memory_mb,
                   "each node's memory for tasks (default: taken from its allocation)")
       ->check(CLI::Range(64, 10'000'000));
-  verb.add_option("--join-token-file", arguments.join_token_file,
-                  "file with a join token for ephemeral nodes (default: create one, which needs "
-                  "an administrator's token)")
-      ->type_name("FILE");
+  add_path(verb, "--join-token-file", arguments.join_token_file,
+           "file with a join token for ephemeral nodes (default: create one, which needs "
+           "an administrator's token)");
   verb.add_option("--url", arguments.url,
                   "address under which the compute nodes reach the coordinator (default: as for "
                   "vcp nodes invite)")
@@ -300,27 +297,28 @@ void declare_launched_nodes(CLI::App& verb, LaunchArguments& arguments) {
                   "folder in which the nodes share downloads and compiled code (default: shared "
                   "in the folder of --state-dir)")
       ->type_name("DIR");
-  verb.add_option("--node-program", arguments.node_program,
-                  "vcp-node on the compute nodes (default: the one beside vcp)")
-      ->type_name("FILE");
-  verb.add_option("--node-config", arguments.node_config, "file with further settings of vcp-node")
-      ->type_name("FILE");
+  add_path(verb, "--node-program", arguments.node_program,
+           "vcp-node on the compute nodes (default: the one beside vcp)");
+  add_path(verb, "--node-config", arguments.node_config, "file with further settings of vcp-node");
 }
 
 }  // namespace
 
-void add_launch(CLI::App& nodes, Commands& commands, const ConnectionSettings& settings) {
+void add_launch(const Group& nodes, const ConnectionSettings& settings) {
   auto arguments = std::make_shared<LaunchArguments>();
-  CLI::App* const launch =
-      nodes.add_subcommand("launch", "Start nodes on a cluster while tasks are waiting");
-  launch->require_subcommand(1);
-  CLI::App* const slurm = launch->add_subcommand(
-      "slurm", "Submit Slurm jobs that run nodes while there is demand, until interrupted");
+  const Group launch =
+      nodes.add_group("launch", "Start nodes on a cluster while tasks are waiting");
+  launch.app.require_subcommand(1);
+  CLI::App* slurm = launch.add(
+      {"slurm", "Submit Slurm jobs that run nodes while there is demand, until interrupted", kPlain,
+       "--max-jobs 20 --time-limit 4h -- --partition=short"},
+      arguments, [&settings](Session& s, const LaunchArguments& given) {
+        return launch_on_slurm(s, settings, given);
+      });
+  begin_options(*slurm, "Jobs");
   declare_launched_jobs(*slurm, *arguments);
+  begin_options(*slurm, "Nodes");
   declare_launched_nodes(*slurm, *arguments);
-  commands.push_back({slurm, [arguments, &settings](Session& s) {
-                        return launch_on_slurm(s, settings, *arguments);
-                      }});
 }
 
 }  // namespace vcp::cli

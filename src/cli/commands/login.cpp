@@ -5,12 +5,9 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
-#include <memory>
 #include <system_error>
 
-#include "api/connection.hpp"
 #include "api/login_file.hpp"
-#include "api/print.hpp"
 #include "api/responses.hpp"
 #include "command.hpp"
 #include "vcp/base/text/plain_text.hpp"
@@ -100,7 +97,7 @@ Result<Exit> show_login() {
   return print(text + "token           in " + file.string() + '\n');
 }
 
-Result<Exit> log_out() {
+Result<Exit> log_out(const LoginArguments& /*arguments*/) {
   VCP_TRY_ASSIGN(const std::filesystem::path file, login_file());
   std::error_code error;
   const bool was_there = std::filesystem::remove(file, error);
@@ -111,20 +108,20 @@ Result<Exit> log_out() {
 
 }  // namespace
 
-void add_login(CLI::App& app, Commands& commands, const ConnectionSettings& settings) {
+void add_login(const Group& root, const ConnectionSettings& settings) {
   auto arguments = std::make_shared<LoginArguments>();
-  CLI::App* login = app.add_subcommand(
-      "login", "Remember a coordinator, its authority and a token for vcp and Python");
+  CLI::App* login =
+      root.add({"login", "Remember a coordinator, its authority and a token for vcp and Python",
+                kPlain, "https://vcp.example.org"},
+               arguments, [&settings](const LoginArguments& given) {
+                 return given.show ? show_login() : log_in(settings, given.server);
+               });
   CLI::Option* server = login->add_option(
       "url", arguments->server,
       "the coordinator; the token comes from --token-file, VCP_TOKEN or standard input");
   login->add_flag("--show", arguments->show, "print what is remembered, without the token")
       ->excludes(server);
-  commands.push_back(offline_command(login, [arguments, &settings] {
-    return arguments->show ? show_login() : log_in(settings, arguments->server);
-  }));
-  commands.push_back(
-      offline_command(app.add_subcommand("logout", "Forget what vcp login remembered"), log_out));
+  root.add({"logout", "Forget what vcp login remembered"}, arguments, log_out);
 }
 
 }  // namespace vcp::cli

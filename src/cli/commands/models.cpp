@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string_view>
 
 #include "base/files/files.hpp"
-#include "base/options.hpp"
 #include "command.hpp"
 #include "models/jobs.hpp"
 #include "models/openai.hpp"
@@ -61,22 +59,19 @@ struct ModelCommand {
 using RunModelCommand = std::function<Result<Exit>(Session&, ModelArguments&)>;
 
 /// Adds a command with the options that all have.
-ModelCommand add_model_command(CLI::App& models, Commands& commands, const std::string& name,
-                               const std::string& help, std::string model, RunModelCommand run) {
-  CLI::App& app = *models.add_subcommand(name, help);
+ModelCommand add_model_command(const Group& models, const Verb& verb, std::string model,
+                               const RunModelCommand& run) {
   const auto arguments = std::make_shared<ModelArguments>();
+  CLI::App& app = *models.add(verb, arguments, [run](Session& s, ModelArguments& given) {
+    const Result<> good = check(given.request.task);
+    return good ? run(s, given) : usage_error(good.error().message);
+  });
   ModelRequest& request = arguments->request;
   request.model = std::move(model);
   request.task.module = "infer";
   request.task.default_time_sec = kModelTimeSec;
-  request.task.argv = {name};
-  declare_options(app, request.task);
-  for (CLI::Option* option : app.get_options()) {
-    const bool is_kept = option == app.get_help_ptr() ||
-                         std::ranges::count(kModelTaskOptions, option->get_name()) > 0;
-    if (!is_kept) app.remove_option(option);
-  }
-  app.get_option("--memory-mb")->description("memory limit in MiB (default: enough for the model)");
+  request.task.argv = {verb.name};
+  begin_options(app, "Model");
   app.add_option("--model", request.model,
                  "the model: NAME[@REVISION] on huggingface.co, a folder or an .onnx file")
       ->type_name("MODEL")
@@ -85,22 +80,24 @@ ModelCommand add_model_command(CLI::App& models, Commands& commands, const std::
                  "the model's file of weights to use, such as onnx/model_quantized.onnx")
       ->type_name("NAME")
       ->check(check_utf8);
-  app.add_option("--ignore-setting", request.ignored_settings,
-                 "run the model although the program does not know this setting; can be repeated")
+  add_repeated(app, "--ignore-setting", request.ignored_settings,
+               "run the model although the program does not know this setting; can be repeated")
       ->type_name("NAME")
-      ->check(check_utf8)
-      ->allow_extra_args(false);
-  app.add_option("--program", request.task.module, "the inference program: a file, a name or an id")
-      ->type_name("FILE")
+      ->check(check_utf8);
+  add_path(app, "--program", request.task.module, "the inference program: a file, a name or an id")
       ->capture_default_str();
   add_count(app, "--per-task", arguments->per_task,
             "the most items in one task; limits then apply to all of them together (default: as "
             "many as suit the model)")
       ->check(CLI::Range(1, 1'000'000));
-  commands.push_back({&app, [arguments, run = std::move(run)](Session& s) -> Result<Exit> {
-                        const Result<> good = check(arguments->request.task);
-                        return good ? run(s, *arguments) : usage_error(good.error().message);
-                      }});
+  declare_options(app, request.task);
+  for (CLI::Option* option : app.get_options()) {
+    const bool is_kept = option == app.get_help_ptr() || option->get_group() == "Model" ||
+                         std::ranges::count(kModelTaskOptions, option->get_name()) > 0;
+    if (!is_kept) app.remove_option(option);
+  }
+  app.get_option("--memory-mb")->description("memory limit in MiB (default: enough for the model)");
+  begin_options(app, "Options");
   return {.app = app, .arguments = *arguments};
 }
 
@@ -130,9 +127,10 @@ void pass_option(ModelArguments& arguments, const std::string& option, const std
   if (!value.empty()) arguments.request.task.argv.push_back(option + "=" + value);
 }
 
-void add_embed(CLI::App& models, Commands& commands) {
+void add_embed(const Group& models) {
   const ModelCommand command = add_model_command(
-      models, commands, "embed", "Turn texts into vectors",
+      models,
+      {"embed", "Turn texts into vectors", kPlain, "abstracts.csv --column text --npy vectors.npy"},
       "sentence-transformers/all-MiniLM-L6-v2", [](Session& s, ModelArguments& given) {
         if (given.prefix) given.request.task.argv.push_back("--prefix=" + *given.prefix);
         if (given.dimensions) pass_option(given, "--dimensions", std::to_string(*given.dimensions));
@@ -147,9 +145,11 @@ void add_embed(CLI::App& models, Commands& commands) {
   declare_npy(app, arguments.npy)->excludes("--no-wait");
 }
 
-void add_rerank(CLI::App& models, Commands& commands) {
+void add_rerank(const Group& models) {
   const ModelCommand command =
-      add_model_command(models, commands, "rerank", "Score how well each text answers a query",
+      add_model_command(models,
+                        {"rerank", "Score how well each text answers a query", kPlain,
+                         "'How do bees navigate?' texts/"},
                         "cross-encoder/ms-marco-MiniLM-L6-v2", run_model_job);
   command.app.add_option("query", command.arguments.query, "the query")
       ->check(check_utf8)
@@ -157,31 +157,31 @@ void add_rerank(CLI::App& models, Commands& commands) {
   declare_items(command, "texts", "UTF-8 texts");
 }
 
-void add_classify(CLI::App& models, Commands& commands) {
-  const ModelCommand command =
-      add_model_command(models, commands, "classify", "Find the classes of images or texts",
-                        "timm/resnet18.a1_in1k", [](Session& s, ModelArguments& given) {
-                          pass_option(given, "--top", std::to_string(given.top));
-                          return run_model_job(s, given);
-                        });
+void add_classify(const Group& models) {
+  const ModelCommand command = add_model_command(
+      models,
+      {"classify", "Find the classes of images or texts", kPlain, "photos/ --csv classes.csv"},
+      "timm/resnet18.a1_in1k", [](Session& s, ModelArguments& given) {
+        pass_option(given, "--top", std::to_string(given.top));
+        return run_model_job(s, given);
+      });
   const auto& [app, arguments] = command;
   declare_items(command, "items", "JPEG, PNG and WebP images, or texts for a model of texts");
   add_count(app, "--top", arguments.top, "number of classes to list for each item")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app.add_option("--labels", arguments.request.labels, "file with the name of each class on a line")
-      ->type_name("FILE")
+  add_path(app, "--labels", arguments.request.labels, "file with the name of each class on a line")
       ->check(CLI::ExistingFile);
 }
 
-void add_transcribe(CLI::App& models, Commands& commands) {
-  const ModelCommand command =
-      add_model_command(models, commands, "transcribe", "Turn speech into text",
-                        "openai/whisper-tiny", [](Session& s, ModelArguments& given) {
-                          pass_option(given, "--language", given.language);
-                          if (given.translates) given.request.task.argv.emplace_back("--translate");
-                          return run_model_job(s, given);
-                        });
+void add_transcribe(const Group& models) {
+  const ModelCommand command = add_model_command(
+      models, {"transcribe", "Turn speech into text", kPlain, "interviews/ --out transcripts"},
+      "openai/whisper-tiny", [](Session& s, ModelArguments& given) {
+        pass_option(given, "--language", given.language);
+        if (given.translates) given.request.task.argv.emplace_back("--translate");
+        return run_model_job(s, given);
+      });
   const auto& [app, arguments] = command;
   declare_items(command, "recordings", "WAV, FLAC and MP3 files");
   app.add_option("--language", arguments.language, "the language, such as en (default: detect it)")
@@ -204,10 +204,11 @@ Result<Exit> generate_text(Session& session, ModelArguments& arguments) {
   return run_model_task(session, arguments, std::move(prompt), arguments.json);
 }
 
-void add_generate(CLI::App& models, Commands& commands) {
-  const ModelCommand command =
-      add_model_command(models, commands, "generate", "Answer prompts with a language model",
-                        "HuggingFaceTB/SmolLM2-135M-Instruct", generate_text);
+void add_generate(const Group& models) {
+  const ModelCommand command = add_model_command(
+      models,
+      {"generate", "Answer prompts with a language model", kPlain, "'Why is the sky blue?'"},
+      "HuggingFaceTB/SmolLM2-135M-Instruct", generate_text);
   const auto& [app, arguments] = command;
   auto* prompt = app.add_option("prompt", arguments.prompt, "the prompt, or - for standard input");
   auto* many = declare_items(command, "--prompts", "many prompts")->required(false);
@@ -226,51 +227,52 @@ void add_generate(CLI::App& models, Commands& commands) {
       ->check(CLI::Range(0.0, 100.0).description(""))
       ->type_name("FLOAT")
       ->capture_default_str();
-  auto* system =
-      app.add_option("--system", arguments.system, "the chat's system message")->check(check_utf8);
+  auto* system = app.add_option("--system", arguments.system, "the chat's system message")
+                     ->option_text("TEXT")
+                     ->check(check_utf8);
   app.add_option("--date", arguments.date, "today's date for chat templates, as YYYY-MM-DD")
       ->type_name("DATE")
       ->check(check_utf8);
   app.add_flag("--raw", arguments.is_raw, "continue the prompt, without the chat template")
       ->excludes(system);
-  app.add_flag("--json", arguments.json, "print the task as JSON instead of its output")
-      ->excludes(many);
+  add_json(app, arguments.json, "print the task as JSON instead of its output")->excludes(many);
 }
 
-void add_request_file(CLI::App& models, Commands& commands) {
+void add_request_file(const Group& models) {
   const auto [app, arguments] = add_model_command(
-      models, commands, "batch", "Answer a file of requests in the format of OpenAI's batch API",
+      models,
+      {"batch", "Answer a file of requests in the format of OpenAI's batch API", kPlain,
+       "requests.jsonl -o responses.jsonl"},
       "", [](Session& s, ModelArguments& given) -> Result<Exit> {
         VCP_TRY(check_result_file(given.output, {given.inputs}));
         return run_request_file(s, given.request, given.inputs, given.output, given.per_task);
       });
   app.get_option("--model")->description("the model for all requests, instead of those they name");
-  app.add_option("requests", arguments.inputs,
-                 "JSON Lines with requests for /v1/embeddings and /v1/chat/completions")
-      ->type_name("FILE")
+  add_path(app, "requests", arguments.inputs,
+           "JSON Lines with requests for /v1/embeddings and /v1/chat/completions")
       ->required();
-  app.add_option("-o,--output", arguments.output, "write the responses to this file")
-      ->type_name("FILE");
+  add_path(app, "-o,--output", arguments.output, "write the responses to this file");
 }
 
 }  // namespace
 
-void add_models(CLI::App& app, Commands& commands) {
-  CLI::App& models = *app.add_subcommand("models", "Run models from huggingface.co on the mesh");
-  add_embed(models, commands);
-  add_rerank(models, commands);
-  add_classify(models, commands);
-  const ModelCommand entities =
-      add_model_command(models, commands, "entities", "Find names of people and places in texts",
-                        "dslim/bert-base-NER", run_model_job);
+void add_models(const Group& root) {
+  const Group models = root.add_group("models", "Run models from huggingface.co on the mesh");
+  add_embed(models);
+  add_rerank(models);
+  add_classify(models);
+  const ModelCommand entities = add_model_command(
+      models, {"entities", "Find names of people and places in texts", kPlain, "texts/"},
+      "dslim/bert-base-NER", run_model_job);
   declare_items(entities, "texts", "UTF-8 texts");
-  add_transcribe(models, commands);
-  add_generate(models, commands);
+  add_transcribe(models);
+  add_generate(models);
   const ModelCommand tensors = add_model_command(
-      models, commands, "run", "Run any ONNX model on raw tensors", "", run_model_job);
+      models, {"run", "Run any ONNX model on raw tensors", kPlain, "--model net.onnx tensors/"}, "",
+      run_model_job);
   declare_items(tensors, "tensors", "safetensors, .npy, or JSON objects of named arrays");
   tensors.app.get_option("--model")->required();
-  add_request_file(models, commands);
+  add_request_file(models);
 }
 
 }  // namespace vcp::cli

@@ -3,11 +3,9 @@
 #include <chrono>
 #include <cstddef>
 #include <iostream>
-#include <memory>
 #include <string>
 #include <vector>
 
-#include "api/print.hpp"
 #include "api/responses.hpp"
 #include "command.hpp"
 #include "vcp/base/json.hpp"
@@ -23,11 +21,9 @@ namespace {
 /// Retrying a set of a million tasks takes several minutes.
 constexpr std::chrono::hours kRetryTimeout{1};
 
-struct RetryArguments {
-  std::string id;
+struct RetryArguments : CommonArguments {
   bool dependents = false;
   bool suspect = false;
-  bool json = false;
 };
 
 /// Describes what has become of a stage, for standard error.
@@ -94,48 +90,44 @@ Result<Exit> retry_suspect_tasks(Session& session, bool as_json) {
   return retried == ids.size() ? Exit::success : Exit::failure;
 }
 
-Result<Exit> retry(Session& session, const RetryArguments& arguments, bool is_set) {
+Result<Exit> retry(Session& session, const RetryArguments& arguments) {
   if (arguments.suspect) return retry_suspect_tasks(session, arguments.json);
-  const std::string target =
-      (is_set ? "/sets/" : "/tasks/") + client::percent_encode(arguments.id) + "/retry";
+  const std::string target = arguments.path() + "/retry";
   if (arguments.dependents) return retry_with_dependents(session, target, arguments.json);
   const auto response = session.post(target, {}, {}, kRetryTimeout);
-  return is_set ? print_object(response, arguments.json)
-                : print_member(response, "task_id", arguments.json);
+  if (arguments.collection == "/sets") return print_object(response, arguments.json);
+  return print_member(response, "task_id", arguments.json);
 }
 
-void add_retry(CLI::App& group, Commands& commands, bool is_set, const std::string& help) {
-  const auto arguments = std::make_shared<RetryArguments>();
-  CLI::App* const verb = group.add_subcommand("retry", help);
-  CLI::Option* const id = verb->add_option("id", arguments->id, is_set ? "the set" : "the task")
-                              ->type_name(is_set ? "SET" : "TASK")
-                              ->required(is_set);
-  CLI::Option* const dependents = verb->add_flag(
-      "--dependents", arguments->dependents,
-      "also retry the tasks and sets that were cancelled because of it, and print the "
-      "id of each stage");
-  if (!is_set) {
-    verb->add_flag("--suspect", arguments->suspect,
-                   "instead of one task, retry those whose results rest on a node that was caught "
-                   "later, once each, and print the old and the new ids")
-        ->excludes(id, dependents);
-    verb->parse_complete_callback([arguments, id] {
-      if (id->count() == 0 && !arguments->suspect) throw CLI::RequiredError("id");
-    });
-  }
-  verb->add_flag("--json", arguments->json, "print JSON");
-  commands.push_back(
-      {verb, [arguments, is_set](Session& s) { return retry(s, *arguments, is_set); }});
+CLI::Option* declare_dependents(CLI::App& verb, RetryArguments& arguments) {
+  return verb.add_flag("--dependents", arguments.dependents,
+                       "also retry the tasks and sets that were cancelled because of it, and print "
+                       "the id of each stage");
 }
 
 }  // namespace
 
-void add_tasks_retry(CLI::App& tasks, Commands& commands) {
-  add_retry(tasks, commands, /*is_set=*/false, "Run an ended task again, and print its new id");
+void add_tasks_retry(const Group& tasks) {
+  const auto arguments = std::make_shared<RetryArguments>();
+  CLI::App* verb = tasks.add(
+      {"retry", "Run an ended task again, and print its new id", kId | kJson}, arguments, retry);
+  CLI::Option* const id = verb->get_option("id")->required(false);
+  CLI::Option* const dependents = declare_dependents(*verb, *arguments);
+  verb->add_flag("--suspect", arguments->suspect,
+                 "instead of one task, retry those whose results rest on a node that was caught "
+                 "later, once each, and print the old and the new ids")
+      ->excludes(id, dependents);
+  verb->parse_complete_callback([arguments, id] {
+    if (id->count() == 0 && !arguments->suspect) throw CLI::RequiredError("id");
+  });
 }
 
-void add_sets_retry(CLI::App& sets, Commands& commands) {
-  add_retry(sets, commands, /*is_set=*/true, "Run the failed and cancelled tasks of a set again");
+void add_sets_retry(const Group& sets) {
+  const auto arguments = std::make_shared<RetryArguments>();
+  CLI::App* verb =
+      sets.add({"retry", "Run the failed and cancelled tasks of a set again", kId | kJson},
+               arguments, retry);
+  declare_dependents(*verb, *arguments);
 }
 
 }  // namespace vcp::cli

@@ -3,14 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <set>
 
-#include "api/print.hpp"
 #include "base/files/files.hpp"
 #include "base/interpreters.hpp"
-#include "base/options.hpp"
 #include "base/output/warning.hpp"
 #include "command.hpp"
 #include "tasks/advice.hpp"
@@ -22,6 +19,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/requirements.hpp"
+#include "vcp/model/task_spec.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/engine.hpp"
@@ -38,8 +36,8 @@ struct RunArguments {
   std::vector<std::string> env;
   std::string input;
   std::vector<std::string> files;
-  std::string out;              ///< the folder for output files; if empty, there is no /out
-  std::uint64_t out_mb = 1024;  ///< the limit on their total size
+  std::string out;  ///< the folder for output files; if empty, there is no /out
+  std::uint64_t out_mb = kDefaultOutMb;  ///< the limit on their total size
   std::optional<std::uint64_t> scratch_mb;
   bool dev_null = false;
   std::uint64_t seed = 0;
@@ -85,14 +83,13 @@ Result<LoadedProgram> load(wasm::Engine& engine, const RunArguments& arguments,
 
 /// Returns the time limit. Earlier releases accepted any limit, so a long one only gets a warning.
 std::chrono::seconds run_time_limit(const RunArguments& arguments) {
-  constexpr std::chrono::seconds kHour{3'600};
-  if (!arguments.max_time_sec)
-    return arguments.is_saved() ? std::chrono::seconds(model::kMaxRunSeconds) : kHour;
-  const std::chrono::seconds limit(*arguments.max_time_sec);
-  if (limit > kHour && !arguments.is_saved()) {
+  const std::uint32_t usual =
+      arguments.is_saved() ? model::kMaxRunSeconds : model::kMaxPlainSeconds;
+  const std::uint32_t limit = arguments.max_time_sec.value_or(usual);
+  if (limit > usual && !arguments.is_saved()) {
     print_warning("without --checkpoints, an interruption of a long run loses all its work");
   }
-  return limit;
+  return std::chrono::seconds(limit);
 }
 
 /// Reads `--input`, or else standard input if it is redirected and the program can read it.
@@ -204,22 +201,25 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
 
 }  // namespace
 
-void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler) {
-  CLI::App* verb = app.add_subcommand(
-      "run", "Run a program on this machine, in the sandbox that nodes use, without a server");
+void add_run(const Group& root, const wasm::CompilerProgram& compiler) {
   auto arguments = std::make_shared<RunArguments>();
-  verb->add_option("program", arguments->module, "WebAssembly file, binary or text")
-      ->type_name("FILE")
-      ->required();
-  verb->add_option("--argv,ARGS", arguments->argv,
-                   "the program's arguments; put any that begin with - after --")
-      ->allow_extra_args(false);
-  verb->add_option("--env", arguments->env,
-                   "an environment variable for the program, as K=V; can be repeated")
-      ->allow_extra_args(false);
-  verb->add_option("--input", arguments->input,
-                   "file to use as the program's input, or - for standard input")
-      ->type_name("FILE");
+  CLI::App* verb = root.add(
+      {"run", "Run a program on this machine, in the sandbox that nodes use, without a server",
+       kPlain, "fit.wasm --file data.csv --out results -- --rate 0.1"},
+      arguments, [compiler](const RunArguments& given) { return run(given, compiler); });
+  add_path(*verb, "program", arguments->module, "WebAssembly file, binary or text")->required();
+  begin_options(*verb, "Program and input");
+  add_repeated(*verb, "--argv,ARGS", arguments->argv,
+               "the program's arguments; put any that begin with - after --")
+      ->option_text("ARG");
+  add_repeated(*verb, "--env", arguments->env,
+               "an environment variable for the program, as K=V; can be repeated")
+      ->option_text("K=V");
+  add_path(*verb, "--input", arguments->input,
+           "file to use as the program's input, or - for standard input");
+  add_count(*verb, "--seed", arguments->seed, "seed for the program's random numbers")
+      ->capture_default_str();
+  begin_options(*verb, "Files");
   declare_files(*verb, arguments->files);
   auto* out = verb->add_option("--out", arguments->out,
                                "folder for the files that the program writes under /out")
@@ -230,8 +230,7 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->needs(out)
       ->capture_default_str();
   declare_scratch(*verb, arguments->scratch_mb, arguments->dev_null);
-  add_count(*verb, "--seed", arguments->seed, "seed for the program's random numbers")
-      ->capture_default_str();
+  begin_options(*verb, "Limits");
   add_count(*verb, "--gas", arguments->gas, "instruction limit, such as 1e12 (default: none)")
       ->default_str("");
   add_count(*verb, "--memory-mb", arguments->memory_mb, "memory limit in MiB")
@@ -241,18 +240,16 @@ void add_run(CLI::App& app, Commands& commands, const wasm::CompilerProgram& com
       ->capture_default_str();
   add_seconds(*verb, "--max-time-sec", arguments->max_time_sec,
               "time limit of this start (default: 3600 seconds, or 30d with --checkpoints)");
+  begin_options(*verb, "Long runs");
   verb->add_flag("--checkpoints", arguments->checkpoints,
                  "save the program every ten minutes and on Ctrl-C, and continue it when the same "
                  "command starts again");
   add_gas(*verb, "--checkpoint-gas", arguments->checkpoint_gas,
           "save after this much gas instead of ten minutes; implies --checkpoints")
-      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 62));
-  verb->add_option("--state", arguments->state,
-                   "file for the saved program; implies --checkpoints (default: one under "
-                   "$XDG_STATE_HOME or ~/.local/state)")
-      ->type_name("FILE");
-  commands.push_back(
-      offline_command(verb, [arguments, compiler] { return run(*arguments, compiler); }));
+      ->check(CLI::Range(std::uint64_t{1}, model::kMaxCheckpointedGas));
+  add_path(*verb, "--state", arguments->state,
+           "file for the saved program; implies --checkpoints (default: one under "
+           "$XDG_STATE_HOME or ~/.local/state)");
 }
 
 }  // namespace vcp::cli

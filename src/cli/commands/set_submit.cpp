@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <iterator>
-#include <memory>
 #include <utility>
 
-#include "api/print.hpp"
 #include "base/csv/csv.hpp"
 #include "base/csv/csv_values.hpp"
 #include "base/files/files.hpp"
 #include "base/files/output_file.hpp"
-#include "base/options.hpp"
 #include "base/output/warning.hpp"
 #include "command.hpp"
 #include "sets/set_results.hpp"
@@ -147,47 +144,46 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
 
 }  // namespace
 
-void add_set_submit(CLI::App& sets, Commands& commands) {
-  CLI::App* run_app =
-      sets.add_subcommand("submit", "Run a program with many parameters, described by a TOML file");
+void add_set_submit(const Group& sets) {
   auto arguments = std::make_shared<SweepArguments>();
+  CLI::App* verb =
+      sets.add({"submit", "Run a program with many parameters, described by a TOML file", kPlain,
+                "sweep.toml --csv results.csv"},
+               arguments, [&parent = sets.app](Session& s, SweepArguments& given) {
+                 return run(s, *parent.get_subcommand("submit"), given);
+               });
   // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
-  run_app
-      ->add_option("sweep", arguments->file,
-                   "TOML file that describes the sweep; it can also set any of these options")
-      ->type_name("FILE")
+  add_path(*verb, "sweep", arguments->file,
+           "TOML file that describes the sweep; it can also set any of these options")
       ->required();
-  run_app
-      ->add_option("--program", arguments->pattern.module,
-                   "WebAssembly file, binary or text, or a module's name or id")
-      ->type_name("FILE");
-  run_app->add_option("--argv", arguments->pattern.argv, "the program's arguments")
-      ->check(check_utf8)
-      ->allow_extra_args(false);
-  run_app
-      ->add_option("--parameters-file", arguments->table,
-                   "CSV file with a column for each parameter")
-      ->type_name("FILE");
-  run_app
-      ->add_option("--input-folder", arguments->folder,
+  begin_options(*verb, "Program and input");
+  add_path(*verb, "--program", arguments->pattern.module,
+           "WebAssembly file, binary or text, or a module's name or id");
+  add_repeated(*verb, "--argv", arguments->pattern.argv, "the program's arguments")
+      ->option_text("ARG")
+      ->check(check_utf8);
+  begin_options(*verb, "Sweep");
+  add_path(*verb, "--parameters-file", arguments->table,
+           "CSV file with a column for each parameter");
+  verb->add_option("--input-folder", arguments->folder,
                    "run the program on each file in this folder")
       ->type_name("FOLDER");
-  add_count(*run_app, "--count", arguments->count,
+  add_count(*verb, "--count", arguments->count,
             "run each combination of parameters this many times")
       ->check(CLI::Range(1, 1'000'000));
-  run_app
-      ->add_option("--on-failure", arguments->on_failure,
+  verb->add_option("--on-failure", arguments->on_failure,
                    "what to do with the other tasks when one fails")
+      ->option_text("ACTION")
       ->type_name("{continue,cancel}");
-  run_app->add_flag("--copies", arguments->copies,
-                    "copy a task to idle nodes if it takes much longer than the others");
-  declare_files(*run_app, arguments->pattern.files);
-  declare_packages(*run_app, arguments->packages);
-  declare(*run_app, arguments->target);
-  declare_options(*run_app, arguments->pattern);
-  run_app->add_flag("--no-wait", arguments->no_wait, "print the set's id and exit");
-  commands.push_back(
-      {run_app, [run_app, arguments](Session& s) { return run(s, *run_app, *arguments); }});
+  verb->add_flag("--copies", arguments->copies,
+                 "copy a task to idle nodes if it takes much longer than the others");
+  begin_options(*verb, "Files");
+  declare_files(*verb, arguments->pattern.files);
+  declare_packages(*verb, arguments->packages);
+  begin_options(*verb, "Results");
+  declare(*verb, arguments->target);
+  verb->add_flag("--no-wait", arguments->no_wait, "print the set's id and exit");
+  declare_options(*verb, arguments->pattern);
 }
 
 }  // namespace vcp::cli

@@ -1,33 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
 #include <array>
-#include <memory>
 
-#include "api/print.hpp"
 #include "base/output/warning.hpp"
 #include "command.hpp"
 #include "models/vectors.hpp"
 #include "sets/set_results.hpp"
 #include "sets/set_waiting.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/client/url.hpp"
 
 namespace vcp::cli {
 
 namespace {
 
-struct SetArguments {
-  std::string id;
+struct SetArguments : CommonArguments {
   std::string status;
   SetTarget target;
   std::string npy;
-  ListArguments list;
-  bool json = false;
 };
-
-std::string path_of(const SetArguments& arguments) {
-  return "/sets/" + client::percent_encode(arguments.id);
-}
 
 constexpr auto kSetColumns = std::to_array<Column>({
     {"SET", "/set_id"},
@@ -47,9 +37,8 @@ constexpr auto kSetTaskColumns = std::to_array<Column>({
     {"FAILURE", "/failure/reason"},
 });
 
-Result<Exit> list_tasks(Session& session, const SetArguments& arguments) {
-  std::string target = path_of(arguments) + "/tasks";
-  if (!arguments.status.empty()) target += "?status=" + client::percent_encode(arguments.status);
+Result<Exit> list_set_tasks(Session& session, const SetArguments& arguments) {
+  const std::string target = arguments.path() + "/tasks" + query_of({{"status", arguments.status}});
   return print_list(session, target, arguments.list, kSetTaskColumns);
 }
 
@@ -69,51 +58,31 @@ Result<Exit> write_outputs(Session& session, const SetArguments& arguments) {
 
 }  // namespace
 
-void add_sets(CLI::App& app, Commands& commands) {
-  CLI::App* sets =
-      app.add_subcommand("sets", "Submit, follow, retry, cancel and delete sets of tasks");
+void add_sets(const Group& root) {
+  const Group sets = root.add_group(
+      "sets", "Submit, follow, retry, cancel and delete sets of tasks", {"SET", "the set"});
   auto arguments = std::make_shared<SetArguments>();
-  auto add_verb = [sets, arguments](const char* name, const char* help) {
-    CLI::App* verb = sets->add_subcommand(name, help);
-    verb->add_option("id", arguments->id, "the set")->type_name("SET")->required();
-    return verb;
-  };
-  auto add_json_verb = [add_verb, arguments](const char* name, const char* help) {
-    CLI::App* verb = add_verb(name, help);
-    verb->add_flag("--json", arguments->json, "print JSON");
-    return verb;
-  };
-  add_set_submit(*sets, commands);
-  commands.push_back({add_json_verb("show", "Show a set"), [arguments](Session& s) {
-                        return print_object(s.get(path_of(*arguments)), arguments->json);
-                      }});
-  commands.push_back(
-      {add_json_verb("cancel", "Cancel all tasks of a set"), [arguments](Session& s) {
-         return print_object(s.post(path_of(*arguments) + "/cancel", {}, {}), arguments->json);
-       }});
-  add_sets_retry(*sets, commands);
-  commands.push_back({add_verb("wait", "Wait until a set has ended"),
-                      [arguments](Session& s) { return wait_for_any_set(s, arguments->id); }});
+  add_set_submit(sets);
+  sets.add({"show", "Show a set", kId | kJson}, arguments, show_resource);
+  sets.add({"cancel", "Cancel all tasks of a set", kId | kJson}, arguments, post_action("cancel"));
+  add_sets_retry(sets);
+  sets.add({"wait", "Wait until a set has ended", kId}, arguments,
+           [](Session& s, const SetArguments& given) { return wait_for_any_set(s, given.id); });
 
-  CLI::App* output_app = add_verb("output", "Write the outputs of a set, in order");
-  declare(*output_app, arguments->target);
-  declare_npy(*output_app, arguments->npy);
-  commands.push_back(
-      {output_app, [arguments](Session& s) { return write_outputs(s, *arguments); }});
+  CLI::App* verb =
+      sets.add({"output", "Write the outputs of a set, in order", kId, "--csv results.csv"},
+               arguments, write_outputs);
+  declare(*verb, arguments->target);
+  declare_npy(*verb, arguments->npy);
 
-  CLI::App* tasks_app = add_verb("tasks", "List the tasks of a set, in order");
-  tasks_app->add_option("--status", arguments->status, "only tasks in this state")
+  verb = sets.add({"tasks", "List the tasks of a set, in order", kId | kList, "--status failed"},
+                  arguments, list_set_tasks);
+  verb->add_option("--status", arguments->status, "only tasks in this state")
       ->check(
           CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
-  declare_list(*tasks_app, arguments->list);
-  commands.push_back({tasks_app, [arguments](Session& s) { return list_tasks(s, *arguments); }});
 
-  add_sets_rm(*sets, commands);
-
-  add_list(
-      *sets, "List sets, newest first", commands,
-      [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) { return print_list(s, "/sets", arguments->list, kSetColumns); });
+  add_sets_rm(sets);
+  sets.add_list("List sets, newest first", arguments, list_resources(kSetColumns));
 }
 
 }  // namespace vcp::cli

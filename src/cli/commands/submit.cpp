@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <memory>
 #include <optional>
 
-#include "api/print.hpp"
+#include "api/modules.hpp"
 #include "api/responses.hpp"
 #include "base/files/files.hpp"
 #include "base/files/output_file.hpp"
 #include "command.hpp"
-#include "modules.hpp"
 #include "proofs/commitments.hpp"
 #include "proofs/proved_call.hpp"
 #include "tasks/delivery.hpp"
@@ -128,33 +126,36 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
 
 }  // namespace
 
-void add_submit(CLI::App& app, Commands& commands) {
-  CLI::App* submit_app =
-      app.add_subcommand("submit", "Run a program on the mesh; its output goes to standard output");
+void add_submit(const Group& root) {
   auto arguments = std::make_shared<SubmitArguments>();
-  declare(*submit_app, arguments->submission);
-  declare_files(*submit_app, arguments->submission.files);
-  auto* out = submit_app
-                  ->add_option("--out", arguments->out,
+  CLI::App* verb =
+      root.add({"submit", "Run a program on the mesh; its output goes to standard output", kPlain,
+                "fit.wasm --file data.csv --out results --verify quorum -- --rate 0.1"},
+               arguments, submit);
+  declare(*verb, arguments->submission);
+  begin_options(*verb, "Files");
+  declare_files(*verb, arguments->submission.files);
+  auto* out = verb->add_option("--out", arguments->out,
                                "folder for the files that the program writes under /out")
                   ->type_name("FOLDER");
+  begin_options(*verb, "Verification");
   auto* prove =
-      add_text(*submit_app, "--prove", arguments->prove,
+      add_text(*verb, "--prove", arguments->prove,
                "prove the call with NAME.zkey and the files from vcp circuits compile -o NAME");
   prove->type_name("NAME")->excludes("--circuit")->excludes("--verify");
-  declare_salt(*submit_app, arguments->salt);
-  declare_packages(*submit_app, arguments->packages)
+  declare_salt(*verb, arguments->salt);
+  begin_options(*verb, "Files");
+  declare_packages(*verb, arguments->packages)
       ->excludes(prove)
       ->excludes("--circuit")
       ->excludes("--function");
-  auto* wait = submit_app->add_flag("--wait", arguments->wait, "wait for the result (the default)");
-  submit_app->add_flag("--no-wait", arguments->no_wait, "print the task's id and exit")
+  begin_options(*verb, "Options");
+  auto* wait = verb->add_flag("--wait", arguments->wait, "wait for the result (the default)");
+  verb->add_flag("--no-wait", arguments->no_wait, "print the task's id and exit")
       ->excludes(wait)
       ->excludes(out)
       ->excludes(prove);
-  submit_app->add_flag("--json", arguments->json, "print the task as JSON instead of its output")
-      ->excludes(prove);
-  commands.push_back({submit_app, [arguments](Session& s) { return submit(s, *arguments); }});
+  add_json(*verb, arguments->json, "print the task as JSON instead of its output")->excludes(prove);
 }
 
 }  // namespace vcp::cli

@@ -95,9 +95,10 @@ std::string timeline_text(const TaskTimeline& timeline, bool has_stretches) {
 
 }  // namespace
 
-Result<Exit> print_timeline(Session& session, const std::string& task, bool as_json) {
+Result<Exit> print_timeline(Session& session, const CommonArguments& arguments) {
+  const std::string& task = arguments.id;
   VCP_TRY_ASSIGN(const std::string response, session.get(timeline_path(task)));
-  if (as_json) return print(response + '\n');
+  if (arguments.json) return print(response + '\n');
   VCP_TRY_ASSIGN(const auto timeline, parse_response<TaskTimeline>(response));
   return print(
       timeline_text(timeline, timeline.attempts_omitted > 0 && has_saved_work(session, task)));

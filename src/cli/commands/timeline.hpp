@@ -11,7 +11,7 @@
 namespace vcp::cli {
 
 /// Prints a table of the attempts, followed by the last lines of each log.
-[[nodiscard]] Result<Exit> print_timeline(Session& session, const std::string& task, bool as_json);
+[[nodiscard]] Result<Exit> print_timeline(Session& session, const CommonArguments& arguments);
 
 /// Prints the whole log that is kept of the attempt with this number.
 [[nodiscard]] Result<Exit> print_attempt_log(Session& session, const std::string& task,

@@ -2,10 +2,8 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <memory>
 #include <nlohmann/json.hpp>
 
-#include "api/print.hpp"
 #include "base/key_reader.hpp"
 #include "command.hpp"
 #include "vcp/base/try.hpp"
@@ -45,21 +43,20 @@ Result<Exit> watch(Session& session) {
   }
 }
 
-Result<Exit> print_once(Session& session) {
+Result<Exit> show_overview(Session& session, bool as_json) {
+  if (as_json) return print_object(session.get("/cluster/stats"), true);
+  if (isatty(STDOUT_FILENO) != 0) return watch(session);
   VCP_TRY_ASSIGN(auto text, picture(session));
   return print(text);
 }
 
 }  // namespace
 
-void add_top(CLI::App& app, Commands& commands) {
-  CLI::App* top = app.add_subcommand("top", "Show a live overview of the mesh; q quits");
+void add_top(const Group& root) {
   auto json = std::make_shared<bool>(false);
-  top->add_flag("--json", *json, "print the statistics as JSON, once");
-  commands.push_back({top, [json](Session& s) {
-                        if (*json) return print_object(s.get("/cluster/stats"), true);
-                        return isatty(STDOUT_FILENO) != 0 ? watch(s) : print_once(s);
-                      }});
+  CLI::App* top =
+      root.add({"top", "Show a live overview of the mesh; q quits"}, json, show_overview);
+  add_json(*top, *json, "print the statistics as JSON, once");
 }
 
 }  // namespace vcp::cli

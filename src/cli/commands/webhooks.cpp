@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
 #include <chrono>
-#include <memory>
 #include <nlohmann/json.hpp>
 
-#include "api/print.hpp"
 #include "api/responses.hpp"
-#include "base/options.hpp"
 #include "command.hpp"
 #include "vcp/client/url.hpp"
 
@@ -14,8 +11,7 @@ namespace vcp::cli {
 
 namespace {
 
-struct WebhookArguments {
-  std::string id;
+struct WebhookArguments : CommonArguments {
   std::string delivery;
   std::string url;
   std::string name;
@@ -26,10 +22,6 @@ struct WebhookArguments {
   std::string overlap;
   std::string created_after;
   std::string created_before;
-  ListArguments list;
-  bool json = false;
-
-  [[nodiscard]] std::string path() const { return "/webhooks/" + client::percent_encode(id); }
 };
 
 std::string as_attempt_count(const Json& attempts) { return std::to_string(attempts.size()); }
@@ -77,14 +69,6 @@ Result<Exit> create_webhook(Session& session, const WebhookArguments& arguments)
   return printed;
 }
 
-Result<Exit> show_webhook(Session& session, const WebhookArguments& arguments) {
-  return print_object(session.get(arguments.path()), arguments.json);
-}
-
-Result<Exit> delete_webhook(Session& session, const WebhookArguments& arguments) {
-  return to_exit(session.remove(arguments.path()));
-}
-
 Result<Exit> enable_webhook(Session& session, const WebhookArguments& arguments) {
   return print_member(session.post(arguments.path() + "/enable", "", ""), "status", false);
 }
@@ -117,7 +101,7 @@ Result<Exit> ping_webhook(Session& session, const WebhookArguments& arguments) {
 }
 
 Result<Exit> list_deliveries(Session& session, const WebhookArguments& arguments) {
-  const std::string query = arguments.status.empty() ? "" : "?status=" + arguments.status;
+  const std::string query = query_of({{"status", arguments.status}});
   return print_list(session, arguments.path() + "/deliveries" + query, arguments.list,
                     kDeliveryColumns);
 }
@@ -131,84 +115,66 @@ Result<Exit> retry_delivery(Session& session, const WebhookArguments& arguments)
 void declare_new_webhook(CLI::App& verb, WebhookArguments& arguments) {
   verb.add_option("url", arguments.url, "the URL to post events to")->required();
   verb.add_option("--name", arguments.name, "a name that says what the webhook is for");
-  verb.add_option("--event", arguments.events,
-                  "send only this type of event, such as task.failed; can be repeated")
-      ->allow_extra_args(false);
-  verb.add_option("--tag", arguments.tags,
-                  "send events only for tasks with this tag, as K=V, and without --event for their "
-                  "sets; can be repeated")
-      ->allow_extra_args(false);
+  add_repeated(verb, "--event", arguments.events,
+               "send only this type of event, such as task.failed; can be repeated");
+  add_repeated(verb, "--tag", arguments.tags,
+               "send events only for tasks with this tag, as K=V, and without --event for their "
+               "sets; can be repeated")
+      ->option_text("K=V");
   verb.add_flag("--set-tasks", arguments.set_tasks, "also send an event for each task of a set");
-  verb.add_flag("--json", arguments.json, "print JSON");
-}
-
-void declare_webhook_replay(CLI::App& verb, WebhookArguments& arguments) {
-  verb.add_option("--created-after", arguments.created_after,
-                  "only events after this time, such as 2026-03-02T09:30:00Z");
-  verb.add_option("--created-before", arguments.created_before, "only events before this time");
-  verb.add_flag("--json", arguments.json, "print JSON");
-}
-
-void declare_webhook_rotation(CLI::App& verb, WebhookArguments& arguments) {
-  verb.add_option("--overlap", arguments.overlap,
-                  "how long the present secret goes on signing, up to 30d; by default 24h, and 0s "
-                  "ends it now")
-      ->type_name("DURATION")
-      ->check(duration_problem);
-  verb.add_flag("--json", arguments.json, "print JSON");
 }
 
 }  // namespace
 
-void add_webhooks(CLI::App& app, Commands& commands) {
-  CLI::App* group =
-      app.add_subcommand("webhooks", "Have a URL called when tasks, sets or learning jobs end");
+void add_webhooks(const Group& root) {
+  const Group webhooks =
+      root.add_group("webhooks", "Have a URL called when tasks, sets or learning jobs end",
+                     {"WEBHOOK", "the webhook's id"});
   auto arguments = std::make_shared<WebhookArguments>();
-  using Run = Result<Exit> (*)(Session&, const WebhookArguments&);
-  const auto add_verb = [&](const char* name, const char* help, Run function) {
-    CLI::App* verb = group->add_subcommand(name, help);
-    commands.push_back({verb, [=](Session& s) { return function(s, *arguments); }});
-    return verb;
-  };
-  const auto add_verb_with_id = [&](const char* name, const char* help, Run function) {
-    CLI::App* verb = add_verb(name, help, function);
-    verb->add_option("id", arguments->id, "the webhook's id")->type_name("WEBHOOK")->required();
-    return verb;
-  };
+  CLI::App* verb =
+      webhooks.add({"create", "Create a webhook and print its secret; it cannot be shown again",
+                    kJson, "https://example.org/hook --event task.failed"},
+                   arguments, create_webhook);
+  declare_new_webhook(*verb, *arguments);
+  webhooks.add({"show", "Show a webhook and its last attempt", kId | kJson}, arguments,
+               show_resource);
+  webhooks.add({"ping", "Send a test event, and print the id of its delivery", kId}, arguments,
+               ping_webhook);
 
-  CLI::App* create_app = add_verb(
-      "create", "Create a webhook and print its secret; it cannot be shown again", create_webhook);
-  declare_new_webhook(*create_app, *arguments);
-  add_verb_with_id("show", "Show a webhook and its last attempt", show_webhook)
-      ->add_flag("--json", arguments->json, "print JSON");
-  add_verb_with_id("ping", "Send a test event, and print the id of its delivery", ping_webhook);
-  CLI::App* deliveries =
-      add_verb_with_id("deliveries", "List pending and recent deliveries", list_deliveries);
-  deliveries->add_option("--status", arguments->status, "list only deliveries with this status")
+  verb = webhooks.add({"deliveries", "List pending and recent deliveries", kId | kList}, arguments,
+                      list_deliveries);
+  verb->add_option("--status", arguments->status, "list only deliveries with this status")
       ->check(CLI::IsMember({"pending", "delivered", "failed"}));
-  declare_list(*deliveries, arguments->list);
-  add_verb_with_id("retry", "Send a delivery again now", retry_delivery)
-      ->add_option("delivery", arguments->delivery, "the delivery's whole id")
-      ->required();
-  add_verb_with_id("enable", "Enable a webhook for as long as your token is valid", enable_webhook);
-  declare_webhook_replay(
-      *add_verb_with_id("replay", "Send the pending and failed deliveries again now",
-                        replay_deliveries),
-      *arguments);
-  add_verb_with_id("set-url", "Change a webhook's URL, and enable it with your token",
-                   set_webhook_url)
-      ->add_option("url", arguments->url, "the URL to post events to")
-      ->required();
-  declare_webhook_rotation(*add_verb_with_id("rotate", "Give a webhook a new secret, and print it",
-                                             rotate_webhook_secret),
-                           *arguments);
-  add_verb_with_id("rm", "Delete a webhook with its deliveries", delete_webhook);
-  add_list(
-      *group, "List webhooks, without their secrets", commands,
-      [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) {
-        return print_list(s, "/webhooks", arguments->list, kWebhookColumns);
-      });
+
+  verb = webhooks.add({"retry", "Send a delivery again now", kId, "$DELIVERY_ID"}, arguments,
+                      retry_delivery);
+  verb->add_option("delivery", arguments->delivery, "the delivery's whole id")->required();
+  webhooks.add({"enable", "Enable a webhook for as long as your token is valid", kId}, arguments,
+               enable_webhook);
+
+  verb = webhooks.add({"replay", "Send the pending and failed deliveries again now", kId | kJson},
+                      arguments, replay_deliveries);
+  verb->add_option("--created-after", arguments->created_after,
+                   "only events after this time, such as 2026-03-02T09:30:00Z")
+      ->option_text("TIME");
+  verb->add_option("--created-before", arguments->created_before, "only events before this time")
+      ->option_text("TIME");
+
+  verb = webhooks.add({"set-url", "Change a webhook's URL, and enable it with your token", kId,
+                       "https://example.org/hook"},
+                      arguments, set_webhook_url);
+  verb->add_option("url", arguments->url, "the URL to post events to")->required();
+
+  verb = webhooks.add(
+      {"rotate", "Give a webhook a new secret, and print it", kId | kJson, "--overlap 1h"},
+      arguments, rotate_webhook_secret);
+  add_duration(
+      *verb, "--overlap", arguments->overlap,
+      "how long the present secret goes on signing, up to 30d; by default 24h, and 0s ends it now");
+
+  webhooks.add({"rm", "Delete a webhook with its deliveries", kId}, arguments, remove_resource);
+  webhooks.add_list("List webhooks, without their secrets", arguments,
+                    list_resources(kWebhookColumns));
 }
 
 }  // namespace vcp::cli

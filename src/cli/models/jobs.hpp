@@ -5,7 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "commands/command.hpp"
+#include "api/session.hpp"
+#include "base/exit.hpp"
 #include "preparation.hpp"
 #include "sets/set_results.hpp"
 

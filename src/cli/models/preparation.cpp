@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "api/modules.hpp"
 #include "base/output/warning.hpp"
-#include "commands/modules.hpp"
 #include "models/finding/layout.hpp"
 #include "tasks/task_files.hpp"
 #include "vcp/base/try.hpp"

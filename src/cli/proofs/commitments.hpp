@@ -3,21 +3,15 @@
 
 #include <CLI/CLI.hpp>
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 
-#include "commands/command.hpp"
 #include "salts.hpp"
 #include "vcp/wasm2r1cs/call.hpp"
 
 // Commitments to private arguments, which are created before a proof and checked against it.
 
 namespace vcp::cli {
-
-/// Declares a flag that is set even by an empty value, so that an unset shell variable is noticed.
-CLI::Option* add_text(CLI::App& verb, const std::string& name, std::optional<std::string>& value,
-                      const std::string& help);
 
 void declare_salt(CLI::App& verb, SaltArguments& arguments);
 
@@ -45,8 +39,5 @@ class ExpectedCommitment {
   std::size_t index_ = 0;
   std::size_t signals_ = 0;
 };
-
-/// Declares `vcp proofs commit`.
-void add_commit(CLI::App& proofs, Commands& commands);
 
 }  // namespace vcp::cli

@@ -3,7 +3,8 @@
 
 #include <string>
 
-#include "commands/command.hpp"
+#include "api/session.hpp"
+#include "base/exit.hpp"
 #include "commitments.hpp"
 #include "tasks/submission.hpp"
 

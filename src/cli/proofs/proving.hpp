@@ -1,16 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "commands/command.hpp"
+#include "vcp/circom/witness.hpp"
 #include "vcp/wasm/compiler.hpp"
 
 namespace vcp::cli {
 
-/// Declares `vcp proofs witness` and `vcp proofs prove`.
-void add_proving(CLI::App& proofs, Commands& commands, const wasm::CompilerProgram& compiler);
+inline constexpr std::size_t kMaxWitnessBytes = std::size_t{4} << 30;
+
+/// The file of a program that computes witnesses, and the limits that it runs with.
+struct WitnessCalculator {
+  std::string path;
+  std::uint64_t seconds = 600;
+  std::uint64_t memory_mb = 2048;
+};
+
+[[nodiscard]] Result<circom::Witness> run_calculator(const WitnessCalculator& calculator,
+                                                     std::string_view inputs,
+                                                     const wasm::CompilerProgram& program);
 
 /// Returns whether `zkey` can prove the witness that `calculator` computes for `inputs`, which
 /// shows that both files belong to the same circuit. Fails if the witness cannot be computed.

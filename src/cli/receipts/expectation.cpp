@@ -13,7 +13,6 @@
 #include "expected_limits.hpp"
 #include "files.hpp"
 #include "folder.hpp"
-#include "proofs/commitments.hpp"
 #include "tasks/task_files.hpp"
 #include "trust.hpp"
 #include "vcp/base/file_list.hpp"
@@ -82,9 +81,11 @@ void declare_expected_call(CLI::App& verb, ExpectationArguments& asked) {
       ->check(check_json_option);
   verb.add_option("--argv,ARGS", asked.argv,
                   "the program's arguments; put any that begin with - after --")
+      ->option_text("ARG")
       ->check(check_utf8)
       ->allow_extra_args(false);
   verb.add_option("--env", asked.env, "an environment variable, as K=V; can be repeated")
+      ->option_text("K=V")
       ->check(is_pair)
       ->check(check_utf8)
       ->allow_extra_args(false);
@@ -92,6 +93,7 @@ void declare_expected_call(CLI::App& verb, ExpectationArguments& asked) {
       verb.add_option("--input", asked.input, "file with the input, or - for standard input")
           ->type_name("FILE");
   verb.add_option("--inputs", asked.inputs, "JSON that was used as the input")
+      ->option_text("JSON")
       ->check(check_json_option)
       ->excludes(input);
   declare_files(verb, asked.files);
@@ -109,6 +111,7 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
   };
   verb.add_option("--verify", asked.verify,
                   "the requested verification, as a mode or a JSON object")
+      ->option_text("MODE")
       ->type_name("{none,quorum,refereed,recheck,auto,proof}")
       ->check(is_verification);
   add_count(verb, "--gas", asked.gas, "the task's instruction limit");
@@ -231,8 +234,11 @@ Result<> write_expected_result(json::Writer& writer, const ExpectationArguments&
 }  // namespace
 
 void declare_expectation(CLI::App& verb, ExpectationArguments& arguments) {
+  begin_options(verb, "The expected call");
   declare_expected_call(verb, arguments);
+  begin_options(verb, "The expected settings");
   declare_expected_terms(verb, arguments);
+  begin_options(verb, "The expected result");
   verb.add_option("--output", arguments.output,
                   "file with the output that you received, or - for standard input")
       ->type_name("FILE");

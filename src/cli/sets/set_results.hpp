@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <CLI/CLI.hpp>
 #include <cstdint>
 #include <set>
 #include <string>
 
 #include "api/responses.hpp"
 #include "api/session.hpp"
-#include "commands/command.hpp"
+#include "base/exit.hpp"
 #include "items.hpp"
 
 namespace vcp::cli {

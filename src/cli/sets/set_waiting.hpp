@@ -5,7 +5,7 @@
 
 #include "api/responses.hpp"
 #include "api/session.hpp"
-#include "commands/command.hpp"
+#include "base/exit.hpp"
 
 namespace vcp::cli {
 

@@ -327,13 +327,4 @@ Placeholders find_placeholders(std::string_view text, const Parameters& paramete
   return found;
 }
 
-std::string describe(const Parameters& parameters, std::uint64_t index) {
-  std::string text = "task " + std::to_string(index);
-  for (const auto& [name, value] : parameters) {
-    text += &value == &parameters.front().second ? " (" : ", ";
-    text += name + "=" + value;
-  }
-  return parameters.empty() ? text : text + ")";
-}
-
 }  // namespace vcp::cli

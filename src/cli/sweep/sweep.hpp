@@ -14,9 +14,6 @@
 /// Expands one submission into the tasks of a parameter sweep.
 namespace vcp::cli {
 
-/// Pairs of parameter names and values.
-using Parameters = std::vector<std::pair<std::string, std::string>>;
-
 /// The Cartesian product of parameter lists, with a task for each combination. The last list varies
 /// fastest.
 class Combinations {
@@ -74,8 +71,5 @@ struct Placeholders {
 
 /// Finds the placeholders that fill_in() would replace in `text`.
 [[nodiscard]] Placeholders find_placeholders(std::string_view text, const Parameters& parameters);
-
-/// Describes a task for messages, such as "task 7 (alpha=0.1, file=north.csv)".
-[[nodiscard]] std::string describe(const Parameters& parameters, std::uint64_t index);
 
 }  // namespace vcp::cli

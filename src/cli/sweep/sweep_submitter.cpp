@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
+#include "api/modules.hpp"
 #include "api/responses.hpp"
 #include "base/files/files.hpp"
 #include "base/output/warning.hpp"
-#include "commands/modules.hpp"
 #include "sets/creation.hpp"
 #include "sweep_checks.hpp"
 #include "sweep_files.hpp"

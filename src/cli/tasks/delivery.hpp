@@ -5,7 +5,7 @@
 #include <string>
 
 #include "api/session.hpp"
-#include "commands/command.hpp"
+#include "base/exit.hpp"
 
 namespace vcp::cli {
 

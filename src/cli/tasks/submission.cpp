@@ -171,13 +171,13 @@ Json::object_t verification_of(const Submission& submission) {
 }  // namespace
 
 void declare(CLI::App& app, Submission& task) {
-  auto* module = app.add_option("module", task.module,
-                                "WebAssembly file, binary or text, or a module's name or id")
-                     ->type_name("FILE");
-  app.add_option("--argv,ARGS", task.argv,
-                 "the program's arguments; put any that begin with - after --")
-      ->check(check_utf8)
-      ->allow_extra_args(false);
+  begin_options(app, "Program and input");
+  auto* module = add_path(app, "module", task.module,
+                          "WebAssembly file, binary or text, or a module's name or id");
+  add_repeated(app, "--argv,ARGS", task.argv,
+               "the program's arguments; put any that begin with - after --")
+      ->option_text("ARG")
+      ->check(check_utf8);
   app.add_option("--circuit", task.circuit,
                  "prove the input with this circuit, instead of running a module")
       ->type_name("CIRCUIT")
@@ -194,31 +194,42 @@ void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb, bo
 }
 
 void declare_options(CLI::App& app, Submission& task) {
-  auto* input = app.add_option("--input", task.input,
-                               "file to use as the program's input, or - for standard input")
-                    ->type_name("FILE");
-  app.add_option("--inputs", task.inputs, "JSON to use as the program's input")->excludes(input);
+  begin_options(app, "Program and input");
+  auto* input = add_path(app, "--input", task.input,
+                         "file to use as the program's input, or - for standard input");
+  app.add_option("--inputs", task.inputs, "JSON to use as the program's input")
+      ->option_text("JSON")
+      ->excludes(input);
   app.add_option("--function", task.function, "exported function to call")->check(check_utf8);
   app.add_option("--args", task.args, "JSON array of the function's arguments")->type_name("JSON");
   auto add_list = [&app](const char* name, std::vector<std::string>& list, const char* help) {
-    app.add_option(name, list, help)->check(check_utf8)->allow_extra_args(false);
+    return add_repeated(app, name, list, help)->check(check_utf8);
   };
-  add_list("--env", task.env, "an environment variable for the program, as K=V; can be repeated");
+  add_list("--env", task.env, "an environment variable for the program, as K=V; can be repeated")
+      ->option_text("K=V");
+  add_count(app, "--seed", task.seed,
+            "seed for the program's random numbers (default: the task's id, or 0 with --reuse)");
+  begin_options(app, "Verification");
   app.add_option("--verify", task.verify, "how the result is verified, as a mode or a JSON object")
+      ->option_text("MODE")
       ->type_name("{none,quorum,refereed,recheck,auto}");
+  begin_options(app, "Limits");
   add_gas(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
   add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");
   add_count(app, "--output-bytes", task.output_bytes, "limit on the output, in bytes");
+  add_seconds(app, "--max-time-sec", task.max_time_sec,
+              "time limit, in seconds or like 12h (default: " +
+                  std::to_string(task.default_time_sec) + ", or 30d with --checkpoints)");
+  begin_options(app, "Files");
   add_list("--file-from", task.files_from,
            "[NAME=]TASK/PATH for a file that another task writes under /out, NAME=SET/INDEX/PATH "
-           "for a task of a set, or no /PATH for all files; can be repeated");
+           "for a task of a set, or no /PATH for all files; can be repeated")
+      ->option_text("SOURCE");
   add_count(app, "--out-mb", task.out_mb,
             "keep the files that the program writes under /out, up to this many MiB")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{16} << 10));
   declare_scratch(app, task.scratch_mb, task.dev_null);
-  add_seconds(app, "--max-time-sec", task.max_time_sec,
-              "time limit, in seconds or like 12h (default: " +
-                  std::to_string(task.default_time_sec) + ", or 30d with --checkpoints)");
+  begin_options(app, "Long runs");
   app.add_flag("--checkpoints", task.checkpoints,
                "save the program's state about every ten minutes, so that it survives its node and "
                "can run for 30 days");
@@ -231,13 +242,15 @@ void declare_options(CLI::App& app, Submission& task) {
   app.add_flag("--keep-state", task.keep_state,
                "keep the state of every segment, so that each can be replayed")
       ->needs(segments);
+  begin_options(app, "Choice of nodes");
   add_count(app, "--nodes", task.nodes, "run on this many nodes in parallel")
       ->capture_default_str();
   app.add_flag("--gpu", task.gpu, "only on nodes with a GPU");
   add_list("--region", task.regions, "only on nodes in this region; can be repeated");
   app.add_option("--node-type", task.node_type, "only on nodes of this type")
       ->type_name("{compute,gateway,storage,validator,any}");
-  add_list("--label", task.labels, "only on nodes with this label, as K=V; can be repeated");
+  add_list("--label", task.labels, "only on nodes with this label, as K=V; can be repeated")
+      ->option_text("K=V");
   app.add_option("--min-health", task.min_health, "only on nodes with at least this health score");
   app.add_option("--min-bandwidth-mbps", task.min_bandwidth_mbps,
                  "only on nodes with at least this bandwidth");
@@ -247,19 +260,22 @@ void declare_options(CLI::App& app, Submission& task) {
                  "only on nodes with at least this much memory");
   app.add_option("--strategy", task.strategy, "how nodes are chosen")
       ->type_name("{weighted,round_robin,least_loaded,latency_aware,spread}");
+  begin_options(app, "Scheduling");
   add_count(app, "--priority", task.priority, "priority from 0 to 9; higher runs first")
       ->check(CLI::Range(0, 9));
   add_count(app, "--max-retries", task.max_retries, "maximum number of times to retry the task");
-  app.add_option("--name", task.name, "a name to find the task by")->check(check_utf8);
-  add_list("--tag", task.tags, "a tag to find the task by, as K=V; can be repeated");
-  add_list("--after", task.after, "wait for this task or set to end first; can be repeated");
-  app.add_option("--after-failure", task.after_failure,
-                 "what to do if a task or set given with --after does not complete")
-      ->type_name("{cancel,run}");
-  add_count(app, "--seed", task.seed,
-            "seed for the program's random numbers (default: the task's id, or 0 with --reuse)");
   app.add_flag("--reuse", task.reuse,
                "reuse the result of an identical task that has already completed");
+  add_list("--after", task.after, "wait for this task or set to end first; can be repeated")
+      ->option_text("ID");
+  app.add_option("--after-failure", task.after_failure,
+                 "what to do if a task or set given with --after does not complete")
+      ->option_text("ACTION")
+      ->type_name("{cancel,run}");
+  begin_options(app, "Naming");
+  app.add_option("--name", task.name, "a name to find the task by")->check(check_utf8);
+  add_list("--tag", task.tags, "a tag to find the task by, as K=V; can be repeated")
+      ->option_text("K=V");
 }
 
 Result<> check(const Submission& submission) {
@@ -328,6 +344,15 @@ std::string submission_body(const Submission& submission, const std::string& mod
              Json::object_t(submission.parameters.begin(), submission.parameters.end()));
   add_if_set(body, "salt", submission.salt);
   return to_text(std::move(body));
+}
+
+std::string describe(const Parameters& parameters, std::uint64_t index) {
+  std::string text = "task " + std::to_string(index);
+  for (const auto& [name, value] : parameters) {
+    text += &value == &parameters.front().second ? " (" : ", ";
+    text += name + "=" + value;
+  }
+  return parameters.empty() ? text : text + ")";
 }
 
 }  // namespace vcp::cli

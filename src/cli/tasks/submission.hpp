@@ -17,6 +17,12 @@ namespace vcp::cli {
 /// The default for `--out-mb` when `--out` is given.
 inline constexpr std::uint64_t kDefaultOutMb = 1024;
 
+/// The names and values of the parameters of a task in a set.
+using Parameters = std::vector<std::pair<std::string, std::string>>;
+
+/// Describes a task of a set for messages, such as "task 7 (alpha=0.1, file=north.csv)".
+[[nodiscard]] std::string describe(const Parameters& parameters, std::uint64_t index);
+
 /// The task options of `vcp submit`. The server chooses defaults for any that are not set.
 struct Submission {
   std::string module = {};   ///< a file, a name or an id
@@ -67,7 +73,7 @@ struct Submission {
   // Only for tasks in a set.
   std::string set_id = {};
   std::optional<std::uint64_t> set_index = {};
-  std::vector<std::pair<std::string, std::string>> parameters = {};
+  Parameters parameters = {};
 
   [[nodiscard]] bool has_checkpoints() const { return checkpoints || checkpoint_gas.has_value(); }
 };

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "commands/command.hpp"
+#include "base/exit.hpp"
 #include "vcp/base/result.hpp"
 
 // The circuit and proof commands take several files, in a different order than snarkjs does.

@@ -4,14 +4,13 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <memory>
 #include <optional>
 #include <set>
 #include <thread>
 
-#include "api/print.hpp"
 #include "base/files/temporary_folder.hpp"
 #include "base/json/exact.hpp"
+#include "commands/command.hpp"
 #include "fl.hpp"
 #include "receipts/trust.hpp"
 #include "vcp/base/system/file_hash.hpp"
@@ -25,8 +24,7 @@ namespace {
 
 constexpr const char* kReceiptsOnlyAdvice = "; --receipts-only checks everything else";
 
-struct AuditArguments {
-  std::string id;
+struct AuditArguments : CommonArguments {
   std::optional<std::uint64_t> round;
   std::string model;
   bool receipts_only = false;
@@ -175,20 +173,20 @@ Result<Exit> audit_job(Session& session, const AuditArguments& arguments) {
 
 }  // namespace
 
-void add_fl_audit(CLI::App& group, Commands& commands) {
+void add_fl_audit(const Group& jobs) {
   auto arguments = std::make_shared<AuditArguments>();
-  CLI::App* verb = add_fl_verb(
-      group, "audit", "Check the receipts of a job's rounds, and recompute them", arguments->id);
+  CLI::App* verb = jobs.add({"audit", "Check the receipts of a job's rounds, and recompute them",
+                             kId, "--key log.key --model final.safetensors"},
+                            arguments, audit_job);
   verb->add_option("--round", arguments->round, "check only this round (default: all)")
       ->check(CLI::Range(1, 100'000));
-  verb->add_option("--model", arguments->model,
-                   "a file that must be the model that the last checked round produced")
-      ->type_name("FILE");
+  add_path(*verb, "--model", arguments->model,
+           "a file that must be the model that the last checked round produced");
   verb->add_flag("--receipts-only", arguments->receipts_only,
                  "do not recompute, which needs a job with keep_updates");
+  begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
-  commands.push_back({verb, [arguments](Session& s) { return audit_job(s, *arguments); }});
 }
 
 }  // namespace vcp::cli

@@ -2,9 +2,7 @@
 #include "fl.hpp"
 
 #include <array>
-#include <memory>
 
-#include "api/print.hpp"
 #include "api/responses.hpp"
 #include "base/files/files.hpp"
 #include "base/output/warning.hpp"
@@ -19,17 +17,14 @@ namespace {
 constexpr std::size_t kMaxJobBytes = 1 << 20;
 constexpr std::size_t kMaxModelBytes = std::size_t{4} << 30;
 
-struct FlArguments {
-  std::string id;
+struct FlArguments : CommonArguments {
   std::string file;
   std::string model;
   std::string state;
   std::uint64_t round = 0;
   std::uint64_t rounds = 0;
-  ListArguments list;
   bool clients = false;
   bool best = false;
-  bool json = false;
 };
 
 // --- create
@@ -54,7 +49,7 @@ Result<std::string> start(Session& session, const std::string& id, const std::st
   return started;
 }
 
-Result<Exit> create(Session& session, const FlArguments& arguments) {
+Result<Exit> create_job(Session& session, const FlArguments& arguments) {
   VCP_TRY_ASSIGN(const auto body, read_json_file(arguments.file, kMaxJobBytes));
   std::string model;
   if (!arguments.model.empty()) {
@@ -77,7 +72,7 @@ Result<Exit> create(Session& session, const FlArguments& arguments) {
 // --- model
 
 Result<Exit> save_model(Session& session, const FlArguments& arguments) {
-  std::string target = fl_job_path(arguments.id) + "/model";
+  std::string target = arguments.path() + "/model";
   if (arguments.round > 0) target += "?round=" + std::to_string(arguments.round);
   if (arguments.best) target += "?best=true";
   return save(session, std::move(target), arguments.file);
@@ -87,7 +82,7 @@ Result<Exit> save_model(Session& session, const FlArguments& arguments) {
 
 Result<Exit> save_metrics(Session& session, const FlArguments& arguments) {
   const char* const resource = arguments.clients ? "/metrics?clients=true" : "/metrics";
-  return save(session, fl_job_path(arguments.id) + resource, arguments.file);
+  return save(session, arguments.path() + resource, arguments.file);
 }
 
 constexpr auto kFlClientColumns = std::to_array<Column>({
@@ -99,23 +94,18 @@ constexpr auto kFlClientColumns = std::to_array<Column>({
 });
 
 Result<Exit> list_fl_clients(Session& session, const FlArguments& arguments) {
-  return print_list(session, fl_job_path(arguments.id) + "/clients", arguments.list,
-                    kFlClientColumns);
+  return print_list(session, arguments.path() + "/clients", arguments.list, kFlClientColumns);
 }
 
-void add_fl_reports(CLI::App& fl, Commands& commands) {
+void add_fl_reports(const Group& jobs) {
   auto arguments = std::make_shared<FlArguments>();
-  CLI::App* metrics = add_fl_verb(
-      fl, "metrics", "Export a job's training and evaluation metrics as CSV", arguments->id);
-  metrics->add_flag("--clients", arguments->clients, "include each client's values");
-  metrics->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
-      ->type_name("FILE");
-  commands.push_back({metrics, [arguments](Session& s) { return save_metrics(s, *arguments); }});
-
-  CLI::App* clients =
-      add_fl_verb(fl, "clients", "List a job's clients and how often each counted", arguments->id);
-  declare_list(*clients, arguments->list);
-  commands.push_back({clients, [arguments](Session& s) { return list_fl_clients(s, *arguments); }});
+  CLI::App* verb = jobs.add(
+      {"metrics", "Export a job's training and evaluation metrics as CSV", kId, "-o metrics.csv"},
+      arguments, save_metrics);
+  verb->add_flag("--clients", arguments->clients, "include each client's values");
+  add_path(*verb, "-o,--file", arguments->file, "write to this file instead of standard output");
+  jobs.add({"clients", "List a job's clients and how often each counted", kId | kList}, arguments,
+           list_fl_clients);
 }
 
 // --- pause, resume, stop and extend
@@ -123,27 +113,24 @@ void add_fl_reports(CLI::App& fl, Commands& commands) {
 Result<Exit> control_job(Session& session, const FlArguments& arguments, const std::string& verb) {
   const std::string body =
       verb == "extend" ? R"({"rounds":)" + std::to_string(arguments.rounds) + "}" : "{}";
-  const auto response =
-      session.post(fl_job_path(arguments.id) + "/" + verb, body, "application/json");
+  const auto response = session.post(arguments.path() + "/" + verb, body, "application/json");
   if (!response || arguments.json) return print_object(response, arguments.json);
   VCP_TRY_ASSIGN(const auto job, parse_response<JobInfo>(*response));
   for (const std::string& warning : job.warnings) print_warning(warning);
   return print(progress_of(job) + "\n");
 }
 
-void add_fl_controls(CLI::App& fl, Commands& commands) {
+void add_fl_controls(const Group& jobs) {
   auto arguments = std::make_shared<FlArguments>();
-  const auto add = [&](const char* name, const char* help) {
-    CLI::App* verb = add_fl_verb(fl, name, help, arguments->id);
-    verb->add_flag("--json", arguments->json, "print JSON");
-    commands.push_back(
-        {verb, [arguments, name](Session& s) { return control_job(s, *arguments, name); }});
-    return verb;
+  const auto add = [&](const char* name, const char* summary, const char* example = "") {
+    return jobs.add(
+        {name, summary, kId | kJson, example}, arguments,
+        [name](Session& s, const FlArguments& given) { return control_job(s, given, name); });
   };
   add("pause", "Pause a job and keep the updates that it has");
   add("resume", "Continue a paused job");
   add("stop", "Complete a job now and keep its model");
-  add("extend", "Give a job more rounds, even if it has completed")
+  add("extend", "Give a job more rounds, even if it has completed", "--rounds 200")
       ->add_option("--rounds", arguments->rounds,
                    "the new total, including the rounds that are done")
       ->required();
@@ -163,69 +150,49 @@ constexpr auto kJobColumns = std::to_array<Column>({
     {"AGE", "/created_at", as_age},
 });
 
-Result<Exit> list(Session& session, const FlArguments& arguments) {
-  std::string target = "/fl/jobs";
-  if (!arguments.state.empty()) target += "?state=" + client::percent_encode(arguments.state);
+Result<Exit> list_jobs(Session& session, const FlArguments& arguments) {
+  const std::string target = "/fl/jobs" + query_of({{"state", arguments.state}});
   return print_list(session, target, arguments.list, kJobColumns);
+}
+
+void declare_job_filters(CLI::App& verb, FlArguments& arguments) {
+  verb.add_option("--state", arguments.state, "only jobs in this state")
+      ->check(CLI::IsMember({"waiting", "running", "paused", "completed"}));
 }
 
 }  // namespace
 
 std::string fl_job_path(std::string_view id) { return "/fl/jobs/" + client::percent_encode(id); }
 
-CLI::App* add_fl_verb(CLI::App& fl, const char* name, const char* help, std::string& id) {
-  CLI::App* verb = fl.add_subcommand(name, help);
-  verb->add_option("id", id, "the job")->type_name("JOB")->required();
-  return verb;
-}
-
-void add_fl(CLI::App& app, Commands& commands) {
-  CLI::App* fl = app.add_subcommand("fl", "Train models with federated learning");
+void add_fl(const Group& root) {
+  const Group jobs =
+      root.add_group("fl", "Train models with federated learning", {"JOB", "the job"});
   auto arguments = std::make_shared<FlArguments>();
-  auto add_verb = [fl, arguments](const char* name, const char* help) {
-    return add_fl_verb(*fl, name, help, arguments->id);
-  };
 
-  CLI::App* create_app = fl->add_subcommand("create", "Create a job and print its id");
-  create_app
-      ->add_option("FILE", arguments->file,
+  CLI::App* verb = jobs.add(
+      {"create", "Create a job and print its id", kJson, "job.json --model initial.safetensors"},
+      arguments, create_job);
+  verb->add_option("FILE", arguments->file,
                    "JSON file with a request body for POST /fl/jobs, or - for standard input")
       ->required();
-  create_app->add_option("--model", arguments->model,
-                         "file with the initial model, which starts the job");
-  create_app->add_flag("--json", arguments->json, "print JSON");
-  commands.push_back({create_app, [arguments](Session& s) { return create(s, *arguments); }});
+  verb->add_option("--model", arguments->model,
+                   "file with the initial model, which starts the job");
 
-  CLI::App* status_app = add_verb("status", "Show a job");
-  status_app->add_flag("--json", arguments->json, "print JSON");
-  commands.push_back({status_app, [arguments](Session& s) {
-                        return print_object(s.get(fl_job_path(arguments->id)), arguments->json);
-                      }});
+  jobs.add({"status", "Show a job", kId | kJson}, arguments, show_resource);
+  add_fl_watch(jobs);
 
-  add_fl_watch(*fl, commands);
+  verb = jobs.add({"model", "Download a job's global model", kId, "-o final.safetensors"},
+                  arguments, save_model);
+  verb->add_option("--round", arguments->round,
+                   "download the model that this round starts from (default: the latest)");
+  verb->add_flag("--best", arguments->best, "download the model that keep_best has chosen")
+      ->excludes("--round");
+  add_path(*verb, "-o,--file", arguments->file, "write to this file instead of standard output");
 
-  CLI::App* model_app = add_verb("model", "Download a job's global model");
-  CLI::Option* round =
-      model_app->add_option("--round", arguments->round,
-                            "download the model that this round starts from (default: the latest)");
-  model_app->add_flag("--best", arguments->best, "download the model that keep_best has chosen")
-      ->excludes(round);
-  model_app
-      ->add_option("-o,--file", arguments->file, "write to this file instead of standard output")
-      ->type_name("FILE");
-  commands.push_back({model_app, [arguments](Session& s) { return save_model(s, *arguments); }});
-
-  add_fl_reports(*fl, commands);
-  add_fl_controls(*fl, commands);
-  add_fl_audit(*fl, commands);
-
-  auto declare_filter = [arguments](CLI::App& verb) {
-    verb.add_option("--state", arguments->state, "only jobs in this state")
-        ->check(CLI::IsMember({"waiting", "running", "paused", "completed"}));
-    declare_list(verb, arguments->list);
-  };
-  add_list(*fl, "List jobs, newest first", commands, declare_filter,
-           [arguments](Session& s) { return list(s, *arguments); });
+  add_fl_reports(jobs);
+  add_fl_controls(jobs);
+  add_fl_audit(jobs);
+  jobs.add_list("List jobs, newest first", arguments, list_jobs, declare_job_filters);
 }
 
 }  // namespace vcp::cli

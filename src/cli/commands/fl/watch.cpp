@@ -5,11 +5,10 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <memory>
 #include <thread>
 
-#include "api/print.hpp"
 #include "base/output/curve.hpp"
+#include "commands/command.hpp"
 #include "fl.hpp"
 #include "vcp/base/text/append.hpp"
 #include "vcp/base/text/plain_text.hpp"
@@ -24,8 +23,7 @@ constexpr std::size_t kCurveHeight = 10;
 constexpr std::chrono::seconds kJobRefresh{1};
 constexpr std::string_view kClippedMark = "  (clipped)";
 
-struct FlWatchArguments {
-  std::string id;
+struct FlWatchArguments : CommonArguments {
   std::string metric;
 };
 
@@ -164,7 +162,7 @@ std::string news(const TrainingView& training, bool on_terminal) {
 }
 
 /// Follows a job until it completes or pauses. Shows a chart on a terminal, or a line per round.
-Result<Exit> watch(Session& session, const FlWatchArguments& arguments) {
+Result<Exit> watch_job(Session& session, const FlWatchArguments& arguments) {
   const bool on_terminal = isatty(STDOUT_FILENO) != 0;
   TrainingView training;
   training.metric = arguments.metric;
@@ -190,13 +188,13 @@ std::string progress_of(const JobInfo& job) {
   return line;
 }
 
-void add_fl_watch(CLI::App& fl, Commands& commands) {
+void add_fl_watch(const Group& jobs) {
   auto arguments = std::make_shared<FlWatchArguments>();
-  CLI::App* verb = add_fl_verb(
-      fl, "watch", "Follow a job until it ends; exits with 1 if it pauses or is cut short",
-      arguments->id);
+  CLI::App* verb =
+      jobs.add({"watch", "Follow a job until it ends; exits with 1 if it pauses or is cut short",
+                kId, "--metric loss"},
+               arguments, watch_job);
   verb->add_option("--metric", arguments->metric, "which of the clients' metrics to plot");
-  commands.push_back({verb, [arguments](Session& s) { return watch(s, *arguments); }});
 }
 
 }  // namespace vcp::cli

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
-#include <memory>
 
-#include "api/print.hpp"
 #include "api/responses.hpp"
 #include "base/files/file_kinds.hpp"
 #include "base/files/files.hpp"
@@ -12,7 +10,6 @@
 #include "vcp/client/url.hpp"
 #include "vcp/zk/files.hpp"
 #include "vcp/zk/verify.hpp"
-#include "verify_key.hpp"
 
 namespace vcp::cli {
 
@@ -20,15 +17,12 @@ namespace {
 
 constexpr std::size_t kMaxVerifyingKeyBytes = std::size_t{16} << 20;
 
-struct CircuitArguments {
-  std::string id;
+struct CircuitArguments : CommonArguments {
   std::string key;
   std::string proving_key;
   std::string witness_generator;
   std::string manifest;
-  ListArguments list;
   bool replace = false;
-  bool json = false;
 };
 
 /// Uploads a verification key. Validates it locally first, so that an unsafe key is never sent.
@@ -52,7 +46,7 @@ Result<> upload_circuit_file(Session& session, const std::string& id, std::strin
   return fail(given.error().code, path + ": " + given.error().message);
 }
 
-Result<Exit> add(Session& session, const CircuitArguments& arguments) {
+Result<Exit> add_circuit(Session& session, const CircuitArguments& arguments) {
   const FileArguments files{
       .inputs = {{"KEY", arguments.key, FileKind::verification_key},
                  {"--proving-key", arguments.proving_key, FileKind::zkey},
@@ -90,55 +84,35 @@ constexpr auto kCircuitColumns = std::to_array<Column>({
 
 }  // namespace
 
-void add_circuits(CLI::App& app, Commands& commands) {
-  CLI::App* circuits = app.add_subcommand(
-      "circuits", "Register, list and build the circuits that proofs are verified against");
+void add_circuits(const Group& root) {
+  const Group circuits = root.add_group(
+      "circuits", "Register, list and build the circuits that proofs are verified against",
+      {"CIRCUIT", "the circuit", "9f86d081"});
   auto arguments = std::make_shared<CircuitArguments>();
 
-  CLI::App* add_app = circuits->add_subcommand("add", "Register a circuit and print its id");
-  add_app
-      ->add_option(
+  CLI::App* verb =
+      circuits.add({"add", "Register a circuit and print its id", kJson, "verification_key.json"},
+                   arguments, add_circuit);
+  verb->add_option(
           "key", arguments->key,
           "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
       ->required();
-  add_app
-      ->add_option("--proving-key", arguments->proving_key,
-                   ".zkey file from snarkjs, so that nodes can create proofs")
-      ->type_name("FILE");
-  add_app
-      ->add_option("--witness-generator", arguments->witness_generator,
-                   ".wasm file from circom, or NAME.witness.wasm, so that nodes can create proofs")
-      ->type_name("FILE");
-  add_app
-      ->add_option("--manifest", arguments->manifest,
-                   "NAME.json from vcp circuits compile, so that proofs of calls need no bindings")
-      ->type_name("FILE");
-  add_app
-      ->add_flag("--replace", arguments->replace,
+  add_path(*verb, "--proving-key", arguments->proving_key,
+           ".zkey file from snarkjs, so that nodes can create proofs");
+  add_path(*verb, "--witness-generator", arguments->witness_generator,
+           ".wasm file from circom, or NAME.witness.wasm, so that nodes can create proofs");
+  add_path(*verb, "--manifest", arguments->manifest,
+           "NAME.json from vcp circuits compile, so that proofs of calls need no bindings");
+  verb->add_flag("--replace", arguments->replace,
                  "replace a witness generator and a manifest that were registered by mistake")
       ->needs("--witness-generator")
       ->needs("--manifest");
-  add_app->add_flag("--json", arguments->json, "print JSON");
-  commands.push_back({add_app, [arguments](Session& s) { return add(s, *arguments); }});
 
-  CLI::App* show_app = circuits->add_subcommand("show", "Show a circuit");
-  show_app->add_option("id", arguments->id, "the circuit")->type_name("CIRCUIT")->required();
-  show_app->add_flag("--json", arguments->json, "print JSON");
-  commands.push_back({show_app, [arguments](Session& s) {
-                        const std::string path =
-                            "/circuits/" + client::percent_encode(arguments->id);
-                        return print_object(s.get(path), arguments->json);
-                      }});
+  circuits.add({"show", "Show a circuit", kId | kJson}, arguments, show_resource);
 
-  add_compile(*circuits, commands);
-  add_setup(*circuits, commands);
-  add_verify_key(*circuits, commands);
-  add_list(
-      *circuits, "List circuits", commands,
-      [arguments](CLI::App& verb) { declare_list(verb, arguments->list); },
-      [arguments](Session& s) {
-        return print_list(s, "/circuits", arguments->list, kCircuitColumns);
-      });
+  add_compile(circuits);
+  add_setup(circuits);
+  circuits.add_list("List circuits", arguments, list_resources(kCircuitColumns));
 }
 
 }  // namespace vcp::cli

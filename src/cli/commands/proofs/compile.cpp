@@ -3,9 +3,6 @@
 
 #include "vcp/wasm2r1cs/compile.hpp"
 
-#include <memory>
-
-#include "api/print.hpp"
 #include "base/files/file_kinds.hpp"
 #include "base/files/files.hpp"
 #include "base/files/output_file.hpp"
@@ -49,12 +46,14 @@ Result<Exit> compile(const CompileArguments& arguments) {
 
 }  // namespace
 
-void add_compile(CLI::App& circuits, Commands& commands) {
+void add_compile(const Group& circuits) {
   auto arguments = std::make_shared<CompileArguments>();
   wasm2r1cs::Options& options = arguments->options;
-  CLI::App* verb = circuits.add_subcommand(
-      "compile",
-      "Compile a WebAssembly function to a circuit: NAME.r1cs, NAME.witness.wasm, NAME.json");
+  CLI::App* verb = circuits.add(
+      {"compile",
+       "Compile a WebAssembly function to a circuit: NAME.r1cs, NAME.witness.wasm, NAME.json",
+       kPlain, "loan.wasm --function score --private 0"},
+      arguments, compile);
   verb->add_option("MODULE", arguments->module, "WebAssembly file, binary or text")->required();
   verb->add_option("--function", options.function,
                    "exported function to compile: one that takes integers, or a reactor's run, "
@@ -64,9 +63,8 @@ void add_compile(CLI::App& circuits, Commands& commands) {
                    "zero-based positions of the arguments to keep private, such as 1,2; the proof "
                    "contains only a commitment to them")
       ->delimiter(',');
-  verb->add_option("-o,--output", arguments->out,
-                   "NAME of the output files (default: the function's name)")
-      ->type_name("FILE");
+  add_path(*verb, "-o,--output", arguments->out,
+           "NAME of the output files (default: the function's name)");
   verb->add_option(
           "--max-rounds", options.max_rounds,
           "maximum iterations of a loop whose end depends on the arguments; without this flag, a "
@@ -74,24 +72,17 @@ void add_compile(CLI::App& circuits, Commands& commands) {
       ->check(CLI::Range(1U, 1'000'000U))
       ->each([&options](const std::string&) { options.max_rounds_is_explicit = true; })
       ->capture_default_str();
-  verb->add_option("--input-bytes", options.input_bytes,
-                   "maximum input size of a reactor's run, in bytes")
-      ->check(CLI::Range(0U, 65'536U))
-      ->capture_default_str();
-  verb->add_option("--output-bytes", options.output_bytes,
-                   "maximum output size of a reactor's run, in bytes, if it depends on the input")
-      ->check(CLI::Range(0U, 65'536U))
-      ->capture_default_str();
-  verb->add_option("--max-constraints", options.max_constraints,
-                   "fail if the circuit needs more constraints than this")
-      ->check(CLI::Range(1U, 1U << 26U))
-      ->capture_default_str();
+  add_bounded(*verb, "--input-bytes", options.input_bytes, 0U, 65'536U,
+              "maximum input size of a reactor's run, in bytes");
+  add_bounded(*verb, "--output-bytes", options.output_bytes, 0U, 65'536U,
+              "maximum output size of a reactor's run, in bytes, if it depends on the input");
+  add_bounded(*verb, "--max-constraints", options.max_constraints, 1U, 1U << 26U,
+              "fail if the circuit needs more constraints than this");
   verb->add_option(
           "--revision", options.revision,
           "compiler revision: 1 produces the same circuits as vcp 0.2.0, 2 often smaller ones "
           "(default: 1 if that is sufficient, otherwise 2)")
       ->check(CLI::Range(1U, 2U));
-  commands.push_back(offline_command(verb, [arguments] { return compile(*arguments); }));
 }
 
 }  // namespace vcp::cli

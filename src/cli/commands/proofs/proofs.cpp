@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <iostream>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "api/print.hpp"
 #include "api/responses.hpp"
 #include "base/files/file_kinds.hpp"
 #include "base/files/files.hpp"
@@ -14,7 +12,6 @@
 #include "base/output/warning.hpp"
 #include "commands/command.hpp"
 #include "proofs/commitments.hpp"
-#include "proofs/proving.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/zk/files.hpp"
@@ -25,7 +22,7 @@ namespace {
 
 constexpr std::size_t kMaxFileBytes = std::size_t{256} << 20;
 
-struct ProofArguments {
+struct ProofArguments : CommonArguments {
   std::string key;
   std::string proof;
   std::string statement;
@@ -33,14 +30,7 @@ struct ProofArguments {
   std::vector<std::string> allowed;
   std::optional<std::string> commitment;
   std::string manifest;
-  bool json = false;
 };
-
-/// Reports an unreadable or malformed file, and returns exit code 2.
-Exit unreadable(const Error& error) {
-  std::cerr << "vcp: " << error.message << '\n';
-  return Exit::usage;
-}
 
 /// Adds a verdict to an object, and returns the object's text.
 std::string verdict_json(Json object, const zk::Outcome& outcome) {
@@ -54,7 +44,7 @@ std::string verdict_json(Json object, const zk::Outcome& outcome) {
 /// Prints a verdict and returns its exit code, or 2 if printing fails, so that a lost verdict is
 /// not mistaken for a different one.
 Exit report_verdict(std::string_view text, bool valid) {
-  if (const auto printed = print(text); !printed) return unreadable(printed.error());
+  if (const auto printed = print(text); !printed) return usage_error(printed.error().message);
   return valid ? Exit::success : Exit::failure;
 }
 
@@ -146,20 +136,18 @@ Result<Exit> verify_proof(const ProofArguments& arguments) {
     return batch ? verify_many(arguments, *key, *verifiers)
                  : verify_one(arguments, *key, *verifiers);
   });
-  return verdict ? *verdict : unreadable(verdict.error());
+  return verdict ? *verdict : usage_error(verdict.error().message);
 }
 
-struct GetArguments {
-  std::string task;
+struct GetArguments : CommonArguments {
   std::string proof;
   std::string statement;
 };
 
 /// Prints the proof with which a task was accepted, or saves it as files for `vcp proofs verify`.
 Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
-  VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + arguments.task));
-  if (task.proof_id.empty())
-    return fail(Code::not_found, "task " + arguments.task + " has no proof");
+  VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + arguments.id));
+  if (task.proof_id.empty()) return fail(Code::not_found, "task " + arguments.id + " has no proof");
   if (task.unsafe_development_key) warn_of_development_key();
   const auto evidence = session.get("/proofs/" + task.proof_id);
   if (!evidence || (arguments.proof.empty() && arguments.statement.empty())) {
@@ -175,7 +163,7 @@ Result<Exit> get_proof(Session& session, const GetArguments& arguments) {
   if (!written || arguments.statement.empty()) return to_exit(std::move(written));
   if (!signals.empty()) return to_exit(write_file(arguments.statement, signals, 0666));
   // A zkVM proof has no public signals: its statement is the task's output.
-  return save(session, "/tasks/" + arguments.task + "/output", arguments.statement);
+  return save(session, "/tasks/" + arguments.id + "/output", arguments.statement);
 }
 
 Result<Exit> run_get_proof(Session& session, const GetArguments& arguments) {
@@ -185,53 +173,51 @@ Result<Exit> run_get_proof(Session& session, const GetArguments& arguments) {
   return files.run([&session, &arguments] { return get_proof(session, arguments); });
 }
 
-void add_get(CLI::App& group, Commands& commands) {
-  CLI::App* verb = group.add_subcommand("get", "Print the proof with which a task was accepted");
+void add_get(const Group& proofs) {
   auto arguments = std::make_shared<GetArguments>();
-  verb->add_option("id", arguments->task, "the task")->type_name("TASK")->required();
-  verb->add_option("--proof", arguments->proof, "write the proof to this file instead")
-      ->type_name("FILE");
-  verb->add_option("--public", arguments->statement,
-                   "write the proved statement to this file instead")
-      ->type_name("FILE");
-  commands.push_back({verb, [arguments](Session& s) { return run_get_proof(s, *arguments); }});
+  CLI::App* verb = proofs.add({"get", "Print the proof with which a task was accepted", kId,
+                               "--proof proof.json --public public.json"},
+                              arguments, run_get_proof);
+  add_path(*verb, "--proof", arguments->proof, "write the proof to this file instead");
+  add_path(*verb, "--public", arguments->statement,
+           "write the proved statement to this file instead");
 }
 
 }  // namespace
 
-void add_proofs(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler) {
-  CLI::App* group = app.add_subcommand("proofs", "Create and verify zero-knowledge proofs");
-  CLI::App* verify = group->add_subcommand(
-      "verify", "Verify a proof offline; exits with 0 if valid, 1 if invalid, 2 if unreadable");
+void add_proofs(const Group& root, const wasm::CompilerProgram& compiler) {
+  const Group proofs =
+      root.add_group("proofs", "Create and verify zero-knowledge proofs", {"TASK", "the task"});
   auto arguments = std::make_shared<ProofArguments>();
-  verify
-      ->add_option(
+  CLI::App* verb = proofs.add(
+      {"verify", "Verify a proof offline; exits with 0 if valid, 1 if invalid, 2 if unreadable",
+       kJson, "verification_key.json proof.json public.json"},
+      arguments, verify_proof);
+  verb->add_option(
           "KEY", arguments->key,
           "verification key from snarkjs, gnark or arkworks, or a request body for POST /circuits")
       ->required();
-  verify->add_option("PROOF", arguments->proof, "the proof, or the seal of a receipt");
-  verify->add_option("PUBLIC", arguments->statement,
-                     "the proof's public signals, journal or public values");
+  verb->add_option("PROOF", arguments->proof, "the proof, or the seal of a receipt");
+  verb->add_option("PUBLIC", arguments->statement,
+                   "the proof's public signals, journal or public values");
   CLI::Option* const batch =
-      verify->add_option("--batch", arguments->batch, "JSON file with many proofs for this key")
-          ->type_name("FILE");
+      add_path(*verb, "--batch", arguments->batch, "JSON file with many proofs for this key");
   CLI::Option* const commitment =
-      add_text(*verify, "--commitment", arguments->commitment,
+      add_text(*verb, "--commitment", arguments->commitment,
                "accept the proof only if it has this commitment to the private arguments");
-  CLI::Option* const manifest = verify->add_option(
+  CLI::Option* const manifest = verb->add_option(
       "--manifest", arguments->manifest,
       "NAME.json from vcp circuits compile, used only to locate the commitment. "
       "It is not compared with KEY: to check that they match, compile the module again "
       "and run vcp circuits verify-key and export-key");
   commitment->needs(manifest)->excludes(batch);
   manifest->type_name("FILE")->needs(commitment);
-  verify->add_option("--allow-withdrawn", arguments->allowed,
-                     "accept receipts of a withdrawn release, such as 'risc0 2.0'");
-  verify->add_flag("--json", arguments->json, "print JSON");
-  commands.push_back(offline_command(verify, [arguments] { return verify_proof(*arguments); }));
-  add_get(*group, commands);
-  add_commit(*group, commands);
-  add_proving(*group, commands, compiler);
+  verb->add_option("--allow-withdrawn", arguments->allowed,
+                   "accept receipts of a withdrawn release, such as 'risc0 2.0'")
+      ->option_text("RELEASE");
+  add_get(proofs);
+  add_commit(proofs);
+  add_proving(proofs, compiler);
 }
 
 }  // namespace vcp::cli

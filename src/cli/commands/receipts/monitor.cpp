@@ -6,16 +6,14 @@
 #include <cstdint>
 #include <filesystem>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <string>
 #include <system_error>
 #include <thread>
 
-#include "api/print.hpp"
 #include "base/files/files.hpp"
 #include "base/files/output_file.hpp"
-#include "receipts.hpp"
+#include "commands/command.hpp"
 #include "receipts/changed_key.hpp"
 #include "receipts/trust.hpp"
 #include "vcp/base/try.hpp"
@@ -152,21 +150,20 @@ Result<Exit> monitor_log(Session& session, const MonitorArguments& arguments) {
 
 }  // namespace
 
-void add_receipts_monitor(CLI::App& group, Commands& commands) {
+void add_receipts_monitor(const Group& receipts) {
   const auto arguments = std::make_shared<MonitorArguments>();
-  CLI::App* const verb = group.add_subcommand(
-      "monitor", "Follow the log; exits with 1 if its history is ever changed");
+  CLI::App* verb =
+      receipts.add({"monitor", "Follow the log; exits with 1 if its history is ever changed",
+                    kPlain, "--key log.key --interval 60"},
+                   arguments, monitor_log);
+  begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
-  verb->add_option("--state", arguments->state, "file for the last checkpoint seen")
-      ->type_name("FILE")
+  begin_options(*verb, "Options");
+  add_path(*verb, "--state", arguments->state, "file for the last checkpoint seen")
       ->capture_default_str();
-  verb->add_option("--interval", arguments->interval, "seconds between checks")
-      ->check(CLI::Range(1, 86'400))
-      ->capture_default_str();
+  add_bounded(*verb, "--interval", arguments->interval, 1, 86'400, "seconds between checks");
   verb->add_flag("--once", arguments->once, "check once and exit");
-  commands.push_back(
-      {verb, [arguments](Session& session) { return monitor_log(session, *arguments); }});
 }
 
 }  // namespace vcp::cli

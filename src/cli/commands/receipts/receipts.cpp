@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The `vcp receipts` group and its `get` subcommand.
-#include "receipts.hpp"
-
 #include <cstddef>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "api/print.hpp"
 #include "base/json/exact.hpp"
+#include "commands/command.hpp"
 #include "receipts/trust.hpp"
 #include "tasks/run_segments.hpp"
 #include "vcp/base/json.hpp"
@@ -20,8 +17,7 @@ namespace vcp::cli {
 
 namespace {
 
-struct GetReceiptArguments {
-  std::string task;
+struct GetReceiptArguments : CommonArguments {
   TrustArguments trust;
   bool no_chain = false;
 };
@@ -66,7 +62,7 @@ Result<std::string> task_with_result(Session& session, const std::string& id) {
 Result<Exit> get_receipt(Session& session, const GetReceiptArguments& arguments) {
   const auto policy = read_policy(session, arguments.trust, /*quiet=*/true);
   VCP_TRY(policy);
-  VCP_TRY_ASSIGN(const auto task, task_with_result(session, arguments.task));
+  VCP_TRY_ASSIGN(const auto task, task_with_result(session, arguments.id));
   VCP_TRY_ASSIGN(const auto evidence, fetch_receipt(session, task, arguments.trust, *policy));
   json::Document document;
   VCP_TRY_ASSIGN(const auto object, read(document, evidence));
@@ -91,30 +87,28 @@ Result<Exit> get_receipt(Session& session, const GetReceiptArguments& arguments)
   return printed;
 }
 
-void add_receipts_get(CLI::App& group, Commands& commands) {
+void add_receipts_get(const Group& receipts) {
   const auto arguments = std::make_shared<GetReceiptArguments>();
-  CLI::App* const verb =
-      group.add_subcommand("get", "Print a task's receipt, with proof that it is in the log");
-  verb->add_option("id", arguments->task, "a completed task, or the set id of a run")
-      ->type_name("TASK_OR_RUN")
-      ->required();
+  CLI::App* verb = receipts.add(
+      {"get", "Print a task's receipt, with proof that it is in the log", kId, "> receipt.json"},
+      arguments, get_receipt);
   verb->add_flag("--no-chain", arguments->no_chain,
                  "omit the receipts of the tasks that this one depends on");
+  begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
-  commands.push_back(
-      {verb, [arguments](Session& session) { return get_receipt(session, *arguments); }});
 }
 
 }  // namespace
 
-void add_receipts(CLI::App& app, Commands& commands, const wasm::CompilerProgram& compiler) {
-  CLI::App* const group =
-      app.add_subcommand("receipts", "Get and verify receipts, and monitor their log");
-  add_receipts_get(*group, commands);
-  add_receipts_verify(*group, commands);
-  add_receipts_monitor(*group, commands);
-  add_receipts_replay(*group, commands, compiler);
+void add_receipts(const Group& root, const wasm::CompilerProgram& compiler) {
+  const Group receipts =
+      root.add_group("receipts", "Get and verify receipts, and monitor their log",
+                     {"TASK_OR_RUN", "a completed task, or the set id of a run"});
+  add_receipts_get(receipts);
+  add_receipts_verify(receipts);
+  add_receipts_monitor(receipts);
+  add_receipts_replay(receipts, compiler);
 }
 
 }  // namespace vcp::cli

@@ -4,18 +4,15 @@
 #include <cstddef>
 #include <filesystem>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "api/print.hpp"
 #include "base/files/temporary_folder.hpp"
 #include "base/json/exact.hpp"
-#include "base/options.hpp"
+#include "commands/command.hpp"
 #include "models/finding/replay_files.hpp"
-#include "receipts.hpp"
 #include "receipts/files.hpp"
 #include "receipts/rerun.hpp"
 #include "receipts/trust.hpp"
@@ -33,8 +30,7 @@ namespace {
 constexpr const char* kOtherState =
     "state: the next segment was not given the files that this one left";
 
-struct ReplayArguments {
-  std::string task;
+struct ReplayArguments : CommonArguments {
   TrustArguments trust;
   std::vector<std::string> files;
   std::string model;  ///< a model whose files are added to `files`
@@ -92,13 +88,13 @@ class Replayer {
         program_(program) {}
 
   Result<Exit> replay() {
-    VCP_TRY_ASSIGN(const auto segments, list_segments(session_, arguments_.task));
+    VCP_TRY_ASSIGN(const auto segments, list_segments(session_, arguments_.id));
     return segments.empty() ? replay_task() : replay_run(segments);
   }
 
  private:
   Result<Exit> replay_task() {
-    VCP_TRY_ASSIGN(const auto own, check_with_chain(arguments_.task));
+    VCP_TRY_ASSIGN(const auto own, check_with_chain(arguments_.id));
     const CheckedReceipt& checked = *own;
     if (checked.receipt().find("clock_ns")) {
       print_task_notes(session_, checked.task(), /*or_last=*/true);
@@ -254,39 +250,36 @@ void declare_intervals(CLI::App& verb, IntervalArguments& arguments) {
       add_count(verb, "--interval", arguments.interval,
                 "for a task with checkpoints: replay only this interval, counting from 1")
           ->check(is_given);
-  verb.add_option("--state", arguments.state,
-                  "the state before that interval, or an earlier one; without it, the "
-                  "coordinator's is used, or the earlier intervals are run too")
-      ->type_name("FILE")
+  add_path(verb, "--state", arguments.state,
+           "the state before that interval, or an earlier one; without it, the "
+           "coordinator's is used, or the earlier intervals are run too")
       ->check(is_given)
       ->needs(interval);
-  verb.add_option("--save-state", arguments.save_state,
-                  "save the state after that interval, if it is the same")
-      ->type_name("FILE")
+  add_path(verb, "--save-state", arguments.save_state,
+           "save the state after that interval, if it is the same")
       ->check(is_given)
       ->needs(interval);
 }
 
 }  // namespace
 
-void add_receipts_replay(CLI::App& group, Commands& commands,
-                         const wasm::CompilerProgram& compiler) {
+void add_receipts_replay(const Group& receipts, const wasm::CompilerProgram& compiler) {
   const auto arguments = std::make_shared<ReplayArguments>();
-  CLI::App* const verb = group.add_subcommand(
-      "replay", "Run a task again on this machine, and compare the result with its receipt");
-  verb->add_option("id", arguments->task, "a completed task, or the set id of a run")
-      ->type_name("TASK_OR_RUN")
-      ->required();
+  CLI::App* verb = receipts.add(
+      {"replay", "Run a task again on this machine, and compare the result with its receipt", kId,
+       "--key log.key --file data.csv"},
+      arguments, [&compiler](Session& s, const ReplayArguments& given) {
+        return replay_command(s, given, compiler);
+      });
   declare_files(*verb, arguments->files);
   verb->add_option("--model", arguments->model,
                    "the model of a task from `vcp models`: its name on huggingface.co, its folder "
                    "or its .onnx file");
+  begin_options(*verb, "Long runs");
   declare_intervals(*verb, arguments->intervals);
+  begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);
-  commands.push_back({verb, [arguments, &compiler](Session& session) {
-                        return replay_command(session, *arguments, compiler);
-                      }});
 }
 
 }  // namespace vcp::cli

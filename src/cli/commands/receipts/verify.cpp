@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <iostream>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,10 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/print.hpp"
 #include "base/files/files.hpp"
 #include "base/json/exact.hpp"
-#include "receipts.hpp"
+#include "commands/command.hpp"
 #include "receipts/expectation.hpp"
 #include "receipts/expected_limits.hpp"
 #include "receipts/folder.hpp"
@@ -249,25 +247,26 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
 
 }  // namespace
 
-void add_receipts_verify(CLI::App& group, Commands& commands) {
+void add_receipts_verify(const Group& receipts) {
   const auto arguments = std::make_shared<VerifyReceiptArguments>();
   const auto is_level = [](const std::string& name) {
     return log::parse_assurance(name) ? "" : "is not a verification level";
   };
-  CLI::App* const verb = group.add_subcommand(
-      "verify", "Verify a receipt offline, against what you asked for and what you received");
+  CLI::App* verb = receipts.add(
+      {"verify", "Verify a receipt offline, against what you asked for and what you received",
+       kOffline, "receipt.json --key log.key --module fit.wasm --output result.json"},
+      arguments, verify_saved_receipt);
   verb->add_option("FILE", arguments->file, "a receipt from vcp receipts get")->required();
+  begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);
+  begin_options(*verb, "Options");
   verb->add_option("--at-least", arguments->at_least,
                    "fail if the weakest link is below this verification level")
+      ->option_text("LEVEL")
       ->type_name("{unchecked,quorum,refereed,rechecked,proof}")
       ->check(is_level);
-  verb->add_flag("--json", arguments->json, "print the receipt");
+  add_json(*verb, arguments->json, "print the receipt");
   declare_expectation(*verb, arguments->expectation);
-  commands.push_back(
-      {.app = verb,
-       .run = [arguments](Session& session) { return verify_saved_receipt(session, *arguments); },
-       .is_offline = true});
 }
 
 }  // namespace vcp::cli

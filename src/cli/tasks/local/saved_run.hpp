@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "commands/command.hpp"
+#include "base/exit.hpp"
 #include "vcp/wasm/engine.hpp"
 
 /// `vcp run --checkpoints`: a local run that saves its state in a file, and continues from it.

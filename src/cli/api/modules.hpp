@@ -3,13 +3,17 @@
 
 #include <string>
 
-#include "api/responses.hpp"
-#include "api/session.hpp"
+#include "responses.hpp"
+#include "session.hpp"
 
 namespace vcp::cli {
 
 /// Looks up a module on the server. `module` is a name, an id, an id prefix, or a file in
 /// binary or text form, which is uploaded first.
 [[nodiscard]] Result<ModuleSummary> find_module(Session& session, const std::string& module);
+
+/// Uploads a file in binary or text form, and returns the response. `query` begins with "?".
+[[nodiscard]] Result<std::string> upload_module(Session& session, const std::string& path,
+                                                const std::string& query = "");
 
 }  // namespace vcp::cli
