@@ -48,16 +48,16 @@ const SavedState* address_of(const std::optional<SavedState>& state) {
 
 StretchToRun leased_stretch(const Task& task) {
   const Stretches& stretches = *task.stretches;
-  const bool supplies = stretches.inquiry && stretches.inquiry->needs_state();
+  const bool supplies = stretches.rerun && stretches.rerun->needs_state();
   return {.from = address_of(stretches.verified.state),
-          .until_gas = supplies ? stretches.inquiry->skipped.back().gas : stretches.until_gas,
+          .until_gas = supplies ? stretches.rerun->skipped.back().gas : stretches.until_gas,
           .time_limit_sec = stretch_time_limit_sec(task)};
 }
 
 StretchToRun stretch_to_rerun(const Task& task) {
-  const Inquiry& inquiry = task.stretches->inquiry.value();
-  return {.from = address_of(inquiry.from ? inquiry.from : task.stretches->verified.state),
-          .until_gas = inquiry.until_gas,
+  const StretchRerun& rerun = task.stretches->rerun.value();
+  return {.from = address_of(rerun.from ? rerun.from : task.stretches->verified.state),
+          .until_gas = rerun.until_gas,
           .time_limit_sec = stretch_time_limit_sec(task)};
 }
 
@@ -68,8 +68,8 @@ std::vector<const Payload*> kept_states(const Task& task) {
     if (state && state->file.content) files.push_back(&state->file);
   };
   add(task.stretches->verified.state);
-  if (task.stretches->anchor) add(task.stretches->anchor->state);
-  if (task.stretches->inquiry) add(task.stretches->inquiry->from);
+  if (task.stretches->rollback_point) add(task.stretches->rollback_point->state);
+  if (task.stretches->rerun) add(task.stretches->rerun->from);
   return files;
 }
 

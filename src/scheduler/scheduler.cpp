@@ -6,11 +6,11 @@
 #include "stretches/held_contents.hpp"
 #include "stretches/progress.hpp"
 #include "vcp/base/try.hpp"
+#include "verification/verifier.hpp"
 #include "workflows/copies.hpp"
 #include "workflows/demand.hpp"
 #include "workflows/lifecycle.hpp"
 #include "workflows/placement.hpp"
-#include "workflows/results.hpp"
 #include "workflows/segments.hpp"
 #include "workflows/waits.hpp"
 
@@ -49,33 +49,31 @@ struct Scheduler::Parts {
   Auditor auditor{settings, random, nodes};
 
   Presence presence{settings, clock, nodes, polls};
-  Draws draws{settings, clock, random, queues, nodes, presence};
+  Draws draws{{settings, clock, random, queues, nodes, presence}};
   Credits credits{clock, nodes};
 
-  Candidates candidates{random, queues, nodes, polls, presence, draws};
-  Gangs gangs{settings, clock, nodes, polls, tasks, candidates};
-  Backlog backlog{settings, clock, queues, nodes, tasks, presence, draws, gangs};
+  Candidates candidates{{random, queues, nodes, polls, presence, draws}};
+  Gangs gangs{{settings, clock, nodes, polls, tasks, candidates}};
+  Backlog backlog{{settings, clock, queues, nodes, tasks, presence, draws, gangs}};
   Refusals refusals{clock, nodes, tasks, backlog};
   Dependencies dependencies{successors, sets, tasks, backlog};
   Stragglers stragglers{clock, nodes, sets, tasks};
   Lottery lottery{random, nodes, leases, draws, backlog};
 
-  // clang-format off
-  Placement placement{queues, nodes, tasks, leases, planner, draws, candidates, gangs, backlog,
-                      dependencies};
-  Waits waits{clock, queues, nodes, polls, leases, presence, draws, gangs, backlog, dependencies};
-  Lifecycle lifecycle{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
-                      refusals, dependencies};
+  Placement placement{
+      {queues, nodes, tasks, leases, planner, draws, candidates, gangs, backlog, dependencies}};
+  Waits waits{{clock, queues, nodes, polls, leases, presence, draws, gangs, backlog, dependencies}};
+  Lifecycle lifecycle{{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
+                       refusals, dependencies}};
   Segments segments{sets, tasks, backlog};
   Audits audits{settings, tasks, draws, backlog, auditor};
-  Relay relay{clock, nodes, tasks, judge, draws, backlog, refusals};
-  Inquiries inquiries{clock, nodes, tasks, leases, planner, judge, backlog, audits, lifecycle,
-                      relay};
-  Results results{nodes, tasks, leases, planner, judge, credits, backlog, refusals, files, audits,
-                  lifecycle, segments, inquiries};
-  Copies copies{clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery,
-                results};
-  // clang-format on
+  Relay relay{{clock, nodes, tasks, judge, draws, backlog, refusals}};
+  Inquiries inquiries{
+      {clock, nodes, tasks, leases, planner, judge, backlog, audits, lifecycle, relay}};
+  Verifier verifier{{nodes, tasks, leases, planner, judge, credits, backlog, refusals, files,
+                     audits, lifecycle, segments, inquiries}};
+  Copies copies{
+      {clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery, verifier}};
 
   std::vector<TaskEntry*> restored;  ///< Used only until `start`.
 };
@@ -119,7 +117,7 @@ void Scheduler::start(Time now) {
     parts.copies.restore(*entry);
     if (Refusals::needs_watching(task)) parts.refusals.watch(task.id);
     if (task.status == TaskStatus::verifying) {
-      parts.results.request_verification(task.id);
+      parts.verifier.request_verification(task.id);
     } else if (task.started == 0 && !task.spec->after.is_default()) {
       parts.dependencies.wait(*entry);
     } else {
@@ -278,7 +276,7 @@ TaskPtr Scheduler::begin(Time now, const TaskId& id, TaskFiles files, Lineage li
 }
 
 Result<TaskPtr> Scheduler::report(Time now, const Report& report) {
-  return at(now).results.report(report);
+  return at(now).verifier.report(report);
 }
 
 void Scheduler::take_back(Time now, const Lease& lease) {
@@ -288,7 +286,7 @@ void Scheduler::take_back(Time now, const Lease& lease) {
 void Scheduler::note_late(Time now, const Report& report) { at(now).judge.judge_late(report); }
 
 void Scheduler::verified(Time now, const TaskId& id, const Verdict& verdict) {
-  at(now).results.verified(id, verdict);
+  at(now).verifier.verified(id, verdict);
 }
 
 void Scheduler::touch(Time now, const TaskId& id) {
@@ -315,7 +313,7 @@ std::vector<TaskPtr> Scheduler::continue_runs(Time now) {
 
 /// Decides the tasks whose runs have changed in a way that their last report did not settle.
 void Scheduler::settle() {
-  parts_->results.settle_without_more_runs();
+  parts_->verifier.settle_without_more_runs();
   parts_->copies.settle();
 }
 
@@ -360,7 +358,7 @@ void Scheduler::advance(Time now) {
   parts.credits.advance();
   parts.backlog.advance();
   parts.judge.advance();
-  parts.results.advance();
+  parts.verifier.advance();
   while (auto next = parts.refusals.take_unschedulable()) {
     parts.lifecycle.give_up(next->task, next->reason, std::move(next->detail));
   }
@@ -415,7 +413,7 @@ Changes Scheduler::take_changes(std::uint64_t commit) {
   parts.polls.publish(changes);
   parts.leases.publish(changes);
   parts.dependencies.publish(changes);
-  parts.results.publish(changes);
+  parts.verifier.publish(changes);
   parts.relay.publish(changes);
   return changes;
 }

@@ -6,7 +6,7 @@
 #include <numeric>
 #include <utility>
 
-#include "replication/trust.hpp"
+#include "verification/rules/trust.hpp"
 
 namespace vcp::scheduler {
 namespace {

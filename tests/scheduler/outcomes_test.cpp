@@ -59,7 +59,7 @@ TaskSpec spec_with(const Verification& verification, Feature feature) {
 
 /// Does what an honest coordinator does with a task in verification.
 void verify(Mesh& mesh, const TaskPtr& task, RunStatus truth) {
-  if (task->recheck) return mesh.run_again(task, truth, "truth");
+  if (task->checks.is_rerun_due()) return mesh.run_again(task, truth, "truth");
   Verdict verdict;
   if (task->verification().mode != VerificationMode::proof) {
     verdict.assembled = task->accepted(0)->result;

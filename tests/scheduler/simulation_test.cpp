@@ -141,10 +141,10 @@ class World {
     for (std::uint32_t rank = 0; rank < task.spec->requirements.min_nodes; ++rank) {
       const NodeResult* accepted = task.accepted(rank);
       ASSERT_NE(accepted, nullptr);
-      if (asked.mode == VerificationMode::recheck || task.rechecked) {
+      if (asked.mode == VerificationMode::recheck || task.checks.is_confirmed_by_rerun()) {
         ASSERT_EQ(accepted->result->output_sha256, sha256("truth")) << "a lie passed a recheck";
       }
-      if (asked.mode != VerificationMode::quorum || task.rechecked) continue;
+      if (asked.mode != VerificationMode::quorum || task.checks.is_confirmed_by_rerun()) continue;
       const auto equal = std::ranges::count_if(task.node_results, [&](const NodeResult& answer) {
         return answer.lease.rank == rank && answer.judgement == Judgement::accepted &&
                answer.result->output_sha256 == accepted->result->output_sha256;
@@ -272,7 +272,7 @@ class World {
     for (const std::uint32_t rank : ranks_to_run(*task)) {
       verdict.runs.push_back({.rank = rank, .outcome = RunStatus::ok, .result = truth});
     }
-    if (!task->recheck && task->spec->requirements.min_nodes > 1) {
+    if (!task->checks.is_rerun_due() && task->spec->requirements.min_nodes > 1) {
       verdict.assembled = std::make_shared<const TaskResult>();
     }
     scheduler_->verified(now_, task->id, verdict);

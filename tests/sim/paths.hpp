@@ -55,7 +55,7 @@ enum class Path : std::uint8_t {
   interval_sampled,
   interval_audited,
   task_went_back,
-  inquiry_recovered,
+  rerun_recovered,
 };
 
 inline constexpr auto kPathNames = std::to_array<std::string_view>({
@@ -104,7 +104,7 @@ inline constexpr auto kPathNames = std::to_array<std::string_view>({
     "tasks that went back to an earlier state",
     "checks of intervals recovered",
 });
-static_assert(kPathNames.size() == std::to_underlying(Path::inquiry_recovered) + 1U);
+static_assert(kPathNames.size() == std::to_underlying(Path::rerun_recovered) + 1U);
 
 using PathCounts = std::array<std::size_t, kPathNames.size()>;
 

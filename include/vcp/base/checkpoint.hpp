@@ -23,4 +23,9 @@ void describe(Visitor& visit, Is<Checkpoint> auto& r) {
   visit(r.hash, {.name = "hash", .help = "The hash of the program's state.", .required = true});
 }
 
+/// Returns the least multiple of `step` that is greater than `gas`.
+[[nodiscard]] constexpr std::uint64_t next_multiple(std::uint64_t gas, std::uint64_t step) {
+  return ((gas / step) + 1) * step;
+}
+
 }  // namespace vcp

@@ -121,7 +121,7 @@ struct Replication {
 
 [[nodiscard, gnu::always_inline]] inline Replication replication_of(const Task& task) {
   Replication policy = replication_of(*task.spec, task.plan ? &*task.plan : nullptr);
-  if (task.referee_called && policy.votes()) policy.check = Replication::Check::referee;
+  if (task.checks.is_referee_called() && policy.votes()) policy.check = Replication::Check::referee;
   return policy;
 }
 

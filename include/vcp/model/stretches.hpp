@@ -48,15 +48,15 @@ void describe(Visitor& visit, Is<SavedState> auto& r) {
 }
 
 /// The members that the result of a stretch has beyond those of any other run.
-struct Claim {
-  std::vector<Checkpoint> checkpoints = {};  ///< Those after the state that the run began at.
+struct StretchClaim {
+  std::vector<Checkpoint> checkpoints = {};  ///< The checkpoints after the run's starting state.
   Payload state = {};  ///< If the run is `paused`: the last one's state file, never inline.
 
-  friend bool operator==(const Claim&, const Claim&) = default;
+  friend bool operator==(const StretchClaim&, const StretchClaim&) = default;
 };
 
 template <class Visitor>
-void describe(Visitor& visit, Is<Claim> auto& r) {
+void describe(Visitor& visit, Is<StretchClaim> auto& r) {
   visit(r.checkpoints, r.state);
 }
 
@@ -101,7 +101,7 @@ enum class RerunPurpose : std::uint8_t {
 };
 
 /// The coordinator's run of some intervals of the open claims.
-struct Inquiry {
+struct StretchRerun {
   RerunPurpose purpose = RerunPurpose::check;
   std::uint64_t first = 0;  ///< How many intervals of the claims come before the first to check.
   /// The checkpoints before the next interval to run, on which all open claims agree.
@@ -116,7 +116,7 @@ struct Inquiry {
 };
 
 template <class Visitor>
-void describe(Visitor& visit, Is<Inquiry> auto& r) {
+void describe(Visitor& visit, Is<StretchRerun> auto& r) {
   visit(r.purpose, r.first, r.skipped, r.from, r.log, r.until_gas, r.asked);
 }
 
@@ -128,19 +128,19 @@ struct Stretches {
   std::uint64_t interval_ms = 0;     ///< How long the slowest replica takes for one.
   std::uint32_t started_before = 0;  ///< Task::started when `verified` last grew.
   std::vector<Seat> seats = {};      ///< The nodes for which the next leases wait.
-  std::optional<Inquiry> inquiry = {};
+  std::optional<StretchRerun> rerun = {};
 
   std::vector<NodeId> team = {};  ///< The nodes whose claims were judged last. Sorted.
-  /// Where that team took over. The task returns there if a check convicts all of them.
-  std::optional<VerifiedPart> anchor = {};
+  /// The point at which that team took over. The task returns to it if all of them are wrong.
+  std::optional<VerifiedPart> rollback_point = {};
   std::uint32_t planned_teams = 0;  ///< For `automatic`: how many teams the task has had.
   double wrong = 0;                 ///< For `automatic`: the sum of their plans' risks.
 };
 
 template <class Visitor>
 void describe(Visitor& visit, Is<Stretches> auto& r) {
-  visit(r.verified, r.until_gas, r.interval_ms, r.started_before, r.seats, r.inquiry, r.team,
-        r.anchor, r.planned_teams, r.wrong);
+  visit(r.verified, r.until_gas, r.interval_ms, r.started_before, r.seats, r.rerun, r.team,
+        r.rollback_point, r.planned_teams, r.wrong);
 }
 
 struct Task;

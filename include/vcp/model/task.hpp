@@ -15,6 +15,7 @@
 #include "vcp/base/ids.hpp"
 #include "vcp/base/run_status.hpp"
 #include "vcp/base/time.hpp"
+#include "vcp/model/check_state.hpp"
 #include "vcp/model/rules.hpp"
 #include "vcp/model/stretches.hpp"
 #include "vcp/model/task_spec.hpp"
@@ -127,11 +128,6 @@ struct TimeNeed {
   friend auto operator<=>(const TimeNeed&, const TimeNeed&) = default;
 };
 
-/// Says who repeats a task whose refereed quorum has agreed.
-enum class Audit : std::uint8_t { undecided, nobody, coordinator, node };
-
-[[nodiscard]] std::span<const std::string_view> names_of(Audit);
-
 /// A proof as received from a node.
 struct Evidence {
   Digest id;         ///< The SHA-256 of the document.
@@ -161,7 +157,7 @@ struct TaskResult {
   BoxedOptional<WrittenFiles> written = {};  ///< Set if the task keeps files, even zero files.
   BoxedOptional<Segment> segment = {};       ///< For a segment: the position where it ended.
   BoxedOptional<protocol::LogCut> log_cut = {};
-  BoxedOptional<Claim> claim = {};  ///< Only with checkpoints, and only until it is judged.
+  BoxedOptional<StretchClaim> claim = {};  ///< Only with checkpoints, and only until it is judged.
 
   [[nodiscard]] RunResult run_result() const;
 
@@ -259,15 +255,11 @@ struct Task {
   std::vector<Lease> leases;             ///< Live leases only.
   std::vector<NodeResult> node_results;  ///< Includes rejected results.
   std::vector<Attempt> failures;
-  BoxedOptional<Plan> plan;           ///< For `automatic`: chosen with the first node.
-  bool recheck = false;               ///< The coordinator must rerun the task.
-  bool rechecked = false;             ///< The coordinator's run confirmed the result.
-  bool recounted = false;             ///< The gas count comes from that run.
+  BoxedOptional<Plan> plan;  ///< For `automatic`: chosen with the first node.
+  CheckState checks;
   std::uint8_t transient_losses = 0;  ///< Transient nodes that could not finish it.
   std::uint8_t excused_losses = 0;    ///< Leases that were lost to pre-emption, and used no retry.
-  Audit audit = Audit::undecided;
-  bool referee_called = false;  ///< Its quorum got a referee, because it has nodes on probation.
-  std::optional<RunStatus> reason;              ///< Why the task failed.
+  std::optional<RunStatus> reason;    ///< Why the task failed.
   std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang's ranks.
   std::string detail;
   /// The log and resource usage of the last run that wrote a log but produced no result.

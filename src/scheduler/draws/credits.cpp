@@ -31,7 +31,8 @@ void Credits::note_results(const TaskEntry& entry) {
     return each.judgement == Judgement::accepted;
   };
   auto accepted = task.node_results | std::views::filter(is_accepted);
-  if (!task.rechecked && std::ranges::distance(accepted) <= task.spec->requirements.min_nodes) {
+  if (!task.checks.is_confirmed_by_rerun() &&
+      std::ranges::distance(accepted) <= task.spec->requirements.min_nodes) {
     return;
   }
   const Duration longest = std::ranges::max(accepted, {}, &NodeResult::took).took;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "counter.hpp"
-#include "replication/quorum.hpp"
 #include "vcp/scheduler/constraints.hpp"
+#include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -38,16 +38,16 @@ void Draws::add_node(Handle node) {
 void Draws::remove_node(Handle node) {
   give_up(node);
   due_.erase(node);
-  for (TaskClass* const each : queues_.with_quorums()) {
+  for (TaskClass* const each : parts_.queues.with_quorums()) {
     each->quorums->pool.erase(node);
     each->quorums->pool.local_credit(node) = 0;
   }
 }
 
 void Draws::update(Handle node, TaskClass& task_class, bool is_ready) {
-  const Node& record = nodes_[node];
+  const Node& record = parts_.nodes[node];
   DrawPool& pool = task_class.quorums->pool;
-  if (presence_.is_present(node) && has_memory(record, task_class.memory_mb) &&
+  if (parts_.presence.is_present(node) && has_memory(record, task_class.memory_mb) &&
       meets(record, task_class.ready.constraints())) {
     pool.put(node, record, is_ready);
     if (is_ready && !lines_[node].tasks.empty()) due_.insert(node);
@@ -75,14 +75,14 @@ std::optional<Handle> Draws::choose_first(const TaskClass& task_class) {
   const ReadyNodes& ready = task_class.ready;
   const auto is_ready = [&ready](Handle node) { return ready.contains(node); };
   const auto is_due = [&](Handle node) { return is_ready(node) && may_open(node, quorums); };
-  if (const auto node = quorums.pool.draw(random_, ready.all(), is_due)) return node;
+  if (const auto node = quorums.pool.draw(parts_.random, ready.all(), is_due)) return node;
   if (!quorums.pool.is_mostly_ready()) return std::nullopt;
-  return quorums.pool.draw(random_, ready.all(), is_ready);
+  return quorums.pool.draw(parts_.random, ready.all(), is_ready);
 }
 
 /// A task stays open until it ends, so answering at once or handing it back frees nothing.
 bool Draws::may_open(Handle node, const Quorums& quorums) const {
-  if (nodes_[node].credit <= -2 * kCreditPerDrop) return false;
+  if (parts_.nodes[node].credit <= -2 * kCreditPerDrop) return false;
   const std::uint32_t open = node < quorums.opened_by.size() ? quorums.opened_by[node] : 0;
   return open <=
          kOpenTasksPerShare * quorums.pool.part_of(node) * static_cast<double>(quorums.open);
@@ -90,17 +90,17 @@ bool Draws::may_open(Handle node, const Quorums& quorums) const {
 
 std::optional<Handle> Draws::draw(const Task& task, const QueueKey& key) {
   const DrawPool& pool = key.task_class->quorums->pool;
-  const auto is_allowed = [&](Handle node) { return !key.excludes(nodes_[node]); };
-  const std::vector<std::string> involved = nodes_.owners_involved(task);
+  const auto is_allowed = [&](Handle node) { return !key.excludes(parts_.nodes[node]); };
+  const std::vector<std::string> involved = parts_.nodes.owners_involved(task);
   // Other owners are preferred only while they could do the work that this brings them.
   if (2 * pool.weight(involved).all >= pool.weight().all) {
     const auto is_unrelated = [&](Handle node) {
       return is_allowed(node) &&
-             !std::ranges::binary_search(involved, nodes_[node].registration.owner);
+             !std::ranges::binary_search(involved, parts_.nodes[node].registration.owner);
     };
-    if (const auto node = pool.draw(random_, pool.members(), is_unrelated)) return node;
+    if (const auto node = pool.draw(parts_.random, pool.members(), is_unrelated)) return node;
   }
-  return pool.draw(random_, pool.members(), is_allowed);
+  return pool.draw(parts_.random, pool.members(), is_allowed);
 }
 
 const std::vector<Handle>& Draws::draw_gang(const TaskEntry& gang,
@@ -110,8 +110,9 @@ const std::vector<Handle>& Draws::draw_gang(const TaskEntry& gang,
   State& state = tasks_[gang.record->id];
   if (!state.wait) state.wait = begin_wait(queue);
   // Its nodes are reserved only after `gang_patience`, and need not keep a slot free before.
-  const bool is_late = clock_.now() >= state.wait->since + 2 * settings_.gang_patience &&
-                       is_overdue(gang, *state.wait, state.wait->since);
+  const bool is_late =
+      parts_.clock.now() >= state.wait->since + 2 * parts_.settings.gang_patience &&
+      is_overdue(gang, *state.wait, state.wait->since);
   std::vector<Handle> nodes = std::move(state.wait->nodes);
   std::erase_if(nodes, [&](Handle node) {
     if (std::ranges::find(reserved, node) != reserved.end()) return false;
@@ -123,10 +124,10 @@ const std::vector<Handle>& Draws::draw_gang(const TaskEntry& gang,
     ++all_redraws_;
   }
   const auto is_new = [&](Handle node) {
-    return !queue.excludes(nodes_[node]) && std::ranges::find(nodes, node) == nodes.end();
+    return !queue.excludes(parts_.nodes[node]) && std::ranges::find(nodes, node) == nodes.end();
   };
   while (nodes.size() < queue.width) {
-    const std::optional<Handle> node = pool.draw(random_, pool.members(), is_new);
+    const std::optional<Handle> node = pool.draw(parts_.random, pool.members(), is_new);
     if (!node) break;
     nodes.push_back(*node);
   }
@@ -139,7 +140,7 @@ Draws::Wait Draws::begin_wait(const QueueKey& key) const {
   const Quorums& quorums = *key.task_class->quorums;
   const std::uint64_t turnover =
       std::max<std::uint64_t>(quorums.open, quorums.pool.members().size());
-  return {.since = clock_.now(),
+  return {.since = parts_.clock.now(),
           .closed_limit = quorums.closed + 2 * turnover,
           .excluded_owners = key.excluded_owners};
 }
@@ -150,7 +151,8 @@ void Draws::line_up(TaskEntry& entry, Handle node, const QueueKey& key) {
   state.wait->nodes = {node};
   state.is_in_line = true;
   ++entry.ticket.task_class.pending;
-  if (lines_[node].tasks.empty()) reviews_.set(clock_.now() + settings_.min_draw_wait, node);
+  if (lines_[node].tasks.empty())
+    reviews_.set(parts_.clock.now() + parts_.settings.min_draw_wait, node);
   lines_[node].tasks.push_back(&entry);
   const bool is_within_quota = hold_quota(entry, state);
   VCP_CHECK(is_within_quota);
@@ -162,7 +164,7 @@ bool Draws::hold_quota(const TaskEntry& entry, State& state) {
   if (state.holds_quota || entry.record->status != TaskStatus::pending) return true;
   Owner& owner = entry.ticket.owner;
   if (owner.running >= owner.policy.max_running) return false;
-  queues_.count(owner, TaskStatus::running, 1);
+  parts_.queues.count(owner, TaskStatus::running, 1);
   state.holds_quota = true;
   return true;
 }
@@ -176,7 +178,7 @@ std::optional<Handle> Draws::awaited_node(const TaskEntry& entry) const {
 bool Draws::stays_in_line(TaskEntry& entry, const QueueKey& key) {
   const std::optional<Handle> node = awaited_node(entry);
   if (!node) return false;
-  const bool stays = key.width == 1 && !key.excludes(nodes_[*node]) &&
+  const bool stays = key.width == 1 && !key.excludes(parts_.nodes[*node]) &&
                      hold_quota(entry, tasks_.at(entry.record->id));
   if (!stays) leave_line(entry);
   return stays;
@@ -191,7 +193,7 @@ void Draws::leave_line(TaskEntry& entry) {
   state.is_in_line = false;
   state.wait.reset();
   if (std::exchange(state.holds_quota, false)) {
-    queues_.count(entry.ticket.owner, TaskStatus::running, -1);
+    parts_.queues.count(entry.ticket.owner, TaskStatus::running, -1);
   }
   adjust(entry.ticket.task_class.pending, -1);
   std::deque<TaskEntry*>& line = lines_[*node].tasks;
@@ -228,36 +230,38 @@ void Draws::give_up(Handle node, const TaskClass* only) {
 /// whose node could then force a new draw by answering at once.
 bool Draws::is_overdue(const TaskEntry& entry, const Wait& wait, Time last_progress) const {
   const Quorums& quorums = *entry.ticket.task_class.quorums;
-  const Duration waited = clock_.now() - wait.since;
-  if (waited < settings_.min_draw_wait) return false;
+  const Duration waited = parts_.clock.now() - wait.since;
+  if (waited < parts_.settings.min_draw_wait) return false;
   if (quorums.closed >= wait.closed_limit) return true;
-  if (clock_.now() - last_progress >= time_limit(*entry.record)) return true;
+  if (parts_.clock.now() - last_progress >= time_limit(*entry.record)) return true;
   // The fewer nodes are ready, the more a new draw would favour those that always are.
   const double ready = quorums.pool.weight(wait.excluded_owners).ready_part();
   const Duration usual_wait = quorums.closed == 0
-                                  ? settings_.min_draw_wait
+                                  ? parts_.settings.min_draw_wait
                                   : std::max(2 * quorums.typical_run, kShortestUsualWait);
   return waited * (ready * ready * ready) >= usual_wait;
 }
 
 void Draws::advance() {
-  while (const auto node = reviews_.take_due(clock_.now())) {
+  while (const auto node = reviews_.take_due(parts_.clock.now())) {
     const Line& line = lines_[*node];
     const TaskEntry& first = *line.tasks.front();
     const Wait& wait = *tasks_.at(first.record->id).wait;
     if (is_overdue(first, wait, std::max(wait.since, line.last_served))) {
       give_up(*node);
-      presence_.suspend(*node);
-      nodes_.add_credit(*node, -kCreditPerDrop);
+      parts_.presence.suspend(*node);
+      parts_.nodes.add_credit(*node, -kCreditPerDrop);
       continue;
     }
-    const Duration pause = std::min((clock_.now() - wait.since) / 4, kMaxReviewInterval);
-    reviews_.set(clock_.now() + std::max(pause, settings_.min_draw_wait / 4 + Duration(1)), *node);
+    const Duration pause = std::min((parts_.clock.now() - wait.since) / 4, kMaxReviewInterval);
+    reviews_.set(
+        parts_.clock.now() + std::max(pause, parts_.settings.min_draw_wait / 4 + Duration(1)),
+        *node);
   }
 }
 
 std::optional<Time> Draws::next_event() const {
-  return undrawn_.empty() ? reviews_.next() : clock_.now();
+  return undrawn_.empty() ? reviews_.next() : parts_.clock.now();
 }
 
 // --- Tasks
@@ -267,7 +271,7 @@ void Draws::note_start(const TaskEntry& entry, Handle node) {
   if (quorums == nullptr) return;
   State& state = tasks_[entry.record->id];
   if (state.is_in_line) {
-    lines_[node].last_served = clock_.now();
+    lines_[node].last_served = parts_.clock.now();
   } else {
     state.wait.reset();
   }

@@ -29,14 +29,15 @@ namespace vcp::scheduler {
 /// waits in that node's *line*.
 class Draws {
  public:
-  Draws(const Settings& settings, const StepClock& clock, Random& random, Queues& queues,
-        Nodes& nodes, Presence& presence)
-      : settings_(settings),
-        clock_(clock),
-        random_(random),
-        queues_(queues),
-        nodes_(nodes),
-        presence_(presence) {}
+  struct Parts {
+    const Settings& settings;
+    const StepClock& clock;
+    Random& random;
+    Queues& queues;
+    Nodes& nodes;
+    Presence& presence;
+  };
+  explicit Draws(const Parts& parts) : parts_(parts) {}
 
   // --- Nodes
 
@@ -132,12 +133,7 @@ class Draws {
   [[nodiscard]] bool hold_quota(const TaskEntry& entry, State& state);
   void give_up(Handle node, const TaskClass* only = nullptr);
 
-  const Settings& settings_;
-  const StepClock& clock_;
-  Random& random_;
-  Queues& queues_;
-  Nodes& nodes_;
-  Presence& presence_;
+  const Parts parts_;
   std::unordered_map<TaskId, State> tasks_;
   std::vector<Line> lines_;  // Indexed by handle.
   std::set<Handle> due_;

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/quorum.hpp"
-#include "stretches/claims.hpp"
+#include "verification/rules/claims.hpp"
+#include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -29,14 +29,14 @@ void Backlog::enqueue(TaskEntry& entry) {
   const Task& task = *entry.record;
   if (entry.queue) return;
   if (task.status == TaskStatus::verifying || !next_rank_to_run(task)) {
-    return draws_.leave_line(entry);
+    return parts_.draws.leave_line(entry);
   }
   QueueKey key = strict_key_for(entry);
   const std::optional<Time> avoids_until = avoid_tried_nodes(entry, key);
-  if (draws_.stays_in_line(entry, key)) return;
+  if (parts_.draws.stays_in_line(entry, key)) return;
   if (avoids_until) avoidances_.set(*avoids_until, task.id);
-  if (key.width > 1) gangs_.wait(task.id);
-  entry.queue = queues_.add(task.id, key);
+  if (key.width > 1) parts_.gangs.wait(task.id);
+  entry.queue = parts_.queues.add(task.id, key);
 }
 
 QueueKey Backlog::key_for(const TaskEntry& entry) const {
@@ -62,12 +62,12 @@ QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
 
 std::vector<std::string> Backlog::barred_owners(const Task& task) const {
   if (!replication_of(task).distinct_owners) return {};
-  return nodes_.owners_involved(task);
+  return parts_.nodes.owners_involved(task);
 }
 
 Relatives Backlog::relatives_of(const Task& task) const {
   if (task.started == 0 || !replication_of(task).votes()) return {};
-  Relatives relatives{.hosts = nodes_.hosts_involved(task)};
+  Relatives relatives{.hosts = parts_.nodes.hosts_involved(task)};
   for (const NodeResult& result : task.node_results) {
     const BoxedOptional<Holder>& holder = result.lease.holder;
     if (holder) relatives.answers.emplace_back(holder->joined_with, result.reported_at);
@@ -100,7 +100,7 @@ bool Backlog::keep_seats(const TaskEntry& entry, QueueKey& key) const {
   }
   std::vector<NodeId> awaited;
   for (const Seat& seat : task.stretches->seats) {
-    if (is_worth_waiting_for(entry, seat) && !key.excludes(*nodes_.find_record(seat.node))) {
+    if (is_worth_waiting_for(entry, seat) && !key.excludes(*parts_.nodes.find_record(seat.node))) {
       awaited.push_back(seat.node);
     }
   }
@@ -112,16 +112,16 @@ bool Backlog::keep_seats(const TaskEntry& entry, QueueKey& key) const {
 /// Nothing that another replica does can end the wait, or it could force a new draw.
 bool Backlog::is_worth_waiting_for(const TaskEntry& entry, const Seat& seat) const {
   const Task& task = *entry.record;
-  const std::optional<Handle> handle = nodes_.find(seat.node);
+  const std::optional<Handle> handle = parts_.nodes.find(seat.node);
   if (!handle) return false;
-  const Node& node = nodes_[*handle];
+  const Node& node = parts_.nodes[*handle];
   if (node.registered_at != seat.held_at || node.offline || node.draining ||
       !has_memory(node, *task.spec) || !meets(node, task.spec->requirements.constraints)) {
     return false;
   }
-  const Duration waited = clock_.now() - entry.not_before;
+  const Duration waited = parts_.clock.now() - entry.not_before;
   if (!replication_of(task).is_verified()) return waited < kNextPollGrace;
-  const bool is_there = node.leases > 0 || presence_.is_present(*handle);
+  const bool is_there = node.leases > 0 || parts_.presence.is_present(*handle);
   return waited < (is_there ? kBusySeatWait : kAbsentSeatWait);
 }
 
@@ -134,7 +134,7 @@ bool Backlog::awaits_seat(const TaskEntry& entry) const {
 /// those that have taken part. Returns until when.
 std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const {
   const Task& task = *entry.record;
-  if (task.stretches && keep_seats(entry, key)) return clock_.now() + kSeatCheckInterval;
+  if (task.stretches && keep_seats(entry, key)) return parts_.clock.now() + kSeatCheckInterval;
   std::optional<Time> until;
   if (!task.drops->empty() && replication_of(task).is_verified()) {
     QueueKey without = key;
@@ -144,12 +144,12 @@ std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey&
     sort_unique(without.excluded);
     if (without != key && has_nodes_for(task, without, /*only_present=*/false)) {
       key = std::move(without);
-      until = clock_.now() + kOtherNodesCheckInterval;
+      until = parts_.clock.now() + kOtherNodesCheckInterval;
     }
   }
-  if (avoid_relatives(task, key)) until = clock_.now() + kOtherNodesCheckInterval;
-  const Time preference_end = entry.not_before + settings_.prefer_other_node;
-  if (preference_end <= clock_.now() || (task.failures.empty() && !task.handed_back_by)) {
+  if (avoid_relatives(task, key)) until = parts_.clock.now() + kOtherNodesCheckInterval;
+  const Time preference_end = entry.not_before + parts_.settings.prefer_other_node;
+  if (preference_end <= parts_.clock.now() || (task.failures.empty() && !task.handed_back_by)) {
     return until;
   }
   for (const Attempt& attempt : task.failures) key.excluded.push_back(attempt.node);
@@ -160,26 +160,26 @@ std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey&
 
 void Backlog::dequeue(TaskEntry& entry) {
   const TaskId& id = entry.record->id;
-  if (entry.queue) queues_.remove(id, std::exchange(entry.queue, nullptr));
-  draws_.leave_line(entry);
+  if (entry.queue) parts_.queues.remove(id, std::exchange(entry.queue, nullptr));
+  parts_.draws.leave_line(entry);
   back_offs_.drop(id);
   avoidances_.drop(id);
-  gangs_.forget(entry);
+  parts_.gangs.forget(entry);
 }
 
 void Backlog::update_queue(TaskEntry& entry) {
-  if (entry.queue != nullptr || draws_.awaited_node(entry)) requeue(entry);
+  if (entry.queue != nullptr || parts_.draws.awaited_node(entry)) requeue(entry);
 }
 
 void Backlog::requeue(TaskEntry& entry) {
-  if (!draws_.awaited_node(entry)) dequeue(entry);
+  if (!parts_.draws.awaited_node(entry)) dequeue(entry);
   enqueue(entry);
 }
 
 void Backlog::back_off(TaskEntry& entry, Time until) {
   dequeue(entry);
   entry.not_before = until;
-  tasks_.edit(entry).not_before = clock_.to_wall(until);
+  parts_.tasks.edit(entry).not_before = parts_.clock.to_wall(until);
   back_offs_.set(until, entry.record->id);
 }
 
@@ -187,11 +187,12 @@ void Backlog::restore(TaskEntry& entry) {
   const Task& task = *entry.record;
   // Wait no longer than the original back-off, in case the clock was fast when the task was stored.
   const Duration length =
-      std::clamp(task.not_before - task.updated_at, Duration(0), settings_.max_retry_backoff);
-  entry.not_before = std::min(clock_.to_monotonic(task.not_before), clock_.now() + length);
+      std::clamp(task.not_before - task.updated_at, Duration(0), parts_.settings.max_retry_backoff);
+  entry.not_before =
+      std::min(parts_.clock.to_monotonic(task.not_before), parts_.clock.now() + length);
   // The nodes with seats could not ask for the task while the coordinator was away.
-  if (task.stretches) entry.not_before = std::max(entry.not_before, clock_.now());
-  if (entry.not_before > clock_.now()) return back_offs_.set(entry.not_before, task.id);
+  if (task.stretches) entry.not_before = std::max(entry.not_before, parts_.clock.now());
+  if (entry.not_before > parts_.clock.now()) return back_offs_.set(entry.not_before, task.id);
   enqueue(entry);
 }
 
@@ -203,14 +204,15 @@ bool Backlog::has_other_nodes(const TaskEntry& entry) const {
 bool Backlog::has_nodes_for(const Task& task, const QueueKey& key, bool only_present) const {
   const auto is_other = [&](const Node& node) {
     return !node.offline && !node.draining && !key.excludes(node) &&
-           (!only_present || presence_.is_present(nodes_.find(node.id()).value()));
+           (!only_present || parts_.presence.is_present(parts_.nodes.find(node.id()).value()));
   };
-  return nodes_.has_eligible(*task.spec, key.width, is_other);
+  return parts_.nodes.has_eligible(*task.spec, key.width, is_other);
 }
 
 void Backlog::advance() {
-  while (const auto id = back_offs_.take_due(clock_.now())) enqueue(tasks_.at(*id));
-  while (const auto id = avoidances_.take_due(clock_.now())) update_queue(tasks_.at(*id));
+  while (const auto id = back_offs_.take_due(parts_.clock.now())) enqueue(parts_.tasks.at(*id));
+  while (const auto id = avoidances_.take_due(parts_.clock.now()))
+    update_queue(parts_.tasks.at(*id));
 }
 
 std::optional<Time> Backlog::next_event(bool is_polling) const {

@@ -20,16 +20,17 @@ namespace vcp::scheduler {
 /// Decides when a task that needs a run enters a queue, and which nodes that queue excludes.
 class Backlog {
  public:
-  Backlog(const Settings& settings, const StepClock& clock, Queues& queues, const Nodes& nodes,
-          Tasks& tasks, const Presence& presence, Draws& draws, Gangs& gangs)
-      : settings_(settings),
-        clock_(clock),
-        queues_(queues),
-        nodes_(nodes),
-        tasks_(tasks),
-        presence_(presence),
-        draws_(draws),
-        gangs_(gangs) {}
+  struct Parts {
+    const Settings& settings;
+    const StepClock& clock;
+    Queues& queues;
+    const Nodes& nodes;
+    Tasks& tasks;
+    const Presence& presence;
+    Draws& draws;
+    Gangs& gangs;
+  };
+  explicit Backlog(const Parts& parts) : parts_(parts) {}
 
   /// Queues the task if it needs more runs and is neither queued nor waiting in a line.
   void enqueue(TaskEntry& entry);
@@ -93,14 +94,7 @@ class Backlog {
   [[nodiscard]] bool avoid_relatives(const Task& task, QueueKey& key) const;
   [[nodiscard]] bool has_nodes_for(const Task& task, const QueueKey& key, bool only_present) const;
 
-  const Settings& settings_;
-  const StepClock& clock_;
-  Queues& queues_;
-  const Nodes& nodes_;
-  Tasks& tasks_;
-  const Presence& presence_;
-  Draws& draws_;
-  Gangs& gangs_;
+  const Parts parts_;
   KeyedTimers<TaskId> back_offs_;
   KeyedTimers<TaskId> avoidances_;  // When a task stops avoiding the nodes that it has tried.
 };

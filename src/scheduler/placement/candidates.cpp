@@ -28,26 +28,26 @@ void Candidates::remove_node(Handle node) {
 
 bool Candidates::has_free_slot(Handle node) const {
   const Availability& own = by_node_[node];
-  const Node& record = nodes_[node];
+  const Node& record = parts_.nodes[node];
   return own.withheld == 0 && accepts_work(record) && record.slots_free() > own.reserved_slots;
 }
 
 bool Candidates::has_memory_for(Handle node, const TaskClass& task_class) const {
-  const Node& record = nodes_[node];
+  const Node& record = parts_.nodes[node];
   return has_memory(record, record.memory_with(task_class.memory_mb) + by_node_[node].reserved_mb);
 }
 
 void Candidates::refresh() {
-  while (const auto node = nodes_.take_stale()) refresh(*node);
+  while (const auto node = parts_.nodes.take_stale()) refresh(*node);
 }
 
 void Candidates::refresh(Handle node) {
-  const bool ready = polls_.wants_lease(node) && has_free_slot(node);
-  for (TaskClass* const each : queues_.with_quorums()) refresh_pool(node, *each, ready);
+  const bool ready = parts_.polls.wants_lease(node) && has_free_slot(node);
+  for (TaskClass* const each : parts_.queues.with_quorums()) refresh_pool(node, *each, ready);
   if (!ready && !by_node_[node].ready) return;
-  for (TaskClass* const each : queues_.indexed()) {
+  for (TaskClass* const each : parts_.queues.indexed()) {
     if (ready && has_memory_for(node, *each)) {
-      nodes_.put_into(each->ready, node);
+      parts_.nodes.put_into(each->ready, node);
     } else {
       each->ready.erase(node);
     }
@@ -56,15 +56,16 @@ void Candidates::refresh(Handle node) {
 }
 
 void Candidates::refresh_pool(Handle node, TaskClass& task_class, bool ready) {
-  presence_.update(node, ready);
-  draws_.update(node, task_class, ready && has_memory_for(node, task_class));
+  parts_.presence.update(node, ready);
+  parts_.draws.update(node, task_class, ready && has_memory_for(node, task_class));
 }
 
 void Candidates::index_new_classes() {
-  while (TaskClass* const fresh = queues_.take_unindexed()) {
+  while (TaskClass* const fresh = parts_.queues.take_unindexed()) {
     for (Handle node = 0; node < by_node_.size(); ++node) {
-      if (by_node_[node].ready && has_memory_for(node, *fresh)) nodes_.put_into(fresh->ready, node);
-      if (fresh->quorums && nodes_.is_in_use(node))
+      if (by_node_[node].ready && has_memory_for(node, *fresh))
+        parts_.nodes.put_into(fresh->ready, node);
+      if (fresh->quorums && parts_.nodes.is_in_use(node))
         refresh_pool(node, *fresh, by_node_[node].ready);
     }
   }
@@ -74,13 +75,13 @@ void Candidates::index_new_classes() {
 void Candidates::set_aside(ReadyNodes& ready, Handle node) {
   if (!ready.contains(node)) return;
   ready.erase(node);
-  nodes_.mark_stale(node);
+  parts_.nodes.mark_stale(node);
 }
 
 void Candidates::set_aside_excluded(const Queue& queue) {
   ReadyNodes& ready = queue.task_class->ready;
   for (const NodeId& id : queue.excluded) {
-    if (const auto node = nodes_.find(id)) set_aside(ready, *node);
+    if (const auto node = parts_.nodes.find(id)) set_aside(ready, *node);
   }
   if (queue.excluded_owners.empty() && !queue.excludes_transient && !queue.excludes_probation &&
       queue.relatives.empty() && queue.time_need.seconds == 0) {
@@ -88,14 +89,14 @@ void Candidates::set_aside_excluded(const Queue& queue) {
   }
   const std::vector<Handle> all = ready.all();
   for (const Handle node : all) {
-    if (queue.excludes(nodes_[node])) set_aside(ready, node);
+    if (queue.excludes(parts_.nodes[node])) set_aside(ready, node);
   }
 }
 
 // --- Picking nodes
 
 bool Candidates::may_have_nodes_for(const Queue& queue) const {
-  const std::size_t between_polls = queue.width > 1 ? polls_.recent_pollers().size() : 0;
+  const std::size_t between_polls = queue.width > 1 ? parts_.polls.recent_pollers().size() : 0;
   return queue.task_class->ready.size() + between_polls >= queue.width;
 }
 
@@ -104,11 +105,11 @@ std::vector<Handle> Candidates::pick(const TaskEntry& entry) {
   const Queue& queue = *entry.queue;
   ReadyNodes& ready = queue.task_class->ready;
   set_aside_excluded(queue);
-  if (draws_.governs(entry)) {
+  if (parts_.draws.governs(entry)) {
     std::vector<Handle> drawn;
     if (queue.width > 1) {
       drawn = available_of_drawn(entry, {});
-    } else if (const std::optional<Handle> first = draws_.choose_first(*queue.task_class)) {
+    } else if (const std::optional<Handle> first = parts_.draws.choose_first(*queue.task_class)) {
       drawn.push_back(*first);
     }
     if (drawn.size() < queue.width) drawn.clear();
@@ -126,24 +127,25 @@ std::vector<Handle> Candidates::pick(const TaskEntry& entry) {
   chosen.insert(chosen.end(), more.begin(), more.begin() + static_cast<std::ptrdiff_t>(missing));
   for (const Handle node : chosen) {
     VCP_CHECK(has_memory_for(node, *queue.task_class));
-    nodes_.mark_stale(node);
+    parts_.nodes.mark_stale(node);
   }
   return chosen;
 }
 
 bool Candidates::is_idle_for(Handle node, const TaskClass& task_class) const {
-  return polls_.wants_lease(node) && nodes_[node].leases < nodes_[node].registration.threads &&
+  return parts_.polls.wants_lease(node) &&
+         parts_.nodes[node].leases < parts_.nodes[node].registration.threads &&
          has_room_for(node, task_class);
 }
 
 /// Returns the nodes that could run a queue's tasks and are between two polls. Using them means
 /// that a gang does not have to wait until all its nodes poll at the same time.
 std::vector<Handle> Candidates::recent_pollers_for(const Queue& queue) {
-  polls_.prune_recent_pollers();
+  parts_.polls.prune_recent_pollers();
   std::vector<Handle> suitable;
-  for (const Handle node : polls_.recent_pollers()) {
-    if (has_room_for(node, *queue.task_class) && !queue.excludes(nodes_[node]) &&
-        meets(nodes_[node], queue.task_class->ready.constraints())) {
+  for (const Handle node : parts_.polls.recent_pollers()) {
+    if (has_room_for(node, *queue.task_class) && !queue.excludes(parts_.nodes[node]) &&
+        meets(parts_.nodes[node], queue.task_class->ready.constraints())) {
       suitable.push_back(node);
     }
   }
@@ -153,18 +155,19 @@ std::vector<Handle> Candidates::recent_pollers_for(const Queue& queue) {
 /// Returns the nodes that were drawn for a gang, are not `reserved` yet, and could start it now.
 std::vector<Handle> Candidates::available_of_drawn(const TaskEntry& gang,
                                                    const std::vector<Handle>& reserved) {
-  std::vector<Handle> nodes = draws_.draw_gang(gang, reserved);
+  std::vector<Handle> nodes = parts_.draws.draw_gang(gang, reserved);
   std::erase_if(nodes, [&](Handle node) {
-    return std::ranges::find(reserved, node) != reserved.end() || !polls_.is_polling(node) ||
-           !has_room_for(node, gang.ticket.task_class) || gang.queue->excludes(nodes_[node]);
+    return std::ranges::find(reserved, node) != reserved.end() || !parts_.polls.is_polling(node) ||
+           !has_room_for(node, gang.ticket.task_class) || gang.queue->excludes(parts_.nodes[node]);
   });
   return nodes;
 }
 
 Handle Candidates::choose(const Task& task, TaskClass& task_class) {
   ReadyNodes& ready = task_class.ready;
-  const Handle chosen = replication_of(task).votes() ? choose_unrelated(task, ready.all())
-                                                     : ready.choose(random_, nodes_.regions());
+  const Handle chosen = replication_of(task).votes()
+                            ? choose_unrelated(task, ready.all())
+                            : ready.choose(parts_.random, parts_.nodes.regions());
   // Declaring much time must not get one party into the quorums of others.
   if (task_class.quorums && !task_class.quorums->pool.is_one_party()) return chosen;
   return prefer_more_time(chosen, time_limit(task), ready.all());
@@ -172,12 +175,13 @@ Handle Candidates::choose(const Task& task, TaskClass& task_class) {
 
 /// Replaces a node that may end before the task does by one that has a free thread and more time.
 Handle Candidates::prefer_more_time(Handle chosen, Duration limit, const std::vector<Handle>& all) {
-  if (nodes_[chosen].has_time(limit)) return chosen;
-  const auto time_of = [&](Handle node) { return nodes_[node].time_left.value_or(limit); };
-  const std::size_t start = random_.below(all.size());
+  if (parts_.nodes[chosen].has_time(limit)) return chosen;
+  const auto time_of = [&](Handle node) { return parts_.nodes[node].time_left.value_or(limit); };
+  const std::size_t start = parts_.random.below(all.size());
   for (std::size_t i = 0; i < std::min(all.size(), kMaxSamples) && time_of(chosen) < limit; ++i) {
     const Handle node = all[(start + i) % all.size()];
-    const bool has_free_thread = nodes_[node].leases < nodes_[node].registration.threads;
+    const bool has_free_thread =
+        parts_.nodes[node].leases < parts_.nodes[node].registration.threads;
     if (has_free_thread && time_of(node) > time_of(chosen)) chosen = node;
   }
   return chosen;
@@ -185,11 +189,11 @@ Handle Candidates::prefer_more_time(Handle chosen, Duration limit, const std::ve
 
 /// Picks a random node, if possible of an owner that is not yet involved in the task.
 Handle Candidates::choose_unrelated(const Task& task, const std::vector<Handle>& all) {
-  const std::vector<std::string> involved = nodes_.owners_involved(task);
-  const std::size_t start = random_.below(all.size());
+  const std::vector<std::string> involved = parts_.nodes.owners_involved(task);
+  const std::size_t start = parts_.random.below(all.size());
   for (std::size_t i = 0; i < std::min(all.size(), kMaxSamples); ++i) {
     const Handle node = all[(start + i) % all.size()];
-    if (!std::ranges::binary_search(involved, nodes_[node].registration.owner)) return node;
+    if (!std::ranges::binary_search(involved, parts_.nodes[node].registration.owner)) return node;
   }
   return all[start];
 }
@@ -199,20 +203,20 @@ Handle Candidates::choose_unrelated(const Task& task, const std::vector<Handle>&
 void Candidates::reserve(const TaskEntry& gang, std::vector<Handle>& reserved) {
   const Queue& queue = *gang.queue;
   ReadyNodes& ready = queue.task_class->ready;
-  if (ready.size() == 0 && polls_.recent_pollers().empty()) return;
+  if (ready.size() == 0 && parts_.polls.recent_pollers().empty()) return;
   const auto keep = [&](Handle node) {
     ++by_node_[node].reserved_slots;
     by_node_[node].reserved_mb += queue.task_class->memory_mb;
-    nodes_.mark_stale(node);
+    parts_.nodes.mark_stale(node);
     reserved.push_back(node);
   };
-  if (draws_.governs(gang)) {
+  if (parts_.draws.governs(gang)) {
     for (const Handle node : available_of_drawn(gang, reserved)) {
       if (reserved.size() < queue.width) keep(node);
     }
     // The order in which the nodes became free must not decide which of them share a rank.
     for (std::size_t i = reserved.size(); reserved.size() == queue.width && i > 1; --i) {
-      std::swap(reserved[i - 1], reserved[random_.below(i)]);
+      std::swap(reserved[i - 1], reserved[parts_.random.below(i)]);
     }
     return;
   }
@@ -232,13 +236,13 @@ void Candidates::reserve(const TaskEntry& gang, std::vector<Handle>& reserved) {
 void Candidates::release(Handle node, std::uint64_t memory_mb) {
   adjust(by_node_[node].reserved_slots, -1);
   by_node_[node].reserved_mb -= memory_mb;
-  nodes_.mark_stale(node);
+  parts_.nodes.mark_stale(node);
 }
 
 void Candidates::withhold(const std::vector<Handle>& nodes, int step) {
   for (const Handle node : nodes) {
     adjust(by_node_[node].withheld, step);
-    nodes_.mark_stale(node);
+    parts_.nodes.mark_stale(node);
   }
 }
 

@@ -17,14 +17,15 @@ namespace vcp::scheduler {
 /// ready if it is polling and has room beyond what gangs have reserved on it.
 class Candidates {
  public:
-  Candidates(Random& random, Queues& queues, Nodes& nodes, Polls& polls, Presence& presence,
-             Draws& draws)
-      : random_(random),
-        queues_(queues),
-        nodes_(nodes),
-        polls_(polls),
-        presence_(presence),
-        draws_(draws) {}
+  struct Parts {
+    Random& random;
+    Queues& queues;
+    Nodes& nodes;
+    Polls& polls;
+    Presence& presence;
+    Draws& draws;
+  };
+  explicit Candidates(const Parts& parts) : parts_(parts) {}
 
   /// Makes room for a new node's handle.
   void add_node(Handle node);
@@ -81,12 +82,7 @@ class Candidates {
                                         const std::vector<Handle>& all);
   [[nodiscard]] Handle choose_unrelated(const Task& task, const std::vector<Handle>& all);
 
-  Random& random_;
-  Queues& queues_;
-  Nodes& nodes_;
-  Polls& polls_;
-  Presence& presence_;
-  Draws& draws_;
+  const Parts parts_;
   std::vector<Availability> by_node_;  // Indexed by handle.
 };
 

@@ -24,7 +24,9 @@ std::pair<std::uint8_t, TaskId> serving_order(const Reservation& reservation) {
 
 }  // namespace
 
-void Gangs::wait(const TaskId& gang) { waits_.set(clock_.now() + settings_.gang_patience, gang); }
+void Gangs::wait(const TaskId& gang) {
+  waits_.set(parts_.clock.now() + parts_.settings.gang_patience, gang);
+}
 
 void Gangs::forget(const TaskEntry& entry) {
   waits_.drop(entry.record->id);
@@ -42,13 +44,14 @@ void Gangs::release_node(Handle node) {
 }
 
 void Gangs::advance() {
-  while (const auto id = waits_.take_due(clock_.now())) {
-    TaskEntry& gang = tasks_.at(*id);
+  while (const auto id = waits_.take_due(parts_.clock.now())) {
+    TaskEntry& gang = parts_.tasks.at(*id);
     if (reservations_.size() == kMaxReservations || !may_reserve(gang)) {
       wait(*id);
       continue;
     }
-    Reservation fresh{.gang = &gang, .review_at = clock_.now() + settings_.gang_patience};
+    Reservation fresh{.gang = &gang,
+                      .review_at = parts_.clock.now() + parts_.settings.gang_patience};
     const auto at =
         std::ranges::upper_bound(reservations_, serving_order(fresh), {}, serving_order);
     reservations_.insert(at, std::move(fresh));
@@ -64,19 +67,19 @@ std::optional<Time> Gangs::next_event() const {
 const Reservation* Gangs::serve(std::size_t& at) {
   while (at < reservations_.size()) {
     Reservation& reservation = reservations_[at];
-    if (reservation.review_at <= clock_.now()) {
+    if (reservation.review_at <= parts_.clock.now()) {
       const TaskEntry& gang = *reservation.gang;
       if (!may_reserve(gang)) {
         forget(gang);
         wait(gang.record->id);
         continue;
       }
-      reservation.review_at = clock_.now() + settings_.gang_patience;
+      reservation.review_at = parts_.clock.now() + parts_.settings.gang_patience;
       release_unusable(reservation);
       if (!reservation.complete_since) release_incomplete_after(at);
     }
     fill(reservation);
-    candidates_.refresh();
+    parts_.candidates.refresh();
     if (can_start(reservation)) return &reservation;
     ++at;
   }
@@ -96,14 +99,14 @@ bool Gangs::may_reserve(const TaskEntry& gang) const {
     return accepts_work(node) && gang.queue->time_need.is_met_by(node);
   };
   return gang.queue->listed &&
-         nodes_.has_eligible(*gang.record->spec, gang.queue->width, may_run_it);
+         parts_.nodes.has_eligible(*gang.record->spec, gang.queue->width, may_run_it);
 }
 
 bool Gangs::can_start(const Reservation& reservation) const {
   return reservation.complete_since && reservation.gang->queue->listed &&
          std::ranges::all_of(reservation.nodes, [this](Handle node) {
-           const Node& record = nodes_[node];
-           return polls_.is_polling(node) && accepts_work(record) && record.slots_free() > 0;
+           const Node& record = parts_.nodes[node];
+           return parts_.polls.is_polling(node) && accepts_work(record) && record.slots_free() > 0;
          });
 }
 
@@ -111,22 +114,22 @@ bool Gangs::can_start(const Reservation& reservation) const {
 void Gangs::fill(Reservation& reservation) {
   if (reservation.complete_since) return;
   const TaskEntry& gang = *reservation.gang;
-  candidates_.reserve(gang, reservation.nodes);
+  parts_.candidates.reserve(gang, reservation.nodes);
   if (reservation.nodes.size() < gang.queue->width) return;
-  reservation.complete_since = clock_.now();
-  candidates_.withhold(reservation.nodes, 1);
+  reservation.complete_since = parts_.clock.now();
+  parts_.candidates.withhold(reservation.nodes, 1);
 }
 
 /// Releases the nodes that can no longer run the gang, or have kept it waiting for too long.
 void Gangs::release_unusable(Reservation& reservation) {
   const bool timed_out =
-      reservation.complete_since &&
-      clock_.now() - *reservation.complete_since >= settings_.gang_patience * kPollWaitPeriods;
+      reservation.complete_since && parts_.clock.now() - *reservation.complete_since >=
+                                        parts_.settings.gang_patience * kPollWaitPeriods;
   const auto& wanted = reservation.gang->ticket.task_class.ready.constraints();
   const std::vector<Handle> reserved = reservation.nodes;
   for (const Handle node : reserved) {
-    const bool unusable = !accepts_work(nodes_[node]) || !meets(nodes_[node], wanted);
-    if (unusable || (timed_out && !polls_.is_polling(node))) release(reservation, node);
+    const bool unusable = !accepts_work(parts_.nodes[node]) || !meets(parts_.nodes[node], wanted);
+    if (unusable || (timed_out && !parts_.polls.is_polling(node))) release(reservation, node);
   }
 }
 
@@ -137,14 +140,14 @@ void Gangs::release_incomplete_after(std::size_t at) {
     if (later.complete_since) continue;
     while (!later.nodes.empty()) release(later, later.nodes.back());
   }
-  candidates_.refresh();
+  parts_.candidates.refresh();
 }
 
 void Gangs::release(Reservation& reservation, Handle node) {
-  if (reservation.complete_since) candidates_.withhold(reservation.nodes, -1);
+  if (reservation.complete_since) parts_.candidates.withhold(reservation.nodes, -1);
   reservation.complete_since.reset();
   std::erase(reservation.nodes, node);
-  candidates_.release(node, reservation.gang->ticket.task_class.memory_mb);
+  parts_.candidates.release(node, reservation.gang->ticket.task_class.memory_mb);
 }
 
 }  // namespace vcp::scheduler

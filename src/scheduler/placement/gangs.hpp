@@ -30,14 +30,15 @@ struct Reservation {
 /// other tasks (backfilling).
 class Gangs {
  public:
-  Gangs(const Settings& settings, const StepClock& clock, const Nodes& nodes, const Polls& polls,
-        Tasks& tasks, Candidates& candidates)
-      : settings_(settings),
-        clock_(clock),
-        nodes_(nodes),
-        polls_(polls),
-        tasks_(tasks),
-        candidates_(candidates) {}
+  struct Parts {
+    const Settings& settings;
+    const StepClock& clock;
+    const Nodes& nodes;
+    const Polls& polls;
+    Tasks& tasks;
+    Candidates& candidates;
+  };
+  explicit Gangs(const Parts& parts) : parts_(parts) {}
 
   /// Starts the time that a queued gang waits before it reserves nodes.
   void wait(const TaskId& gang);
@@ -68,12 +69,7 @@ class Gangs {
   void release_incomplete_after(std::size_t at);
   void release(Reservation& reservation, Handle node);
 
-  const Settings& settings_;
-  const StepClock& clock_;
-  const Nodes& nodes_;
-  const Polls& polls_;
-  Tasks& tasks_;
-  Candidates& candidates_;
+  const Parts parts_;
   KeyedTimers<TaskId> waits_;              // When a gang starts to reserve nodes.
   std::vector<Reservation> reservations_;  // In the order in which they are served.
 };

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "replication/quorum.hpp"
-#include "stretches/claims.hpp"
 #include "vcp/model/replication.hpp"
+#include "verification/rules/claims.hpp"
+#include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {

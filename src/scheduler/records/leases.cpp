@@ -15,7 +15,7 @@ namespace {
 /// Returns whether a further run would be an audit. After a rejection, it replaces a result
 /// instead.
 bool awaits_auditor(const Task& task) {
-  return task.audit == Audit::node &&
+  return task.checks.audit() == Audit::node &&
          std::cmp_greater_equal(std::ranges::count_if(task.node_results, &NodeResult::is_viable),
                                 task.verification().agree);
 }
@@ -34,7 +34,7 @@ BoxedOptional<Holder> holder_if_ephemeral(const Node& node) {
 void take_seat(Task& task, const NodeId& node) {
   Stretches stretches = *task.stretches;
   std::erase_if(stretches.seats, [&node](const Seat& seat) { return seat.node == node; });
-  if (stretches.inquiry) stretches.inquiry->asked.push_back(node);
+  if (stretches.rerun) stretches.rerun->asked.push_back(node);
   task.stretches = std::move(stretches);
 }
 

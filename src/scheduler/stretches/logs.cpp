@@ -4,25 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "vcp/model/protocol/log_cut.hpp"
+
 namespace vcp::scheduler {
 
-KeptLog kept_log_of(const TaskResult& run) {
-  KeptLog log{.text = run.log};
-  if (run.log_cut && run.log_cut->omitted_bytes > 0) {
-    log.cut_at = std::min<std::size_t>(run.log_cut->offset, log.text.size());
-    log.omitted = run.log_cut->omitted_bytes;
-  }
-  return log;
-}
+KeptLog kept_log_of(const TaskResult& run) { return protocol::kept_log(run.log, run.log_cut); }
 
-void set_log(TaskResult& run, KeptLog log) {
-  run.log_truncated = log.omitted > 0;
-  run.log_cut.reset();
-  if (run.log_truncated) {
-    run.log_cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(log.cut_at),
-                                   .omitted_bytes = log.omitted};
-  }
-  run.log = std::move(log.text);
+void prepend_log(TaskResult& run, KeptLog earlier) {
+  protocol::assign_log(run, joined(std::move(earlier), kept_log_of(run)));
 }
 
 KeptLog joined(KeptLog first, const KeptLog& second) {

@@ -10,7 +10,7 @@
 namespace vcp::scheduler {
 
 [[nodiscard]] KeptLog kept_log_of(const TaskResult& run);
-void set_log(TaskResult& run, KeptLog log);
+void prepend_log(TaskResult& run, KeptLog earlier);
 
 /// Returns one log after the other, within the limit of a single one.
 [[nodiscard]] KeptLog joined(KeptLog first, const KeptLog& second);

@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "claims.hpp"
 #include "logs.hpp"
+#include "verification/rules/claims.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -82,8 +82,8 @@ void close_stretches(Task& task) {
   VerifiedPart& verified = stretches.verified;
   if (verified.state) verified.state->file.content.reset();
   stretches.seats.clear();
-  stretches.inquiry.reset();
-  stretches.anchor.reset();
+  stretches.rerun.reset();
+  stretches.rollback_point.reset();
   for (NodeResult& node_result : task.node_results) {
     if (!node_result.result->claim) continue;
     auto result = std::make_shared<TaskResult>(*node_result.result);
@@ -94,7 +94,7 @@ void close_stretches(Task& task) {
     TaskResult run;
     run.output_sha256 = sha256("");
     if (task.aborted_run) run = *task.aborted_run;
-    set_log(run, joined(std::exchange(verified.log, {}), kept_log_of(run)));
+    prepend_log(run, std::exchange(verified.log, {}));
     run.gas_used = std::max(run.gas_used, verified.gas());
     run.execution_time_ms += verified.time_used_ms;
     task.aborted_run = std::make_shared<const TaskResult>(std::move(run));

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/quorum.hpp"
+#include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -85,14 +85,16 @@ bool reserve_copies(Sibling& sibling, std::uint32_t wanted) {
 
 void Copies::observe() {
   // NOLINTNEXTLINE(modernize-loop-convert): observing a task can append its siblings to the list.
-  for (std::size_t i = 0; i < tasks_.changed().size(); ++i) observe(*tasks_.changed()[i]);
+  for (std::size_t i = 0; i < parts_.tasks.changed().size(); ++i)
+    observe(*parts_.tasks.changed()[i]);
 }
 
 void Copies::observe(TaskEntry& entry) {
   if (entry.record->spec->copy_group.is_default()) return;
-  stragglers_.observe(entry);
+  parts_.stragglers.observe(entry);
   const Task& task = *entry.record;
-  const Sibling* const sibling = task.copies->started > 0 ? stragglers_.find(task.id) : nullptr;
+  const Sibling* const sibling =
+      task.copies->started > 0 ? parts_.stragglers.find(task.id) : nullptr;
   if (sibling != nullptr && (can_replace_a_run(task) || have_copies_won(*sibling))) {
     to_settle_.insert(task.id);
   }
@@ -103,44 +105,44 @@ void Copies::observe(TaskEntry& entry) {
 void Copies::settle() {
   observe();
   for (const TaskId& id : std::exchange(to_settle_, {})) {
-    TaskEntry* const entry = tasks_.find_active(id);
+    TaskEntry* const entry = parts_.tasks.find_active(id);
     if (entry == nullptr) continue;
     if (can_replace_a_run(*entry->record)) {
       replace_missing_runs(*entry);
-    } else if (have_copies_won(*stragglers_.find(id))) {
+    } else if (have_copies_won(*parts_.stragglers.find(id))) {
       let_win(*entry);
     }
   }
 }
 
 void Copies::let_win(TaskEntry& entry) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   for (NodeResult& node_result : task.node_results) node_result.lease.spare = false;
   TaskCopies copies = *task.copies;
   copies.won = true;
   task.copies = copies;
-  results_.settle(entry, 0);
+  parts_.verifier.settle(entry, 0);
 }
 
 /// Makes spare copies the runs that the task lacks. They are taken in the order in which they were
 /// drawn, whatever they returned, so a liar has the same chance as with a new run.
 void Copies::replace_missing_runs(TaskEntry& entry) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   const Node without_record;
   while (can_replace_a_run(task)) {
     Lease& spare = *oldest_spare(task);
-    const Node* const node = nodes_.find_record(spare.node);
-    planner_.plan(task, node != nullptr ? *node : without_record);
+    const Node* const node = parts_.nodes.find_record(spare.node);
+    parts_.planner.plan(task, node != nullptr ? *node : without_record);
     spare.spare = false;
   }
-  results_.settle(entry, 0);
+  parts_.verifier.settle(entry, 0);
 }
 
 // --- Starting copies
 
 void Copies::start_due() {
   observe();
-  for (Sibling* const sibling : stragglers_.take_due()) start_copies(*sibling);
+  for (Sibling* const sibling : parts_.stragglers.take_due()) start_copies(*sibling);
 }
 
 /// Returns how many more copies a task with an overdue run needs to win, or 0 if it cannot.
@@ -149,7 +151,7 @@ std::uint32_t Copies::copies_wanted(const Sibling& sibling) const {
   if (!is_open_to_copies(task) || next_rank_to_run(task)) return 0;
   std::size_t expected = task.node_results.size();
   for (const Lease& lease : task.leases) {
-    if (!stragglers_.is_overdue(sibling, lease)) ++expected;
+    if (!parts_.stragglers.is_overdue(sibling, lease)) ++expected;
   }
   const std::size_t wanted = std::max(results_to_win(sibling), expected) - expected;
   const Replication policy = replication_of(task);
@@ -166,10 +168,10 @@ void Copies::start_copies(Sibling& sibling) {
   while (const std::uint32_t wanted = copies_wanted(sibling)) {
     const std::optional<Handle> node = next_node(sibling, wanted);
     if (!node || !reserve_copies(sibling, wanted)) {
-      return stragglers_.remind(sibling, pace.patience() / 2);
+      return parts_.stragglers.remind(sibling, pace.patience() / 2);
     }
-    if (!candidates_.is_idle_for(*node, sibling.entry.ticket.task_class)) {
-      return stragglers_.remind(sibling, retry_interval(pace));
+    if (!parts_.candidates.is_idle_for(*node, sibling.entry.ticket.task_class)) {
+      return parts_.stragglers.remind(sibling, retry_interval(pace));
     }
     start(sibling, *node);
   }
@@ -178,26 +180,26 @@ void Copies::start_copies(Sibling& sibling) {
 /// Returns the node for the task's next copy. A drawn node is awaited for as long as a run may
 /// take.
 std::optional<Handle> Copies::next_node(Sibling& sibling, std::uint32_t wanted) {
-  if (sibling.drawn && clock_.now() < sibling.drawn_at + sibling.group.pace.patience()) {
-    const std::optional<Handle> awaited = nodes_.find(*sibling.drawn);
-    if (awaited && lottery_.is_eligible(sibling, *awaited)) return awaited;
+  if (sibling.drawn && parts_.clock.now() < sibling.drawn_at + sibling.group.pace.patience()) {
+    const std::optional<Handle> awaited = parts_.nodes.find(*sibling.drawn);
+    if (awaited && parts_.lottery.is_eligible(sibling, *awaited)) return awaited;
   }
-  const std::optional<Handle> node = lottery_.draw(sibling, wanted);
-  sibling.drawn = node ? std::optional(nodes_[*node].id()) : std::nullopt;
-  sibling.drawn_at = clock_.now();
+  const std::optional<Handle> node = parts_.lottery.draw(sibling, wanted);
+  sibling.drawn = node ? std::optional(parts_.nodes[*node].id()) : std::nullopt;
+  sibling.drawn_at = parts_.clock.now();
   return node;
 }
 
 void Copies::start(Sibling& sibling, Handle node) {
-  Task& task = tasks_.edit(sibling.entry);
+  Task& task = parts_.tasks.edit(sibling.entry);
   TaskCopies copies = *task.copies;
   ++copies.started;
   task.copies = copies;
   --sibling.reserved;
   sibling.drawn.reset();
-  if (task.spec->set) sets_.count_copy(task.spec->set->set);
-  leases_.grant(sibling.entry, node, 0, LeaseKind::copy);
-  stragglers_.observe(sibling.entry);
+  if (task.spec->set) parts_.sets.count_copy(task.spec->set->set);
+  parts_.leases.grant(sibling.entry, node, 0, LeaseKind::copy);
+  parts_.stragglers.observe(sibling.entry);
 }
 
 }  // namespace vcp::scheduler

@@ -13,8 +13,8 @@
 #include "records/nodes.hpp"
 #include "records/sets.hpp"
 #include "records/tasks.hpp"
-#include "replication/planner.hpp"
-#include "results.hpp"
+#include "verification/planner.hpp"
+#include "verification/verifier.hpp"
 
 namespace vcp::scheduler {
 
@@ -25,19 +25,19 @@ namespace vcp::scheduler {
 /// if the task needs another run anyway, its oldest spare becomes that run.
 class Copies {
  public:
-  Copies(const StepClock& clock, const Nodes& nodes, Sets& sets, Tasks& tasks, Leases& leases,
-         const Planner& planner, const Candidates& candidates, Stragglers& stragglers,
-         Lottery& lottery, Results& results)
-      : clock_(clock),
-        nodes_(nodes),
-        sets_(sets),
-        tasks_(tasks),
-        leases_(leases),
-        planner_(planner),
-        candidates_(candidates),
-        stragglers_(stragglers),
-        lottery_(lottery),
-        results_(results) {}
+  struct Parts {
+    const StepClock& clock;
+    const Nodes& nodes;
+    Sets& sets;
+    Tasks& tasks;
+    Leases& leases;
+    const Planner& planner;
+    const Candidates& candidates;
+    Stragglers& stragglers;
+    Lottery& lottery;
+    Verifier& verifier;
+  };
+  explicit Copies(const Parts& parts) : parts_(parts) {}
 
   void restore(TaskEntry& entry) { observe(entry); }
 
@@ -60,16 +60,7 @@ class Copies {
   [[nodiscard]] std::optional<Handle> next_node(Sibling& sibling, std::uint32_t wanted);
   void start(Sibling& sibling, Handle node);
 
-  const StepClock& clock_;
-  const Nodes& nodes_;
-  Sets& sets_;
-  Tasks& tasks_;
-  Leases& leases_;
-  const Planner& planner_;
-  const Candidates& candidates_;
-  Stragglers& stragglers_;
-  Lottery& lottery_;
-  Results& results_;
+  const Parts parts_;
   std::set<TaskId> to_settle_;
 };
 

@@ -5,8 +5,8 @@
 #include <unordered_map>
 #include <utility>
 
-#include "replication/quorum.hpp"
 #include "vcp/scheduler/constraints.hpp"
+#include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {

@@ -2,17 +2,17 @@
 #include "lifecycle.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "preemption.hpp"
-#include "replication/quorum.hpp"
-#include "stretches/claims.hpp"
 #include "stretches/progress.hpp"
 #include "vcp/base/full_stack.hpp"
 #include "vcp/model/history.hpp"
+#include "verification/rules/claims.hpp"
+#include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -37,6 +37,53 @@ bool may_be_due_to_state(const Task& task, RunStatus outcome) {
   return outcome == RunStatus::node_error && task.stretches && task.stretches->verified.state;
 }
 
+// --- Nodes that end during a task; see docs/internals/placement.md
+
+/// A task that was cut short asks for this multiple of the time that it had.
+constexpr int kTimeGrowth = 4;
+
+/// The least that a task asks for once it has outlasted the whole life of a node.
+constexpr Duration kLeastAfterWholeLife = std::chrono::minutes(5);
+
+Duration life_of(const Node& node) {
+  return std::chrono::seconds(node.registration.life_sec.value_or(0));
+}
+
+/// Returns for how long a node counts as new, and for how long as ending.
+Duration margin_of(const Node& node) {
+  return std::max<Duration>(life_of(node) / 10, std::chrono::seconds(5));
+}
+
+/// A time limit may be far above what the task takes, so asking for all of it at once would strand
+/// a short task that merely began too late.
+Duration time_to_ask_for(const Lease& lease, const Node& node, Time now) {
+  const Time end = std::min(node.ends_at.value_or(now), now);  // Pre-emption may come first.
+  const Duration had = std::clamp(end - lease.granted_at, Duration::zero(), life_of(node));
+  const Duration of_new_node = life_of(node) - margin_of(node);
+  if (had >= of_new_node) return std::max(kTimeGrowth * had, kLeastAfterWholeLife);
+  return std::min(std::max(kTimeGrowth * had, margin_of(node)), of_new_node);
+}
+
+/// Returns whether the node was last heard of shortly before the end that it has declared.
+bool has_reached_its_end(const Node& node, Duration heartbeat_interval) {
+  return node.time_left && *node.time_left <= margin_of(node) + heartbeat_interval;
+}
+
+/// Makes the task insist on a node with more time than the lease had. The lease's node must have
+/// reached its end. `now` is the time of the wall clock.
+void insist_on_more_time(Task& task, const Lease& lease, const Node& node, Time now) {
+  const Duration asked = std::min(time_to_ask_for(lease, node, now), time_limit(task));
+  const auto whole_seconds = std::chrono::ceil<std::chrono::seconds>(asked).count();
+  TimeNeed need = *task.time_need;
+  need.seconds = std::max(need.seconds, static_cast<std::uint32_t>(whole_seconds));
+  // Otherwise a cheat could keep all honest nodes with a time limit away, by feigning its own end.
+  if (replication_of(task).is_verified()) {
+    need.parties.push_back(node.party());
+    sort_unique(need.parties);
+  }
+  task.time_need = std::move(need);
+}
+
 }  // namespace
 
 // --- Ending tasks
@@ -44,20 +91,20 @@ bool may_be_due_to_state(const Task& task, RunStatus outcome) {
 void Lifecycle::complete(TaskEntry& entry) { end(entry, TaskStatus::completed); }
 
 void Lifecycle::complete_reused(TaskEntry& entry, const Task& equal, Reused reused) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   std::ranges::copy_if(
       equal.node_results, std::back_inserter(task.node_results),
       [](const NodeResult& node_result) { return node_result.judgement == Judgement::accepted; });
   task.assembled = equal.assembled;
   task.plan = equal.plan;
-  task.rechecked = equal.rechecked;
+  if (equal.checks.is_confirmed_by_rerun()) task.checks.confirm_by_rerun();
   task.stretches = equal.stretches;
   task.reused = std::move(reused);
   complete(entry);
 }
 
 void Lifecycle::fail(TaskEntry& entry, RunStatus reason, std::string detail) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   task.reason = reason;
   task.detail = std::move(detail);
   end(entry, TaskStatus::failed);
@@ -70,52 +117,52 @@ void Lifecycle::give_up(TaskEntry& entry, RunStatus reason, std::string detail) 
 
 /// Stops looking for nodes for a task that has its quorum.
 void Lifecycle::spare(TaskEntry& entry) {
-  const Task& task = tasks_.edit(entry);
-  tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
+  const Task& task = parts_.tasks.edit(entry);
+  parts_.tasks.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
   to_settle_.push_back(task.id);
 }
 
 void Lifecycle::cancel(TaskEntry& entry, std::string why) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   task.reason = RunStatus::cancelled;
   task.detail = std::move(why);
   end(entry, TaskStatus::cancelled);
 }
 
 void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
-  Task& task = tasks_.edit(entry);
-  backlog_.dequeue(entry);
+  Task& task = parts_.tasks.edit(entry);
+  parts_.backlog.dequeue(entry);
   const bool is_cancelled = status == TaskStatus::cancelled;
-  leases_.end_all(entry, is_cancelled ? std::string_view(task.detail) : "the task had ended");
-  draws_.forget(entry);
-  refusals_.forget(task.id);
-  dependencies_.forget(task.id);
+  parts_.leases.end_all(entry, is_cancelled ? std::string_view(task.detail) : "the task had ended");
+  parts_.draws.forget(entry);
+  parts_.refusals.forget(task.id);
+  parts_.dependencies.forget(task.id);
   task.progress.reset();
   if (status != TaskStatus::failed) task.aborted_run.reset();
   if (task.stretches) close_stretches(task);
-  tasks_.set_status(entry, status);
+  parts_.tasks.set_status(entry, status);
 }
 
 // --- Retrying tasks
 
 void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome,
                              std::string detail) {
-  leases_.note_end(entry, lease, outcome, detail);
+  parts_.leases.note_end(entry, lease, outcome, detail);
   Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
   // A full stack may be the program's fault, so it counts only if the task completes.
   if (!is_deterministic(attempt.outcome) && !is_full_stack(attempt.outcome, attempt.detail) &&
       !may_be_due_to_state(*entry.record, outcome)) {
-    nodes_.note_error(attempt.node);
+    parts_.nodes.note_error(attempt.node);
     // The time limit may be too short for any node, so a timeout counts only if the task completes.
-    if (attempt.outcome != RunStatus::timeout) nodes_.note_failure(attempt.node);
+    if (attempt.outcome != RunStatus::timeout) parts_.nodes.note_failure(attempt.node);
   }
   const bool has_vanished = outcome == RunStatus::node_lost && is_on_transient_node(lease);
-  if (!is_deterministic(outcome)) credits_.note_drop(entry, lease.node);
+  if (!is_deterministic(outcome)) parts_.credits.note_drop(entry, lease.node);
   const bool is_excused =
       has_vanished || (outcome == RunStatus::node_lost && excuse_loss(entry, lease));
-  if (is_excused) refusals_.note_drop(entry, lease.node, /*is_loss=*/has_vanished);
+  if (is_excused) parts_.refusals.note_drop(entry, lease.node, /*is_loss=*/has_vanished);
   if (is_excused || lease.copy || is_fetching_state(*entry.record)) return run_again(entry);
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   task.failures.push_back(attempt);
   if (retries_exhausted(entry)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
   retry(entry);
@@ -131,7 +178,7 @@ bool Lifecycle::retries_exhausted(const TaskEntry& entry) const {
     failed_on.insert(attempt.node);
     if (attempt.outcome == RunStatus::node_lost) lost_on.insert(attempt.node);
   }
-  if (lost_on.size() >= settings_.poison_nodes) return true;
+  if (lost_on.size() >= parts_.settings.poison_nodes) return true;
   if (task.failures.size() <= *max_retries) return false;
   // A single node must not be able to fail a verified task while other nodes could still try it.
   // That holds even without retries, if the task would otherwise end on the node's mere word.
@@ -140,43 +187,44 @@ bool Lifecycle::retries_exhausted(const TaskEntry& entry) const {
   });
   const std::uint32_t spared_nodes = was_checked ? *max_retries : std::max(*max_retries, 1U);
   return !is_past_retries(task) || failed_on.size() > spared_nodes ||
-         !backlog_.has_other_nodes(entry);
+         !parts_.backlog.has_other_nodes(entry);
 }
 
 void Lifecycle::retry(TaskEntry& entry) {
   const Duration longest = back_off(entry.record->failures.size() - 1);
   // Wait between half and all of the delay, so that tasks that failed together retry separately.
-  const double part = 0.5 + random_.uniform() / 2;
+  const double part = 0.5 + parts_.random.uniform() / 2;
   requeue(entry, std::chrono::round<Duration>(longest * part));
 }
 
 void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& report) {
-  leases_.note_end(entry, lease, RunStatus::handed_back, report.detail);
-  credits_.note_drop(entry, lease.node);
-  refusals_.note_drop(entry, lease.node, /*is_loss=*/report.unfit && is_on_transient_node(lease));
+  parts_.leases.note_end(entry, lease, RunStatus::handed_back, report.detail);
+  parts_.credits.note_drop(entry, lease.node);
+  parts_.refusals.note_drop(entry, lease.node,
+                            /*is_loss=*/report.unfit && is_on_transient_node(lease));
   if (lease.copy) return run_again(entry);
   if (!report.unfit) note_if_cut_short(entry, lease);
   // The delay doubles each time, because the cause may persist.
-  requeue(entry, back_off(refusals_.note_hand_back(entry, report)));
+  requeue(entry, back_off(parts_.refusals.note_hand_back(entry, report)));
 }
 
 void Lifecycle::wait_for_quota(TaskEntry& entry, const Lease& lease, const Report& report) {
-  leases_.note_end(entry, lease, RunStatus::handed_back, report.detail);
+  parts_.leases.note_end(entry, lease, RunStatus::handed_back, report.detail);
   // The node keeps its seat, because new draws would select those that forge a smaller state.
-  if (Task& task = tasks_.edit(entry); task.stretches && !is_fetching_state(task)) {
+  if (Task& task = parts_.tasks.edit(entry); task.stretches && !is_fetching_state(task)) {
     Stretches stretches = *task.stretches;
-    stretches.seats.push_back(nodes_.seat_of(lease));
+    stretches.seats.push_back(parts_.nodes.seat_of(lease));
     task.stretches = std::move(stretches);
   }
-  const std::uint32_t doublings = std::min(refusals_.note_hand_back(entry, report), 20U);
+  const std::uint32_t doublings = std::min(parts_.refusals.note_hand_back(entry, report), 20U);
   requeue(entry, std::min(kLeastQuotaWait * (std::int64_t{1} << doublings), kMaxQuotaWait));
 }
 
 /// Returns whether the lease has ended because its node's time is up.
 bool Lifecycle::note_if_cut_short(TaskEntry& entry, const Lease& lease) {
-  const Node& node = *nodes_.find_record(lease.node);
-  if (lease.copy || !has_reached_its_end(node, settings_.heartbeat_interval)) return false;
-  insist_on_more_time(tasks_.edit(entry), lease, node, clock_.wall_clock());
+  const Node& node = *parts_.nodes.find_record(lease.node);
+  if (lease.copy || !has_reached_its_end(node, parts_.settings.heartbeat_interval)) return false;
+  insist_on_more_time(parts_.tasks.edit(entry), lease, node, parts_.clock.wall_clock());
   return true;
 }
 
@@ -184,42 +232,44 @@ bool Lifecycle::note_if_cut_short(TaskEntry& entry, const Lease& lease) {
 bool Lifecycle::excuse_loss(TaskEntry& entry, const Lease& lease) {
   const bool was_preempted = note_if_cut_short(entry, lease) || (lease.holder && !lease.copy);
   if (!was_preempted || entry.record->excused_losses >= kMaxExcusedLosses) return false;
-  ++tasks_.edit(entry).excused_losses;
+  ++parts_.tasks.edit(entry).excused_losses;
   return true;
 }
 
 bool Lifecycle::is_on_transient_node(const Lease& lease) const {
-  return nodes_.find_record(lease.node)->is_transient();
+  return parts_.nodes.find_record(lease.node)->is_transient();
 }
 
 Duration Lifecycle::back_off(std::size_t doublings) const {
   const std::int64_t factor = std::int64_t{1} << std::min<std::size_t>(doublings, 20);
-  return std::min<Duration>(settings_.retry_backoff * factor, settings_.max_retry_backoff);
+  return std::min<Duration>(parts_.settings.retry_backoff * factor,
+                            parts_.settings.max_retry_backoff);
 }
 
 void Lifecycle::revoke(Epoch epoch, std::string why) {
-  const LiveLease* const lease = leases_.find(epoch);
+  const LiveLease* const lease = parts_.leases.find(epoch);
   if (lease == nullptr) return;
   TaskEntry& entry = lease->task;
-  leases_.note_end(entry, leases_.record_of(epoch), RunStatus::node_lost, std::move(why));
-  leases_.end(epoch);
+  parts_.leases.note_end(entry, parts_.leases.record_of(epoch), RunStatus::node_lost,
+                         std::move(why));
+  parts_.leases.end(epoch);
   run_again(entry);
 }
 
 void Lifecycle::abandon(Epoch epoch, bool may_have_crashed) {
-  TaskEntry& entry = leases_.at(epoch).task;
-  const Lease lease = leases_.record_of(epoch);
-  credits_.note_drop(entry, lease.node);
-  refusals_.note_drop(entry, lease.node, may_have_crashed && is_on_transient_node(lease));
+  TaskEntry& entry = parts_.leases.at(epoch).task;
+  const Lease lease = parts_.leases.record_of(epoch);
+  parts_.credits.note_drop(entry, lease.node);
+  parts_.refusals.note_drop(entry, lease.node, may_have_crashed && is_on_transient_node(lease));
   note_if_cut_short(entry, lease);
   revoke(epoch, "the node restarted, left or was removed");
 }
 
 void Lifecycle::expire_leases() {
-  while (const auto epoch = leases_.take_expired()) {
-    const LiveLease live = leases_.at(*epoch);
-    const Lease lease = leases_.record_of(*epoch);
-    leases_.end(*epoch);
+  while (const auto epoch = parts_.leases.take_expired()) {
+    const LiveLease live = parts_.leases.at(*epoch);
+    const Lease lease = parts_.leases.record_of(*epoch);
+    parts_.leases.end(*epoch);
     if (live.deadline >= live.limit) {
       fail_attempt(live.task, lease, RunStatus::timeout,
                    "the node had sent no result well after the time limit");
@@ -232,25 +282,25 @@ void Lifecycle::expire_leases() {
 
 /// Queues a task again after `delay`, because a run produced no usable result.
 void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   const Replication policy = replication_of(task);
   if (policy.is_gang() && !has_its_quorum(task)) restart_gang(entry);
   const std::uint32_t placements = recent_leases(task);
-  if (placements - task.copies->started >= settings_.max_placements * policy.runs) {
+  if (placements - task.copies->started >= parts_.settings.max_placements * policy.runs) {
     return give_up(entry, RunStatus::node_lost,
                    "it was assigned " + std::to_string(placements) + " times without a result");
   }
-  if (seeks_confirmation(task) && !backlog_.has_other_nodes(entry)) return spare(entry);
-  backlog_.back_off(entry, clock_.now() + delay);
+  if (seeks_confirmation(task) && !parts_.backlog.has_other_nodes(entry)) return spare(entry);
+  parts_.backlog.back_off(entry, parts_.clock.now() + delay);
   task.progress.reset();
-  tasks_.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
-  if (is_stalled(task)) refusals_.watch(task.id);
+  parts_.tasks.set_status(entry, task.leases.empty() ? TaskStatus::pending : TaskStatus::running);
+  if (is_stalled(task)) parts_.refusals.watch(task.id);
 }
 
 /// Discards the leases and viable results of all ranks, because a gang only ever runs as a whole.
 void Lifecycle::restart_gang(TaskEntry& entry) {
-  Task& task = tasks_.edit(entry);
-  leases_.end_all(entry, "another rank did not finish");
+  Task& task = parts_.tasks.edit(entry);
+  parts_.leases.end_all(entry, "another rank did not finish");
   if (replication_of(task).has_referee()) keep_disagreements(task);
   std::vector<EndedLease> discarded;
   std::vector<AttemptLog> logs;
@@ -260,7 +310,7 @@ void Lifecycle::restart_gang(TaskEntry& entry) {
                          "the result was discarded, because all ranks must run again"});
     logs.push_back(log_of(node_result.lease.epoch, *node_result.result));
     for (const Payload* payload : node_result.result->payloads()) {
-      tasks_.drop_content(task, *payload->content);
+      parts_.tasks.drop_content(task, *payload->content);
     }
   }
   std::erase_if(task.node_results, [](const NodeResult& each) { return each.is_viable(); });

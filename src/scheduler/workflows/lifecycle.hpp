@@ -24,20 +24,20 @@ namespace vcp::scheduler {
 /// Retries and ends tasks.
 class Lifecycle {
  public:
-  Lifecycle(const Settings& settings, const StepClock& clock, Random& random, Nodes& nodes,
-            Tasks& tasks, Leases& leases, Draws& draws, Credits& credits, Backlog& backlog,
-            Refusals& refusals, Dependencies& dependencies)
-      : settings_(settings),
-        clock_(clock),
-        random_(random),
-        nodes_(nodes),
-        tasks_(tasks),
-        leases_(leases),
-        draws_(draws),
-        credits_(credits),
-        backlog_(backlog),
-        refusals_(refusals),
-        dependencies_(dependencies) {}
+  struct Parts {
+    const Settings& settings;
+    const StepClock& clock;
+    Random& random;
+    Nodes& nodes;
+    Tasks& tasks;
+    Leases& leases;
+    Draws& draws;
+    Credits& credits;
+    Backlog& backlog;
+    Refusals& refusals;
+    Dependencies& dependencies;
+  };
+  explicit Lifecycle(const Parts& parts) : parts_(parts) {}
 
   // --- Ending tasks
 
@@ -97,17 +97,7 @@ class Lifecycle {
   [[nodiscard]] bool is_on_transient_node(const Lease& lease) const;
   [[nodiscard]] Duration back_off(std::size_t doublings) const;
 
-  const Settings& settings_;
-  const StepClock& clock_;
-  Random& random_;
-  Nodes& nodes_;
-  Tasks& tasks_;
-  Leases& leases_;
-  Draws& draws_;
-  Credits& credits_;
-  Backlog& backlog_;
-  Refusals& refusals_;
-  Dependencies& dependencies_;
+  const Parts parts_;
   std::vector<TaskId> to_settle_;
 };
 

@@ -12,26 +12,26 @@
 #include "records/leases.hpp"
 #include "records/nodes.hpp"
 #include "records/tasks.hpp"
-#include "replication/planner.hpp"
+#include "verification/planner.hpp"
 
 namespace vcp::scheduler {
 
 /// Assigns queued tasks to the nodes that are waiting for work.
 class Placement {
  public:
-  Placement(Queues& queues, const Nodes& nodes, Tasks& tasks, Leases& leases, Planner& planner,
-            Draws& draws, Candidates& candidates, Gangs& gangs, Backlog& backlog,
-            Dependencies& dependencies)
-      : queues_(queues),
-        nodes_(nodes),
-        tasks_(tasks),
-        leases_(leases),
-        planner_(planner),
-        draws_(draws),
-        candidates_(candidates),
-        gangs_(gangs),
-        backlog_(backlog),
-        dependencies_(dependencies) {}
+  struct Parts {
+    Queues& queues;
+    const Nodes& nodes;
+    Tasks& tasks;
+    Leases& leases;
+    Planner& planner;
+    Draws& draws;
+    Candidates& candidates;
+    Gangs& gangs;
+    Backlog& backlog;
+    Dependencies& dependencies;
+  };
+  explicit Placement(const Parts& parts) : parts_(parts) {}
 
   /// Starts as many tasks as possible: first the gangs with reservations, then the replicas whose
   /// drawn nodes have become ready, then the queues in order.
@@ -46,16 +46,7 @@ class Placement {
   [[nodiscard]] bool draw_next_node(TaskEntry& entry);
   void start(TaskEntry& entry, std::vector<Handle> chosen);
 
-  Queues& queues_;
-  const Nodes& nodes_;
-  Tasks& tasks_;
-  Leases& leases_;
-  Planner& planner_;
-  Draws& draws_;
-  Candidates& candidates_;
-  Gangs& gangs_;
-  Backlog& backlog_;
-  Dependencies& dependencies_;
+  const Parts parts_;
 };
 
 }  // namespace vcp::scheduler

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "replication/quorum.hpp"
 #include "vcp/scheduler/constraints.hpp"
+#include "verification/rules/quorum.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -39,13 +39,13 @@ Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& 
 WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
   const Task& task = *entry.record;
   WaitStatus status;
-  count_nodes(entry, backlog_.key_for(entry), status);
-  std::optional<Time> back_off_end = backlog_.back_off_end(task.id);
+  count_nodes(entry, parts_.backlog.key_for(entry), status);
+  std::optional<Time> back_off_end = parts_.backlog.back_off_end(task.id);
   if (status.eligible() < status.nodes_needed) {
     // A node that the task avoids only for a moment is not missing.
-    count_nodes(entry, backlog_.strict_key_for(entry), status);
+    count_nodes(entry, parts_.backlog.strict_key_for(entry), status);
     if (!back_off_end && status.eligible() >= status.nodes_needed) {
-      back_off_end = backlog_.avoidance_end(task.id);
+      back_off_end = parts_.backlog.avoidance_end(task.id);
     }
   }
   if (status.eligible() < status.nodes_needed) {
@@ -55,29 +55,30 @@ WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
     status.waiting_for =
         task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
     for (const Lease& lease : task.leases) {
-      if (leases_.at(lease.epoch).preparing) status.preparing.push_back(lease.epoch);
+      if (parts_.leases.at(lease.epoch).preparing) status.preparing.push_back(lease.epoch);
     }
     return status;
   }
-  if (dependencies_.list_open(task, status)) {
+  if (parts_.dependencies.list_open(task, status)) {
     status.waiting_for = WaitReason::other_tasks;
     return status;
   }
-  status.position = status.drawn ? 0 : queues_.position(task);
-  if (back_off_end > clock_.to_monotonic(now)) {
+  status.position = status.drawn ? 0 : parts_.queues.position(task);
+  if (back_off_end > parts_.clock.to_monotonic(now)) {
     status.waiting_for = WaitReason::back_off;
-    status.until = clock_.to_wall(*back_off_end);
+    status.until = parts_.clock.to_wall(*back_off_end);
   } else if (status.eligible() < status.nodes_needed) {
     status.waiting_for = WaitReason::eligible_nodes;
   } else if (entry.queue && !entry.queue->listed) {
     status.waiting_for = WaitReason::quota;
-  } else if (const Reservation* const reservation = gangs_.find(entry)) {
+  } else if (const Reservation* const reservation = parts_.gangs.find(entry)) {
     status.waiting_for = WaitReason::reservation;
     status.nodes_reserved = reservation->nodes.size();
   } else if (status.drawn || status.eligible() == status.nodes_with(Obstacle::busy)) {
     status.waiting_for = WaitReason::free_slots;
   } else {
-    status.waiting_for = gangs_.has_reservations() ? WaitReason::reservation : WaitReason::turn;
+    status.waiting_for =
+        parts_.gangs.has_reservations() ? WaitReason::reservation : WaitReason::turn;
   }
   return status;
 }
@@ -89,28 +90,29 @@ void Waits::count_nodes(const TaskEntry& entry, const QueueKey& key, WaitStatus&
     status.nodes_needed = key.width;
     status.only_to_confirm = key.excludes_probation;
   }
-  if (const auto drawn = draws_.awaited_node(entry)) status.drawn = nodes_[*drawn].id();
+  if (const auto drawn = parts_.draws.awaited_node(entry)) status.drawn = parts_.nodes[*drawn].id();
   if (key.only && !key.only->empty() && status.nodes_needed > 0) status.drawn = key.only->front();
-  for (Handle node = 0; node < nodes_.handle_limit(); ++node) {
-    if (nodes_.is_in_use(node)) ++status.nodes.at(std::to_underlying(obstacle_of(node, task, key)));
+  for (Handle node = 0; node < parts_.nodes.handle_limit(); ++node) {
+    if (parts_.nodes.is_in_use(node))
+      ++status.nodes.at(std::to_underlying(obstacle_of(node, task, key)));
   }
 }
 
 /// Counts the nodes in a cooldown as busy if the task then has enough, and returns when the first
 /// of them gets work again. A node earns a cooldown just by compiling a large program.
 std::optional<Time> Waits::count_resting_nodes(const TaskEntry& entry, WaitStatus& status) const {
-  const QueueKey key = backlog_.strict_key_for(entry);
+  const QueueKey key = parts_.backlog.strict_key_for(entry);
   const TaskSpec& spec = *entry.record->spec;
   std::optional<Time> first;
   std::uint64_t resting = 0;
-  for (Handle node = 0; node < nodes_.handle_limit(); ++node) {
-    if (!nodes_.is_in_use(node) || !nodes_.cooldown_end(node)) continue;
-    const Node& record = nodes_[node];
+  for (Handle node = 0; node < parts_.nodes.handle_limit(); ++node) {
+    if (!parts_.nodes.is_in_use(node) || !parts_.nodes.cooldown_end(node)) continue;
+    const Node& record = parts_.nodes[node];
     if (record.status() != NodeStatus::online || key.excludes(record) ||
         !has_memory(record, spec) || !meets(record, spec.requirements.constraints)) {
       continue;
     }
-    first = earlier(first, nodes_.cooldown_end(node));
+    first = earlier(first, parts_.nodes.cooldown_end(node));
     ++resting;
   }
   if (status.eligible() + resting < status.nodes_needed) return std::nullopt;
@@ -120,7 +122,7 @@ std::optional<Time> Waits::count_resting_nodes(const TaskEntry& entry, WaitStatu
 }
 
 Obstacle Waits::obstacle_of(Handle node, const Task& task, const QueueKey& key) const {
-  const Node& record = nodes_[node];
+  const Node& record = parts_.nodes[node];
   if (!has_memory(record, *task.spec) || !meets(record, task.spec->requirements.constraints)) {
     return Obstacle::unsuitable;
   }
@@ -128,7 +130,7 @@ Obstacle Waits::obstacle_of(Handle node, const Task& task, const QueueKey& key) 
   if (!accepts_work(record)) return Obstacle::unsuitable;
   const bool is_paused = record.telemetry && !record.telemetry->paused.empty();
   if (is_paused || !has_room(record, *task.spec)) return Obstacle::busy;
-  const bool will_ask = polls_.is_polling(node) || presence_.is_present(node);
+  const bool will_ask = parts_.polls.is_polling(node) || parts_.presence.is_present(node);
   return will_ask ? Obstacle::none : Obstacle::not_asking;
 }
 

@@ -19,19 +19,19 @@ namespace vcp::scheduler {
 /// uses, so the two cannot disagree.
 class Waits {
  public:
-  Waits(const StepClock& clock, const Queues& queues, const Nodes& nodes, const Polls& polls,
-        const Leases& leases, const Presence& presence, const Draws& draws, const Gangs& gangs,
-        const Backlog& backlog, const Dependencies& dependencies)
-      : clock_(clock),
-        queues_(queues),
-        nodes_(nodes),
-        polls_(polls),
-        leases_(leases),
-        presence_(presence),
-        draws_(draws),
-        gangs_(gangs),
-        backlog_(backlog),
-        dependencies_(dependencies) {}
+  struct Parts {
+    const StepClock& clock;
+    const Queues& queues;
+    const Nodes& nodes;
+    const Polls& polls;
+    const Leases& leases;
+    const Presence& presence;
+    const Draws& draws;
+    const Gangs& gangs;
+    const Backlog& backlog;
+    const Dependencies& dependencies;
+  };
+  explicit Waits(const Parts& parts) : parts_(parts) {}
 
   /// See Scheduler::wait_status.
   [[nodiscard]] WaitStatus status_of(Time now, const TaskEntry& entry) const;
@@ -42,16 +42,7 @@ class Waits {
                                                         WaitStatus& status) const;
   [[nodiscard]] Obstacle obstacle_of(Handle node, const Task& task, const QueueKey& key) const;
 
-  const StepClock& clock_;
-  const Queues& queues_;
-  const Nodes& nodes_;
-  const Polls& polls_;
-  const Leases& leases_;
-  const Presence& presence_;
-  const Draws& draws_;
-  const Gangs& gangs_;
-  const Backlog& backlog_;
-  const Dependencies& dependencies_;
+  const Parts parts_;
 };
 
 }  // namespace vcp::scheduler

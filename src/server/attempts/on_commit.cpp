@@ -6,22 +6,16 @@
 #include <ranges>
 #include <utility>
 
-#include "vcp/base/kept_log.hpp"
+#include "vcp/model/protocol/log_cut.hpp"
 
 namespace vcp::server {
 namespace {
 
 /// Cuts a log down to `size` bytes, and keeps its start and its end.
 void shorten_log(model::AttemptLog& log, std::size_t size) {
-  KeptLog whole{.text = std::move(log.text)};
-  if (log.cut) {
-    whole.cut_at = std::min<std::size_t>(log.cut->offset, whole.text.size());
-    whole.omitted = log.cut->omitted_bytes;
-  }
-  KeptLog kept = as_text(std::move(whole), size);
+  KeptLog kept = as_text(protocol::kept_log(std::move(log.text), log.cut), size);
+  log.cut = protocol::cut_of(kept);
   log.text = std::move(kept.text);
-  log.cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(kept.cut_at),
-                             .omitted_bytes = kept.omitted};
 }
 
 /// Returns whether a lease's stretch has become part of the task's own log, or has left the record.

@@ -5,11 +5,11 @@
 
 #include "local_node.hpp"
 #include "nodes/node_protocol.hpp"
+#include "nodes/stored_state.hpp"
 #include "tasks/verification.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/node/wasm_execute.hpp"
-#include "vcp/wasm/checkpoints.hpp"
 
 namespace vcp::daemon {
 namespace {
@@ -27,11 +27,6 @@ Code code_of(const node::Report& ran) {
 Result<MappedFile> map_content(const store::ContentStore& files, const Digest& digest) {
   VCP_TRY_ASSIGN(const auto kept, files.keep(digest));
   return MappedFile::open(files.path(digest));
-}
-
-Result<ByteSource> open_stored_state(const store::ContentStore& files, const Digest& digest) {
-  VCP_TRY_ASSIGN(const auto kept, files.keep(digest));
-  return wasm::open_state(files.path(digest));
 }
 
 }  // namespace
@@ -83,7 +78,7 @@ Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::L
                 .files = node::files_of(lease, contents),
                 .stop = stop};
   if (lease.stretch && lease.stretch->from) {
-    VCP_TRY_ASSIGN(job.state, open_stored_state(files_, lease.stretch->from->blob_id));
+    VCP_TRY_ASSIGN(job.state, server::open_stored_state(files_, lease.stretch->from->blob_id));
   }
   const auto& demand = spec.verification.proof;
   if (!demand) return execute_(job);
@@ -125,7 +120,7 @@ Result<server::OwnRun> Recheck::run(const model::Task& task, std::uint32_t rank,
       static_cast<std::uint64_t>(std::chrono::duration_cast<Duration>(took).count());
   if (!task.stretches) return server::OwnRun(std::move(report));
   server::take_log(ran, report.result);
-  report.result.claim = model::Claim{.checkpoints = std::move(ran.checkpoints)};
+  report.result.claim = model::StretchClaim{.checkpoints = std::move(ran.checkpoints)};
   return server::OwnRun(std::move(report), std::move(ran.file_bytes));
 }
 

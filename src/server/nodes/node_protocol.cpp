@@ -12,6 +12,7 @@
 #include "vcp/base/text/utf8_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/log/canonical_json.hpp"
+#include "vcp/model/protocol/log_cut.hpp"
 
 namespace vcp::server {
 
@@ -110,7 +111,7 @@ Result<> take_claim(const model::Task& task, protocol::Report& sent,
   }
   VCP_TRY(check_claim(task, sent));
   if (!task.stretches || !is_deterministic(report.outcome)) return {};
-  model::Claim claim{.checkpoints = std::move(sent.checkpoints)};
+  model::StretchClaim claim{.checkpoints = std::move(sent.checkpoints)};
   if (report.outcome == RunStatus::paused) {
     if (!files) {
       return fail_field("/state_size", "must be sent with its bytes to /tasks/{id}/result/files");
@@ -242,21 +243,12 @@ bool holds(const model::Task& task, const NodeId& node, Epoch epoch) {
 
 void take_log(protocol::Report& sent, model::TaskResult& result) {
   result.log_truncated = sent.log_truncated || (sent.log_cut && sent.log_cut->omitted_bytes > 0);
-  KeptLog log{.text = std::move(sent.log)};
-  if (sent.log_cut && is_cut_of(log.text, *sent.log_cut)) {
-    log.cut_at = sent.log_cut->offset;
-    log.omitted = sent.log_cut->omitted_bytes;
-  } else if (result.log_truncated) {
+  if (result.log_truncated && !(sent.log_cut && is_cut_of(sent.log, *sent.log_cut))) {
     // The end may be missing, as in logs from older nodes. A `log_cut` would imply it is present.
-    result.log = valid_utf8(utf8_prefix(log.text, kKeptLogBytes));
+    result.log = valid_utf8(utf8_prefix(sent.log, kKeptLogBytes));
     return;
   }
-  log = as_text(std::move(log));
-  result.log = std::move(log.text);
-  if (log.omitted == 0) return;
-  result.log_truncated = true;
-  result.log_cut = protocol::LogCut{.offset = static_cast<std::uint32_t>(log.cut_at),
-                                    .omitted_bytes = std::min(log.omitted, protocol::kMaxCount)};
+  protocol::assign_log(result, as_text(protocol::kept_log(std::move(sent.log), sent.log_cut)));
 }
 
 Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protocol::Report sent,

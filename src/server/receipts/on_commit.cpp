@@ -14,7 +14,7 @@ namespace {
 /// Returns the sandbox that produced the task's result. An empty string stands for this process.
 std::string engine_of_result(const model::Task& task, const NodeRegistry& nodes) {
   if (task.reused) return task.reused->engine;
-  if (task.recounted) return {};
+  if (task.checks.has_gas_from_rerun()) return {};
   // The gas of a gang is a sum, which holds under the current rules only if each rank's does.
   const auto other = std::ranges::find_if(task.node_results, [](const model::NodeResult& each) {
     return each.judgement == model::Judgement::accepted && !each.only_confirms &&

@@ -124,19 +124,21 @@ void describe(Visitor& visit, Is<model::Reused> auto& r) {
 
 template <class Visitor>
 void describe(Visitor& visit, Is<model::Task> auto& r) {
+  auto [rerun_due, confirmed_by_rerun, gas_from_rerun, audit, referee_called] =
+      model::CheckState::stored_members(r.checks);
   visit(r.id, r.spec, r.status, r.created_at, r.updated_at, r.not_before, r.started, r.leases,
-        r.node_results, r.failures, r.plan, r.recheck, r.rechecked, r.assembled, r.reason, r.detail,
-        r.receipt);
+        r.node_results, r.failures, r.plan, rerun_due, confirmed_by_rerun, r.assembled, r.reason,
+        r.detail, r.receipt);
   visit(r.refusals, {.since = 2});
   visit(r.aborted_run, {.since = 2});
   visit(r.reused, {.since = 2});
   visit(r.next, {.since = 4});
   visit(r.coordinator_runs, {.since = 5});
-  visit(r.recounted, {.since = 5});
+  visit(gas_from_rerun, {.since = 5});
   visit(r.copies, {.since = 5});
   visit(r.transient_losses, {.since = 5});
-  visit(r.audit, {.since = 6});
-  visit(r.referee_called, {.since = 6});
+  visit(audit, {.since = 6});
+  visit(referee_called, {.since = 6});
   visit(r.drops, {.since = 6});
   visit(r.history, {.since = 6});
   visit(r.excused_losses, {.since = 6});

@@ -132,7 +132,7 @@ EndedTask::EndedTask(const model::Task& task)
     for (const model::Payload* payload : payloads) contents.push_back(*payload->content);
   }
   if (const model::Evidence* evidence = task.evidence()) proof = evidence->id;
-  if (task.rechecked || !task.coordinator_runs->empty())
+  if (task.checks.is_confirmed_by_rerun() || !task.coordinator_runs->empty())
     checked = std::make_shared<model::Task>(task);
 }
 

@@ -81,7 +81,7 @@ Result<> rerun_stretch(const Task& task, const Reruns& reruns, Contents& content
   reruns.refereed_gas += std::max(std::min(result.gas_used, stretch.until_gas), begin) - begin;
   if (own.report.outcome == RunStatus::paused) {
     VCP_TRY_ASSIGN(auto pin, store_own_state(contents, own.state));
-    model::Claim claim = *result.claim;
+    model::StretchClaim claim = *result.claim;
     claim.state = {.bytes = {}, .content = pin.digest(), .size = own.state.size};
     result.claim = std::move(claim);
     verified.pin.emplace(std::move(pin));
@@ -127,10 +127,10 @@ Result<> verify_proof(const Task& task, const ProofCheck& proofs, Verdict& verdi
 /// Returns whether to stop trying to rerun the task. Other kinds of verification fail only because
 /// of disk problems, which an operator can fix, so they are retried indefinitely.
 bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
-  if (!task.recheck && !task.stretches) return false;
+  if (!task.checks.is_rerun_due() && !task.stretches) return false;
   if (scheduler::purpose_of_rerun(task) == scheduler::RerunPurpose::audit) return true;
   // The state from a node may be forged, and the task can fall back to its verified one.
-  if (task.stretches && task.stretches->inquiry->first > 0) return true;
+  if (task.stretches && task.stretches->rerun->first > 0) return true;
   const bool timed_out = failure.code == Code::timed_out;
   return failure.code == Code::too_large ||
          failures >= (timed_out ? max_timed_out_reruns(task) : kMaxFailedReruns);
@@ -172,7 +172,7 @@ Result<> assemble(const Task& task, Contents& contents, ApplyVerdict& verified) 
 Result<> check(const Task& task, const Reruns& reruns, Contents& contents, const ProofCheck& proofs,
                ApplyVerdict& verified) {
   if (task.stretches) return rerun_stretch(task, reruns, contents, verified);
-  if (task.recheck) return rerun_ranks(task, reruns, verified.verdict);
+  if (task.checks.is_rerun_due()) return rerun_ranks(task, reruns, verified.verdict);
   if (task.spec->verification.mode == model::VerificationMode::proof) {
     return verify_proof(task, proofs, verified.verdict);
   }
@@ -187,7 +187,7 @@ Verdict undecided_verdict(const Task& task, const Error& failure) {
   }
   verdict.undecided =
       "the coordinator cannot run it again to check the result (" + failure.message + ")";
-  if (task.referee_called) {
+  if (task.checks.is_referee_called()) {
     verdict.undecided += "; it had to, because too few of the nodes are not on probation";
   } else if (task.verification().mode != model::VerificationMode::proof) {
     verdict.undecided += "; a quorum without a referee does not need this rerun";

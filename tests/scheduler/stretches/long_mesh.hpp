@@ -166,7 +166,7 @@ class LongMesh : public Mesh {
     bool is_true = !stretch.from || stretch.from->checkpoint.hash == hash_of(number, true);
     Report report;
     TaskResult& result = report.result;
-    Claim claim;
+    StretchClaim claim;
     while (report.outcome != RunStatus::paused && number <= length_) {
       ++number;
       is_true = is_true && number < conduct.lies_from;

@@ -173,17 +173,19 @@ TEST(Stretches, KeepTheirReplicasWhileTheQuotaIsFull) {
 }
 
 TEST(Stretches, RefuseClaimsThatNoRunCanMake) {
-  const std::vector<std::function<void(Claim&, RunStatus&)>> changes{
-      [](Claim& claim, RunStatus&) { claim.checkpoints.clear(); },
-      [](Claim& claim, RunStatus&) { claim.state = {}; },
-      [](Claim& claim, RunStatus&) { claim.checkpoints[1].gas = claim.checkpoints[0].gas + 1; },
-      [](Claim& claim, RunStatus&) { claim.checkpoints.back().gas = UINT64_MAX; },
-      [](Claim& claim, RunStatus&) { claim.checkpoints.push_back({.gas = 1ULL << 60}); },
-      [](Claim&, RunStatus& outcome) { outcome = RunStatus::ok; }};
+  const std::vector<std::function<void(StretchClaim&, RunStatus&)>> changes{
+      [](StretchClaim& claim, RunStatus&) { claim.checkpoints.clear(); },
+      [](StretchClaim& claim, RunStatus&) { claim.state = {}; },
+      [](StretchClaim& claim, RunStatus&) {
+        claim.checkpoints[1].gas = claim.checkpoints[0].gas + 1;
+      },
+      [](StretchClaim& claim, RunStatus&) { claim.checkpoints.back().gas = UINT64_MAX; },
+      [](StretchClaim& claim, RunStatus&) { claim.checkpoints.push_back({.gas = 1ULL << 60}); },
+      [](StretchClaim&, RunStatus& outcome) { outcome = RunStatus::ok; }};
   for (const auto& change : changes) {
     LongMesh mesh(100);
     mesh.join("a", {.alters = [&](Report& report) {
-                Claim claim = *report.result.claim;
+                StretchClaim claim = *report.result.claim;
                 change(claim, report.outcome);
                 report.result.claim = claim;
               }});

@@ -220,7 +220,7 @@ TEST_F(RunDescription, CheckpointsKeepLargeGasExactAndAPartialRerunIsNoRecheck) 
   stretches.verified.checks.verified.count = 2;
   stretches.verified.checks.note_rerun({.first = 2, .last = 3});
   task.stretches = stretches;
-  task.rechecked = true;
+  task.checks.confirm_by_rerun();
 
   const model::RecordedRun run = read_back(task);
   EXPECT_EQ(run.result.gas_used, ending.gas_used);

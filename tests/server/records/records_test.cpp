@@ -30,8 +30,7 @@ bool equal(const model::Node& a, const model::Node& b) {
 bool equal(const model::Task& a, const model::Task& b) {
   const auto durable = [](const model::Task& t) {
     return std::tie(t.id, *t.spec, t.status, t.created_at, t.updated_at, t.not_before, t.started,
-                    t.leases, t.node_results, t.failures, t.recheck, t.reason, t.detail, t.audit,
-                    t.referee_called, t.drops);
+                    t.leases, t.node_results, t.failures, t.checks, t.reason, t.detail, t.drops);
   };
   const bool same_result =
       a.assembled && b.assembled ? *a.assembled == *b.assembled : a.assembled == b.assembled;

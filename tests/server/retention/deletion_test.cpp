@@ -320,7 +320,7 @@ TEST_F(Deletion, ARefutedResultDoesNotReturnWhileTheRefutationIsBeingDeleted) {
   const auto copy = std::make_shared<model::Task>(*completed_task());
   copy->reused = model::Reused{.task = original->id, .receipt = {}, .engine = {}};
   const auto checked = std::make_shared<model::Task>(*completed_task());
-  checked->rechecked = true;
+  checked->checks.confirm_by_rerun();
   auto other = std::make_shared<model::TaskResult>(*checked->node_results.at(0).result);
   other->output_sha256 = sha256("other");
   checked->node_results.at(0).result = std::move(other);

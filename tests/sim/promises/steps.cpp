@@ -55,7 +55,8 @@ void Promises::check_quotas() {
   std::map<std::string, std::uint64_t> stepped_in;
   for (const auto& [id, task] : now_.tasks) {
     if (task->status != TaskStatus::pending) ++running_[task->spec->owner];
-    if (task->status == TaskStatus::verifying && (task->referee_called || task->stretches)) {
+    if (task->status == TaskStatus::verifying &&
+        (task->checks.is_referee_called() || task->stretches)) {
       ++stepped_in[task->spec->owner];
     }
   }

@@ -60,7 +60,8 @@ Broken check_quorum(const model::Task& task, const model::NodeResult& accepted) 
   const bool enough = sides.for_it.size() - sides.on_probation >= asked.agree;
   // A gang can fail for one rank after the referee has decided another, and is then not
   // `rechecked`.
-  const bool is_refereed = task.rechecked || (task.status != model::TaskStatus::completed &&
+  const bool is_refereed =
+      task.checks.is_confirmed_by_rerun() || (task.status != model::TaskStatus::completed &&
                                               task.coordinator_run(accepted.lease.rank) != nullptr);
   if (is_refereed && !is_true(task, accepted)) return "a lie passed the referee";
   if (asked.referee || is_refereed) {
@@ -76,7 +77,7 @@ Broken check_quorum(const model::Task& task, const model::NodeResult& accepted) 
 /// Checks that no node fixed a gas count against the word of another under the same rules.
 Broken check_gas(const model::Task& task, const model::NodeResult& accepted) {
   const model::NodeResult& chosen = *task.accepted(accepted.lease.rank);
-  if (task.rechecked && chosen.result->gas_used != 0) {
+  if (task.checks.is_confirmed_by_rerun() && chosen.result->gas_used != 0) {
     return "a false count of gas passed the coordinator's run";
   }
   const bool is_comparable =
@@ -95,7 +96,7 @@ Broken check_victory(const model::Task& task, const model::NodeResult& accepted)
   if (sides.for_it.size() <= policy.replicas || !sides.against.empty()) {
     return "copies won without being confirmed";
   }
-  if (policy.check != model::Replication::Check::none && !task.rechecked) {
+  if (policy.check != model::Replication::Check::none && !task.checks.is_confirmed_by_rerun()) {
     return "copies won without the coordinator's run";
   }
   return std::nullopt;
@@ -111,8 +112,8 @@ Broken check_acceptance(const model::Task& task, const model::NodeResult& accept
     return broken;
   if (asked.mode == model::VerificationMode::quorum) return check_quorum(task, accepted);
   if (asked.mode != model::VerificationMode::recheck) return std::nullopt;
-  const bool always =
-      asked.probability == 1 || task.rechecked || (asked.probability > 0 && accepted.on_probation);
+  const bool always = asked.probability == 1 || task.checks.is_confirmed_by_rerun() ||
+                      (asked.probability > 0 && accepted.on_probation);
   if ((always || is_excusable_overflow(accepted)) && !is_true(task, accepted)) {
     return "a lie passed the recheck";
   }
@@ -121,7 +122,8 @@ Broken check_acceptance(const model::Task& task, const model::NodeResult& accept
 
 bool is_decided_by_votes(const model::Task& task) {
   const model::Verification& asked = task.verification();
-  return asked.mode == model::VerificationMode::quorum && !asked.referee && !task.referee_called;
+  return asked.mode == model::VerificationMode::quorum && !asked.referee &&
+         !task.checks.is_referee_called();
 }
 
 bool is_unverified_copy(const model::Task& task, const model::NodeResult& node_result) {
@@ -178,7 +180,7 @@ std::optional<std::string> broken_reuse(const model::Task& task, const model::Ta
     const bool has_left = holder && (!node || node->registered_at != holder->registered_at);
     const bool is_suspect =
         has_left ? scheduler.had_offender(holder->joined_with) : !node || node->contradicted() > 0;
-    if (!task.rechecked && is_suspect) {
+    if (!task.checks.is_confirmed_by_rerun() && is_suspect) {
       return "an unchecked result of a node that was caught or removed was reused";
     }
     if (node && !scheduler::meets(*node, task.spec->requirements.constraints)) {

@@ -46,11 +46,11 @@ Conduct false_conduct(const Stage& stage, const Character& character, const Node
 }
 
 /// Answers the request for an earlier state as a liar does: it stands by its claim, or withholds.
-scheduler::Report supply_falsely(const Stage& stage, const model::Inquiry& inquiry) {
+scheduler::Report supply_falsely(const Stage& stage, const model::StretchRerun& rerun) {
   scheduler::Report report;
   report.outcome = RunStatus::handed_back;
   if (stage.chance(0.5)) return report;
-  model::Claim claim{.checkpoints = inquiry.skipped};
+  model::StretchClaim claim{.checkpoints = rerun.skipped};
   LongProgram::pause(claim, report);
   report.result.claim = std::move(claim);
   return report;
@@ -83,8 +83,8 @@ LongProgram program_of(const model::Task& task) {
 
 scheduler::Report run_stretch(const Stage& stage, const Character& character, const NodeId& node,
                               const model::Task& task) {
-  const std::optional<model::Inquiry>& inquiry = task.stretches->inquiry;
-  if (inquiry && character.how_often > 0) return supply_falsely(stage, *inquiry);
+  const std::optional<model::StretchRerun>& rerun = task.stretches->rerun;
+  if (rerun && character.how_often > 0) return supply_falsely(stage, *rerun);
   // A liar mostly waits until some of the work has passed.
   const bool lies = stage.chance(character.how_often * (task.stretches->verified.state ? 1 : 0.1));
   Conduct conduct = lies ? false_conduct(stage, character, node, task) : Conduct();
@@ -97,14 +97,14 @@ scheduler::Report run_stretch(const Stage& stage, const Character& character, co
     ++report.result.gas_used;
   }
   if (report.outcome == RunStatus::node_error) stage.promises.reach(Path::state_poisoned);
-  if (!inquiry) stage.stretches.claimed(task, node, report);
+  if (!rerun) stage.stretches.claimed(task, node, report);
   return report;
 }
 
 Async<Result<model::TaskPtr>> send_claim(server::Assembly& server, scheduler::Report report) {
   std::optional<server::ReceivedFiles> files;
   if (report.outcome == RunStatus::paused) {
-    const model::Claim& claim = *report.result.claim;
+    const model::StretchClaim& claim = *report.result.claim;
     VCP_CO_TRY_ASSIGN(auto pin, server.services.contents.put(state_file(claim.checkpoints.back())));
     files.emplace().state = claim.state;
     files->pin.emplace(std::move(pin));

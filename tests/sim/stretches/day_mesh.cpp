@@ -234,11 +234,11 @@ class Mesh {
     const bool is_under_way = lie != lied_from_.end() && lie->second == from;
     const bool may_lie = cheats.alone == Alone::lies || holds_all_replicas(task);
     const bool begins = may_lie && (!has_passed || cheats.lies_throughout);
-    if (is_under_way || (begins && !task.stretches->inquiry)) {
+    if (is_under_way || (begins && !task.stretches->rerun)) {
       lied_from_[task.id] = from;
       return prepare(peer, {.lie = Lie::forged_state});
     }
-    if (has_passed || task.stretches->inquiry || cheats.alone == Alone::computes) {
+    if (has_passed || task.stretches->rerun || cheats.alone == Alone::computes) {
       return prepare(peer, {});
     }
     prepare(peer, {.most_checkpoints = 1});

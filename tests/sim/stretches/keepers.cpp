@@ -32,7 +32,7 @@ void StretchPromises::started(server::Assembly& parts) {
         task && ledger.seen && task->started == ledger.seen->started &&
         task->stretches->verified.state == ledger.seen->stretches->verified.state;
     if (!is_unchanged) ledger.keepers.clear();
-    if (task && task->stretches->inquiry) promises_.reach(Path::inquiry_recovered);
+    if (task && task->stretches->rerun) promises_.reach(Path::rerun_recovered);
     ledger.seen = task;
   }
 }
@@ -57,7 +57,7 @@ void StretchPromises::look(server::Assembly& parts, bool disk_failed) {
 void StretchPromises::follow(Ledger& ledger, const model::TaskPtr& task,
                              const server::Views& views) {
   const model::Task& before = *ledger.seen;
-  if (task->stretches->inquiry ||
+  if (task->stretches->rerun ||
       task->stretches->verified.state != before.stretches->verified.state) {
     ledger.keepers.clear();
   }
@@ -89,7 +89,7 @@ void StretchPromises::choose_keepers(Ledger& ledger, const model::Task& task,
                                      const server::Views& views) {
   const model::Replication policy = replication_of(task);
   // A new plan may need fewer nodes.
-  if (!policy.is_verified() || policy.max_wrong || task.stretches->inquiry) return;
+  if (!policy.is_verified() || policy.max_wrong || task.stretches->rerun) return;
   std::vector<model::Lease> team = ledger.seen->leases;
   for (const model::NodeResult& claim : ledger.seen->node_results) {
     if (claim.is_viable()) team.push_back(claim.lease);

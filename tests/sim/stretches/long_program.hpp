@@ -64,7 +64,7 @@ struct LongProgram {
       report.outcome = RunStatus::node_error;
       return report;
     }
-    model::Claim claim;
+    model::StretchClaim claim;
     for (std::uint64_t number = 1; report.outcome != RunStatus::paused; ++number) {
       const Lie lie = number == conduct.in_interval ? conduct.lie : Lie::none;
       if (logs) report.result.log += std::to_string(state.gas / interval) + '\n';
@@ -85,7 +85,7 @@ struct LongProgram {
   }
 
   /// Ends a run at the last checkpoint of its claim.
-  static void pause(model::Claim& claim, scheduler::Report& report) {
+  static void pause(model::StretchClaim& claim, scheduler::Report& report) {
     const std::string file = state_file(claim.checkpoints.back());
     claim.state = {.bytes = {}, .content = sha256(file), .size = file.size()};
     report.outcome = RunStatus::paused;

@@ -51,8 +51,8 @@ std::vector<Checkpoint> states_of(const Task& task) {
     if (state) states.push_back(state->checkpoint);
   };
   add(task.stretches->verified.state);
-  if (task.stretches->anchor) add(task.stretches->anchor->state);
-  if (task.stretches->inquiry) add(task.stretches->inquiry->from);
+  if (task.stretches->rollback_point) add(task.stretches->rollback_point->state);
+  if (task.stretches->rerun) add(task.stretches->rerun->from);
   for (const NodeResult& claim : task.node_results) {
     if (claim.is_viable() && claim.outcome == RunStatus::paused) {
       states.push_back(claim.result->claim->checkpoints.back());
@@ -108,11 +108,11 @@ Result<server::OwnRun> StretchPromises::referee(const Task& task) {
     ledgers_[task.id].intervals[interval_key(from, to)].has_coordinator = true;
     ++intervals;
   });
-  const model::Inquiry& inquiry = task.stretches->inquiry.value();
-  if (inquiry.purpose == RerunPurpose::dispute) check_dispute(task, intervals);
-  if (inquiry.first == 0 && !inquiry.asked.empty()) promises_.reach(Path::state_withheld);
-  if (inquiry.purpose == RerunPurpose::audit) promises_.reach(Path::interval_audited);
-  if (inquiry.purpose == RerunPurpose::check && inquiry.first > 0) {
+  const model::StretchRerun& rerun = task.stretches->rerun.value();
+  if (rerun.purpose == RerunPurpose::dispute) check_dispute(task, intervals);
+  if (rerun.first == 0 && !rerun.asked.empty()) promises_.reach(Path::state_withheld);
+  if (rerun.purpose == RerunPurpose::audit) promises_.reach(Path::interval_audited);
+  if (rerun.purpose == RerunPurpose::check && rerun.first > 0) {
     promises_.reach(Path::interval_sampled);
   }
   if (report.outcome != RunStatus::paused) return server::OwnRun(std::move(report));
@@ -135,10 +135,10 @@ void StretchPromises::check_dispute(const Task& task, std::size_t intervals) {
     agreed->erase(std::ranges::mismatch(*agreed, own).in1, agreed->end());
     if (!claim.on_probation) ++votes;
   }
-  const model::Inquiry& inquiry = task.stretches->inquiry.value();
-  promises_.require(agreed && inquiry.skipped.size() + intervals <= agreed->size() + 1, task,
+  const model::StretchRerun& rerun = task.stretches->rerun.value();
+  promises_.require(agreed && rerun.skipped.size() + intervals <= agreed->size() + 1, task,
                     ": the referee ran beyond the first difference");
-  if (inquiry.first == 0) return;
+  if (rerun.first == 0) return;
   promises_.require(votes >= task.verification().agree, task,
                     ": the referee began at a state that no quorum had agreed on");
   promises_.require(intervals == 1, task, ": the referee ran ", intervals, " intervals for a lie");
@@ -237,7 +237,8 @@ void StretchPromises::check_ending(const Ledger& ledger) {
   const NodeResult* const ending = task.accepted(0);
   if (ending == nullptr) return;
   promises_.reach(ledger.has_passed_lie ? Path::lie_passed : Path::long_task_ended);
-  promises_.require(!task.rechecked || !ledger.has_passed_lie, task, ": a lie passed the recheck");
+  promises_.require(!task.checks.is_confirmed_by_rerun() || !ledger.has_passed_lie, task,
+                    ": a lie passed the recheck");
   if (ledger.has_passed_lie) return;
   const scheduler::Report whole = program_of(task).run(nullptr, UINT64_MAX);
   promises_.require(ending->outcome == whole.outcome && ending->result->matches(whole.result) &&

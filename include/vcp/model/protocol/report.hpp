@@ -87,7 +87,7 @@ struct Report {
   /// Sent after the message: the concatenated contents of `files`, or with `paused` the state file.
   ByteSource file_bytes = {};
   std::optional<LogCut> log_cut = {};
-  std::vector<Checkpoint> checkpoints = {};      ///< Those that the stretch passed, in order.
+  std::vector<Checkpoint> checkpoints = {};      ///< The checkpoints that the stretch passed.
   std::optional<std::uint64_t> state_size = {};  ///< Set with `paused`.
 
   /// Returns whether `file_bytes` follow the message, which must then be sent on its own.

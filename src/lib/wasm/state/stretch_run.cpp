@@ -40,8 +40,7 @@ void StretchRun::pause_at_once() {
 std::uint64_t StretchRun::next_pause() const {
   if (pauses_at_once_) return 0;
   // This cannot overflow: either the count is below the interval, or both are at most 2^62.
-  const std::uint64_t gas = call_.gas_used();
-  return gas - gas % stretch_.interval_gas + stretch_.interval_gas;
+  return next_multiple(call_.gas_used(), stretch_.interval_gas);
 }
 
 /// Hashes and stores the paused program, and stops the call if the stretch ends here. A hand-over

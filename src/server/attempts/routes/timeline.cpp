@@ -97,8 +97,8 @@ std::string_view coordinator_run_of(const model::Task& task) {
     if (checks.rerun.empty()) return "";
     return checks.audits > 0 && checks.disputes == 0 ? "audit" : "check";
   }
-  if (!task.rechecked && task.coordinator_runs->empty()) return "";
-  return task.audit == model::Audit::coordinator ? "audit" : "check";
+  if (!task.checks.is_confirmed_by_rerun() && task.coordinator_runs->empty()) return "";
+  return task.checks.audit() == model::Audit::coordinator ? "audit" : "check";
 }
 
 template <class Visitor>

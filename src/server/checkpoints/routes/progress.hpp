@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "vcp/base/description.hpp"
+#include "vcp/model/protocol/log_cut.hpp"
 #include "vcp/model/task.hpp"
 
 /// The part of a task's response that shows how far its checkpoints have come.
@@ -35,8 +36,7 @@ void describe(Visitor& visit, const CheckpointsResponse& r) {
     state = {.hash = verified.state->checkpoint.hash, .size = verified.state->file.size};
   }
   const KeptLog& log = verified.log;
-  const protocol::LogCut cut{.offset = static_cast<std::uint32_t>(log.cut_at),
-                             .omitted_bytes = log.omitted};
+  const protocol::LogCut cut = protocol::cut_of(log);
   visit(r.task->spec->checkpoint_interval(),
         {.name = "interval_gas", .help = "The gas from one checkpoint to the next."});
   visit(verified.checks.verified.count,

@@ -32,7 +32,7 @@ bool Offenders::any_of(const std::function<bool(const NodeId&)>& matches) const 
 }
 
 bool Offenders::is_suspect(const model::Task& task) const {
-  if (empty() || task.rechecked || task.evidence() != nullptr) return false;
+  if (empty() || task.checks.is_confirmed_by_rerun() || task.evidence() != nullptr) return false;
   if (task.status != model::TaskStatus::completed && task.status != model::TaskStatus::failed) {
     return false;
   }

@@ -141,13 +141,16 @@ void write_part(json::Writer& writer, const BoxedOptional<model::Stretches>& str
 
 /// Returns whether the coordinator ran the whole task itself.
 bool is_wholly_rechecked(const Task& task) {
-  return task.stretches ? task.stretches->verified.checks.is_all_rerun() : task.rechecked;
+  return task.stretches ? task.stretches->verified.checks.is_all_rerun()
+                        : task.checks.is_confirmed_by_rerun();
 }
 
 /// Returns whether any rank was accepted with fewer matching results than the quorum requires.
 bool accepted_adaptively(const Task& task) {
   const model::Verification& asked = task.verification();
-  if (asked.mode != VerificationMode::quorum || asked.referee || task.rechecked) return false;
+  if (asked.mode != VerificationMode::quorum || asked.referee ||
+      task.checks.is_confirmed_by_rerun())
+    return false;
   if (task.stretches) return false;  // Such a quorum is never adaptive.
   std::vector<std::uint32_t> votes(task.spec->requirements.min_nodes);
   for (const model::NodeResult& node_result : task.node_results) {

@@ -154,7 +154,7 @@ bool relies_on_suspect_node(const model::Task& task, const scheduler::Scheduler&
   if (task.stretches && std::ranges::any_of(task.stretches->verified.vouchers, is_suspect)) {
     return true;
   }
-  return !task.rechecked &&
+  return !task.checks.is_confirmed_by_rerun() &&
          std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
            if (node_result.judgement != model::Judgement::accepted) return false;
            const model::NodePtr node = author(scheduler, node_result);
@@ -180,12 +180,12 @@ bool refutes(const model::Task& checked, const model::Task& task,
            (own->outcome != node_result.outcome || !own->result->matches(*node_result.result));
   }
   const model::NodeResult* right =
-      checked.rechecked ? checked.accepted(node_result.lease.rank) : nullptr;
+      checked.checks.is_confirmed_by_rerun() ? checked.accepted(node_result.lease.rank) : nullptr;
   return right != nullptr && !right->result->matches(*node_result.result);
 }
 
 bool refutes(const model::Task& checked, const model::Task& task) {
-  return !task.rechecked &&
+  return !task.checks.is_confirmed_by_rerun() &&
          std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {
            return node_result.judgement == model::Judgement::accepted &&
                   refutes(checked, task, node_result);
@@ -196,7 +196,7 @@ bool refutes(const model::Task& checked, const model::Task& task) {
 
 Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
                         const model::Task& task) {
-  if (task.rechecked) return false;
+  if (task.checks.is_confirmed_by_rerun()) return false;
   // Release 0.2.0 indexed rechecked tasks only under their own modes.
   for (const auto mode : {kOwnRuns, VerificationMode::recheck, VerificationMode::automatic}) {
     VCP_TRY_ASSIGN(const auto checked, task_at(backend, tasks, key_in_mode(*task.spec, mode)));
@@ -208,7 +208,8 @@ Result<bool> is_refuted(const store::Backend& backend, const TaskStore& tasks,
 std::string equality_key(const TaskSpec& spec) { return key_in_mode(spec, spec.verification.mode); }
 
 std::string own_run_key(const model::Task& task) {
-  const bool ran = !task.reused && (task.rechecked || !task.coordinator_runs->empty());
+  const bool ran =
+      !task.reused && (task.checks.is_confirmed_by_rerun() || !task.coordinator_runs->empty());
   return ran ? key_in_mode(*task.spec, kOwnRuns) : std::string();
 }
 

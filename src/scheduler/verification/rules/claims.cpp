@@ -53,7 +53,7 @@ std::optional<std::string_view> find_flaw(const Task& task, const Report& report
     return "the node paused without a checkpoint and its state";
   }
   if (is_fetching_state(task)) {
-    if (is_paused && std::ranges::equal(checkpoints, task.stretches->inquiry->skipped)) return {};
+    if (is_paused && std::ranges::equal(checkpoints, task.stretches->rerun->skipped)) return {};
     return "the node did not reach a state again that it had claimed";
   }
   const std::uint64_t interval = task.spec->checkpoint_interval();

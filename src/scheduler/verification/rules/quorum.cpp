@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "claims.hpp"
 #include "comparison.hpp"
-#include "stretches/claims.hpp"
 #include "vcp/scheduler/constraints.hpp"
 #include "vcp/scheduler/reports.hpp"
 
@@ -140,10 +140,10 @@ Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
   Tally result;
   const bool accepted = best.node_result && best.node_result->judgement == Judgement::accepted;
   result.contested = policy.has_referee() && !accepted && best.votes < result_count;
-  const std::uint32_t needed = policy.replicas + (task.audit == Audit::node ? 1 : 0);
+  const std::uint32_t needed = policy.replicas + (task.checks.audit() == Audit::node ? 1 : 0);
   const bool agrees = !accepted && !result.contested && best.votes >= policy.replicas;
   if (agrees && best.full_votes < needed) {
-    if (task.referee_called || best.full_votes + live + room < needed) {
+    if (task.checks.is_referee_called() || best.full_votes + live + room < needed) {
       return {.winner = best.node_result};
     }
     return {.wanted = needed - std::min(needed, best.full_votes + live),
@@ -174,7 +174,7 @@ Tally quorum(const Task& task, const Replication& policy, std::uint32_t rank) {
 
 /// A quick test that rules out nearly all tasks.
 bool may_seek_confirmation(const Task& task) {
-  return task.audit == Audit::node ||
+  return task.checks.audit() == Audit::node ||
          std::ranges::any_of(task.node_results, &NodeResult::on_probation);
 }
 
@@ -183,7 +183,7 @@ bool may_seek_confirmation(const Task& task) {
 Tally tally(const Task& task, std::uint32_t rank) {
   const Replication policy = replication_of(task);
   if (policy.pools()) return pool(task, policy.replicas);
-  if (task.stretches && task.stretches->inquiry) {
+  if (task.stretches && task.stretches->rerun) {
     return {.wanted = is_fetching_state(task) && task.leases.empty() ? 1U : 0U};
   }
   // Once the coordinator has run the rank itself, a single matching result is enough.
@@ -211,7 +211,8 @@ std::vector<std::uint32_t> ranks_to_run(const Task& task) {
   std::vector<std::uint32_t> ranks;
   for (const NodeResult& node_result : task.node_results) {
     const std::uint32_t rank = node_result.lease.rank;
-    if (!task.recheck || !is_undecided(node_result) || task.coordinator_run(rank) != nullptr)
+    if (!task.checks.is_rerun_due() || !is_undecided(node_result) ||
+        task.coordinator_run(rank) != nullptr)
       continue;
     if (std::ranges::find(ranks, rank) == ranks.end()) ranks.push_back(rank);
   }
@@ -262,8 +263,8 @@ bool has_its_quorum(const Task& task) {
 }
 
 bool seeks_confirmation(const Task& task) {
-  return may_seek_confirmation(task) && (task.audit == Audit::node || rests_on_probation(task)) &&
-         has_its_quorum(task);
+  return may_seek_confirmation(task) &&
+         (task.checks.audit() == Audit::node || rests_on_probation(task)) && has_its_quorum(task);
 }
 
 bool rests_on_probation(const Task& task, std::optional<std::uint32_t> rank) {
@@ -276,10 +277,10 @@ bool rests_on_probation(const Task& task, std::optional<std::uint32_t> rank) {
 }
 
 RerunPurpose purpose_of_rerun(const Task& task) {
-  if (task.stretches && task.stretches->inquiry) return task.stretches->inquiry->purpose;
+  if (task.stretches && task.stretches->rerun) return task.stretches->rerun->purpose;
   if (!replication_of(task).has_referee()) return RerunPurpose::check;
   if (!is_unanimous(task) || rests_on_probation(task)) return RerunPurpose::dispute;
-  return task.audit == Audit::coordinator ? RerunPurpose::audit : RerunPurpose::check;
+  return task.checks.audit() == Audit::coordinator ? RerunPurpose::audit : RerunPurpose::check;
 }
 
 bool all_ranks_have_results(const Task& task) {

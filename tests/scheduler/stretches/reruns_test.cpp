@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "long_mesh.hpp"
-#include "replication/trust.hpp"
+#include "verification/rules/trust.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -27,7 +27,7 @@ void begin_with_liar(LongMesh& mesh, Conduct liar,
 /// Returns the conduct of a node that changes its claims with at least three checkpoints.
 Conduct forging(const std::function<void(Report&, std::vector<Checkpoint>&)>& change) {
   return {.alters = [change](Report& report) {
-    Claim claim = *report.result.claim;
+    StretchClaim claim = *report.result.claim;
     if (claim.checkpoints.size() < 3) return;
     change(report, claim.checkpoints);
     report.result.claim = claim;
@@ -53,7 +53,7 @@ TEST(Dispute, CostsTheRefereeOneIntervalWhereverTheLieIs) {
     EXPECT_EQ(checks.rerun, (std::vector<IntervalRange>{{lie, lie}}));
     EXPECT_EQ(checks.fewest_votes, 2U);
     EXPECT_EQ(checks.disputes, 1U);
-    EXPECT_FALSE(mesh.current()->rechecked);
+    EXPECT_FALSE(mesh.current()->checks.is_confirmed_by_rerun());
     EXPECT_EQ(mesh.leases_of["spare"] > 0, lie < 21);
   }
 }
@@ -230,7 +230,7 @@ TEST(LongAudit, SamplesOneIntervalOfAStretch) {
   mesh.expect_true_result();
   EXPECT_EQ(mesh.rerun, 10U);
   EXPECT_EQ(mesh.verified().checks.audits, 10U);
-  EXPECT_FALSE(mesh.current()->rechecked);
+  EXPECT_FALSE(mesh.current()->checks.is_confirmed_by_rerun());
 }
 
 TEST(LongAudit, GivesUpAllThatRestsOnAQuorumThatItConvicts) {
@@ -265,7 +265,7 @@ TEST(LongRecheck, RunsEverythingAndGoesOnWhenItsTimeRunsOut) {
   mesh.expect_true_result();
   EXPECT_EQ(mesh.caught(), Names{"liar"});
   EXPECT_EQ(mesh.rerun, 21U);
-  EXPECT_TRUE(mesh.current()->rechecked);
+  EXPECT_TRUE(mesh.current()->checks.is_confirmed_by_rerun());
 }
 
 TEST(LongRecheck, SamplesEachIntervalWithItsProbability) {
@@ -280,14 +280,14 @@ TEST(LongRecheck, SamplesEachIntervalWithItsProbability) {
     }
     for (const double count : by_place) EXPECT_NEAR(count / 500, probability, 0.07);
     EXPECT_GT(std::ranges::min(by_place), 0);
-    EXPECT_FALSE(mesh.current()->rechecked);
+    EXPECT_FALSE(mesh.current()->checks.is_confirmed_by_rerun());
   }
 }
 
 TEST(LongRecheck, SuspendsANodeThatWithholdsTheStateOfASample) {
   LongMesh mesh(400);
   mesh.join("a", {.alters = [&mesh](Report& report) {
-              if (mesh.current()->stretches->inquiry) report.outcome = RunStatus::handed_back;
+              if (mesh.current()->stretches->rerun) report.outcome = RunStatus::handed_back;
             }});
   mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck, .probability = 0.125}));
   mesh.play_until([&] { return mesh.node("a")->in_cooldown; });

@@ -70,7 +70,7 @@ TEST_F(OwnRuns, AreNotNeededWhereAllReplicasAgree) {
   answer(0, RunStatus::ok, "x");
   answer(1, RunStatus::ok, "x");
   EXPECT_EQ(task()->status, TaskStatus::completed);
-  EXPECT_FALSE(task()->rechecked);
+  EXPECT_FALSE(task()->checks.is_confirmed_by_rerun());
 }
 
 TEST_F(OwnRuns, SideWithOneHonestNodeAgainstAMajority) {
@@ -80,7 +80,7 @@ TEST_F(OwnRuns, SideWithOneHonestNodeAgainstAMajority) {
   answer(2, RunStatus::ok, "truth");
   mesh_.run_again(task_, RunStatus::ok, "truth");
   EXPECT_EQ(task()->result()->output.bytes, "truth");
-  EXPECT_TRUE(task()->rechecked);
+  EXPECT_TRUE(task()->checks.is_confirmed_by_rerun());
   EXPECT_EQ(node(0)->disputed + node(1)->disputed, 2U);
   EXPECT_EQ(node(2)->valid_in_a_row, 1U);
 }

@@ -3,10 +3,10 @@
 
 #include <cstdint>
 
+#include "auditor.hpp"
 #include "draws/draws.hpp"
 #include "placement/backlog.hpp"
 #include "records/tasks.hpp"
-#include "replication/auditor.hpp"
 #include "vcp/scheduler/settings.hpp"
 #include "vcp/scheduler/status.hpp"
 

@@ -5,10 +5,11 @@
 #include <memory>
 #include <utility>
 
-#include "stretches/claims.hpp"
+#include "rules/claims.hpp"
 #include "stretches/logs.hpp"
 #include "stretches/progress.hpp"
 #include "vcp/model/history.hpp"
+#include "vcp/model/protocol/log_cut.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -41,10 +42,10 @@ std::shared_ptr<const TaskResult> rest_of(const NodeResult& claim, const TaskRes
   const std::size_t passed = paused.claim->checkpoints.size();
   const std::span<const Checkpoint> later = checkpoints_of(claim).subspan(passed);
   auto rest = std::make_shared<TaskResult>(*claim.result);
-  rest->claim =
-      Claim{.checkpoints = {later.begin(), later.end()}, .state = claim.result->claim->state};
+  rest->claim = StretchClaim{.checkpoints = {later.begin(), later.end()},
+                             .state = claim.result->claim->state};
   rest->execution_time_ms -= time_for(claim, passed);
-  set_log(*rest, after(kept_log_of(paused), kept_log_of(*rest)));
+  protocol::assign_log(*rest, after(kept_log_of(paused), kept_log_of(*rest)));
   return rest;
 }
 
@@ -80,47 +81,47 @@ void consume_claims(Task& task, const TaskResult& paused) {
 
 /// Returns the task's progress with a further verified part, apart from that part's state and log.
 Stretches Relay::with_part(const Task& task, std::span<const Checkpoint> checkpoints,
-                           std::size_t intervals, const Passage& passage) {
+                           std::size_t intervals, const VerifiedRange& range) {
   const Replication policy = replication_of(task);
-  const bool rests_on_nodes = !passage.is_all_rerun(intervals);
+  const bool rests_on_nodes = !range.is_all_rerun(intervals);
   Stretches stretches = *task.stretches;
   VerifiedPart& verified = stretches.verified;
-  if (rests_on_nodes && policy.check != Replication::Check::none && !stretches.anchor) {
-    stretches.anchor = verified;
+  if (rests_on_nodes && policy.check != Replication::Check::none && !stretches.rollback_point) {
+    stretches.rollback_point = verified;
   }
   CheckRecord& checks = verified.checks;
   const std::uint64_t before = checks.verified.count;
   for (const Checkpoint& checkpoint : checkpoints) checks.verified.add(checkpoint);
   verified_.push_back(
       {.task = task.id, .first = before, .list = {checkpoints.begin(), checkpoints.end()}});
-  if (const std::size_t end = std::min(passage.rerun_end, intervals); passage.rerun_begin < end) {
-    checks.note_rerun({.first = before + passage.rerun_begin + 1, .last = before + end});
+  if (const std::size_t end = std::min(range.rerun_end, intervals); range.rerun_begin < end) {
+    checks.note_rerun({.first = before + range.rerun_begin + 1, .last = before + end});
   }
   std::uint32_t votes = 0;
-  for (const NodeResult& claim : passage.vouchers) {
+  for (const NodeResult& claim : range.vouchers) {
     if (claim.on_probation && policy.votes() && rests_on_nodes) continue;
-    const NodePtr node = nodes_.holder_of(claim.lease);
+    const NodePtr node = parts_.nodes.holder_of(claim.lease);
     checks.note_node(claim.lease.node, node ? node->registration.owner : "");
     if (rests_on_nodes) add_voucher(verified.vouchers, claim.lease);
     ++votes;
   }
   if (rests_on_nodes) checks.note_votes(votes);
-  note_time(stretches, passage.vouchers, intervals);
+  note_time(stretches, range.vouchers, intervals);
   ++verified.stretches;
-  verified.at = clock_.wall_clock();
-  stretches.inquiry.reset();
+  verified.at = parts_.clock.wall_clock();
+  stretches.rerun.reset();
   return stretches;
 }
 
-void Relay::advance(TaskEntry& entry, const TaskResult& paused, const Passage& passage) {
-  Task& task = tasks_.edit(entry);
-  const Claim& reached = *paused.claim;
-  Stretches stretches = with_part(task, reached.checkpoints, reached.checkpoints.size(), passage);
+void Relay::advance(TaskEntry& entry, const TaskResult& paused, const VerifiedRange& range) {
+  Task& task = parts_.tasks.edit(entry);
+  const StretchClaim& reached = *paused.claim;
+  Stretches stretches = with_part(task, reached.checkpoints, reached.checkpoints.size(), range);
   VerifiedPart& verified = stretches.verified;
   verified.state = {.checkpoint = reached.checkpoints.back(), .file = reached.state};
   verified.log = joined(std::move(verified.log), kept_log_of(paused));
   stretches.started_before = task.started;
-  stretches.seats = seats_at(task, verified.gas(), nodes_);
+  stretches.seats = seats_at(task, verified.gas(), parts_.nodes);
   consume_claims(task, paused);
   // A claim that is still open must be met by one that ends at the same place.
   if (std::ranges::none_of(task.node_results, &NodeResult::is_viable)) {
@@ -132,42 +133,42 @@ void Relay::advance(TaskEntry& entry, const TaskResult& paused, const Passage& p
 
 /// Resets all that limits how often a task is tried, because it has made progress.
 void Relay::forget_setbacks(TaskEntry& entry) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   task.failures.clear();
   task.drops = {};
   task.time_need = {};
   task.transient_losses = task.excused_losses = 0;
   task.handed_back_by.reset();
   task.aborted_run.reset();
-  task.updated_at = clock_.wall_clock();
-  refusals_.note_progress(task.id);
-  draws_.note_progress(task.id);
-  backlog_.back_off(entry, clock_.now());  // The wait for its seats begins.
+  task.updated_at = parts_.clock.wall_clock();
+  parts_.refusals.note_progress(task.id);
+  parts_.draws.note_progress(task.id);
+  parts_.backlog.back_off(entry, parts_.clock.now());  // The wait for its seats begins.
 }
 
-void Relay::accept_ending(TaskEntry& entry, const Passage& passage) {
-  Task& task = tasks_.edit(entry);
+void Relay::accept_ending(TaskEntry& entry, const VerifiedRange& range) {
+  Task& task = parts_.tasks.edit(entry);
   const std::vector<NodeResult> endings = open_claims(task);
   const std::size_t intervals = intervals_of(endings.front());
-  Stretches stretches = with_part(task, checkpoints_of(endings.front()), intervals, passage);
+  Stretches stretches = with_part(task, checkpoints_of(endings.front()), intervals, range);
   const KeptLog earlier_log = std::exchange(stretches.verified.log, {});
   for (NodeResult& ending : task.node_results) {
     if (!ending.is_viable()) continue;
     auto whole = std::make_shared<TaskResult>(*ending.result);
     whole->execution_time_ms = stretches.verified.time_used_ms;
-    set_log(*whole, joined(earlier_log, kept_log_of(*whole)));
+    prepend_log(*whole, earlier_log);
     ending.result = std::move(whole);
   }
-  task.rechecked = stretches.verified.checks.is_all_rerun();
+  if (stretches.verified.checks.is_all_rerun()) task.checks.confirm_by_rerun();
   task.stretches = std::move(stretches);
-  judge_.accept_ending(task, passage.vouchers.size() > 1 || passage.is_all_rerun(intervals));
+  parts_.judge.accept_ending(task, range.vouchers.size() > 1 || range.is_all_rerun(intervals));
 }
 
-void Relay::return_to_anchor(TaskEntry& entry) {
-  Task& task = tasks_.edit(entry);
+void Relay::roll_back(TaskEntry& entry) {
+  Task& task = parts_.tasks.edit(entry);
   Stretches stretches = *task.stretches;
-  const VerifiedPart given_up = std::exchange(stretches.verified, stretches.anchor.value());
-  stretches.anchor.reset();
+  const VerifiedPart given_up = std::exchange(stretches.verified, stretches.rollback_point.value());
+  stretches.rollback_point.reset();
   // The checks stay on record, and no node can keep the task going by being caught.
   stretches.verified.leased_ms = given_up.leased_ms;
   stretches.verified.checks.disputes = given_up.checks.disputes;

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "quorum.hpp"
-#include "trust.hpp"
+#include "rules/quorum.hpp"
+#include "rules/trust.hpp"
 
 namespace vcp::scheduler {
 namespace {

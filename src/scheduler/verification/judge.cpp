@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "quorum.hpp"
 #include "records/tasks.hpp"
+#include "rules/quorum.hpp"
 #include "vcp/base/check.hpp"
 
 namespace vcp::scheduler {
@@ -192,7 +192,7 @@ std::optional<Attempt> Judge::compare(Task& task, NodeResult& node_result,
       auto result = std::make_shared<TaskResult>(*node_result.result);
       result->gas_used = gas;
       node_result.result = std::move(result);
-      task.recounted = true;
+      task.checks.take_gas_from_rerun();
     }
     accept(node_result, !other_gas);
     return std::nullopt;

@@ -7,17 +7,17 @@
 
 #include "clock.hpp"
 #include "draws/draws.hpp"
+#include "judge.hpp"
 #include "placement/backlog.hpp"
 #include "placement/refusals.hpp"
 #include "records/nodes.hpp"
 #include "records/tasks.hpp"
-#include "replication/judge.hpp"
 #include "vcp/scheduler/changes.hpp"
 
 namespace vcp::scheduler {
 
 /// The way in which a part of a task with checkpoints has passed its verification.
-struct Passage {
+struct VerifiedRange {
   std::vector<NodeResult> vouchers = {};  ///< The claims that agree on it.
   /// The intervals of it that the coordinator ran, counted from 0 and without `rerun_end`.
   std::size_t rerun_begin = 0;
@@ -32,40 +32,35 @@ struct Passage {
 /// passed is for Inquiries to say, and the caller must settle the task afterwards.
 class Relay {
  public:
-  Relay(const StepClock& clock, const Nodes& nodes, Tasks& tasks, Judge& judge, Draws& draws,
-        Backlog& backlog, Refusals& refusals)
-      : clock_(clock),
-        nodes_(nodes),
-        tasks_(tasks),
-        judge_(judge),
-        draws_(draws),
-        backlog_(backlog),
-        refusals_(refusals) {}
+  struct Parts {
+    const StepClock& clock;
+    const Nodes& nodes;
+    Tasks& tasks;
+    Judge& judge;
+    Draws& draws;
+    Backlog& backlog;
+    Refusals& refusals;
+  };
+  explicit Relay(const Parts& parts) : parts_(parts) {}
 
   /// Makes the end of a paused run the verified state. The open claims must confirm it. What they
   /// say beyond it stays open, and their nodes get the next stretch.
-  void advance(TaskEntry& entry, const TaskResult& paused, const Passage& passage);
+  void advance(TaskEntry& entry, const TaskResult& paused, const VerifiedRange& range);
 
   /// Accepts the open claims, which must agree on how the program ended.
-  void accept_ending(TaskEntry& entry, const Passage& passage);
+  void accept_ending(TaskEntry& entry, const VerifiedRange& range);
 
-  /// Returns to the task's anchor. It must have no open claims.
-  void return_to_anchor(TaskEntry& entry);
+  /// Returns to the task's rollback point. It must have no open claims.
+  void roll_back(TaskEntry& entry);
 
   void publish(Changes& changes);
 
  private:
   [[nodiscard]] Stretches with_part(const Task& task, std::span<const Checkpoint> checkpoints,
-                                    std::size_t intervals, const Passage& passage);
+                                    std::size_t intervals, const VerifiedRange& range);
   void forget_setbacks(TaskEntry& entry);
 
-  const StepClock& clock_;
-  const Nodes& nodes_;
-  Tasks& tasks_;
-  Judge& judge_;
-  Draws& draws_;
-  Backlog& backlog_;
-  Refusals& refusals_;
+  const Parts parts_;
   std::vector<VerifiedCheckpoints> verified_;  // Since the last `publish`.
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "replication/quorum.hpp"
+#include "verification/rules/quorum.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "clock.hpp"
-#include "comparison.hpp"
 #include "records/nodes.hpp"
+#include "rules/comparison.hpp"
 #include "timers.hpp"
 #include "vcp/scheduler/reports.hpp"
 #include "vcp/scheduler/settings.hpp"

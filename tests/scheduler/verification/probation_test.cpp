@@ -91,7 +91,7 @@ TEST_F(Probation, AFullQuorumOfOthersConfirmsTheResult) {
     EXPECT_TRUE(mesh_.wait_status(task).only_to_confirm);
     answer("c", "truth");
     EXPECT_EQ(output(task), "truth");
-    EXPECT_FALSE(mesh_.task(task)->rechecked);
+    EXPECT_FALSE(mesh_.task(task)->checks.is_confirmed_by_rerun());
   }
   EXPECT_EQ(mesh_.node("a")->valid_in_a_row, 2U);
 }
@@ -116,7 +116,7 @@ TEST_F(Probation, TheCoordinatorStepsInIfTheOtherNodeGoesAway) {
   mesh_.pass(Duration(6'000));
   mesh_.run_again(task, RunStatus::ok, "truth");
   EXPECT_EQ(output(task), "truth");
-  EXPECT_TRUE(mesh_.task(task)->rechecked);
+  EXPECT_TRUE(mesh_.task(task)->checks.is_confirmed_by_rerun());
 }
 
 TEST_F(Probation, TheCoordinatorStepsInIfTheOtherNodeStaysBusy) {
@@ -252,7 +252,7 @@ TEST_F(Audited, TheCoordinatorConfirmsAnHonestQuorum) {
   EXPECT_EQ(purpose_of_rerun(*mesh_.task(task)), RerunPurpose::audit);
   mesh_.run_again(task, RunStatus::ok, "truth");
   EXPECT_EQ(output(task), "truth");
-  EXPECT_TRUE(mesh_.task(task)->rechecked);
+  EXPECT_TRUE(mesh_.task(task)->checks.is_confirmed_by_rerun());
 }
 
 TEST_F(Audited, NodesThatLieTogetherAreCaught) {
@@ -269,7 +269,7 @@ TEST_F(Audited, AFurtherNodeAuditsWhileTheCoordinatorIsBusy) {
   const TaskPtr task = agree_while_busy("truth");
   answer("c", "truth");
   EXPECT_EQ(output(task), "truth");
-  EXPECT_FALSE(mesh_.task(task)->rechecked);
+  EXPECT_FALSE(mesh_.task(task)->checks.is_confirmed_by_rerun());
   EXPECT_EQ(mesh_.task(task)->node_results.size(), 3U);
 }
 
@@ -295,7 +295,7 @@ TEST_F(Audited, AQuorumStandsIfNobodyCanAuditIt) {
   const TaskPtr task = agree_on("truth");
   fail_to_run(task);
   EXPECT_EQ(output(task), "truth");
-  EXPECT_FALSE(mesh_.task(task)->rechecked);
+  EXPECT_FALSE(mesh_.task(task)->checks.is_confirmed_by_rerun());
 }
 
 TEST_F(Audited, AQuorumStandsIfItsAuditorVanishes) {
@@ -334,7 +334,7 @@ TEST(AuditBudget, IsKeptEvenIfAllNodesAreNewcomers) {
       mesh.add_node(id);
       ASSERT_TRUE(mesh.report(mesh.lease(id).at(0), RunStatus::ok).has_value());
     }
-    if (mesh.task(task)->recheck) mesh.run_again(task, RunStatus::ok);
+    if (mesh.task(task)->checks.is_rerun_due()) mesh.run_again(task, RunStatus::ok);
     for (const char* const id : {"a", "b"}) {
       ASSERT_TRUE(mesh.scheduler().remove_node(mesh.now(), NodeId{id}).has_value());
     }

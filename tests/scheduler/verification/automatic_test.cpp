@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "replication/trust.hpp"
 #include "scheduler/mesh.hpp"
+#include "verification/rules/trust.hpp"
 
 namespace vcp::scheduler {
 namespace {

@@ -7,43 +7,43 @@
 #include "audits.hpp"
 #include "draws/credits.hpp"
 #include "inquiries.hpp"
-#include "lifecycle.hpp"
+#include "judge.hpp"
 #include "placement/backlog.hpp"
 #include "placement/refusals.hpp"
+#include "planner.hpp"
 #include "records/leases.hpp"
 #include "records/nodes.hpp"
 #include "records/result_files.hpp"
 #include "records/tasks.hpp"
-#include "replication/judge.hpp"
-#include "replication/planner.hpp"
-#include "replication/quorum.hpp"
-#include "segments.hpp"
+#include "rules/quorum.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/scheduler/changes.hpp"
 #include "vcp/scheduler/reports.hpp"
+#include "workflows/lifecycle.hpp"
+#include "workflows/segments.hpp"
 
 namespace vcp::scheduler {
 
 /// Takes a task from its nodes' reports, through verification, to its end. No result is accepted
 /// without the verification that the task requires.
-class Results {
+class Verifier {
  public:
-  Results(Nodes& nodes, Tasks& tasks, Leases& leases, Planner& planner, Judge& judge,
-          Credits& credits, Backlog& backlog, Refusals& refusals, ResultFiles& files,
-          Audits& audits, Lifecycle& lifecycle, Segments& segments, Inquiries& inquiries)
-      : nodes_(nodes),
-        tasks_(tasks),
-        leases_(leases),
-        planner_(planner),
-        judge_(judge),
-        credits_(credits),
-        backlog_(backlog),
-        refusals_(refusals),
-        files_(files),
-        audits_(audits),
-        lifecycle_(lifecycle),
-        segments_(segments),
-        inquiries_(inquiries) {}
+  struct Parts {
+    Nodes& nodes;
+    Tasks& tasks;
+    Leases& leases;
+    Planner& planner;
+    Judge& judge;
+    Credits& credits;
+    Backlog& backlog;
+    Refusals& refusals;
+    ResultFiles& files;
+    Audits& audits;
+    Lifecycle& lifecycle;
+    Segments& segments;
+    Inquiries& inquiries;
+  };
+  explicit Verifier(const Parts& parts) : parts_(parts) {}
 
   /// Applies a node's report. See Scheduler::report.
   [[nodiscard]] Result<TaskPtr> report(const Report& report);
@@ -76,19 +76,7 @@ class Results {
   void finish(TaskEntry& entry);
   [[nodiscard]] TaskEntry* find_verifying(const TaskId& id);
 
-  Nodes& nodes_;
-  Tasks& tasks_;
-  Leases& leases_;
-  Planner& planner_;
-  Judge& judge_;
-  Credits& credits_;
-  Backlog& backlog_;
-  Refusals& refusals_;
-  ResultFiles& files_;
-  Audits& audits_;
-  Lifecycle& lifecycle_;
-  Segments& segments_;
-  Inquiries& inquiries_;
+  const Parts parts_;
   std::vector<TaskId> to_verify_;
 };
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "records/nodes.hpp"
-#include "trust.hpp"
+#include "rules/trust.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/scheduler/settings.hpp"
 

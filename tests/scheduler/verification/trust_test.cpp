@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "replication/trust.hpp"
+#include "verification/rules/trust.hpp"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "replication/comparison.hpp"
+#include "comparison.hpp"
 #include "vcp/scheduler/reports.hpp"
 
 /// Compares the claims on a stretch. They all begin at the task's verified state, but a node that
@@ -34,14 +34,9 @@ namespace vcp::scheduler {
 /// Returns with how many checkpoints all the claims begin alike. There must be at least one claim.
 [[nodiscard]] std::size_t agreed_checkpoints(std::span<const NodeResult> claims);
 
-/// Returns the least multiple of `step` that is greater than `gas`.
-[[nodiscard]] constexpr std::uint64_t next_multiple(std::uint64_t gas, std::uint64_t step) {
-  return ((gas / step) + 1) * step;
-}
-
 /// Returns whether the task's leases only compute a state again, for the coordinator to start from.
 [[nodiscard]] inline bool is_fetching_state(const Task& task) {
-  return task.stretches && task.stretches->inquiry && task.stretches->inquiry->needs_state();
+  return task.stretches && task.stretches->rerun && task.stretches->rerun->needs_state();
 }
 
 /// Returns why no run of a live lease can have ended as the report says, or nullopt if one can.

@@ -8,16 +8,16 @@
 
 #include "audits.hpp"
 #include "clock.hpp"
-#include "lifecycle.hpp"
+#include "judge.hpp"
 #include "placement/backlog.hpp"
+#include "planner.hpp"
 #include "records/leases.hpp"
 #include "records/nodes.hpp"
 #include "records/tasks.hpp"
 #include "relay.hpp"
-#include "replication/judge.hpp"
-#include "replication/planner.hpp"
 #include "timers.hpp"
 #include "vcp/scheduler/reports.hpp"
+#include "workflows/lifecycle.hpp"
 
 namespace vcp::scheduler {
 
@@ -25,7 +25,7 @@ namespace vcp::scheduler {
 enum class NextStep : std::uint8_t {
   nothing,
   settle,  ///< Its claims or its plan have changed.
-  verify,  ///< The coordinator must run its inquiry.
+  verify,  ///< The coordinator must run its rerun.
   finish,  ///< Its ending has been accepted.
 };
 
@@ -33,29 +33,29 @@ enum class NextStep : std::uint8_t {
 /// intervals that are disputed or sampled. docs/internals/checkpoints.md has the reasons.
 class Inquiries {
  public:
-  Inquiries(const StepClock& clock, const Nodes& nodes, Tasks& tasks, Leases& leases,
-            Planner& planner, Judge& judge, Backlog& backlog, Audits& audits, Lifecycle& lifecycle,
-            Relay& relay)
-      : clock_(clock),
-        nodes_(nodes),
-        tasks_(tasks),
-        leases_(leases),
-        planner_(planner),
-        judge_(judge),
-        backlog_(backlog),
-        audits_(audits),
-        lifecycle_(lifecycle),
-        relay_(relay) {}
+  struct Parts {
+    const StepClock& clock;
+    const Nodes& nodes;
+    Tasks& tasks;
+    Leases& leases;
+    Planner& planner;
+    Judge& judge;
+    Backlog& backlog;
+    Audits& audits;
+    Lifecycle& lifecycle;
+    Relay& relay;
+  };
+  explicit Inquiries(const Parts& parts) : parts_(parts) {}
 
   void restore(const Task& task);
 
   /// Judges a task that gets no more claims on its stretch, and has at least one.
   [[nodiscard]] NextStep decide(TaskEntry& entry);
 
-  /// Takes the state that the task's inquiry has been waiting for.
+  /// Takes the state that the task's rerun has been waiting for.
   void take_state(TaskEntry& entry, const TaskResult& supplied);
 
-  /// Returns the next task whose state no node is left to supply. Its inquiry now begins at the
+  /// Returns the next task whose state no node is left to supply. Its rerun now begins at the
   /// verified state, and the caller must have it run.
   [[nodiscard]] TaskEntry* take_unsupplied();
   [[nodiscard]] std::optional<Time> next_event() const { return reviews_.next(); }
@@ -75,22 +75,13 @@ class Inquiries {
   [[nodiscard]] NextStep open(TaskEntry& entry, const Window& window);
   [[nodiscard]] NextStep do_without_run(TaskEntry& entry, const Verdict& verdict);
   [[nodiscard]] NextStep follow_conviction(TaskEntry& entry, const CoordinatorRun& truth,
-                                           Passage passage, std::vector<Attempt> refuted);
-  [[nodiscard]] NextStep pass(TaskEntry& entry, const Passage& passage);
+                                           VerifiedRange range, std::vector<Attempt> refuted);
+  [[nodiscard]] NextStep pass(TaskEntry& entry, const VerifiedRange& range);
   [[nodiscard]] NextStep advance_to(TaskEntry& entry, const TaskResult& paused,
-                                    const Passage& passage);
+                                    const VerifiedRange& range);
   std::vector<Attempt> convict(Task& task, RunView truth, bool by_votes);
 
-  const StepClock& clock_;
-  const Nodes& nodes_;
-  Tasks& tasks_;
-  Leases& leases_;
-  Planner& planner_;
-  Judge& judge_;
-  Backlog& backlog_;
-  Audits& audits_;
-  Lifecycle& lifecycle_;
-  Relay& relay_;
+  const Parts parts_;
   KeyedTimers<TaskId> reviews_;  // When to see whether a node may still supply a task's state.
 };
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "replication/quorum.hpp"
-#include "stretches/claims.hpp"
+#include "rules/claims.hpp"
+#include "rules/quorum.hpp"
 #include "stretches/logs.hpp"
 #include "stretches/progress.hpp"
 
@@ -25,23 +25,22 @@ void edit_stretches(Task& task, auto edit) {
   task.stretches = std::move(stretches);
 }
 
-/// Makes an inquiry do without a state from a node.
+/// Makes a rerun do without a state from a node.
 void begin_at_verified_state(Stretches& stretches) {
-  Inquiry& inquiry = stretches.inquiry.value();
-  inquiry.first = 0;
-  inquiry.skipped.clear();
-  inquiry.from.reset();
-  inquiry.log = {};
+  StretchRerun& rerun = stretches.rerun.value();
+  rerun.first = 0;
+  rerun.skipped.clear();
+  rerun.from.reset();
+  rerun.log = {};
 }
 
 /// Returns the coordinator's run as a claim that begins at the verified state.
-CoordinatorRun from_verified_state(const Inquiry& inquiry, CoordinatorRun run) {
+CoordinatorRun from_verified_state(const StretchRerun& rerun, CoordinatorRun run) {
   auto whole = std::make_shared<TaskResult>(*run.result);
-  Claim claim = whole->claim ? *whole->claim : Claim();
-  claim.checkpoints.insert(claim.checkpoints.begin(), inquiry.skipped.begin(),
-                           inquiry.skipped.end());
+  StretchClaim claim = whole->claim ? *whole->claim : StretchClaim();
+  claim.checkpoints.insert(claim.checkpoints.begin(), rerun.skipped.begin(), rerun.skipped.end());
   whole->claim = std::move(claim);
-  set_log(*whole, joined(inquiry.log, kept_log_of(*whole)));
+  prepend_log(*whole, rerun.log);
   run.result = std::move(whole);
   return run;
 }
@@ -51,12 +50,12 @@ bool has_state(RunView run) {
          run.result.claim->state.content;
 }
 
-/// Lets an inquiry go on from the end of a paused run that began at the verified state.
+/// Lets a rerun go on from the end of a paused run that began at the verified state.
 void continue_from(Stretches& stretches, const TaskResult& paused) {
-  Inquiry& inquiry = stretches.inquiry.value();
-  inquiry.skipped = paused.claim->checkpoints;
-  inquiry.from = {.checkpoint = inquiry.skipped.back(), .file = paused.claim->state};
-  inquiry.log = kept_log_of(paused);
+  StretchRerun& rerun = stretches.rerun.value();
+  rerun.skipped = paused.claim->checkpoints;
+  rerun.from = {.checkpoint = rerun.skipped.back(), .file = paused.claim->state};
+  rerun.log = kept_log_of(paused);
 }
 
 /// Returns what a task keeps of a wrong result.
@@ -83,10 +82,10 @@ std::string where_it_differs(const Task& task, const NodeResult& claim, RunView 
 // --- Deciding what to run
 
 NextStep Inquiries::decide(TaskEntry& entry) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   if (!admit_team(task)) return NextStep::settle;
-  backlog_.dequeue(entry);
-  leases_.end_all(entry, "other nodes had decided the stretch");
+  parts_.backlog.dequeue(entry);
+  parts_.leases.end_all(entry, "other nodes had decided the stretch");
   if (const std::optional<Window> window = choose_window(task)) return open(entry, *window);
   const NodeResult best = best_result(task);
   convict(task, best, /*by_votes=*/true);
@@ -101,10 +100,10 @@ bool Inquiries::admit_team(Task& task) {
   sort_unique(team);
   if (team == task.stretches->team) return true;
   const bool is_new = !std::ranges::includes(task.stretches->team, team);
-  if (is_new && task.plan && planner_.plan_for_team(task)) return false;
+  if (is_new && task.plan && parts_.planner.plan_for_team(task)) return false;
   edit_stretches(task, [&](Stretches& stretches) {
     stretches.team = std::move(team);
-    stretches.anchor.reset();
+    stretches.rollback_point.reset();
     if (!is_new || !task.plan) return;
     ++stretches.planned_teams;
     stretches.wrong += task.plan->wrong;
@@ -132,61 +131,61 @@ std::optional<Inquiries::Window> Inquiries::choose_window(const Task& task) {
   }
   const std::size_t intervals = intervals_of(best);
   if (!policy.votes()) {
-    const auto [begin, end] = planner_.sample_for_recheck(task, intervals);
+    const auto [begin, end] = parts_.planner.sample_for_recheck(task, intervals);
     if (begin == end) return std::nullopt;
     return Window{RerunPurpose::check, begin, end};
   }
   if (!has_votes) return Window{RerunPurpose::dispute, 0, intervals};
-  if (!audits_.picks_stretch(task)) return std::nullopt;
-  const std::size_t sampled = planner_.sample_one(intervals);
+  if (!parts_.audits.picks_stretch(task)) return std::nullopt;
+  const std::size_t sampled = parts_.planner.sample_one(intervals);
   return Window{RerunPurpose::audit, sampled, sampled + 1};
 }
 
 NextStep Inquiries::open(TaskEntry& entry, const Window& window) {
-  Task& task = tasks_.edit(entry);
+  Task& task = parts_.tasks.edit(entry);
   const std::span<const Checkpoint> claimed = checkpoints_of(best_result(task));
   const std::span<const Checkpoint> skipped = claimed.first(window.begin);
   // The end does not come from the claims, which may have put their next checkpoint anywhere.
   const std::uint64_t last_begins_at =
       window.end > 1 ? claimed[window.end - 2].gas : task.stretches->verified.gas();
   edit_stretches(task, [&](Stretches& stretches) {
-    stretches.inquiry = {
+    stretches.rerun = {
         .purpose = window.purpose,
         .first = window.begin,
         .skipped = {skipped.begin(), skipped.end()},
         .until_gas = next_multiple(last_begins_at, task.spec->checkpoint_interval())};
     stretches.seats.clear();
     for (const NodeResult& claim : open_claims(task)) {
-      stretches.seats.push_back(nodes_.seat_of(claim.lease));
+      stretches.seats.push_back(parts_.nodes.seat_of(claim.lease));
     }
   });
   if (skipped.empty()) return NextStep::verify;
-  backlog_.back_off(entry, clock_.now());  // The wait for one of the seats begins.
-  reviews_.set(clock_.now(), task.id);
+  parts_.backlog.back_off(entry, parts_.clock.now());  // The wait for one of the seats begins.
+  reviews_.set(parts_.clock.now(), task.id);
   return NextStep::settle;
 }
 
 // --- Fetching the state to start from
 
 void Inquiries::restore(const Task& task) {
-  if (is_fetching_state(task)) reviews_.set(clock_.now(), task.id);
+  if (is_fetching_state(task)) reviews_.set(parts_.clock.now(), task.id);
 }
 
 void Inquiries::take_state(TaskEntry& entry, const TaskResult& supplied) {
   reviews_.drop(entry.record->id);
-  edit_stretches(tasks_.edit(entry),
+  edit_stretches(parts_.tasks.edit(entry),
                  [&](Stretches& stretches) { continue_from(stretches, supplied); });
 }
 
 TaskEntry* Inquiries::take_unsupplied() {
-  while (const auto id = reviews_.take_due(clock_.now())) {
-    TaskEntry* const entry = tasks_.find_active(*id);
+  while (const auto id = reviews_.take_due(parts_.clock.now())) {
+    TaskEntry* const entry = parts_.tasks.find_active(*id);
     if (entry == nullptr) continue;
-    if (!entry->record->leases.empty() || backlog_.awaits_seat(*entry)) {
-      reviews_.set(clock_.now() + kSupplyReviewInterval, *id);
+    if (!entry->record->leases.empty() || parts_.backlog.awaits_seat(*entry)) {
+      reviews_.set(parts_.clock.now() + kSupplyReviewInterval, *id);
       continue;
     }
-    edit_stretches(tasks_.edit(*entry), begin_at_verified_state);
+    edit_stretches(parts_.tasks.edit(*entry), begin_at_verified_state);
     return entry;
   }
   return nullptr;
@@ -195,25 +194,24 @@ TaskEntry* Inquiries::take_unsupplied() {
 // --- Verdicts
 
 NextStep Inquiries::apply(TaskEntry& entry, const Verdict& verdict) {
-  Task& task = tasks_.edit(entry);
-  task.recheck = false;
+  Task& task = parts_.tasks.edit(entry);
+  task.checks.end_rerun();
   if (!verdict.undecided.empty()) return do_without_run(entry, verdict);
-  const Inquiry inquiry = task.stretches->inquiry.value();
-  const CoordinatorRun truth = from_verified_state(inquiry, verdict.runs.at(0));
-  judge_.count_rerun();
+  const StretchRerun rerun = task.stretches->rerun.value();
+  const CoordinatorRun truth = from_verified_state(rerun, verdict.runs.at(0));
+  parts_.judge.count_rerun();
   // Otherwise a node could make the coordinator run more than a sample at no cost.
-  if (inquiry.first == 0) {
-    for (const NodeId& node : inquiry.asked) judge_.charge_for_run(task, node, verdict);
+  if (rerun.first == 0) {
+    for (const NodeId& node : rerun.asked) parts_.judge.charge_for_run(task, node, verdict);
   }
-  const Passage passage{.vouchers = open_claims(task),
-                        .rerun_begin = inquiry.first,
-                        .rerun_end = intervals_of(truth)};
+  const VerifiedRange range{
+      .vouchers = open_claims(task), .rerun_begin = rerun.first, .rerun_end = intervals_of(truth)};
   std::vector<Attempt> refuted = convict(task, truth, /*by_votes=*/false);
   const bool has_stopped_early =
       truth.outcome == RunStatus::paused &&
-      (checkpoints_of(truth).empty() || checkpoints_of(truth).back().gas < inquiry.until_gas);
+      (checkpoints_of(truth).empty() || checkpoints_of(truth).back().gas < rerun.until_gas);
   if (refuted.empty() && has_stopped_early) {
-    if (!has_state(truth) || checkpoints_of(truth).size() == inquiry.skipped.size()) {
+    if (!has_state(truth) || checkpoints_of(truth).size() == rerun.skipped.size()) {
       Verdict undecided;
       undecided.undecided = "the coordinator's run ended before it had checked the result";
       return do_without_run(entry, undecided);
@@ -222,51 +220,51 @@ NextStep Inquiries::apply(TaskEntry& entry, const Verdict& verdict) {
     return NextStep::verify;
   }
   edit_stretches(task, [&](Stretches& stretches) {
-    if (inquiry.purpose == RerunPurpose::audit) ++stretches.verified.checks.audits;
-    stretches.inquiry.reset();
+    if (rerun.purpose == RerunPurpose::audit) ++stretches.verified.checks.audits;
+    stretches.rerun.reset();
     stretches.seats.clear();
   });
-  if (refuted.empty()) return pass(entry, passage);
-  for (const Attempt& attempt : refuted) judge_.charge_for_run(task, attempt.node, verdict);
-  return follow_conviction(entry, truth, passage, std::move(refuted));
+  if (refuted.empty()) return pass(entry, range);
+  for (const Attempt& attempt : refuted) parts_.judge.charge_for_run(task, attempt.node, verdict);
+  return follow_conviction(entry, truth, range, std::move(refuted));
 }
 
 NextStep Inquiries::do_without_run(TaskEntry& entry, const Verdict& verdict) {
-  Task& task = tasks_.edit(entry);
-  const Inquiry& inquiry = task.stretches->inquiry.value();
-  if (inquiry.first > 0) {  // The state may have been forged so that nobody can run it.
+  Task& task = parts_.tasks.edit(entry);
+  const StretchRerun& rerun = task.stretches->rerun.value();
+  if (rerun.first > 0) {  // The state may have been forged so that nobody can run it.
     edit_stretches(task, begin_at_verified_state);
     return NextStep::verify;
   }
-  if (inquiry.purpose == RerunPurpose::audit) return pass(entry, {.vouchers = open_claims(task)});
-  judge_.charge_for_undecided(task, verdict);
-  lifecycle_.fail(entry, RunStatus::no_agreement, verdict.undecided);
+  if (rerun.purpose == RerunPurpose::audit) return pass(entry, {.vouchers = open_claims(task)});
+  parts_.judge.charge_for_undecided(task, verdict);
+  parts_.lifecycle.fail(entry, RunStatus::no_agreement, verdict.undecided);
   return NextStep::nothing;
 }
 
 /// Goes on after the coordinator's run has convicted nodes. It says nothing about the later
 /// intervals of the other claims, which therefore stay open.
 NextStep Inquiries::follow_conviction(TaskEntry& entry, const CoordinatorRun& truth,
-                                      Passage passage, std::vector<Attempt> refuted) {
-  Task& task = tasks_.edit(entry);
+                                      VerifiedRange range, std::vector<Attempt> refuted) {
+  Task& task = parts_.tasks.edit(entry);
   std::vector<NodeResult> others = open_claims(task);
   const bool has_others = !others.empty();
-  if (passage.rerun_begin == 0) passage.vouchers = std::move(others);
-  if (has_others && truth.outcome != RunStatus::paused) return pass(entry, passage);
+  if (range.rerun_begin == 0) range.vouchers = std::move(others);
+  if (has_others && truth.outcome != RunStatus::paused) return pass(entry, range);
   // Work that rests on the word of the convicted alone is given up.
-  if (!has_others && task.stretches->anchor) {
-    relay_.return_to_anchor(entry);
-  } else if (has_state(truth) && (has_others || passage.rerun_begin == 0)) {
-    return advance_to(entry, *truth.result, passage);
+  if (!has_others && task.stretches->rollback_point) {
+    parts_.relay.roll_back(entry);
+  } else if (has_state(truth) && (has_others || range.rerun_begin == 0)) {
+    return advance_to(entry, *truth.result, range);
   }
   task.failures.insert(task.failures.end(), refuted.begin(), refuted.end());
   const Replication policy = replication_of(task);
   const auto refutations = std::ranges::count(task.failures, RunStatus::refuted, &Attempt::outcome);
   const bool gives_up = policy.votes() ? std::cmp_greater_equal(refutations, policy.max_replicas)
-                                       : lifecycle_.retries_exhausted(entry);
+                                       : parts_.lifecycle.retries_exhausted(entry);
   if (has_others || !gives_up) return NextStep::settle;
-  lifecycle_.fail(entry, policy.votes() ? RunStatus::no_agreement : RunStatus::refuted,
-                  std::move(refuted.back().detail));
+  parts_.lifecycle.fail(entry, policy.votes() ? RunStatus::no_agreement : RunStatus::refuted,
+                        std::move(refuted.back().detail));
   return NextStep::nothing;
 }
 
@@ -277,7 +275,7 @@ std::vector<Attempt> Inquiries::convict(Task& task, RunView truth, bool by_votes
     if (!claim.is_viable() || !contradicts(claim, truth)) continue;
     claim.detail = where_it_differs(task, claim, truth);
     claim.result = summary_of(*claim.result);
-    judge_.convict(task.id, claim);
+    parts_.judge.convict(task.id, claim);
     refuted.push_back({claim.lease.node, claim.lease.epoch, RunStatus::refuted, claim.detail});
   }
   if (refuted.empty()) return refuted;
@@ -295,22 +293,23 @@ std::vector<Attempt> Inquiries::convict(Task& task, RunView truth, bool by_votes
 // --- Passing
 
 /// Accepts the shortest open claim, which all others must confirm.
-NextStep Inquiries::pass(TaskEntry& entry, const Passage& passage) {
+NextStep Inquiries::pass(TaskEntry& entry, const VerifiedRange& range) {
   const NodeResult best = best_result(*entry.record);
-  if (best.outcome == RunStatus::paused) return advance_to(entry, *best.result, passage);
-  relay_.accept_ending(entry, passage);
+  if (best.outcome == RunStatus::paused) return advance_to(entry, *best.result, range);
+  parts_.relay.accept_ending(entry, range);
   return NextStep::finish;
 }
 
-NextStep Inquiries::advance_to(TaskEntry& entry, const TaskResult& paused, const Passage& passage) {
-  relay_.advance(entry, paused, passage);
+NextStep Inquiries::advance_to(TaskEntry& entry, const TaskResult& paused,
+                               const VerifiedRange& range) {
+  parts_.relay.advance(entry, paused, range);
   const Task& task = *entry.record;
   if (!is_out_of_time(task) || std::ranges::any_of(task.node_results, &NodeResult::is_viable)) {
     return NextStep::settle;
   }
-  lifecycle_.fail(entry, RunStatus::timeout,
-                  "the program had not ended within its time limit of " +
-                      std::to_string(task.spec->requirements.max_execution_time_sec) + " s");
+  parts_.lifecycle.fail(entry, RunStatus::timeout,
+                        "the program had not ended within its time limit of " +
+                            std::to_string(task.spec->requirements.max_execution_time_sec) + " s");
   return NextStep::nothing;
 }
 
