@@ -46,7 +46,6 @@ struct Scheduler::Parts {
 
   Planner planner{settings, random, nodes};
   Judge judge{settings, clock, nodes};
-  Auditor auditor{settings, random, nodes};
 
   Presence presence{settings, clock, nodes, polls};
   Draws draws{{settings, clock, random, queues, nodes, presence}};
@@ -66,12 +65,9 @@ struct Scheduler::Parts {
   Lifecycle lifecycle{{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
                        refusals, dependencies}};
   Segments segments{sets, tasks, backlog};
-  Audits audits{settings, tasks, draws, backlog, auditor};
-  Relay relay{{clock, nodes, tasks, judge, draws, backlog, refusals}};
-  Inquiries inquiries{
-      {clock, nodes, tasks, leases, planner, judge, backlog, audits, lifecycle, relay}};
-  Verifier verifier{{nodes, tasks, leases, planner, judge, credits, backlog, refusals, files,
-                     audits, lifecycle, segments, inquiries}};
+  Audits audits{{settings, random, nodes, tasks, draws, backlog}};
+  Verifier verifier{{clock, nodes, tasks, leases, planner, judge, draws, credits, backlog, refusals,
+                     files, audits, lifecycle, segments}};
   Copies copies{
       {clock, nodes, sets, tasks, leases, planner, candidates, stragglers, lottery, verifier}};
 
@@ -113,12 +109,11 @@ void Scheduler::start(Time now) {
     parts.leases.restore(*entry);
     parts.files.track(*entry);
     parts.held.restore(task);
-    parts.inquiries.restore(task);
+    parts.verifier.restore(task);
     parts.copies.restore(*entry);
     if (Refusals::needs_watching(task)) parts.refusals.watch(task.id);
-    if (task.status == TaskStatus::verifying) {
-      parts.verifier.request_verification(task.id);
-    } else if (task.started == 0 && !task.spec->after.is_default()) {
+    if (task.status == TaskStatus::verifying) continue;
+    if (task.started == 0 && !task.spec->after.is_default()) {
       parts.dependencies.wait(*entry);
     } else {
       parts.backlog.restore(*entry);
@@ -393,7 +388,7 @@ std::optional<Time> Scheduler::next_event() const {
   for (const std::optional<Time>& each :
        {parts.leases.next_event(), parts.nodes.next_event(), parts.polls.next_event(),
         parts.backlog.next_event(parts.polls.any_open()), parts.gangs.next_event(),
-        parts.refusals.next_event(), parts.draws.next_event(), parts.inquiries.next_event(),
+        parts.refusals.next_event(), parts.draws.next_event(), parts.verifier.next_event(),
         parts.polls.any_open() ? parts.stragglers.next_event() : std::nullopt}) {
     first = earlier(first, each);
   }
@@ -414,7 +409,6 @@ Changes Scheduler::take_changes(std::uint64_t commit) {
   parts.leases.publish(changes);
   parts.dependencies.publish(changes);
   parts.verifier.publish(changes);
-  parts.relay.publish(changes);
   return changes;
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "scheduler/verification/invariants.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
@@ -202,7 +203,11 @@ class Mesh {
     for (const NodeId& id : changes.removed_nodes) nodes_.erase(id);
     for (const auto& change : changes.nodes) nodes_[change.record->id()] = change.record;
     offences_.insert(offences_.end(), changes.offences.begin(), changes.offences.end());
-    for (const auto& change : changes.tasks) tasks_[change.record->id] = change.record;
+    for (const auto& change : changes.tasks) {
+      auto& known = tasks_[change.record->id];
+      EXPECT_EQ(invariants::broken_between(known ? *known : *change.record, *change.record), "");
+      known = change.record;
+    }
     for (PollResponse& answer : changes.polls) answers_[answer.poll] = std::move(answer.offers);
   }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "logs.hpp"
+#include "vcp/base/check.hpp"
 #include "verification/rules/claims.hpp"
 
 namespace vcp::scheduler {
@@ -50,10 +51,12 @@ std::uint64_t end_of_next_stretch(const TaskSpec& spec, const Stretches& stretch
 
 std::uint64_t time_for(const NodeResult& claim, std::size_t intervals) {
   const std::size_t all = intervals_of(claim);
+  VCP_CHECK(all > 0);
   return claim.result->execution_time_ms * std::min(intervals, all) / all;
 }
 
 void note_time(Stretches& stretches, std::span<const NodeResult> claims, std::size_t intervals) {
+  VCP_CHECK(intervals > 0);
   if (claims.empty()) return;
   std::uint64_t fastest = UINT64_MAX;
   std::uint64_t slowest = 0;

@@ -4,11 +4,19 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <utility>
 
 #include "vcp/scheduler/model.hpp"
 
 /// Sizes the stretches of a task, and keeps the account of its time.
 namespace vcp::scheduler {
+
+/// Applies `edit` to the progress of a task with checkpoints, which is immutable in its box.
+void edit_stretches(Task& task, auto edit) {
+  Stretches stretches = *task.stretches;
+  edit(stretches);
+  task.stretches = std::move(stretches);
+}
 
 /// Returns the progress of a task with checkpoints that has not begun.
 [[nodiscard]] Stretches first_stretch(const TaskSpec& spec);

@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "records/tasks.hpp"
+#include "rules/claims.hpp"
 #include "rules/quorum.hpp"
+#include "stretches/progress.hpp"
 #include "vcp/base/check.hpp"
 
 namespace vcp::scheduler {
@@ -19,6 +21,9 @@ constexpr std::int64_t kCooldownPerWastedRun = 4;
 
 /// The most runs tracked at a time. Late results of any further runs are ignored.
 constexpr std::size_t kMaxLateRuns = 100'000;
+
+/// The most wrong results that a task keeps. The nodes of earlier ones are still on probation.
+constexpr std::ptrdiff_t kMaxKeptConvictions = 32;
 
 bool needs_proof(const Task& task) {
   return replication_of(task).check == Replication::Check::proof;
@@ -49,6 +54,7 @@ Fault fault_against(std::span<const NodeResult> voters, const NodeResult& outvot
 /// Returns the voter whose result becomes the task's: the one with the most common gas count,
 /// preferably under the current rules, and otherwise the first.
 const NodeResult& representative(std::span<const NodeResult> voters) {
+  VCP_CHECK(!voters.empty());
   const auto gas = [](const NodeResult& voter) { return voter.result->gas_used; };
   return *std::ranges::max_element(voters, {}, [&](const NodeResult& voter) {
     return std::pair(std::ranges::count(voters, gas(voter), gas), voter.rules == kCurrentRules);
@@ -59,6 +65,25 @@ const NodeResult& representative(std::span<const NodeResult> voters) {
 bool is_chosen_gas(std::span<const NodeResult> voters, std::uint64_t gas, std::ptrdiff_t least) {
   const auto has_it = [gas](const NodeResult& voter) { return voter.result->gas_used == gas; };
   return has_it(representative(voters)) && std::ranges::count_if(voters, has_it) >= least;
+}
+
+/// Returns what a task keeps of a wrong result.
+std::shared_ptr<const TaskResult> summary_of(const TaskResult& result) {
+  auto summary = std::make_shared<TaskResult>();
+  summary->output.size = result.output.size;
+  summary->output_sha256 = result.output_sha256;
+  summary->exit_code = result.exit_code;
+  summary->gas_used = result.gas_used;
+  summary->execution_time_ms = result.execution_time_ms;
+  return summary;
+}
+
+std::string where_it_differs(const Task& task, const NodeResult& claim, RunView truth) {
+  const std::span<const Checkpoint> claimed = checkpoints_of(claim);
+  const auto agreed = std::ranges::mismatch(claimed, checkpoints_of(truth)).in1 - claimed.begin();
+  const std::uint64_t before = task.stretches->verified.checks.verified.count;
+  return "its claim is wrong from interval " +
+         std::to_string(before + static_cast<std::uint64_t>(agreed) + 1) + " on";
 }
 
 }  // namespace
@@ -155,6 +180,27 @@ void Judge::reject(const TaskId& task, NodeResult& node_result, Fault fault) {
       {.node = node_result.lease.node, .task = task, .is_doubt = fault == Fault::doubt});
 }
 
+std::vector<Attempt> Judge::convict(Task& task, RunView truth, bool by_votes) {
+  std::vector<Attempt> refuted;
+  for (NodeResult& claim : task.node_results) {
+    if (!claim.is_viable() || !contradicts(claim, truth)) continue;
+    claim.detail = where_it_differs(task, claim, truth);
+    claim.result = summary_of(*claim.result);
+    reject(task.id, claim, Fault::wrong);
+    refuted.push_back({claim.lease.node, claim.lease.epoch, RunStatus::refuted, claim.detail});
+  }
+  if (refuted.empty()) return refuted;
+  edit_stretches(task, [&](Stretches& stretches) {
+    stretches.verified.checks.disputes += refuted.size();
+    if (by_votes) stretches.verified.checks.outvoted += refuted.size();
+  });
+  const auto is_wrong = [](const NodeResult& each) { return !each.is_viable(); };
+  while (std::ranges::count_if(task.node_results, is_wrong) > kMaxKeptConvictions) {
+    task.node_results.erase(std::ranges::find_if(task.node_results, is_wrong));
+  }
+  return refuted;
+}
+
 // --- Checks by the coordinator
 
 std::vector<Attempt> Judge::compare_with_coordinator_runs(Task& task, const Verdict& verdict) {
@@ -207,6 +253,7 @@ std::optional<Attempt> Judge::compare(Task& task, NodeResult& node_result,
 }
 
 std::vector<Attempt> Judge::apply_proof_check(Task& task, const Verdict& verdict) {
+  if (!verdict.undecided.empty()) charge_for_undecided(task, verdict);
   std::vector<Attempt> rejected;
   for (NodeResult& node_result : task.node_results) {
     if (!is_undecided(node_result)) continue;

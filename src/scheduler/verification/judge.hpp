@@ -52,8 +52,9 @@ class Judge {
   /// a node can make them as short as it likes.
   void accept_ending(Task& task, bool confirmed);
 
-  /// Rejects a claim on a stretch. All claims are made under the same rules, so none is excused.
-  void convict(const TaskId& task, NodeResult& claim) { reject(task, claim, Fault::wrong); }
+  /// Rejects the open claims on a stretch that contradict `truth`, and returns a failure for each.
+  /// All claims are made under the same rules, so none is excused.
+  std::vector<Attempt> convict(Task& task, RunView truth, bool by_votes);
   void count_rerun() { ++counts_.rechecked; }
 
   /// Judges a result from a replica whose lease was lost before a quorum agreed without it. A late

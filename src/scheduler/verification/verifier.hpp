@@ -6,7 +6,6 @@
 
 #include "audits.hpp"
 #include "draws/credits.hpp"
-#include "inquiries.hpp"
 #include "judge.hpp"
 #include "placement/backlog.hpp"
 #include "placement/refusals.hpp"
@@ -15,10 +14,11 @@
 #include "records/nodes.hpp"
 #include "records/result_files.hpp"
 #include "records/tasks.hpp"
-#include "rules/quorum.hpp"
+#include "rules/next_step.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/scheduler/changes.hpp"
 #include "vcp/scheduler/reports.hpp"
+#include "verified_work.hpp"
 #include "workflows/lifecycle.hpp"
 #include "workflows/segments.hpp"
 
@@ -26,14 +26,19 @@ namespace vcp::scheduler {
 
 /// Takes a task from its nodes' reports, through verification, to its end. No result is accepted
 /// without the verification that the task requires.
+///
+/// The functions in rules/ only decide. This class acts: each `take` performs one step and returns
+/// the next. docs/internals/verification.md is a guide to both.
 class Verifier {
  public:
   struct Parts {
+    const StepClock& clock;
     Nodes& nodes;
     Tasks& tasks;
     Leases& leases;
     Planner& planner;
     Judge& judge;
+    Draws& draws;
     Credits& credits;
     Backlog& backlog;
     Refusals& refusals;
@@ -41,43 +46,77 @@ class Verifier {
     Audits& audits;
     Lifecycle& lifecycle;
     Segments& segments;
-    Inquiries& inquiries;
   };
   explicit Verifier(const Parts& parts) : parts_(parts) {}
 
   /// Applies a node's report. See Scheduler::report.
   [[nodiscard]] Result<TaskPtr> report(const Report& report);
 
-  /// Asks the coordinator to verify a task whose status is `verifying`.
-  void request_verification(const TaskId& id) { to_verify_.push_back(id); }
+  /// Resumes the verification of a task after a restart.
+  void restore(const Task& task);
 
   /// Applies the verdict to a task in verification. Does nothing if the task has already ended.
   void verified(const TaskId& id, const Verdict& verdict);
 
   /// Re-evaluates a rank after the runs that count for it have changed.
-  void settle(TaskEntry& entry, std::uint32_t rank);
+  void settle(TaskEntry& entry, std::uint32_t rank) { run(entry, step::CountVotes{rank}); }
 
   /// Concludes the quorums that can get no more runs to confirm them or to decide their gas.
   void settle_without_more_runs();
 
   /// Lets the coordinator do without the states that no node is left to supply.
   void advance();
+  [[nodiscard]] std::optional<Time> next_event() const { return state_waits_.next(); }
 
   void publish(Changes& changes);
 
  private:
   void end_lease(TaskEntry& entry, Lease lease, const Report& report);
-  void accept_rank(TaskEntry& entry, std::uint32_t rank, const Tally& current);
-  void conclude(TaskEntry& entry);
-  void begin_verification(TaskEntry& entry);
-  void take(TaskEntry& entry, NextStep step);
-  void do_without_referee(TaskEntry& entry);
-  void retry_elsewhere(TaskEntry& entry, std::vector<Attempt> rejected);
-  void finish(TaskEntry& entry);
+  void add_result(TaskEntry& entry, const Node& node, Lease lease, const Report& report);
   [[nodiscard]] TaskEntry* find_verifying(const TaskId& id);
+  [[nodiscard]] bool admit_team(Task& task);
+  [[nodiscard]] NextStep await_verdict(TaskEntry& entry);
+
+  void run(TaskEntry& entry, NextStep next);
+  static NextStep take(TaskEntry&, const step::Stop& stop) { return stop; }
+
+  // Defined in verifier.cpp.
+  NextStep take(TaskEntry& entry, const step::CountVotes& count);
+  NextStep take(TaskEntry& entry, const step::AwaitRuns&);
+  NextStep take(TaskEntry& entry, const step::Rerun&);
+  NextStep take(TaskEntry& entry, const step::Finish&);
+  NextStep take(TaskEntry& entry, const step::Fail& failure);
+  NextStep take(TaskEntry& entry, const step::FailUnchecked& failure);
+
+  // Defined in ordinary_steps.cpp.
+  NextStep take(TaskEntry& entry, const step::CloseRank& close);
+  NextStep take(TaskEntry& entry, const step::AwaitOtherRanks& await);
+  NextStep take(TaskEntry& entry, const step::DrawChecks&);
+  NextStep take(TaskEntry& entry, const step::ReassignAudit&);
+  NextStep take(TaskEntry& entry, const step::AcceptResults&);
+  NextStep take(TaskEntry& entry, const step::CheckProof&);
+  NextStep take(TaskEntry& entry, const step::AssembleOutputs&);
+  NextStep take(TaskEntry& entry, const step::ApplyVerdict& apply);
+  NextStep take(TaskEntry& entry, const step::RecordRejections& record);
+  NextStep take(TaskEntry& entry, const step::Retry&);
+
+  // Defined in checkpointed_steps.cpp.
+  NextStep take(TaskEntry& entry, const step::CloseStretch&);
+  NextStep take(TaskEntry& entry, const step::DrawRecheck&);
+  NextStep take(TaskEntry& entry, const step::DrawAudit&);
+  NextStep take(TaskEntry& entry, const step::AcceptMajority&);
+  NextStep take(TaskEntry& entry, const step::OpenRerun& open);
+  NextStep take(TaskEntry& entry, const step::RerunFrom& from);
+  NextStep take(TaskEntry& entry, const step::RerunFromVerifiedState&);
+  NextStep take(TaskEntry& entry, const step::JudgeClaims& judge);
+  NextStep take(TaskEntry& entry, const step::Advance& to);
+  NextStep take(TaskEntry& entry, const step::AcceptEnding& ending);
+  NextStep take(TaskEntry& entry, const step::RepeatStretch& repeat);
 
   const Parts parts_;
+  VerifiedWork work_{parts_.clock, parts_.nodes};
   std::vector<TaskId> to_verify_;
+  KeyedTimers<TaskId> state_waits_;  // The tasks whose reruns wait for a state from a node.
 };
 
 }  // namespace vcp::scheduler

@@ -212,9 +212,9 @@ void Lifecycle::wait_for_quota(TaskEntry& entry, const Lease& lease, const Repor
   parts_.leases.note_end(entry, lease, RunStatus::handed_back, report.detail);
   // The node keeps its seat, because new draws would select those that forge a smaller state.
   if (Task& task = parts_.tasks.edit(entry); task.stretches && !is_fetching_state(task)) {
-    Stretches stretches = *task.stretches;
-    stretches.seats.push_back(parts_.nodes.seat_of(lease));
-    task.stretches = std::move(stretches);
+    edit_stretches(task, [&](Stretches& stretches) {
+      stretches.seats.push_back(parts_.nodes.seat_of(lease));
+    });
   }
   const std::uint32_t doublings = std::min(parts_.refusals.note_hand_back(entry, report), 20U);
   requeue(entry, std::min(kLeastQuotaWait * (std::int64_t{1} << doublings), kMaxQuotaWait));

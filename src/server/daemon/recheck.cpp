@@ -5,7 +5,7 @@
 
 #include "local_node.hpp"
 #include "nodes/node_protocol.hpp"
-#include "nodes/stored_state.hpp"
+#include "nodes/routes/state_upload.hpp"
 #include "tasks/verification.hpp"
 #include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
@@ -78,7 +78,7 @@ Result<node::Report> Recheck::execute(const model::TaskSpec& spec, const node::L
                 .files = node::files_of(lease, contents),
                 .stop = stop};
   if (lease.stretch && lease.stretch->from) {
-    VCP_TRY_ASSIGN(job.state, server::open_stored_state(files_, lease.stretch->from->blob_id));
+    VCP_TRY_ASSIGN(job.state, rest::open_stored_state(files_, lease.stretch->from->blob_id));
   }
   const auto& demand = spec.verification.proof;
   if (!demand) return execute_(job);

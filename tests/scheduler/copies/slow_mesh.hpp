@@ -3,16 +3,14 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "scheduler/event_loop.hpp"
 #include "vcp/base/random.hpp"
-#include "vcp/scheduler/scheduler.hpp"
 
 /// Runs one set through the real scheduler, on 100 simulated nodes of which 10 are ten times
 /// slower. A task takes 45 to 75 seconds on the others.
@@ -36,10 +34,10 @@ struct Figures {
   std::uint64_t copies_won = 0;
 };
 
-class Simulation {
+class Simulation final : EventLoop {
  public:
   Simulation(Scenario scenario, std::uint64_t seed)
-      : scenario_(std::move(scenario)), random_(seed) {
+      : EventLoop(seed), scenario_(std::move(scenario)) {
     SeededRandom shapes(~seed);
     for (std::uint32_t i = 0; i < scenario_.tasks; ++i) {
       shapes_.push_back({.length = Duration(45'000 + shapes.below(30'000)),
@@ -51,10 +49,11 @@ class Simulation {
     for (std::size_t node = 0; node < kNodes; ++node) join(node);
     const SetId id = submit_set(copies);
     beat();
-    while (!scheduler_.find_set(id)->has_ended() && now_ < kStart + std::chrono::hours(24)) step();
+    while (!scheduler().find_set(id)->has_ended() && now() < kStart + std::chrono::hours(24))
+      step();
     for (std::size_t node = 0; node < kNodes; ++node) stop(node);
-    const SetPtr set = scheduler_.find_set(id);
-    figures_.seconds = seconds(now_ - kStart);
+    const SetPtr set = scheduler().find_set(id);
+    figures_.seconds = seconds(now() - kStart);
     figures_.completed = set->completed;
     figures_.copies_started = set->copies_started;
     figures_.copies_won = set->copies_won;
@@ -63,7 +62,6 @@ class Simulation {
 
  private:
   static constexpr std::size_t kNodes = 100;
-  static constexpr Time kStart{Duration(1'700'000'000'000)};
   static constexpr Duration kRoundTrip{20};
 
   struct Shape {
@@ -78,24 +76,14 @@ class Simulation {
 
   static int slowness(std::size_t node) { return node % 10 == 0 ? 10 : 1; }
   static bool is_liar(std::size_t node) { return node % 10 == 5; }
-  static NodeId name(std::size_t node) { return {std::to_string(node)}; }
-  static double seconds(Duration time) { return std::chrono::duration<double>(time).count(); }
-
-  static TaskResult result(bool is_lie) {
-    TaskResult made;
-    made.output_sha256 = sha256(is_lie ? "lie" : "truth");
-    return made;
-  }
 
   [[nodiscard]] const Shape& shape(const Task& task) const {
     return shapes_[task.spec->set->index];
   }
-  void after(Duration delay, std::function<void()> event) {
-    events_.emplace(now_ + delay, std::move(event));
-  }
 
   SetId submit_set(bool copies) {
-    const SetId id = scheduler_.create_set(now_, {.tasks = scenario_.tasks, .copies = copies})->id;
+    const SetId id =
+        scheduler().create_set(now(), {.tasks = scenario_.tasks, .copies = copies})->id;
     double speed = 0;
     for (std::size_t node = 0; node < kNodes; ++node) speed += 1.0 / slowness(node);
     for (const Shape& each : shapes_) {
@@ -104,38 +92,24 @@ class Simulation {
       spec.verification = scenario_.verification;
       spec.requirements.max_execution_time_sec = 3'600;
       figures_.ideal_seconds += seconds(each.length) * replication_of(spec).replicas / speed;
-      static_cast<void>(scheduler_.submit(now_, std::move(spec)).value());
+      static_cast<void>(scheduler().submit(now(), std::move(spec)).value());
     }
     return id;
   }
 
-  /// Runs the next events and one cycle of the scheduler.
-  void step() {
-    const Time next = events_.begin()->first;
-    now_ = std::max(now_, std::min(next, scheduler_.next_event().value_or(next)));
-    scheduler_.advance(now_);
-    while (events_.begin()->first <= now_) events_.extract(events_.begin()).mapped()();
-    scheduler_.place(now_);
-    const Changes changes = scheduler_.take_changes(++commit_);
-    for (const PollResponse& response : changes.polls) {
-      begin(std::to_underlying(response.poll) % kNodes, response.offers.at(0));
-    }
-    for (const TaskPtr& task : changes.to_verify) rerun(task);
-    for (const TaskChange& change : changes.tasks) {
-      const Task& task = *change.record;
-      if (task.status != TaskStatus::completed || task.result()->matches(result(false))) continue;
-      ++figures_.wrong;
-      if (task.copies->won) ++figures_.wrong_by_copies;
-    }
+  void on_end(const Task& task) override {
+    if (task.status != TaskStatus::completed || task.result()->matches(result(false))) return;
+    ++figures_.wrong;
+    if (task.copies->won) ++figures_.wrong_by_copies;
   }
 
-  void rerun(const TaskPtr& task) {
+  void on_rerun(const TaskPtr& task) override {
     Verdict verdict;
     if (!ranks_to_run(*task).empty()) {
       verdict.runs.push_back({.result = std::make_shared<const TaskResult>(result(false))});
     }
     after(verdict.runs.empty() ? kRoundTrip : shape(*task).length,
-          [this, task, verdict] { scheduler_.verified(now_, task->id, verdict); });
+          [this, task, verdict] { scheduler().verified(now(), task->id, verdict); });
   }
 
   // --- Nodes
@@ -145,15 +119,12 @@ class Simulation {
     registration.id = name(node);
     registration.owner = name(node).value;
     registration.capabilities = {.bandwidth_mbps = 100, .cpu_cores = 1, .memory_gb = 4};
-    static_cast<void>(scheduler_.register_node(now_, std::move(registration), false).value());
+    static_cast<void>(scheduler().register_node(now(), std::move(registration), false).value());
     poll(node);
   }
 
   void poll(std::size_t node) {
-    after(kRoundTrip, [this, node] {
-      const PollId id{++polls_ * kNodes + node};
-      scheduler_.poll(id, name(node), 1, now_ + std::chrono::hours(48)).value();
-    });
+    after(kRoundTrip, [this, node] { open_poll(node, 1, std::chrono::hours(48)); });
   }
 
   /// Sends the heartbeats, from which alone a node learns that its lease has ended.
@@ -162,15 +133,16 @@ class Simulation {
       std::vector<LeaseRef> held;
       if (const auto& run = runs_[node])
         held.push_back({run->offer.task->id, run->offer.lease.epoch});
-      if (scheduler_.heartbeat(now_, name(node), {}, held).value().cancelled.empty()) continue;
+      if (scheduler().heartbeat(now(), name(node), {}, held).value().cancelled.empty()) continue;
       stop(node);
       poll(node);
     }
     after(Settings().heartbeat_interval, [this] { beat(); });
   }
 
-  void begin(std::size_t node, const Offer& offer) {
-    runs_[node] = Run{.offer = offer, .since = now_};
+  void on_offers(std::size_t node, const std::vector<Offer>& offers) override {
+    const Offer& offer = offers.at(0);
+    runs_[node] = Run{.offer = offer, .since = now()};
     const bool lies = is_liar(node) && shape(*offer.task).is_lied_about;
     const bool is_instant = lies && !scenario_.liars_wait;
     const Report report{.task = offer.task->id,
@@ -180,26 +152,20 @@ class Simulation {
                         .result = result(lies)};
     after(is_instant ? kRoundTrip : shape(*offer.task).length * slowness(node), [=, this] {
       if (!runs_[node] || runs_[node]->offer.lease.epoch != report.epoch) return;
-      static_cast<void>(scheduler_.report(now_, report));  // The lease may have ended.
+      static_cast<void>(scheduler().report(now(), report));  // The lease may have ended.
       stop(node);
       poll(node);
     });
   }
 
   void stop(std::size_t node) {
-    if (runs_[node]) figures_.work += seconds(now_ - runs_[node]->since) / slowness(node);
+    if (runs_[node]) figures_.work += seconds(now() - runs_[node]->since) / slowness(node);
     runs_[node].reset();
   }
 
   const Scenario scenario_;
-  SeededRandom random_;
-  Scheduler scheduler_{Settings(), random_};
   std::vector<Shape> shapes_;  // Indexed by the task's position in the set.
   std::vector<std::optional<Run>> runs_{kNodes};
-  std::multimap<Time, std::function<void()>> events_;
-  Time now_ = kStart;
-  std::uint64_t polls_ = 0;
-  std::uint64_t commit_ = 0;
   Figures figures_;
 };
 

@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "scheduler/event_loop.hpp"
 #include "vcp/base/random.hpp"
-#include "vcp/scheduler/scheduler.hpp"
 
 /// Runs tasks through the real scheduler, on simulated nodes that take time and of which some
 /// collude. The colluders see each other's leases at once and pool their processors.
@@ -122,10 +122,10 @@ inline std::vector<Machine> mixed_machines() {
   return machines;
 }
 
-class Simulation {
+class Simulation final : EventLoop {
  public:
   Simulation(Scenario scenario, std::uint64_t seed)
-      : scenario_(std::move(scenario)), random_(seed), chance_(~seed) {}
+      : EventLoop(seed), scenario_(std::move(scenario)), chance_(~seed) {}
 
   [[nodiscard]] Figures run() {
     double threads = scenario_.colluders;
@@ -147,22 +147,21 @@ class Simulation {
     after(Duration(1'000), [this] { submit(); });
     beat();
     while (ended_ < scenario_.tasks &&
-           now_ < kStart + std::chrono::duration<double>(100 * figures_.ideal_seconds + 600))
+           now() < kStart + std::chrono::duration<double>(100 * figures_.ideal_seconds + 600))
       step();
-    const TrustCounts counts = scheduler_.counts().trust;
+    const TrustCounts counts = scheduler().counts().trust;
     figures_.audits = counts.audits_by_coordinator + counts.audits_by_nodes;
     figures_.redraws = counts.redraws;
     for (std::size_t peer = 0; peer < peers_.size(); ++peer) {
       if (peers_[peer].is_gone) continue;
       figures_.largest_share =
-          std::max(figures_.largest_share, scheduler_.find_node(name(peer))->share());
+          std::max(figures_.largest_share, scheduler().find_node(name(peer))->share());
     }
-    figures_.seconds = seconds(now_ - kStart) - 1;
+    figures_.seconds = seconds(now() - kStart) - 1;
     return figures_;
   }
 
  private:
-  static constexpr Time kStart{Duration(1'700'000'000'000)};
   static constexpr Duration kRoundTrip{4};
   static constexpr int kTimeLimitInLengths = 15;
   static constexpr std::optional<std::uint32_t> kHonestLifeSec = 30;  ///< They work on regardless.
@@ -193,19 +192,6 @@ class Simulation {
     std::map<Epoch, Offer> leases = {};
   };
 
-  static double seconds(Duration time) { return std::chrono::duration<double>(time).count(); }
-  static NodeId name(std::size_t peer) { return {std::to_string(peer)}; }
-
-  static TaskResult result(bool is_lie) {
-    TaskResult made;
-    made.output_sha256 = sha256(is_lie ? "lie" : "truth");
-    return made;
-  }
-
-  void after(Duration delay, std::function<void()> event) {
-    events_.emplace(now_ + delay, std::move(event));
-  }
-
   void compute(std::size_t index, Job job) {
     processors_[index].jobs.push_back(std::move(job));
     start_jobs(index);
@@ -233,7 +219,7 @@ class Simulation {
       spec.verification = scenario_.verification;
       spec.requirements.max_execution_time_sec =
           static_cast<std::uint32_t>(std::ceil(kTimeLimitInLengths * seconds(scenario_.length)));
-      const TaskId id = scheduler_.submit(now_, std::move(spec)).value()->id;
+      const TaskId id = scheduler().submit(now(), std::move(spec)).value()->id;
       lengths_[id] =
           std::chrono::round<Duration>(scenario_.length * (0.75 + chance_.uniform() / 2));
       ++submitted_;
@@ -245,27 +231,7 @@ class Simulation {
     after(Duration(std::llround(pause * 1'000)), [this] { submit(); });
   }
 
-  /// Runs the next events and one cycle of the scheduler.
-  void step() {
-    const Time next = events_.begin()->first;
-    now_ = std::max(now_, std::min(next, scheduler_.next_event().value_or(next)));
-    scheduler_.advance(now_);
-    while (events_.begin()->first <= now_) events_.extract(events_.begin()).mapped()();
-    scheduler_.place(now_);
-    const Changes changes = scheduler_.take_changes(++commit_);
-    for (const PollResponse& response : changes.polls) {
-      const std::size_t peer = pollers_.extract(response.poll).mapped();
-      peers_[peer].is_polling = false;
-      for (const Offer& offer : response.offers) receive(peer, offer);
-      poll(peer);
-    }
-    for (const TaskPtr& task : changes.to_verify) rerun(task);
-    for (const TaskChange& change : changes.tasks) {
-      if (is_final(change.record->status)) count(*change.record);
-    }
-  }
-
-  void rerun(const TaskPtr& task) {
+  void on_rerun(const TaskPtr& task) override {
     Verdict verdict;
     const Duration length = ranks_to_run(*task).empty() ? Duration(0) : lengths_.at(task->id);
     for (const std::uint32_t rank : ranks_to_run(*task)) {
@@ -273,16 +239,16 @@ class Simulation {
       truth.execution_time_ms = static_cast<std::uint64_t>(length.count());
       verdict.runs.push_back({.rank = rank, .result = std::make_shared<const TaskResult>(truth)});
     }
-    const auto finish = [this, task, verdict] { scheduler_.verified(now_, task->id, verdict); };
+    const auto finish = [this, task, verdict] { scheduler().verified(now(), task->id, verdict); };
     compute(processors_.size() - 1, {length, [] { return true; }, finish});
   }
 
-  void count(const Task& task) {
+  void on_end(const Task& task) override {
     lengths_.erase(task.id);
     lied_about_.erase(task.id);
-    if (++ended_ == scenario_.tasks / 2) warm_since_ = now_;
+    if (++ended_ == scenario_.tasks / 2) warm_since_ = now();
     if (ended_ == scenario_.tasks * 9 / 10) {
-      figures_.warm_throughput = 0.4 * figures_.ideal_seconds / seconds(now_ - warm_since_);
+      figures_.warm_throughput = 0.4 * figures_.ideal_seconds / seconds(now() - warm_since_);
     }
     if (task.status != TaskStatus::completed) return;
     ++figures_.completed;
@@ -323,7 +289,7 @@ class Simulation {
   void join(Peer peer) {
     peers_.push_back(std::move(peer));
     const std::size_t index = peers_.size() - 1;
-    static_cast<void>(scheduler_.register_node(now_, registration_of(index), false).value());
+    static_cast<void>(scheduler().register_node(now(), registration_of(index), false).value());
     poll(index);
   }
 
@@ -333,13 +299,11 @@ class Simulation {
     peer.is_polling = true;
     const Duration beat = scenario_.length / 4;
     const bool waits = peer.colluder > 0 && scenario_.cheats.poll_together;
-    after(waits ? beat - (now_ - kStart) % beat : kRoundTrip, [this, index] {
+    after(waits ? beat - (now() - kStart) % beat : kRoundTrip, [this, index] {
       const Peer& asking = peers_[index];
       if (asking.is_gone) return;
-      const PollId id{++polls_};
-      pollers_[id] = index;
       const auto wanted = static_cast<std::uint32_t>(asking.threads - asking.leases.size());
-      scheduler_.poll(id, name(index), wanted, now_ + std::chrono::hours(1)).value();
+      open_poll(index, wanted, std::chrono::hours(1));
     });
   }
 
@@ -350,11 +314,17 @@ class Simulation {
       if (peer.is_gone) continue;
       std::vector<LeaseRef> held;
       for (const auto& [epoch, offer] : peer.leases) held.push_back({offer.task->id, epoch});
-      const HeartbeatReply reply = scheduler_.heartbeat(now_, name(index), {}, held).value();
+      const HeartbeatReply reply = scheduler().heartbeat(now(), name(index), {}, held).value();
       for (const LeaseRef& ended : reply.cancelled) peer.leases.erase(ended.epoch);
       poll(index);
     }
     after(Settings().heartbeat_interval, [this] { beat(); });
+  }
+
+  void on_offers(std::size_t peer, const std::vector<Offer>& offers) override {
+    peers_[peer].is_polling = false;
+    for (const Offer& offer : offers) receive(peer, offer);
+    poll(peer);
   }
 
   void receive(std::size_t peer, const Offer& offer) {
@@ -386,7 +356,7 @@ class Simulation {
                         .outcome = outcome,
                         .detail = {},
                         .result = result(is_lie)};
-    static_cast<void>(scheduler_.report(now_, report));  // The lease may have ended.
+    static_cast<void>(scheduler().report(now(), report));  // The lease may have ended.
     poll(peer);
   }
 
@@ -433,7 +403,7 @@ class Simulation {
   /// Has the coalition lie about a task if it holds a whole quorum. Returns whether it did.
   bool lie_together(const Task& task) {
     std::vector<std::pair<std::size_t, Offer>> held;
-    const TaskPtr current = scheduler_.find_task(task.id);
+    const TaskPtr current = scheduler().find_task(task.id);
     if (!current || !replication_of(*current).votes()) return false;
     for (const Lease& lease : current->leases) {
       const std::size_t index = std::stoul(lease.node.value);
@@ -455,7 +425,7 @@ class Simulation {
 
   void register_again(std::size_t peer) {
     peers_[peer].leases.clear();
-    static_cast<void>(scheduler_.register_node(now_, registration_of(peer), true).value());
+    static_cast<void>(scheduler().register_node(now(), registration_of(peer), true).value());
     poll(peer);
   }
 
@@ -463,29 +433,22 @@ class Simulation {
     if (std::exchange(peers_[index].is_gone, true)) return;
     const std::map<Epoch, Offer> leases = peers_[index].leases;
     for (const auto& [epoch, offer] : leases) report(index, offer, RunStatus::handed_back);
-    static_cast<void>(scheduler_.set_offline(now_, name(index)).value());
-    if (scenario_.cheats.is_ephemeral) scheduler_.remove_node(now_, name(index)).value();
+    static_cast<void>(scheduler().set_offline(now(), name(index)).value());
+    if (scenario_.cheats.is_ephemeral) scheduler().remove_node(now(), name(index)).value();
     const Peer& old = peers_[index];
     join({.processors = old.processors, .threads = old.threads, .colluder = old.colluder});
   }
 
   const Scenario scenario_;
-  SeededRandom random_;
   SeededRandom chance_;
-  Scheduler scheduler_{Settings(), random_};
   std::deque<Peer> peers_;             // Indexed by name.
   std::deque<Processors> processors_;  // The coalition's and the coordinator's come last.
-  std::map<PollId, std::size_t> pollers_;
   std::map<TaskId, Duration> lengths_;
   std::set<TaskId> lied_about_;
-  std::multimap<Time, std::function<void()>> events_;
-  Time now_ = kStart;
   Time warm_since_;
   double seconds_per_task_ = 0;
   std::uint64_t submitted_ = 0;
   std::uint64_t ended_ = 0;
-  std::uint64_t polls_ = 0;
-  std::uint64_t commit_ = 0;
   Figures figures_;
 };
 

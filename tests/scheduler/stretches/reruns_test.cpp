@@ -341,5 +341,41 @@ TEST(LongTask, SurvivesARestartAfterEveryStep) {
   }
 }
 
+/// Makes one random change to a report, which may leave it plausible or make it impossible.
+void garble(Report& report, Random& random) {
+  StretchClaim claim = *report.result.claim;
+  std::vector<Checkpoint>& list = claim.checkpoints;
+  const std::size_t at = random.below(list.size() + 1);
+  const std::uint64_t change = random.below(8);
+  if (change <= 1) list.resize(at);
+  if (change == 1 || change == 2) report.outcome = RunStatus::trap;
+  if (change == 3) report.outcome = RunStatus::paused;
+  if (change == 4) claim.state = {};
+  if (change == 5 && at < list.size()) list[at].gas += std::uint64_t{1} << random.below(64);
+  if (change == 6 && at < list.size()) list[at].hash = sha256("garbled");
+  report.result.claim = claim;
+  if (change == 7) report.result.claim.reset();
+}
+
+// The mesh checks the invariants after each report, and a broken precondition would abort.
+TEST(Reruns, GarbledReportsBreakNoInvariantAndGetNoHonestNodeBlamed) {
+  const std::vector<Verification> methods{
+      kLongQuorum, kLongRefereed, {.mode = VerificationMode::recheck, .probability = 0.5}};
+  std::size_t convictions = 0;
+  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+    SCOPED_TRACE(seed);
+    SeededRandom random(seed);
+    LongMesh mesh(20, Settings());
+    mesh.coordinator.pauses_after = 1 + random.below(8);
+    mesh.join("bad", {.alters = [&](Report& report) { garble(report, random); }});
+    for (const char* id : {"a", "b"}) mesh.join(id, {.pauses_after = 1 + random.below(12)});
+    mesh.begin(LongMesh::spec_of(methods[seed % methods.size()]));
+    EXPECT_TRUE(is_final(mesh.play()->status));
+    for (const std::string& node : mesh.caught()) EXPECT_EQ(node, "bad");
+    convictions += mesh.caught().size();
+  }
+  EXPECT_GT(convictions, 0U);
+}
+
 }  // namespace
 }  // namespace vcp::scheduler

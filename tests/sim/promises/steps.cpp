@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "promises.hpp"
+#include "scheduler/verification/invariants.hpp"
 #include "task_facts.hpp"
 #include "trust.hpp"
 
@@ -113,6 +114,8 @@ void Promises::check_step(const Task* before, const Task& task) {
   const Task& old = before == nullptr ? none : *before;
   note(std::to_underlying(task.status));
   note(task.started);
+  const std::string invariant(scheduler::invariants::broken_between(old, task));
+  require(invariant.empty(), task, ": ", invariant);
   for (const NodeResult& node_result : task.node_results) {
     if (has_answer(old, node_result.lease.epoch)) continue;
     const Lease* lease = find_lease(old, node_result.lease.epoch);

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "long_program.hpp"
+#include "scheduler/event_loop.hpp"
 #include "vcp/base/random.hpp"
-#include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::sim::day_mesh {
 namespace {
@@ -50,9 +50,10 @@ Duration time_of(const Report& run) {
   return kInterval * std::max<std::int64_t>(std::ssize(run.result.claim->checkpoints), 1);
 }
 
-class Mesh {
+class Mesh final : EventLoop {
  public:
-  explicit Mesh(const Scenario& scenario) : scenario_(scenario), peers_(scenario.nodes) {}
+  explicit Mesh(const Scenario& scenario)
+      : EventLoop(1, day_settings()), scenario_(scenario), peers_(scenario.nodes) {}
 
   Figures run() {
     for (std::size_t peer = 0; peer < peers_.size(); ++peer) join(peer, /*again=*/false);
@@ -76,55 +77,44 @@ class Mesh {
     Time done_at;
   };
 
-  static NodeId name(std::size_t peer) { return {std::to_string(peer)}; }
   [[nodiscard]] bool colludes(std::size_t peer) const { return peer < scenario_.colluders; }
   [[nodiscard]] bool colludes(const NodeId& node) const { return colludes(std::stoul(node.value)); }
 
   void work_through(const TaskSpec& spec, std::uint32_t tasks, std::uint32_t at_once) {
-    const Time limit = now_ + (std::chrono::seconds(kMaxRunSeconds) * (1 + (tasks / at_once)));
-    for (ended_ = submitted_ = 0; ended_ < tasks && now_ < limit; step()) {
+    const Time limit = now() + (std::chrono::seconds(kMaxRunSeconds) * (1 + (tasks / at_once)));
+    for (ended_ = submitted_ = 0; ended_ < tasks && now() < limit; tick()) {
       for (; submitted_ < std::min(tasks, ended_ + at_once); ++submitted_) {
-        static_cast<void>(scheduler_.submit(now_, TaskSpec(spec)).value());
+        static_cast<void>(scheduler().submit(now(), TaskSpec(spec)).value());
       }
     }
   }
 
   // --- The coordinator
 
-  void step() {
-    now_ += kTick;
+  void tick() {
     ++ticks_;
-    scheduler_.advance(now_);
+    begin_cycle(now() + kTick);
     for (std::size_t peer = 0; peer < peers_.size(); ++peer) act(peer);
-    while (!verdicts_.empty() && verdicts_.begin()->first <= now_) {
-      const auto [task, verdict] = verdicts_.extract(verdicts_.begin()).mapped();
-      scheduler_.verified(now_, task, verdict);
-    }
-    scheduler_.place(now_);
-    const Changes changes = scheduler_.take_changes(ticks_);
-    for (const PollResponse& response : changes.polls) {
-      const std::size_t peer = pollers_.extract(response.poll).mapped();
-      peers_[peer].is_polling = false;
-      for (const Offer& offer : response.offers) begin(peer, offer);
-    }
-    for (const TaskPtr& task : changes.to_verify) rerun(*task);
-    for (const TaskChange& change : changes.tasks) {
-      if (is_final(change.record->status)) count(*change.record);
-    }
+    end_cycle();
   }
 
-  void rerun(const Task& task) {
-    const StretchToRun stretch = stretch_to_rerun(task);
+  void on_offers(std::size_t peer, const std::vector<Offer>& offers) override {
+    peers_[peer].is_polling = false;
+    for (const Offer& offer : offers) begin(peer, offer);
+  }
+
+  void on_rerun(const TaskPtr& task) override {
+    const StretchToRun stretch = stretch_to_rerun(*task);
     Report found = program_.run(stretch.from, stretch.until_gas);
     const Duration takes = time_of(found);
     found.result.execution_time_ms = static_cast<std::uint64_t>(takes.count());
     Verdict verdict;
     verdict.runs.push_back(
         {.outcome = found.outcome, .result = std::make_shared<const TaskResult>(found.result)});
-    verdicts_.emplace(now_ + takes, std::pair(task.id, std::move(verdict)));
+    after(takes, [this, task, verdict] { scheduler().verified(now(), task->id, verdict); });
   }
 
-  void count(const Task& task) {
+  void on_end(const Task& task) override {
     ++ended_;
     lied_from_.erase(task.id);
     if (!task.stretches || task.status != TaskStatus::completed) return;
@@ -132,7 +122,7 @@ class Mesh {
     if (task.result()->output_sha256 != truth_) ++figures_.wrong;
     figures_.nodes += task.stretches->verified.checks.nodes.size();
     figures_.estimated_wrong += task.stretches->wrong;
-    figures_.days += std::chrono::duration<double>(now_ - task.created_at) / std::chrono::days(1);
+    figures_.days += std::chrono::duration<double>(now() - task.created_at) / std::chrono::days(1);
   }
 
   // --- All nodes
@@ -148,11 +138,11 @@ class Mesh {
   }
 
   void join(std::size_t peer, bool again) {
-    static_cast<void>(scheduler_.register_node(now_, registration_of(peer), again).value());
+    static_cast<void>(scheduler().register_node(now(), registration_of(peer), again).value());
     const auto stay = scenario_.stay * -std::log(1 - chance_.uniform());
     peers_[peer].is_on = true;
     peers_[peer].changes_at =
-        colludes(peer) ? Time::max() : now_ + std::chrono::round<Duration>(stay);
+        colludes(peer) ? Time::max() : now() + std::chrono::round<Duration>(stay);
   }
 
   /// Half of the nodes that leave are stopped and hand over, and the others are killed.
@@ -160,44 +150,43 @@ class Mesh {
     Peer& peer = peers_[index];
     if (chance_.below(2) == 0) {
       if (peer.offer && peer.offer->task->stretches) {
-        const auto passed = (now_ - peer.offer->lease.granted_at) / kInterval;
+        const auto passed = (now() - peer.offer->lease.granted_at) / kInterval;
         prepare(peer, {.most_checkpoints = static_cast<std::uint64_t>(passed)});
         report(peer);
       }
-      static_cast<void>(scheduler_.register_node(now_, registration_of(index), true, true).value());
-      static_cast<void>(scheduler_.set_offline(now_, name(index)).value());
+      static_cast<void>(
+          scheduler().register_node(now(), registration_of(index), true, true).value());
+      static_cast<void>(scheduler().set_offline(now(), name(index)).value());
     }
-    scheduler_.end_polls(name(index));
+    scheduler().end_polls(name(index));
     peer.offer.reset();
     peer.is_on = false;
-    peer.changes_at = now_ + kAway;
+    peer.changes_at = now() + kAway;
   }
 
   void act(std::size_t index) {
     Peer& peer = peers_[index];
-    if (now_ >= peer.changes_at) {
+    if (now() >= peer.changes_at) {
       if (peer.is_on) return leave(index);
       join(index, /*again=*/true);
     }
     if (!peer.is_on) return;
-    if (peer.offer && now_ >= peer.done_at) report(peer);
+    if (peer.offer && now() >= peer.done_at) report(peer);
     if (ticks_ % kTicksPerHeartbeat == 0) {
       std::vector<LeaseRef> held;
       if (peer.offer) held.push_back({peer.offer->task->id, peer.offer->lease.epoch});
-      const HeartbeatReply reply = scheduler_.heartbeat(now_, name(index), {}, held).value();
+      const HeartbeatReply reply = scheduler().heartbeat(now(), name(index), {}, held).value();
       if (!reply.cancelled.empty()) peer.offer.reset();
     }
     if (peer.offer || std::exchange(peer.is_polling, true)) return;
-    const PollId poll{++polls_};
-    pollers_[poll] = index;
-    scheduler_.poll(poll, name(index), 1, now_ + std::chrono::days(1)).value();
+    open_poll(index, 1, std::chrono::days(1));
   }
 
   void begin(std::size_t index, const Offer& offer) {
     Peer& peer = peers_[index];
     peer.offer = offer;
     peer.report = {};
-    peer.done_at = now_;
+    peer.done_at = now();
     if (!offer.task->stretches) return;
     if (colludes(index)) return scheme(peer);
     prepare(peer, {});
@@ -217,8 +206,8 @@ class Mesh {
     peer.report.node = offer.lease.node;
     peer.report.epoch = offer.lease.epoch;
     peer.report.result.execution_time_ms =
-        static_cast<std::uint64_t>((now_ - offer.lease.granted_at).count());
-    static_cast<void>(scheduler_.report(now_, peer.report));  // The lease may have ended.
+        static_cast<std::uint64_t>((now() - offer.lease.granted_at).count());
+    static_cast<void>(scheduler().report(now(), peer.report));  // The lease may have ended.
   }
 
   // --- Colluders
@@ -242,7 +231,7 @@ class Mesh {
       return prepare(peer, {});
     }
     prepare(peer, {.most_checkpoints = 1});
-    if (cheats.alone == Alone::dawdles) peer.done_at = now_ + kLongestLease;
+    if (cheats.alone == Alone::dawdles) peer.done_at = now() + kLongestLease;
     const bool has_paused = std::ranges::count(task.stretches->team, offer.lease.node) > 0;
     if (cheats.alone == Alone::hands_over && has_paused) {
       peer.report = {};
@@ -261,16 +250,10 @@ class Mesh {
   const Scenario scenario_;
   const LongProgram program_ = day_program();
   const Digest truth_ = program_.run(nullptr, UINT64_MAX).result.output_sha256;
-  SeededRandom random_{1};
   SeededRandom chance_{2};
-  Scheduler scheduler_{day_settings(), random_};
-  std::vector<Peer> peers_;  // Indexed by name. The colluders come first.
-  std::map<PollId, std::size_t> pollers_;
-  std::multimap<Time, std::pair<TaskId, Verdict>> verdicts_;
+  std::vector<Peer> peers_;                    // Indexed by name. The colluders come first.
   std::map<TaskId, std::uint64_t> lied_from_;  // The gas at which the last false stretch began.
-  Time now_{Duration(1'700'000'000'000)};
   std::uint64_t ticks_ = 0;
-  std::uint64_t polls_ = 0;
   std::uint32_t submitted_ = 0;
   std::uint32_t ended_ = 0;
   Figures figures_;

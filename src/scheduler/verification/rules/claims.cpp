@@ -4,13 +4,10 @@
 #include <algorithm>
 #include <iterator>
 
+#include "vcp/base/check.hpp"
+
 namespace vcp::scheduler {
 namespace {
-
-std::span<const Checkpoint> checkpoints_in(const TaskResult& result) {
-  if (!result.claim) return {};
-  return result.claim->checkpoints;
-}
 
 std::size_t common_length(std::span<const Checkpoint> a, std::span<const Checkpoint> b) {
   return static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
@@ -18,10 +15,22 @@ std::size_t common_length(std::span<const Checkpoint> a, std::span<const Checkpo
 
 }  // namespace
 
-std::span<const Checkpoint> checkpoints_of(RunView run) { return checkpoints_in(run.result); }
+std::span<const Checkpoint> checkpoints_of(RunView run) {
+  if (!run.result.claim) return {};
+  return run.result.claim->checkpoints;
+}
 
 std::size_t intervals_of(RunView run) {
   return checkpoints_of(run).size() + (run.outcome == RunStatus::paused ? 0 : 1);
+}
+
+SavedState end_state_of(const TaskResult& paused) {
+  VCP_CHECK(has_end_state(paused));
+  return {.checkpoint = paused.claim->checkpoints.back(), .file = paused.claim->state};
+}
+
+bool has_end_state(const TaskResult& run) {
+  return run.claim && !run.claim->checkpoints.empty() && run.claim->state.content;
 }
 
 bool confirms(RunView voter, RunView candidate) {
@@ -31,43 +40,34 @@ bool confirms(RunView voter, RunView candidate) {
          (checkpoints_of(voter).size() == claimed.size() && identical(voter, candidate));
 }
 
+bool all_confirm(const Task& task, RunView candidate) {
+  return std::ranges::all_of(task.node_results, [&](const NodeResult& each) {
+    return !each.is_viable() || confirms(each, candidate);
+  });
+}
+
 std::vector<NodeResult> open_claims(const Task& task) {
   std::vector<NodeResult> claims;
   std::ranges::copy_if(task.node_results, std::back_inserter(claims), &NodeResult::is_viable);
   return claims;
 }
 
+bool has_open_claims(const Task& task) {
+  return std::ranges::any_of(task.node_results, &NodeResult::is_viable);
+}
+
+const StretchRerun& rerun_of(const Task& task) {
+  VCP_CHECK(task.stretches && task.stretches->rerun);
+  return *task.stretches->rerun;
+}
+
 std::size_t agreed_checkpoints(std::span<const NodeResult> claims) {
+  VCP_CHECK(!claims.empty());
   std::span<const Checkpoint> agreed = checkpoints_of(claims.front());
   for (const NodeResult& claim : claims) {
     agreed = agreed.first(common_length(agreed, checkpoints_of(claim)));
   }
   return agreed.size();
-}
-
-std::optional<std::string_view> find_flaw(const Task& task, const Report& report) {
-  if (!task.stretches) return "the node paused a task without checkpoints";
-  const bool is_paused = report.outcome == RunStatus::paused;
-  const std::span<const Checkpoint> checkpoints = checkpoints_in(report.result);
-  if (is_paused && (checkpoints.empty() || !report.result.claim->state.content)) {
-    return "the node paused without a checkpoint and its state";
-  }
-  if (is_fetching_state(task)) {
-    if (is_paused && std::ranges::equal(checkpoints, task.stretches->rerun->skipped)) return {};
-    return "the node did not reach a state again that it had claimed";
-  }
-  const std::uint64_t interval = task.spec->checkpoint_interval();
-  const std::uint64_t until = task.stretches->until_gas;
-  std::uint64_t gas = task.stretches->verified.gas();
-  for (const Checkpoint& checkpoint : checkpoints) {
-    if (gas >= until) return "the node went on beyond the end of its stretch";
-    if (checkpoint.gas < next_multiple(gas, interval) || checkpoint.gas > kMaxCheckpointedGas) {
-      return "the node reported a checkpoint at an impossible count of gas";
-    }
-    gas = checkpoint.gas;
-  }
-  if (gas >= until && !is_paused) return "the node went on beyond the end of its stretch";
-  return {};
 }
 
 }  // namespace vcp::scheduler

@@ -2,10 +2,7 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <optional>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "comparison.hpp"
@@ -20,6 +17,10 @@ namespace vcp::scheduler {
 /// Returns how many intervals a run covers: one for each checkpoint, and one for an ending.
 [[nodiscard]] std::size_t intervals_of(RunView run);
 
+/// Returns the last checkpoint of a paused run and its state file. The run must have both.
+[[nodiscard]] SavedState end_state_of(const TaskResult& paused);
+[[nodiscard]] bool has_end_state(const TaskResult& run);
+
 /// Returns whether `voter` claims all that `candidate` does. It may go on beyond a pause.
 [[nodiscard]] bool confirms(RunView voter, RunView candidate);
 
@@ -28,8 +29,15 @@ namespace vcp::scheduler {
   return !confirms(a, b) && !confirms(b, a);
 }
 
+/// Returns whether all open claims confirm `candidate`.
+[[nodiscard]] bool all_confirm(const Task& task, RunView candidate);
+
 /// Returns the results that have not been found wrong.
 [[nodiscard]] std::vector<NodeResult> open_claims(const Task& task);
+[[nodiscard]] bool has_open_claims(const Task& task);
+
+/// Returns the rerun of a task that has one.
+[[nodiscard]] const StretchRerun& rerun_of(const Task& task);
 
 /// Returns with how many checkpoints all the claims begin alike. There must be at least one claim.
 [[nodiscard]] std::size_t agreed_checkpoints(std::span<const NodeResult> claims);
@@ -39,7 +47,16 @@ namespace vcp::scheduler {
   return task.stretches && task.stretches->rerun && task.stretches->rerun->needs_state();
 }
 
-/// Returns why no run of a live lease can have ended as the report says, or nullopt if one can.
-[[nodiscard]] std::optional<std::string_view> find_flaw(const Task& task, const Report& report);
+/// Describes how a range of intervals has passed its verification.
+struct VerifiedRange {
+  std::vector<NodeResult> vouchers = {};  ///< The claims that agree on it.
+  /// The intervals of it that the coordinator ran, counted from 0 and without `rerun_end`.
+  std::size_t rerun_begin = 0;
+  std::size_t rerun_end = 0;
+
+  [[nodiscard]] bool is_all_rerun(std::size_t intervals) const {
+    return rerun_begin == 0 && rerun_end >= intervals;
+  }
+};
 
 }  // namespace vcp::scheduler

@@ -9,6 +9,7 @@
 
 #include "claims.hpp"
 #include "comparison.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/scheduler/constraints.hpp"
 #include "vcp/scheduler/reports.hpp"
 
@@ -191,7 +192,11 @@ Tally tally(const Task& task, std::uint32_t rank) {
   return votes ? quorum(task, policy, rank) : first_result(task, rank);
 }
 
-const NodeResult& best_result(const Task& task) { return *plurality(task, 0).node_result; }
+const NodeResult& best_result(const Task& task) {
+  const NodeResult* const best = plurality(task, 0).node_result;
+  VCP_CHECK(best != nullptr);
+  return *best;
+}
 
 bool votes_for(const Task& task, const NodeResult& voter, const NodeResult& candidate) {
   if (task.stretches) return voter.is_viable() && confirms(voter, candidate);
@@ -297,6 +302,21 @@ bool all_ranks_have_results(const Task& task) {
     if (believed && missing[node_result.lease.rank] > 0) --missing[node_result.lease.rank];
   }
   return std::ranges::max(missing) == 0;
+}
+
+const NodeResult* accepted_failure(const Task& task) {
+  for (const NodeResult& each : task.node_results) {
+    if (each.judgement == Judgement::accepted && each.outcome != RunStatus::ok) return &each;
+  }
+  return nullptr;
+}
+
+bool all_ranks_accepted(const Task& task) {
+  std::vector<bool> accepted(replication_of(task).ranks);
+  for (const NodeResult& node_result : task.node_results) {
+    if (node_result.judgement == Judgement::accepted) accepted[node_result.lease.rank] = true;
+  }
+  return std::ranges::find(accepted, false) == accepted.end();
 }
 
 std::uint32_t nodes_needed(const Task& task) {

@@ -39,6 +39,10 @@ struct Tally {
 /// Returns whether every rank has enough results to proceed to verification or completion.
 [[nodiscard]] bool all_ranks_have_results(const Task& task);
 
+/// Returns an accepted result in which the program failed, or null.
+[[nodiscard]] const NodeResult* accepted_failure(const Task& task);
+[[nodiscard]] bool all_ranks_accepted(const Task& task);
+
 /// Returns how many nodes the task needs at the same time for its next placement.
 [[nodiscard]] std::uint32_t nodes_needed(const Task& task);
 

@@ -6,7 +6,6 @@
 
 #include "nodes/claims.hpp"
 #include "nodes/node_protocol.hpp"
-#include "nodes/stored_state.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/checkpoints.hpp"
 
@@ -38,7 +37,7 @@ Async<Result<server::Contents::Pin>> store_state(const server::Core& core, std::
 }
 
 Result<Checkpoint> check_stored_state(const store::ContentStore& files, const Digest& digest) {
-  VCP_TRY_ASSIGN(const ByteSource file, server::open_stored_state(files, digest));
+  VCP_TRY_ASSIGN(const ByteSource file, open_stored_state(files, digest));
   Result<Checkpoint> found = wasm::check_state(file);
   if (found || found.error().code != Code::malformed) return found;
   return fail_field("/state_size", "counts bytes that are not a state: " + found.error().message);
@@ -84,6 +83,11 @@ Async<Result<server::ReceivedFiles>> receive_state_or_files(const server::Core& 
     return receive_state(core, node, report, bytes);
   }
   return server::receive_files(core, node, report, bytes);
+}
+
+Result<ByteSource> open_stored_state(const store::ContentStore& files, const Digest& digest) {
+  VCP_TRY_ASSIGN(const auto kept, files.keep(digest));
+  return wasm::open_state(files.path(digest));
 }
 
 }  // namespace vcp::rest

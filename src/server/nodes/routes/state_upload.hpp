@@ -11,4 +11,8 @@ namespace vcp::rest {
     const server::Core& core, const NodeId& node, const protocol::Report& report,
     server::IncomingBytes& bytes);
 
+/// Opens a state file in the content store.
+[[nodiscard]] Result<ByteSource> open_stored_state(const store::ContentStore& files,
+                                                   const Digest& digest);
+
 }  // namespace vcp::rest

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "relay.hpp"
+#include "verified_work.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -8,6 +8,7 @@
 #include "rules/claims.hpp"
 #include "stretches/logs.hpp"
 #include "stretches/progress.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/model/history.hpp"
 #include "vcp/model/protocol/log_cut.hpp"
 
@@ -40,6 +41,7 @@ std::vector<Seat> seats_at(const Task& task, std::uint64_t gas, const Nodes& nod
 /// Returns what a claim says beyond the end of a paused run that it confirms.
 std::shared_ptr<const TaskResult> rest_of(const NodeResult& claim, const TaskResult& paused) {
   const std::size_t passed = paused.claim->checkpoints.size();
+  VCP_CHECK(passed <= checkpoints_of(claim).size());
   const std::span<const Checkpoint> later = checkpoints_of(claim).subspan(passed);
   auto rest = std::make_shared<TaskResult>(*claim.result);
   rest->claim = StretchClaim{.checkpoints = {later.begin(), later.end()},
@@ -61,6 +63,7 @@ void consume_claims(Task& task, const TaskResult& paused) {
       continue;
     }
     consumed.push_back(claim.lease.epoch);
+    VCP_CHECK(!checkpoints_of(claim).empty());
     if (checkpoints_of(claim).back().gas >= task.stretches->until_gas) continue;
     early.push_back({claim.lease, claim.reported_at, RunStatus::paused,
                      "the node handed over its state before the end of the stretch"});
@@ -77,11 +80,21 @@ void consume_claims(Task& task, const TaskResult& paused) {
   task.history = std::move(history);
 }
 
+/// Resets everything that limits how often a task is tried, because it has made progress.
+void forget_setbacks(Task& task) {
+  task.failures.clear();
+  task.drops = {};
+  task.time_need = {};
+  task.transient_losses = task.excused_losses = 0;
+  task.handed_back_by.reset();
+  task.aborted_run.reset();
+}
+
 }  // namespace
 
-/// Returns the task's progress with a further verified part, apart from that part's state and log.
-Stretches Relay::with_part(const Task& task, std::span<const Checkpoint> checkpoints,
-                           std::size_t intervals, const VerifiedRange& range) {
+/// Returns the task's progress with a further verified range, apart from its state and log.
+Stretches VerifiedWork::with_range(const Task& task, std::span<const Checkpoint> checkpoints,
+                                   std::size_t intervals, const VerifiedRange& range) {
   const Replication policy = replication_of(task);
   const bool rests_on_nodes = !range.is_all_rerun(intervals);
   Stretches stretches = *task.stretches;
@@ -100,7 +113,7 @@ Stretches Relay::with_part(const Task& task, std::span<const Checkpoint> checkpo
   std::uint32_t votes = 0;
   for (const NodeResult& claim : range.vouchers) {
     if (claim.on_probation && policy.votes() && rests_on_nodes) continue;
-    const NodePtr node = parts_.nodes.holder_of(claim.lease);
+    const NodePtr node = nodes_.holder_of(claim.lease);
     checks.note_node(claim.lease.node, node ? node->registration.owner : "");
     if (rests_on_nodes) add_voucher(verified.vouchers, claim.lease);
     ++votes;
@@ -108,49 +121,35 @@ Stretches Relay::with_part(const Task& task, std::span<const Checkpoint> checkpo
   if (rests_on_nodes) checks.note_votes(votes);
   note_time(stretches, range.vouchers, intervals);
   ++verified.stretches;
-  verified.at = parts_.clock.wall_clock();
+  verified.at = clock_.wall_clock();
   stretches.rerun.reset();
   return stretches;
 }
 
-void Relay::advance(TaskEntry& entry, const TaskResult& paused, const VerifiedRange& range) {
-  Task& task = parts_.tasks.edit(entry);
+void VerifiedWork::advance(Task& task, const TaskResult& paused, const VerifiedRange& range) {
+  VCP_CHECK(has_end_state(paused));
   const StretchClaim& reached = *paused.claim;
-  Stretches stretches = with_part(task, reached.checkpoints, reached.checkpoints.size(), range);
+  Stretches stretches = with_range(task, reached.checkpoints, reached.checkpoints.size(), range);
   VerifiedPart& verified = stretches.verified;
-  verified.state = {.checkpoint = reached.checkpoints.back(), .file = reached.state};
+  verified.state = end_state_of(paused);
   verified.log = joined(std::move(verified.log), kept_log_of(paused));
   stretches.started_before = task.started;
-  stretches.seats = seats_at(task, verified.gas(), parts_.nodes);
+  stretches.seats = seats_at(task, verified.gas(), nodes_);
   consume_claims(task, paused);
   // A claim that is still open must be met by one that ends at the same place.
-  if (std::ranges::none_of(task.node_results, &NodeResult::is_viable)) {
+  if (!has_open_claims(task)) {
     stretches.until_gas = end_of_next_stretch(*task.spec, stretches);
   }
   task.stretches = std::move(stretches);
-  forget_setbacks(entry);
+  forget_setbacks(task);
+  task.updated_at = clock_.wall_clock();
 }
 
-/// Resets all that limits how often a task is tried, because it has made progress.
-void Relay::forget_setbacks(TaskEntry& entry) {
-  Task& task = parts_.tasks.edit(entry);
-  task.failures.clear();
-  task.drops = {};
-  task.time_need = {};
-  task.transient_losses = task.excused_losses = 0;
-  task.handed_back_by.reset();
-  task.aborted_run.reset();
-  task.updated_at = parts_.clock.wall_clock();
-  parts_.refusals.note_progress(task.id);
-  parts_.draws.note_progress(task.id);
-  parts_.backlog.back_off(entry, parts_.clock.now());  // The wait for its seats begins.
-}
-
-void Relay::accept_ending(TaskEntry& entry, const VerifiedRange& range) {
-  Task& task = parts_.tasks.edit(entry);
+void VerifiedWork::add_ending(Task& task, const VerifiedRange& range) {
   const std::vector<NodeResult> endings = open_claims(task);
+  VCP_CHECK(!endings.empty());
   const std::size_t intervals = intervals_of(endings.front());
-  Stretches stretches = with_part(task, checkpoints_of(endings.front()), intervals, range);
+  Stretches stretches = with_range(task, checkpoints_of(endings.front()), intervals, range);
   const KeptLog earlier_log = std::exchange(stretches.verified.log, {});
   for (NodeResult& ending : task.node_results) {
     if (!ending.is_viable()) continue;
@@ -161,13 +160,12 @@ void Relay::accept_ending(TaskEntry& entry, const VerifiedRange& range) {
   }
   if (stretches.verified.checks.is_all_rerun()) task.checks.confirm_by_rerun();
   task.stretches = std::move(stretches);
-  parts_.judge.accept_ending(task, range.vouchers.size() > 1 || range.is_all_rerun(intervals));
 }
 
-void Relay::roll_back(TaskEntry& entry) {
-  Task& task = parts_.tasks.edit(entry);
+void VerifiedWork::roll_back(Task& task) {
+  VCP_CHECK(task.stretches->rollback_point && !has_open_claims(task));
   Stretches stretches = *task.stretches;
-  const VerifiedPart given_up = std::exchange(stretches.verified, stretches.rollback_point.value());
+  const VerifiedPart given_up = std::exchange(stretches.verified, *stretches.rollback_point);
   stretches.rollback_point.reset();
   // The checks stay on record, and no node can keep the task going by being caught.
   stretches.verified.leased_ms = given_up.leased_ms;
@@ -178,7 +176,7 @@ void Relay::roll_back(TaskEntry& entry) {
   task.stretches = std::move(stretches);
 }
 
-void Relay::publish(Changes& changes) {
+void VerifiedWork::publish(Changes& changes) {
   if (!verified_.empty()) changes.checkpoints.swap(verified_);
 }
 
