@@ -121,14 +121,14 @@ Async<void> Fetcher::process_queue() {
 }
 
 Async<Result<>> Fetcher::obtain(const Wanted& wanted) {
-  const SharedDownloads::Download download = [this, &wanted](Claim& claim) {
+  const SharedDownloads::Download download = [this, &wanted](FileClaim& claim) {
     return fetch(wanted, claim);
   };
   // A state is soon superseded, and nobody would remove it from the shared directory then.
   if (shared_ != nullptr && !wanted.state_of) {
     co_return co_await shared_->fetch(wanted.id, download);
   }
-  Claim none;
+  FileClaim none;
   co_return co_await download(none);
 }
 
@@ -142,7 +142,7 @@ struct Fetcher::Partial {
   KeptStates::Room room = nullptr;
 };
 
-Async<Result<>> Fetcher::fetch(const Wanted& wanted, Claim& claim) {
+Async<Result<>> Fetcher::fetch(const Wanted& wanted, FileClaim& claim) {
   client::Backoff backoff(random_, std::chrono::milliseconds(200), std::chrono::seconds(5));
   Partial partial{.rest = {.id = wanted.id}};
   if (wanted.state_of) {
@@ -185,7 +185,7 @@ Async<Result<>> Fetcher::fetch(const Wanted& wanted, Claim& claim) {
   }
 }
 
-Async<Result<>> Fetcher::try_fetch(Partial& partial, Claim& claim) {
+Async<Result<>> Fetcher::try_fetch(Partial& partial, FileClaim& claim) {
   if (!partial.file) {
     VCP_CO_TRY_ASSIGN(auto incoming, cache_.begin());
     partial.file.emplace(std::move(incoming));

@@ -57,8 +57,8 @@ class Fetcher {
   void enqueue(Wanted wanted, const LeaseEntryPtr& waiter);
   [[nodiscard]] Async<void> process_queue();
   [[nodiscard]] Async<Result<>> obtain(const Wanted& wanted);
-  [[nodiscard]] Async<Result<>> fetch(const Wanted& wanted, Claim& claim);
-  [[nodiscard]] Async<Result<>> try_fetch(Partial& partial, Claim& claim);
+  [[nodiscard]] Async<Result<>> fetch(const Wanted& wanted, FileClaim& claim);
+  [[nodiscard]] Async<Result<>> try_fetch(Partial& partial, FileClaim& claim);
   [[nodiscard]] Result<> store(Partial& partial, DiskCache::Incoming& file);
   [[nodiscard]] std::optional<Wanted> next();
   void done(const Wanted& wanted, const Result<>& result);

@@ -52,15 +52,15 @@ SharedDownloads::SharedDownloads(std::filesystem::path directory, std::uint64_t 
       cache_(cache) {}
 
 Async<Result<>> SharedDownloads::fetch(Digest id, Download download) {
-  Claim claim;
+  FileClaim claim;
   bool is_copied = false;
   const std::function<void()> copy_or_claim = [&] {
     is_copied = copy_to_cache(id);
     if (is_copied) return;
-    claim = Claim::await({.file = files_.root() / (id.hex() + kUnfinishedSuffix),
-                          .product = files_.path(id),
-                          .patience = kDownloadPatience},
-                         stop_.get_token());
+    claim = FileClaim::await({.file = files_.root() / (id.hex() + kUnfinishedSuffix),
+                              .product = files_.path(id),
+                              .patience = kDownloadPatience},
+                             stop_.get_token());
     is_copied = copy_to_cache(id);
   };
   co_await run_on_own_thread(copy_or_claim);
@@ -96,7 +96,7 @@ bool SharedDownloads::copy_to_cache(const Digest& id) {
   return admitted.has_value();
 }
 
-Result<> SharedDownloads::publish(const Digest& id, Claim& claim) {
+Result<> SharedDownloads::publish(const Digest& id, FileClaim& claim) {
   const auto content = cache_.find(id);
   if (!content) return {};  // it has been evicted already
   const std::string_view bytes = content->bytes();

@@ -21,7 +21,7 @@ namespace vcp::node {
 class SharedDownloads {
  public:
   /// Puts the content into the node's cache, and renews the claim whenever bytes arrive.
-  using Download = std::function<Async<Result<>>(Claim&)>;
+  using Download = std::function<Async<Result<>>(FileClaim&)>;
 
   SharedDownloads(std::filesystem::path directory, std::uint64_t max_bytes, DiskCache& cache);
 
@@ -34,7 +34,7 @@ class SharedDownloads {
 
  private:
   [[nodiscard]] bool copy_to_cache(const Digest& id);
-  [[nodiscard]] Result<> publish(const Digest& id, Claim& claim);
+  [[nodiscard]] Result<> publish(const Digest& id, FileClaim& claim);
 
   DigestDirectory files_;
   std::uint64_t max_bytes_;

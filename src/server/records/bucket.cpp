@@ -162,28 +162,28 @@ void Tombstone::erase(store::Batch& batch) const {
   batch.erase(Table::meta, tombstone_record_key(*this));
 }
 
-// --- Claim
+// --- BucketClaim
 
-std::string Claim::mark_of(std::string_view mesh) { return std::string(kKeys).append(mesh); }
+std::string BucketClaim::mark_of(std::string_view mesh) { return std::string(kKeys).append(mesh); }
 
-std::string Claim::key(std::string_view mesh) const {
+std::string BucketClaim::key(std::string_view mesh) const {
   return mark_of(mesh) + "-" + std::to_string(term) + "-" + std::to_string(generation);
 }
 
-std::optional<Claim> Claim::parse(std::string_view key, std::string_view mesh) {
+std::optional<BucketClaim> BucketClaim::parse(std::string_view key, std::string_view mesh) {
   std::string_view rest = key;
-  Claim claim;
+  BucketClaim claim;
   claim.generation = take_last_number(rest);
   claim.term = take_last_number(rest);
   return claim.key(mesh) == key ? std::optional(claim) : std::nullopt;
 }
 
-Result<bool> Claim::is_known(const store::Backend& records) const {
+Result<bool> BucketClaim::is_known(const store::Backend& records) const {
   VCP_TRY_ASSIGN(const auto last, stored_number(records, with_number(kTermKeys, term)));
   return last.has_value() && *last >= generation;
 }
 
-void Claim::put(store::Batch& batch) const {
+void BucketClaim::put(store::Batch& batch) const {
   batch.put(Table::meta, with_number(kTermKeys, term), with_number("", generation));
 }
 

@@ -63,18 +63,19 @@ struct Tombstone {
 
 /// A point in the history of a store. It is committed first and then shown in the bucket, so a
 /// store that finds a claim it does not know is not the only one that uses the bucket.
-struct Claim {
+struct BucketClaim {
   std::uint64_t term = 0;        ///< random; no two processes continue the same term
   std::uint64_t generation = 0;  ///< counts the claims of the term
 
-  friend bool operator==(const Claim&, const Claim&) = default;
+  friend bool operator==(const BucketClaim&, const BucketClaim&) = default;
 
   static constexpr std::string_view kKeys = "claims/";
 
   /// Returns the key of the object that marks the bucket as the mesh's, and stays for good.
   [[nodiscard]] static std::string mark_of(std::string_view mesh);
   [[nodiscard]] std::string key(std::string_view mesh) const;
-  [[nodiscard]] static std::optional<Claim> parse(std::string_view key, std::string_view mesh);
+  [[nodiscard]] static std::optional<BucketClaim> parse(std::string_view key,
+                                                        std::string_view mesh);
 
   [[nodiscard]] Result<bool> is_known(const store::Backend& records) const;
   void put(store::Batch& batch) const;

@@ -21,7 +21,7 @@ std::unexpected<Error> bucket_is_silent() { return fail(Code::unavailable, "no a
 
 ObjectStore::ObjectStore(Schedule& schedule, Random& random, Promises& promises)
     : schedule_(schedule), random_(random), promises_(promises) {
-  objects_.emplace(server::Claim::mark_of(kMesh), "");
+  objects_.emplace(server::BucketClaim::mark_of(kMesh), "");
   plan_fault();
 }
 
@@ -37,7 +37,7 @@ void ObjectStore::plan_fault() {
     if (kind == 1) full_until_ = until;
     if (kind != 2 || std::exchange(has_rival_, true)) return;
     // A copy of the store claims the bucket, until the operator deletes its claim.
-    const std::string key = server::Claim{.term = 1, .generation = 1}.key(kMesh);
+    const std::string key = server::BucketClaim{.term = 1, .generation = 1}.key(kMesh);
     objects_.emplace(key, "");
     schedule_.at(until, [this, key] {
       objects_.erase(key);

@@ -14,7 +14,7 @@ namespace vcp {
 /// A claim is an empty file whose holder keeps changing its time. It is not a lock, because shared
 /// file systems may lack locks, and a stopped process would keep one. No clocks are compared.
 /// Not thread-safe.
-class Claim {
+class FileClaim {
  public:
   /// The holder should call renew() at least this often.
   static constexpr std::chrono::seconds kRenewal{1};
@@ -30,12 +30,12 @@ class Claim {
   /// Blocks until this process holds the claim. Returns an empty claim if the product appears, the
   /// patience ends, a stop is requested or the file cannot be created. In every case, the caller
   /// should then look for the product before it makes it.
-  [[nodiscard]] static Claim await(const Terms& terms, const std::stop_token& stop);
+  [[nodiscard]] static FileClaim await(const Terms& terms, const std::stop_token& stop);
 
-  Claim() = default;
-  Claim(Claim&& other) noexcept { *this = std::move(other); }
-  Claim& operator=(Claim&& other) noexcept;
-  ~Claim();
+  FileClaim() = default;
+  FileClaim(FileClaim&& other) noexcept { *this = std::move(other); }
+  FileClaim& operator=(FileClaim&& other) noexcept;
+  ~FileClaim();
 
   [[nodiscard]] bool is_held() const { return descriptor_ >= 0; }
 

@@ -33,11 +33,11 @@ SignOfLife sign_of_life(const std::filesystem::path& file) {
 
 }  // namespace
 
-Claim Claim::await(const Terms& terms, const std::stop_token& stop) {
+FileClaim FileClaim::await(const Terms& terms, const std::stop_token& stop) {
   const auto began = std::chrono::steady_clock::now();
   auto heard = began;
   SignOfLife last;
-  Claim claim;
+  FileClaim claim;
   claim.file_ = terms.file;
   for (auto pause = kFirstClaimPause;
        !stop.stop_requested() && ::access(terms.product.c_str(), F_OK) != 0;
@@ -58,13 +58,13 @@ Claim Claim::await(const Terms& terms, const std::stop_token& stop) {
   return claim;
 }
 
-Claim& Claim::operator=(Claim&& other) noexcept {
+FileClaim& FileClaim::operator=(FileClaim&& other) noexcept {
   std::swap(file_, other.file_);
   std::swap(descriptor_, other.descriptor_);
   return *this;
 }
 
-Claim::~Claim() {
+FileClaim::~FileClaim() {
   if (!is_held()) return;
   struct stat own{};
   // After a takeover, the file of this name is another process's.
@@ -74,7 +74,7 @@ Claim::~Claim() {
   if (is_own) ::unlink(file_.c_str());
 }
 
-void Claim::renew() {
+void FileClaim::renew() {
   const auto now = std::chrono::steady_clock::now();
   if (!is_held() || now - renewed_ < kRenewal) return;
   renewed_ = now;

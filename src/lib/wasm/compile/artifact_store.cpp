@@ -171,12 +171,12 @@ void ArtifactStore::save(const Digest& name, std::string_view binary,
   if (file) (void)files_.evict(budget_bytes_);
 }
 
-Claim ArtifactStore::claim(const Digest& name, std::chrono::seconds patience,
-                           const std::stop_token& stop) const {
-  return Claim::await({.file = files_.root() / (std::string(kUnfinishedPrefix) + name.hex()),
-                       .product = files_.path(name),
-                       .patience = patience},
-                      stop);
+FileClaim ArtifactStore::claim(const Digest& name, std::chrono::seconds patience,
+                               const std::stop_token& stop) const {
+  return FileClaim::await({.file = files_.root() / (std::string(kUnfinishedPrefix) + name.hex()),
+                           .product = files_.path(name),
+                           .patience = patience},
+                          stop);
 }
 
 /// Covers the name as well as the content, so that one file cannot be substituted for another.

@@ -49,9 +49,9 @@ class ArtifactStore {
   /// failure is only logged, and causes a cache miss later.
   void save(const Digest& name, std::string_view binary, std::string_view artifact) const;
 
-  /// Waits while another process is making the entry, as Claim::await does.
-  [[nodiscard]] Claim claim(const Digest& name, std::chrono::seconds patience,
-                            const std::stop_token& stop) const;
+  /// Waits while another process is making the entry, as FileClaim::await does.
+  [[nodiscard]] FileClaim claim(const Digest& name, std::chrono::seconds patience,
+                                const std::stop_token& stop) const;
 
  private:
   using Key = std::array<std::uint8_t, 32>;

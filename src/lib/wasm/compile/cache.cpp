@@ -170,11 +170,11 @@ struct ModuleCache::State {
   Loaded compile_once(const WantedModule& wanted, std::string_view binary,
                       const std::stop_token& stop) {
     const auto patience = kBasePatience + kPatiencePerMiB * static_cast<int>(binary.size() >> 20);
-    Claim claim = disk.claim(file_name(wanted.key), patience, stop);
+    FileClaim claim = disk.claim(file_name(wanted.key), patience, stop);
     if (stop.stop_requested()) return stopped();
     if (auto module = load_from_disk(wanted)) return module;
     const std::jthread renewer([&claim](const std::stop_token& done) {
-      for (; !done.stop_requested(); sleep_for(Claim::kRenewal, done)) claim.renew();
+      for (; !done.stop_requested(); sleep_for(FileClaim::kRenewal, done)) claim.renew();
     });
     return compile(wanted, binary, stop);
   }

@@ -22,22 +22,22 @@ Result<> put_empty_object(Bucket& bucket, const std::string& key) {
 
 Result<Claims> Claims::read(const BucketContents& contents) {
   Claims found;
-  const std::string mark = Claim::mark_of(contents.mesh());
+  const std::string mark = BucketClaim::mark_of(contents.mesh());
   const auto add = [&](const Bucket::Object& object) -> Result<> {
     if (found.own.size() + found.rivals.size() == kMaxListedClaims) {
       return fail(Code::conflict, contents.name() + " has too many objects in claims/");
     }
-    if (const std::optional<Claim> claim = Claim::parse(object.key, contents.mesh())) {
+    if (const std::optional<BucketClaim> claim = BucketClaim::parse(object.key, contents.mesh())) {
       VCP_TRY_ASSIGN(const bool is_own, claim->is_known(contents.records()));
       (is_own ? found.own : found.rivals).push_back(*claim);
     } else if (object.key == mark) {
       found.has_mark = true;
     } else if (object.key.size() == mark.size()) {
-      found.other_mesh = plain_text(object.key.substr(Claim::kKeys.size()));
+      found.other_mesh = plain_text(object.key.substr(BucketClaim::kKeys.size()));
     }
     return {};
   };
-  VCP_TRY(contents.bucket().list(Claim::kKeys, add));
+  VCP_TRY(contents.bucket().list(BucketClaim::kKeys, add));
   return found;
 }
 
@@ -45,7 +45,7 @@ Result<> Claims::check_mark(const BucketContents& contents) const {
   if (has_mark) return {};
   return fail(Code::conflict, contents.name() +
                                   " does not hold this mesh's content: it lacks the empty object " +
-                                  Claim::mark_of(contents.mesh()) +
+                                  BucketClaim::mark_of(contents.mesh()) +
                                   ". Check AWS_ENDPOINT_URL. If only that object was deleted, "
                                   "create it again");
 }
@@ -67,12 +67,12 @@ Result<> Claims::admit(const BucketContents& contents, const BucketRecord& recor
                   advice(contents));
 }
 
-Result<> Claims::replace_with(const BucketContents& contents, const Claim& claim) const {
+Result<> Claims::replace_with(const BucketContents& contents, const BucketClaim& claim) const {
   Bucket& bucket = contents.bucket();
   if (std::ranges::find(own, claim) == own.end()) {
     VCP_TRY(put_empty_object(bucket, claim.key(contents.mesh())));
   }
-  for (const Claim& older : own) {
+  for (const BucketClaim& older : own) {
     if (older != claim) VCP_TRY(bucket.remove(older.key(contents.mesh())));
   }
   return {};
@@ -84,7 +84,7 @@ std::string Claims::advice(const BucketContents& contents) const {
 }
 
 Result<> put_mark(const BucketContents& contents) {
-  return put_empty_object(contents.bucket(), Claim::mark_of(contents.mesh()));
+  return put_empty_object(contents.bucket(), BucketClaim::mark_of(contents.mesh()));
 }
 
 }  // namespace vcp::server

@@ -12,9 +12,9 @@ namespace vcp::server {
 /// another store, so this needs no conditional requests.
 struct Claims {
   bool has_mark = false;
-  std::string other_mesh = {};     ///< one that has marked the prefix too
-  std::vector<Claim> own = {};     ///< those that the records know
-  std::vector<Claim> rivals = {};  ///< those of copies of the store that went another way
+  std::string other_mesh = {};           ///< one that has marked the prefix too
+  std::vector<BucketClaim> own = {};     ///< those that the records know
+  std::vector<BucketClaim> rivals = {};  ///< those of copies of the store that went another way
 
   [[nodiscard]] static Result<Claims> read(const BucketContents& contents);
 
@@ -25,7 +25,8 @@ struct Claims {
   [[nodiscard]] Result<> admit(const BucketContents& contents, const BucketRecord& record) const;
 
   /// Shows `claim`, which must be durable, in the bucket, and withdraws the older ones.
-  [[nodiscard]] Result<> replace_with(const BucketContents& contents, const Claim& claim) const;
+  [[nodiscard]] Result<> replace_with(const BucketContents& contents,
+                                      const BucketClaim& claim) const;
 
   /// Tells the operator how to end the rivalry.
   [[nodiscard]] std::string advice(const BucketContents& contents) const;

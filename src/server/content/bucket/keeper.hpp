@@ -39,7 +39,7 @@ class BucketKeeper final : public Consumer {
 
  private:
   struct Plan {
-    Claim claim;
+    BucketClaim claim;
     std::optional<BucketRecord> to_admit;  ///< set until the bucket has admitted the store
     Time delete_until;                     ///< the time of the newest tombstone that is due
   };
@@ -63,7 +63,7 @@ class BucketKeeper final : public Consumer {
   BucketContents* const contents_ = options_.contents;
 
   BucketRecord record_;
-  Claim claim_;
+  BucketClaim claim_;
   bool is_admitted_ = false;
   bool is_rivalry_logged_ = false;
   bool is_failure_logged_ = false;

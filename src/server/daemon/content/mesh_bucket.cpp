@@ -60,7 +60,7 @@ Result<> MeshBucket::claim() {
   VCP_TRY_ASSIGN(BucketRecord record, BucketRecord::read(records_));
   VCP_TRY_ASSIGN(const Claims claims, Claims::read(contents_));
   VCP_TRY(claims.check_mark(contents_));
-  const server::Claim next{.term = random_.next(), .generation = 1};
+  const server::BucketClaim next{.term = random_.next(), .generation = 1};
   store::Batch batch;
   next.put(batch);
   record.has_rivals = !claims.rivals.empty();
