@@ -75,6 +75,8 @@ interface Submission {
   argv?: string[];
   env?: Record<string, string>;
   limits?: object;
+  success_codes?: number[];
+  running_clock?: boolean;
   verification: object;
   [member: string]: unknown;
 }

@@ -3,11 +3,11 @@
 
 import { encode, same, sha256 } from "../hashes.js";
 import { verifyEvidence } from "./evidence.js";
-import { checkConsistency, kLevels, levelOf } from "./method.js";
+import { checkConsistency, kLevels, kNextSegment, levelOf } from "./method.js";
 
-const kNextSegment = 75;
 const kSeedBits = 53;
-const kSameInSegments = "owner module_id function args argv env input limits size".split(" ");
+const kSameInSegments =
+  "owner module_id function args argv env input limits size success_codes".split(" ");
 
 /**
  * Lowers the weakest link of a chain to `level`, unless it is already that low.
@@ -120,6 +120,6 @@ async function checkSuccession(before, after) {
     before.exit_code === kNextSegment &&
     before.clock_ns <= after.clock_ns &&
     after.seed === seed &&
-    kSameInSegments.every((name) => same(before[name], after[name]));
+    kSameInSegments.every((name) => same(before[name] ?? null, after[name] ?? null));
   if (!follows) throw new Error(`segment ${after.task_id} does not continue ${before.task_id}`);
 }

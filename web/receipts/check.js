@@ -45,10 +45,11 @@ export async function checkReceipt(evidence, policy, known, fetchReceipt) {
     weaken(chain, "unknown", receipt.task_id, "its receipt does not name its sources");
   }
   const names = new Set([...kExpectedNames, ...Object.values(known).flatMap(Object.keys)]);
-  if ("commitment" in receipt) names.add("commitment");
+  for (const name of ["commitment", "checkpoints", "success_codes", "running_clock"]) {
+    if (name in receipt) names.add(name);
+  }
   if ("clock_ns" in receipt) names.add("segments");
   if ("reused" in receipt) names.add("reuse");
-  if ("checkpoints" in receipt) names.add("checkpoints");
   const notCompared = [...names].filter((name) => !compared.includes(name)).sort();
   return { cosigners, compared, notCompared, chain };
 }
@@ -62,7 +63,10 @@ async function compareAll({ asked, reported, received }, scope) {
   /** @type {(name: string, rule: Check.Rule, given: Check.Json, what: string) => Promise<boolean>} */
   const compare = (name, rule, given, what) =>
     runStep(name, async () => {
-      const matches = name in given ? await rule(given[name], { ...scope, given }) : null;
+      // Whoever names a program and no exit codes expects 0.
+      const isImplied = name === "success_codes" && name in scope.receipt && "module_id" in given;
+      const matches =
+        name in given || isImplied ? await rule(given[name], { ...scope, given }) : null;
       if (matches === false) throw new Error(`the receipt differs from what ${what}`);
       return matches === true;
     });

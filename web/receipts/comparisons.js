@@ -5,7 +5,7 @@
 import { canonical, encode, hashed, hex, same } from "../hashes.js";
 import { hasIntervalFor } from "./intervals.js";
 import { hasLimits, isSameCount } from "./limits.js";
-import { acceptedAnswers, isVerifiedAsAsked } from "./method.js";
+import { acceptedAnswers, isVerifiedAsAsked, successCodes } from "./method.js";
 
 /** @type {(name: string) => Check.Rule} */
 const equals =
@@ -107,6 +107,9 @@ export const kRequestRules = {
   segments: (asked, { receipt }) => asked === "clock_ns" in receipt,
   checkpoints: (asked, { receipt }) => asked === "checkpoints" in receipt,
   checkpoint_gas: hasIntervalFor,
+  success_codes: (codes, { receipt }) =>
+    same(successCodes(codes), successCodes(receipt.success_codes)),
+  running_clock: (asked, { receipt }) => (asked === true) === "running_clock" in receipt,
   sources: atStart(namesSources),
 };
 

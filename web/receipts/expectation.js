@@ -49,6 +49,8 @@ export async function rememberRequest(id, submission, input, files) {
     segments: false,
     checkpoints: submission.checkpoints === true,
     checkpoint_gas: submission.checkpoint_gas ?? null,
+    success_codes: submission.success_codes,
+    running_clock: submission.running_clock === true,
   };
   sessionStorage.setItem(storageKey(id), JSON.stringify(asked));
 }
@@ -76,6 +78,8 @@ function reportedRequest(task, receiptArgs) {
   return {
     ...{ task_id, task_type, owner, module_id, verification },
     ...(seed != null && { seed }),
+    ...(task.success_codes && { success_codes: task.success_codes }),
+    ...(task.running_clock && { running_clock: true }),
     function: task.function ?? null,
     args: spelledLike(receiptArgs, JSON.stringify(task.args ?? [])),
     argv: task.argv ?? [],

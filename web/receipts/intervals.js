@@ -30,7 +30,10 @@ function countRerun(checks) {
  * @type {(receipt: Check.Json, isRechecked: boolean) => boolean}
  */
 export function areIntervalsConsistent(receipt, isRechecked) {
-  const isExpected = receipt.version === kVersionWithCheckpoints;
+  const isExpected =
+    receipt.version > kVersionWithCheckpoints
+      ? "checkpoints" in receipt
+      : receipt.version === kVersionWithCheckpoints;
   const parts = [receipt.checkpoints, receipt.limits?.checkpoint_interval];
   if (parts.some((part) => (part !== undefined) !== isExpected)) return false;
   if (!isExpected) return true;

@@ -6,7 +6,11 @@ import { areIntervalsConsistent, hasSeveralPlans, isEndingRerun } from "./interv
 /** The verification levels, weakest first. */
 export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked", "proof"];
 
-const kVersions = [1, 2, 3, 4, 5, 6];
+/** The exit code with which a segment asks for the next one. */
+export const kNextSegment = 75;
+
+const kVersions = [1, 2, 3, 4, 5, 6, 7];
+const kVersionWithOptions = 7;
 const kDefaults = { agree: 2, probability: 1, max_wrong: 1e-4 };
 const kProofSettings = ["circuit_id", "bind", "constraints_sha256", "proving_key_sha256"];
 
@@ -29,6 +33,34 @@ export function acceptedAnswers(receipt) {
 }
 
 /**
+ * Returns 0 and the codes in a list, in order. Throws if the list is malformed.
+ * @param {number[] | null} [list]
+ */
+export function successCodes(list) {
+  const codes = list ?? [];
+  if (!Array.isArray(codes) || !codes.every((code) => Number.isInteger(code) && code >= 0)) {
+    throw new Error("success_codes is not a list of exit codes");
+  }
+  return [...new Set([0, ...codes])].sort((a, b) => a - b);
+}
+
+/**
+ * Returns whether the options of version 7 occur in exactly that version, and where they may.
+ * @param {Check.Json} receipt
+ */
+function areOptionsConsistent(receipt) {
+  const hasCodes = "success_codes" in receipt;
+  const hasClock = "running_clock" in receipt;
+  const isSegment = "clock_ns" in receipt;
+  if ((hasCodes || hasClock) !== (receipt.version === kVersionWithOptions)) return false;
+  if (hasClock && (receipt.running_clock !== true || isSegment)) return false;
+  if (!hasCodes) return true;
+  const listed = successCodes(receipt.success_codes);
+  if (receipt.size !== 1 || (isSegment && listed.includes(kNextSegment))) return false;
+  return listed.includes(receipt.exit_code) || (isSegment && receipt.exit_code === kNextSegment);
+}
+
+/**
  * Throws unless the receipt is of a known version, and its answers support its result.
  * @param {Check.Json} receipt
  */
@@ -39,6 +71,9 @@ export function checkConsistency(receipt) {
   }
   if (!areIntervalsConsistent(receipt, methodOf(receipt).rechecked === true)) {
     throw new Error("what it says about checkpoints is inconsistent");
+  }
+  if (!areOptionsConsistent(receipt)) {
+    throw new Error("what it says about success_codes or running_clock is inconsistent");
   }
   if (receipt.task_type === "federated_learning") return;
   const ranks = Array.isArray(receipt.answers) ? acceptedAnswers(receipt) : new Map();

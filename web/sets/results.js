@@ -14,7 +14,7 @@ const kMostBytes = 1 << 30;
 
 const kNumber = /^[ \t]*[-+]?((\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?|inf|infinity|nan)[ \t]*$/i;
 
-/** @typedef {{columns: unknown[], parameters: Map<string, string>}} IndexRow */
+/** @typedef {{columns: unknown[], parameters: Map<string, string>, exitCode?: number}} IndexRow */
 
 /**
  * Puts an apostrophe before text that a spreadsheet would run, as `vcp sets output` does.
@@ -32,6 +32,10 @@ function indexOf(rows) {
     ["index", "task_id", "status", "reason", ...names],
     ...rows.map((row) => [...row.columns, ...names.map((name) => row.parameters.get(name))]),
   ];
+  if (rows.some((row) => row.exitCode !== undefined)) {
+    lines[0].push("exit_code");
+    for (const [at, row] of rows.entries()) lines[at + 1].push(row.exitCode);
+  }
   /** @param {unknown} value */
   const quote = (value) => `"${escapeFormula(String(value ?? "")).replaceAll('"', '""')}"`;
   return new Blob(lines.map((line) => `${line.map(quote).join(",")}\r\n`));
@@ -61,11 +65,13 @@ async function collect(id, { tell, signal }) {
     const page = await get(path("sets", id, "tasks"), { cursor, limit: 200 }, { signal });
     for (const task of page.items) {
       const { set_index: index, task_id, status, failure, parameters = {} } = task;
+      const hasExited = status === "completed" || failure?.reason === "exit_code";
       rows.push({
         columns: [index, task_id, status, failure?.reason],
         parameters: new Map(Object.entries(parameters)),
+        exitCode: hasExited && task.success_codes ? task.result?.exit_code : undefined,
       });
-      if (status !== "completed" && failure?.reason !== "exit_code") continue;
+      if (!hasExited) continue;
       const output = new Blob([decode(task.result?.output ?? "")]);
       const written = writtenFiles(task);
       files.set(`${index}.stdout`, output);

@@ -61,6 +61,8 @@ export async function invocationOf(lease, load, loadState, roomBytes) {
     seed: await sha256(encode(`${lease.seed ?? lease.task_id}/${lease.rank}`)),
     clockNs: BigInt(clock_ns ?? 0),
     devNull: Boolean(limits.dev_null),
+    successCodes: lease.success_codes,
+    runningClock: lease.running_clock,
     limits: {
       gas: BigInt(limits.gas),
       memoryBytes: limits.memory_mb * 2 ** 20,

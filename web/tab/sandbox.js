@@ -15,6 +15,8 @@ const FEATURES = [
   "scratch",
   "dev_null",
   "checkpoints",
+  "success_codes",
+  "running_clock",
 ];
 
 /** Prepared modules are forgotten once their binaries are larger than this together. */
@@ -193,7 +195,11 @@ export class Sandbox {
       }
       worker.addEventListener(
         "message",
-        ({ data }) => ("logged" in data ? options.onLog?.(data.logged) : end(data)),
+        ({ data }) => {
+          if ("logged" in data) options.onLog?.(data.logged);
+          else if ("timeoutHint" in data) onTimeout.detail += `; ${data.timeoutHint}`;
+          else end(data);
+        },
         untilEnded,
       );
       try {

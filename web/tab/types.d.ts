@@ -29,6 +29,8 @@ interface Invocation {
   /** A call that needs more than `availableBytes` is handed back. */
   scratch?: { bytes: number; availableBytes: number };
   devNull?: boolean;
+  successCodes?: number[];
+  runningClock?: boolean;
   /** It corresponds to `Stretch` in include/vcp/wasm/checkpoints.hpp. */
   stretch?: {
     intervalGas: bigint;
@@ -145,6 +147,8 @@ interface CoreExports {
   setOutputDirectory(path: number, bytes: bigint, inputsWritable: boolean): void;
   setScratch(bytes: bigint, availableBytes: bigint): void;
   addDevNull(): void;
+  addSuccessCode(code: number): void;
+  setRunningClock(): void;
   setStretch(interval: bigint, until: bigint, hash: number, size: number, room: number): void;
   findImport(module: number, name: number): number;
   run(outline: number, instantiationGas: bigint, instantiationTraps: boolean, binary: number): void;
@@ -205,6 +209,8 @@ interface Lease extends LeaseRef {
   file_contents?: { blob_id?: string; bytes?: string }[];
   seed?: number;
   clock_ns?: number;
+  success_codes?: number[];
+  running_clock?: boolean;
   stretch?: { until_gas: string; from?: LeasedState };
 }
 

@@ -148,6 +148,7 @@ class Core {
    */
   #report(name, bytes) {
     if (name === "logged") postMessage({ logged: bytes });
+    else if (name === "timeoutHint") postMessage({ timeoutHint: decoder.decode(bytes) });
     else if (name === "path") this.files.push({ path: decoder.decode(bytes), parts: [] });
     else if (name === "part") this.files[this.files.length - 1].parts.push(bytes);
     else if (name === "checkpoint") this.checkpoints.push(checkpointOf(bytes));
@@ -366,6 +367,8 @@ function describeCall(core, call) {
   if (out) exports.setOutputDirectory(core.put(out.path), BigInt(out.bytes), !!out.inputsWritable);
   if (scratch) exports.setScratch(BigInt(scratch.bytes), BigInt(scratch.availableBytes));
   if (call.devNull) exports.addDevNull();
+  for (const code of call.successCodes ?? []) exports.addSuccessCode(code);
+  if (call.runningClock) exports.setRunningClock();
   if (!call.stretch) return;
   const { intervalGas, untilGas, from, roomBytes } = call.stretch;
   exports.setStretch(

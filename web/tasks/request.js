@@ -73,6 +73,8 @@ function terms(task, { limits, requirements: needs, max_retries, reuse }) {
     ["Room in /out", limits.files_bytes ? bytes(limits.files_bytes) : "none"],
     ["Scratch space", limits.scratch_bytes ? bytes(limits.scratch_bytes) : "none"],
     ["/dev/null", Boolean(limits.dev_null) && "yes"],
+    ["Successful exit codes", task.success_codes && [0, ...task.success_codes].join(", ")],
+    ["Running clock", task.running_clock && "yes"],
     ["Priority", task.priority],
     ["Retries allowed", max_retries],
     ["Seed", task.seed],

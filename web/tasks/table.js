@@ -84,6 +84,8 @@ export function outcomeOf(work) {
   if (failure?.reason === "exit_code" && result) return `exit code ${result.exit_code}`;
   if (work.status === "cancelled") return null;
   if (failure) return words(failure.reason);
+  if (work.success_codes && work.status === "completed" && result)
+    return `exit code ${result.exit_code}`;
   if (work.reused_from) return "reused";
   if (work.status === "completed" && result) return `ran for ${duration(result.execution_time_ms)}`;
   // With checkpoints, `progress` covers only one stretch.

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "vcp/base/boxed.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/json.hpp"
@@ -37,7 +38,8 @@ inline constexpr std::string_view kLargeModulesFeature = "large_modules";
 /// The features that nodes of this release declare. Nodes of release 0.1.0 declare none.
 inline constexpr auto kFeatures = std::to_array<std::string_view>(
     {kFilesFeature, "output_files", "seed", kProvedCallsFeature, "segments", kMatrixProductFeature,
-     "scratch", "dev_null", kCheckpointsFeature, kLargeModulesFeature});
+     "scratch", "dev_null", kCheckpointsFeature, kLargeModulesFeature, "success_codes",
+     "running_clock"});
 
 /// How an input enters the reuse key.
 enum class InKey : std::uint8_t {
@@ -120,6 +122,11 @@ void describe(Visitor& visit, Is<RunLimits> auto& r) {
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
+/// The exit codes besides 0 with which a program succeeds, in ascending order.
+using SuccessCodes = BoxedDefault<std::vector<std::uint32_t>>;
+
+inline constexpr std::uint32_t kMaxSuccessCode = 255;
+
 /// The inputs that leases and receipts state by value. `Held<T>` is `T` or a reference to it.
 template <template <class> class Held>
 struct BasicRunParameters {
@@ -134,6 +141,8 @@ struct BasicRunParameters {
   /// Set only for a segment: the initial value of the program's clock. A segment writes under
   /// /state instead of /out, and may modify the files that it receives there.
   std::optional<std::uint64_t> clock_ns;
+  Held<SuccessCodes> success_codes;
+  bool running_clock = false;
 
   static constexpr void for_each_member(auto&& visit, auto&... r) {
     visit({.name = "module_id", .key = InKey::record}, r.module_id...);
@@ -159,6 +168,17 @@ struct BasicRunParameters {
                    "program may write under `/state` instead of `/out`, and finds the previous "
                    "segment's files there."},
           r.clock_ns...);
+    visit({.name = "success_codes",
+           .version = 7,
+           .feature = "success_codes",
+           .help =
+               "Report `ok`, with the exact `exit_code`, if the program exits with one of these."},
+          r.success_codes...);
+    visit({.name = "running_clock",
+           .version = 7,
+           .feature = "running_clock",
+           .help = "The program's clock advances with gas, and its start follows from the seed."},
+          r.running_clock...);
   }
 };
 

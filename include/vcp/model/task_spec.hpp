@@ -219,12 +219,14 @@ struct TaskSpec {
   BoxedOptional<Segment> segment = {};         ///< The position where this segment starts.
   bool keep_state = false;   ///< A segment keeps its state after the next segment inherits it.
   bool checkpoints = false;  ///< See has_checkpoints().
+  bool running_clock = false;
   BoxedDefault<Lineage> lineage = {};
   /// If not empty, the task is copied when it is much slower than its owner's other tasks of this
   /// group. A set with copies gives its tasks its own id.
   BoxedDefault<std::string> copy_group = {};
   BoxedDefault<std::string> program = {};            ///< The module's name at submission.
   BoxedOptional<std::uint64_t> checkpoint_gas = {};  ///< If unset, the scheduler sizes stretches.
+  SuccessCodes success_codes = {};
 
   /// Returns whether the task runs in stretches, between which its state is saved.
   [[nodiscard]] bool has_checkpoints() const { return checkpoints || checkpoint_gas; }
@@ -303,7 +305,9 @@ struct TaskSpec {
              .limits = run_limits,
              .size = requirements.min_nodes,
              .seed = randomness(),
-             .clock_ns = segment ? std::optional(segment->clock_ns) : std::nullopt},
+             .clock_ns = segment ? std::optional(segment->clock_ns) : std::nullopt,
+             .success_codes = success_codes,
+             .running_clock = running_clock},
             standard_input(),
             files};
   }
@@ -432,6 +436,20 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
                            .since = 6,
                            .shown = true,
                            .when = runs_module});
+  visit(r.success_codes, {.name = "success_codes",
+                          .help = "The exit codes besides 0 with which a WASI command succeeds. "
+                                  "Needs a node of release 0.5.0 or later.",
+                          .greatest = kMaxSuccessCode,
+                          .count = kMaxSuccessCode + 1,
+                          .since = 7,
+                          .shown = true,
+                          .example = "[10, 20]"});
+  visit(r.running_clock,
+        {.name = "running_clock",
+         .help = "Advance the program's clock by a nanosecond for each unit of gas, from a start "
+                 "that follows from the seed. Needs a node of release 0.5.0 or later.",
+         .since = 7,
+         .shown = true});
 }
 
 /// Restricts the task to nodes that support the features it uses. Nodes ignore unknown members of a

@@ -54,13 +54,17 @@ struct Invocation {
   std::stop_token stop = {};  ///< cancels the call within about a tenth of a second
   /// Optional callback that receives the log as it is written, up to half of `log_bytes`.
   std::function<void(std::string_view)> on_log = {};
-  bool dev_null = false;                ///< for commands: whether /dev/null exists
-  std::optional<Stretch> stretch = {};  ///< for commands: run with checkpoints
+  bool dev_null = false;                          ///< for commands: whether /dev/null exists
+  std::optional<Stretch> stretch = {};            ///< for commands: run with checkpoints
+  std::vector<std::uint32_t> success_codes = {};  ///< the exit codes besides 0 that end with `ok`
+  bool running_clock = false;  ///< whether the clock advances with gas, from a start set by `seed`
 };
 
 struct Outcome {
   RunStatus status = RunStatus::ok;
-  std::string detail;  ///< a human-readable message; empty on success
+  /// A human-readable message, which is empty on success. After a pause, it is empty or a clause
+  /// to append to the message if the whole run is out of time.
+  std::string detail;
   std::string output;  ///< empty unless the status is `ok` or `exit_code`
   /// Set if the status is `ok` or `exit_code` and the call had an output directory.
   std::shared_ptr<const OutputFiles> files;

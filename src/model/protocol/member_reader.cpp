@@ -174,6 +174,23 @@ bool MemberReader::read(std::string& value, const FieldSpec& about) {
   return true;
 }
 
+bool MemberReader::read(std::vector<std::uint32_t>& values, const FieldSpec& about) {
+  const auto array = elements(about);
+  if (!array) return false;
+  const auto least = static_cast<std::uint32_t>(about.least);
+  const auto greatest = static_cast<std::uint32_t>(std::min<double>(about.greatest, UINT32_MAX));
+  for (const json::Item& item : *array) {
+    const auto number = item.value.as_uint64();
+    if (!number || *number < least || *number > greatest) {
+      fields_.errors().add(json::pointer(fields_.pointer(about.name.text()), values.size()),
+                           fmt::format("must be an integer from {} to {}", least, greatest));
+      return false;
+    }
+    values.push_back(static_cast<std::uint32_t>(*number));
+  }
+  return true;
+}
+
 bool MemberReader::read(std::vector<std::string>& values, const FieldSpec& about) {
   const auto array = list(fields_, about, Kind::array);
   if (!array) return false;

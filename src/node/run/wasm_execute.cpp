@@ -53,6 +53,8 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
       .on_log = job.on_log,
       .dev_null = lease.limits.dev_null.value_or(0) != 0,
       .stretch = stretch_of(job, storage),
+      .success_codes = *lease.success_codes,
+      .running_clock = lease.running_clock,
   };
   if (lease.limits.files_bytes) {
     invocation.output_directory = {.storage = storage, .bytes = *lease.limits.files_bytes};

@@ -80,7 +80,14 @@ RunStatus outcome_of(RunStatus status) {
 }
 
 RunStatus outcome_of(const model::TaskSpec& spec, const protocol::Report& report) {
-  const RunStatus outcome = outcome_of(report.status);
+  RunStatus outcome = outcome_of(report.status);
+  const bool has_exited = outcome == RunStatus::ok || outcome == RunStatus::exit_code;
+  if (has_exited && !spec.success_codes.is_default()) {
+    // The list decides, so that no node can make a receipt contradict itself.
+    const auto code = static_cast<std::uint32_t>(report.exit_code);
+    const bool succeeds = code == 0 || std::ranges::binary_search(*spec.success_codes, code);
+    outcome = succeeds ? RunStatus::ok : RunStatus::exit_code;
+  }
   const bool continues = outcome == RunStatus::exit_code && report.exit_code == model::kNextSegment;
   return continues && spec.may_continue() ? RunStatus::ok : outcome;
 }

@@ -33,9 +33,12 @@
 /// end. The tests of stored records keep sample bytes of each version.
 namespace vcp::server {
 
-/// The version of all records that this release writes. Increment it when adding the first new
-/// field after a release.
-inline constexpr std::uint8_t kRecordVersion = 6;
+/// The newest version of records. Increment it when adding the first new field after a release.
+inline constexpr std::uint8_t kRecordVersion = 7;
+
+/// The version in which records are written, except for the tasks that use a newer field. Raise it
+/// to kRecordVersion when adding a field that `append_task` does not test for.
+inline constexpr std::uint8_t kUsualRecordVersion = 6;
 
 /// Returns the greatest value of an enumeration that is valid in a record.
 template <class E>
@@ -53,7 +56,7 @@ template <class T>
 concept Described = std::is_aggregate_v<T>;
 
 /// Appends a record's fields to a string, in order. Skips fields that are newer than `version`.
-template <std::uint8_t version = kRecordVersion>
+template <std::uint8_t version>
 class Encoder {
   static constexpr std::size_t kRoomBytes = 256;  ///< enough for most records
   static constexpr std::size_t kMaxVarintBytes = 10;
@@ -364,14 +367,14 @@ class Decoder {
   bool good_;
 };
 
-template <std::uint8_t version = kRecordVersion, class T>
+template <std::uint8_t version = kUsualRecordVersion, class T>
 void append_record(std::string& out, const T& record) {
   Encoder<version> encoder(out);
   encoder(record);
   encoder.finish();
 }
 
-template <std::uint8_t version = kRecordVersion, class T>
+template <std::uint8_t version = kUsualRecordVersion, class T>
 std::string encode_record(const T& record) {
   std::string bytes;
   append_record<version>(bytes, record);

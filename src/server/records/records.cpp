@@ -42,9 +42,17 @@ bool is_consistent(const model::Set& set) {
   return ended <= set.submitted && set.submitted <= set.spec.tasks;
 }
 
+/// Few tasks need this encoder, so it stays out of the flattened `append_task`.
+[[gnu::noinline]] void append_newest_task(std::string& out, const model::Task& task) {
+  append_record<kRecordVersion>(out, task);
+}
+
 }  // namespace
 
 [[gnu::flatten, gnu::noinline]] void append_task(std::string& out, const model::Task& task) {
+  if (task.spec && (task.spec->running_clock || !task.spec->success_codes.is_default())) {
+    return append_newest_task(out, task);
+  }
   append_record(out, task);
 }
 

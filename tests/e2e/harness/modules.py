@@ -49,6 +49,22 @@ def printing(text, descriptor=1, then=""):
                    data=f'(data (i32.const 64) "{text}")')
 
 
+def solver(limit_ns: int = 1_000_000) -> str:
+    """Computes until its CPU clock reaches the limit, prints the realtime, monotonic and CPU clocks
+    as 64-bit numbers, and exits with 10."""
+    reads = "".join(
+        f"(drop (call $clock_time_get (i32.const {n}) (i64.const 0) (i32.const {64 + 8 * n})))"
+        for n in range(3))
+    return command(f"""
+    (loop $search
+      (local.set $steps (i32.const 10000))
+      (loop $step (br_if $step (local.tee $steps (i32.sub (local.get $steps) (i32.const 1)))))
+      {reads}
+      (br_if $search (i64.lt_u (i64.load (i32.const 80)) (i64.const {limit_ns}))))
+    {write(1, 64, 24)} (call $proc_exit (i32.const 10))""",
+                   ["clock_time_get", "fd_write", "proc_exit"], locals_="(local $steps i32)")
+
+
 def counting_in_state(last, rounds=1):
     """Counts its segments in /state/n, wants another one until there are `last`, and then writes
     their number as a byte. Each goes through a loop `rounds` times."""

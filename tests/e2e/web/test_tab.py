@@ -66,7 +66,7 @@ def test_its_features_get_it_the_tasks_that_it_can_run(
     limits = {"files_bytes": 1024, "scratch_bytes": 1 << 20}
     played.leased(client, module_id=multiplying, files=[file("a", b"")], seed=1, limits=limits)
     played.leased(client, segments=2)
-    played.leased(client, checkpoints=True)
+    played.leased(client, checkpoints=True, success_codes=[10], running_clock=True)
     assert "proved_calls" not in tab.about["features"]
 
 
@@ -381,6 +381,14 @@ def test_dev_null_exists_on_request(pair: Pair) -> None:
       (i32.const 8) (i32.const 0) (i64.const 66) (i64.const 0) (i32.const 0) (i32.const 12)))"""
     program = command(opens, ["path_open", "proc_exit"], data='(data (i32.const 64) "dev/null")')
     assert pair.agree(program, limits={"dev_null": 1})["status"] == "ok"
+
+
+def test_successful_exit_codes_and_the_running_clock(pair: Pair) -> None:
+    pair.agree(modules.solver(), success_codes=[10, 20], running_clock=True)
+    pair.agree(modules.solver(), "exit_code", success_codes=[20], running_clock=True)
+    endless = pair.binary(modules.solver(2**60))
+    timed = pair.tab.run(endless, requirements={"max_execution_time_sec": 2}, limits={"gas": 2**62})
+    assert timed["status"] == "timeout" and timed["detail"].endswith("(running_clock)")
 
 
 def test_growth_that_the_browser_refuses_is_handed_back(pair: Pair, worse: Tab) -> None:

@@ -51,6 +51,7 @@ void vary(std::string& value) { value = "[2]"; }
 void vary(Digest& value) { value = sha256("other"); }
 void vary(std::vector<std::string>& value) { value.emplace_back("other"); }
 void vary(model::Pairs& value) { value.emplace_back("OTHER", "1"); }
+void vary(model::SuccessCodes& value) { value = std::vector<std::uint32_t>{10, 20}; }
 void vary(model::Payload& value) { value = payload("other"); }
 void vary(BoxedOptional<model::TaskFiles>& value) { value = files(); }
 void vary(BoxedOptional<model::Segment>& value) { value = model::Segment{.clock_ns = 5}; }

@@ -104,5 +104,14 @@ TYPED_TEST(OldRecords, AreReadByThisVersion) {
   }
 }
 
+TYPED_TEST(OldRecords, KeepTheirBytesUnlessTheyUseANewerField) {
+  const Samples samples = samples_of(kUsualRecordVersion);
+  const auto [first, last] = samples.equal_range(TypeParam::kName);
+  ASSERT_NE(first, last);
+  for (auto sample = first; sample != last; ++sample) {
+    EXPECT_EQ(encode(TypeParam::decode(sample->second).value()), sample->second);
+  }
+}
+
 }  // namespace
 }  // namespace vcp::server

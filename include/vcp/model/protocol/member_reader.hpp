@@ -136,6 +136,7 @@ class MemberReader {
   bool read(Digest& value, const FieldSpec& about);
   bool read(Time& value, const FieldSpec& about);
   bool read(std::string& value, const FieldSpec& about);
+  bool read(std::vector<std::uint32_t>& values, const FieldSpec& about);
   bool read(std::vector<std::string>& values, const FieldSpec& about);
   bool read(std::map<std::string, std::string>& values, const FieldSpec& about);
   bool read(std::vector<std::pair<std::string, std::string>>& values, const FieldSpec& about);

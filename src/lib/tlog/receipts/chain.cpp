@@ -18,10 +18,10 @@
 namespace vcp::log {
 namespace {
 
-constexpr std::int64_t kNextSegmentExitCode = 75;
 constexpr std::uint64_t kSeedMask = (std::uint64_t{1} << 53) - 1;
-constexpr std::array<std::string_view, 9> kSameInSegments = {
-    "owner", "module_id", "function", "args", "argv", "env", "input", "limits", "size"};
+constexpr std::array<std::string_view, 10> kSameInSegments = {
+    "owner", "module_id", "function", "args", "argv",
+    "env",   "input",     "limits",   "size", "success_codes"};
 
 struct Link {
   std::string task_id;

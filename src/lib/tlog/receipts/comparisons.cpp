@@ -147,6 +147,15 @@ Comparison has_interval(const Subject& subject) {
   return matches_if(has_interval_for(subject.value(), subject.receipt));
 }
 
+Comparison has_success_codes(const Subject& subject) {
+  return matches_if(read_success_codes(subject.value()) ==
+                    read_success_codes(subject.receipt["success_codes"]));
+}
+
+Comparison has_running_clock(const Subject& subject) {
+  return matches_if(subject.value().is_true() == subject.receipt["running_clock"].exists());
+}
+
 Comparison names_sources(const Subject& subject) {
   const Member tasks = subject.value();
   const Member own = subject.receipt["sources"];
@@ -239,6 +248,8 @@ constexpr Rule kRequestRules[] = {
     {.name = "segments", .compare = has_segments, .expected = false},
     {.name = "checkpoints", .compare = asks_for_checkpoints, .expected = false},
     {.name = "checkpoint_gas", .compare = has_interval, .expected = false},
+    {.name = "success_codes", .compare = has_success_codes, .expected = false},
+    {.name = "running_clock", .compare = has_running_clock, .expected = false},
     {.name = "sources", .compare = at_start<names_sources>, .expected = false},
 };
 

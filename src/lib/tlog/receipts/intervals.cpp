@@ -39,7 +39,9 @@ std::int64_t count_rerun(Member checks) {
 bool has_checkpoints(Member receipt) { return receipt["checkpoints"].exists(); }
 
 bool are_intervals_consistent(Member receipt, bool is_rechecked) {
-  const bool is_expected = receipt["version"].integer() == kVersionWithCheckpoints;
+  const std::int64_t version = receipt["version"].integer().value_or(0);
+  const bool is_expected = version > kVersionWithCheckpoints ? has_checkpoints(receipt)
+                                                             : version == kVersionWithCheckpoints;
   if (has_checkpoints(receipt) != is_expected ||
       receipt["limits"]["checkpoint_interval"].exists() != is_expected) {
     return false;

@@ -14,7 +14,8 @@
 namespace vcp::log {
 namespace {
 
-constexpr std::int64_t kNewestReceiptVersion = 6;
+constexpr std::int64_t kVersionWithOptions = 7;
+constexpr std::int64_t kNewestReceiptVersion = 7;
 
 // The defaults of a submission, which are part of the API and so never change.
 constexpr std::int64_t kDefaultAgree = 2;
@@ -50,6 +51,22 @@ bool answers_support_result(Member receipt) {
     }
   }
   return true;
+}
+
+/// Returns whether the options of version 7 occur in exactly that version, and where they may.
+bool are_options_consistent(Member receipt) {
+  const Member codes = receipt["success_codes"];
+  const Member clock = receipt["running_clock"];
+  const bool is_segment = receipt["clock_ns"].exists();
+  if ((codes.exists() || clock.exists()) != (receipt["version"].integer() == kVersionWithOptions))
+    return false;
+  if (clock.exists() && (!clock.is_true() || is_segment)) return false;
+  if (!codes.exists()) return true;
+  const auto listed = read_success_codes(codes);
+  const std::optional<std::int64_t> code = receipt["exit_code"].integer();
+  if (!listed || !code || receipt["size"].integer() != 1) return false;
+  if (is_segment && listed->contains(kNextSegmentExitCode)) return false;
+  return listed->contains(*code) || (is_segment && code == kNextSegmentExitCode);
 }
 
 /// Returns the minimum, over all ranks, of the number of distinct nodes with an accepted result.
@@ -145,6 +162,17 @@ std::map<std::int64_t, std::vector<Member>> accepted_answers(Member receipt) {
   return ranks;
 }
 
+std::optional<std::set<std::int64_t>> read_success_codes(Member list) {
+  if (list.exists() && !list.is_null() && !list.is(json::Kind::array)) return std::nullopt;
+  std::set<std::int64_t> codes = {0};
+  for (const Member& element : list.elements()) {
+    const std::optional<std::int64_t> code = element.integer();
+    if (!code || *code < 0) return std::nullopt;
+    codes.insert(*code);
+  }
+  return codes;
+}
+
 Result<> check_consistency(Member receipt) {
   const std::int64_t version = receipt["version"].integer().value_or(0);
   if (version < 1 || version > kNewestReceiptVersion) {
@@ -155,6 +183,9 @@ Result<> check_consistency(Member receipt) {
   }
   if (!are_intervals_consistent(receipt, method_of(receipt)["rechecked"].is_true())) {
     return fail(Code::invalid, "what it says about checkpoints is inconsistent");
+  }
+  if (!are_options_consistent(receipt)) {
+    return fail(Code::invalid, "what it says about success_codes or running_clock is inconsistent");
   }
   if (receipt["task_type"].is_text("federated_learning") || answers_support_result(receipt)) {
     return {};

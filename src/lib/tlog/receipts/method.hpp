@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "member.hpp"
@@ -11,6 +13,12 @@
 
 /// Determines from a receipt's `answers` and `verification` members how its result was checked.
 namespace vcp::log {
+
+inline constexpr std::int64_t kNextSegmentExitCode = 75;
+
+/// Returns 0 and the codes in `list`, which may be missing or null. Returns nullopt if it is
+/// malformed.
+[[nodiscard]] std::optional<std::set<std::int64_t>> read_success_codes(Member list);
 
 /// Returns the accepted entries of `answers`, grouped by rank.
 [[nodiscard]] std::map<std::int64_t, std::vector<Member>> accepted_answers(Member receipt);

@@ -42,6 +42,13 @@ std::unexpected<Error> fail_comparison(const Subject& subject, const Side& side)
   return fail_step(subject.name, std::move(detail));
 }
 
+/// Returns whether a rule applies although the request omits its member. Whoever names a program
+/// and no exit codes expects 0, and a server must not pass off a failure to them as a success.
+bool is_implied(const Subject& subject) {
+  return subject.name == "success_codes" && subject.receipt[subject.name].exists() &&
+         subject.given["module_id"].exists();
+}
+
 /// Applies each rule to each side, and adds the names that match to `compared`.
 Result<> apply_rules(std::span<const Rule> rules, std::initializer_list<Side> sides,
                      Subject subject, std::vector<std::string>& compared) {
@@ -49,7 +56,7 @@ Result<> apply_rules(std::span<const Rule> rules, std::initializer_list<Side> si
     subject.name = rule.name;
     for (const Side& side : sides) {
       subject.given = side.given;
-      if (!subject.value().exists()) continue;
+      if (!subject.value().exists() && !is_implied(subject)) continue;
       const Comparison found = rule.compare(subject);
       if (found == Comparison::differs) return fail_comparison(subject, side);
       if (found == Comparison::matches && side.counts) compared.emplace_back(rule.name);
@@ -66,10 +73,11 @@ std::vector<std::string> names_not_compared(std::initializer_list<Member> given,
       if (rule.expected) names.emplace(rule.name);
     }
   }
-  if (receipt["commitment"].exists()) names.emplace("commitment");
+  for (const char* name : {"commitment", "checkpoints", "success_codes", "running_clock"}) {
+    if (receipt[name].exists()) names.emplace(name);
+  }
   if (receipt["clock_ns"].exists()) names.emplace("segments");
   if (receipt["reused"].exists()) names.emplace("reuse");
-  if (receipt["checkpoints"].exists()) names.emplace("checkpoints");
   for (const Member& object : given) {
     for (std::string& name : object.names()) names.insert(std::move(name));
   }

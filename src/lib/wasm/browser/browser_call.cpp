@@ -125,6 +125,13 @@ void BrowserCall::leave_host() {
   if (stopped()) __builtin_trap();
 }
 
+// A timeout ends the worker without an outcome, so the page needs the hint in advance.
+void BrowserCall::note_clock_read() {
+  if (!timeout_hint().empty()) return;
+  Call::note_clock_read();
+  if (!timeout_hint().empty()) worker::report("timeoutHint", timeout_hint());
+}
+
 void BrowserCall::load_gas() {
   gas_used_ = static_cast<std::uint64_t>(worker::get_global(AddedGlobal::gas)) + gas_limit();
 }

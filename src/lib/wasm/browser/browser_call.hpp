@@ -35,6 +35,7 @@ class BrowserCall final : public Call, public ProgramInstance {
 
   /// Does nothing, because the page keeps the time and ends the worker.
   void check_time() override {}
+  void note_clock_read() override;
 
   [[nodiscard]] std::uint64_t memory_bytes() const;
   [[nodiscard]] bool in_memory(std::uint32_t pointer, std::uint64_t size) const override;

@@ -140,6 +140,12 @@ void report_outcome(const Outcome& outcome) {
 
 [[clang::export_name("addDevNull")]] void add_dev_null() { task.dev_null = true; }
 
+[[clang::export_name("addSuccessCode")]] void add_success_code(std::uint32_t code) {
+  task.success_codes.push_back(code);
+}
+
+[[clang::export_name("setRunningClock")]] void set_running_clock() { task.running_clock = true; }
+
 /// Makes the task a stretch, whose states may have `room_bytes`. Unless `from_hash` is empty, it
 /// continues from the worker's state file, which has `from_size` bytes.
 [[clang::export_name("setStretch")]] void set_stretch(std::uint64_t interval_gas,

@@ -15,6 +15,11 @@ namespace {
 /// Low enough that the count cannot overflow between two checks.
 constexpr std::uint64_t kMaxGas = std::uint64_t{1} << 62;
 
+/// Returns whether the call is a segment, which has /state instead of /out.
+bool is_segment(const Invocation& invocation) {
+  return invocation.output_directory && invocation.output_directory->path != "out";
+}
+
 }  // namespace
 
 Call::Call(const Invocation& call)
@@ -65,6 +70,13 @@ bool Call::charge(std::uint64_t gas) {
   return enough;
 }
 
+std::string_view Call::timeout_hint() const {
+  // Many programs read the clock a few times only to print how long they took.
+  constexpr std::uint64_t kManyReads = 20;
+  if (clock_reads_ < kManyReads || invocation.running_clock || is_segment(invocation)) return {};
+  return "it kept reading a clock that does not advance as it computes (running_clock)";
+}
+
 Outcome Call::finish() {
   Outcome outcome;
   outcome.status = stop_status_.value_or(RunStatus::ok);
@@ -76,6 +88,9 @@ Outcome Call::finish() {
     outcome.detail = fmt::format("the program exited with code {}", outcome.exit_code);
   }
   outcome.detail += describe_shortages(shortages, outcome.status, invocation);
+  if (outcome.status == RunStatus::timeout && !timeout_hint().empty()) {
+    outcome.detail.append("; ").append(timeout_hint());
+  }
   take_files(outcome);
   warn_of_discarded_result(outcome);
   if (outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code) {
@@ -107,7 +122,7 @@ void Call::take_files(Outcome& outcome) {
 /// for themselves that a program has kept no file at all, and warn of that.
 void Call::warn_of_discarded_result(const Outcome& outcome) {
   if (outcome.status != RunStatus::ok || !outcome.files || outcome.files->count() == 0) return;
-  if (invocation.output_directory->path != "out") return;  // A segment has no /out.
+  if (is_segment(invocation)) return;
   const std::string path = wasi.files->discarded_result();
   if (path.empty()) return;
   const std::string written = LogBuffer(log).take().text;

@@ -74,6 +74,13 @@ class Call {
     return false;
   }
 
+  /// Counts a read of the clock. The count only serves `timeout_hint`, and is in no saved state.
+  virtual void note_clock_read() { ++clock_reads_; }
+
+  /// Returns a clause for the detail of a timeout if a running clock might have prevented it, or
+  /// "".
+  [[nodiscard]] std::string_view timeout_hint() const;
+
   /// Returns the outcome. Nothing may run afterwards.
   [[nodiscard]] virtual Outcome finish();
 
@@ -94,6 +101,7 @@ class Call {
   void warn_of_discarded_result(const Outcome& outcome);
 
   std::uint64_t gas_limit_;
+  std::uint64_t clock_reads_ = 0;
 };
 
 }  // namespace vcp::wasm

@@ -93,6 +93,7 @@ Digest inputs_hash(const Invocation& invocation) {
     out.number(size);
   }
   out.digest(invocation.stretch ? invocation.stretch->file_contents : Digest{});
+  if (invocation.running_clock) out.flag(true);  // Other calls keep the hashes of release 0.4.0.
   return sha256(out.bytes);
 }
 

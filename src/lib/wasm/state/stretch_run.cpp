@@ -81,7 +81,7 @@ bool StretchRun::ends_at_checkpoint(std::optional<RunStatus> status) const {
 Outcome StretchRun::conclude(Outcome outcome) {
   if (kept_ && ends_at_checkpoint(outcome.status)) {
     outcome.status = RunStatus::paused;
-    outcome.detail.clear();
+    outcome.detail = call_.timeout_hint();
     outcome.gas_used = checkpoints_.back().gas;
     outcome.clock_ns = clock_ns_;
     outcome.state = std::move(*kept_).into_file();

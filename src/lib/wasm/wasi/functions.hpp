@@ -85,6 +85,9 @@ Errno environ_sizes_get(Call& call, uint32_t count, uint32_t bytes);
 Errno proc_raise(Call&, uint32_t);
 void proc_exit(Call& call, uint32_t code);
 
+/// Returns the time of the realtime clock, without advancing it.
+[[nodiscard]] uint64_t realtime_ns(Call& call);
+
 // Time and randomness.
 Errno clock_res_get(Call& call, uint32_t clock, uint32_t result);
 Errno clock_time_get(Call& call, uint32_t clock, uint64_t, uint32_t result);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -72,7 +73,8 @@ Errno proc_raise(Call&, uint32_t) { return Errno::no_such_call; }
 
 void proc_exit(Call& call, uint32_t code) {
   call.wasi.exit_code = static_cast<std::int32_t>(code);
-  call.stop(code == 0 ? RunStatus::ok : RunStatus::exit_code, {});
+  const bool succeeds = code == 0 || std::ranges::count(call.invocation.success_codes, code) > 0;
+  call.stop(succeeds ? RunStatus::ok : RunStatus::exit_code, {});
 }
 
 }  // namespace vcp::wasm::wasi

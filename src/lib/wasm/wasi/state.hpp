@@ -15,7 +15,7 @@ namespace vcp::wasm {
 class FileTree;
 
 /// The virtual clock that a program sees. It has a fixed start, and advances only when the program
-/// reads it or sleeps, so identical runs see identical times.
+/// reads it or sleeps, so identical runs see identical times. A running clock adds to it.
 class ProgramClock {
  public:
   /// 2000-01-01T00:00:00Z.

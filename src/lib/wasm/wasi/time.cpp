@@ -6,16 +6,31 @@
 #include <vector>
 
 #include "functions.hpp"
+#include "vcp/base/big_endian.hpp"
 
 namespace vcp::wasm::wasi {
 namespace {
 
 constexpr uint32_t kRealtime = 0;
+constexpr uint32_t kMonotonic = 1;
 constexpr uint32_t kMaxSubscriptions = 65'536;
 constexpr uint32_t kClocks = 4;  // realtime, monotonic, process CPU, thread CPU
 
-uint64_t clock_origin(uint32_t clock) {
-  return clock == kRealtime ? ProgramClock::kRealtimeStartNs : 0;
+/// The ranges in which a running clock starts: 34 years and 13 days. Programs keep the seconds of
+/// the date, and the milliseconds of the monotonic clock, in 32 bits.
+constexpr uint64_t kRealtimeSpreadNs = uint64_t{1'000'000'000} << 30;
+constexpr uint64_t kMonotonicSpreadNs = uint64_t{1} << 50;
+
+/// Returns how far a clock is ahead of the ProgramClock. A running clock needs no state of its own,
+/// because it adds only what follows from the seed and the gas count.
+uint64_t clock_offset(Call& call, uint32_t clock) {
+  const uint64_t start = clock == kRealtime ? ProgramClock::kRealtimeStartNs : 0;
+  if (!call.invocation.running_clock) return start;
+  if (clock != kRealtime && clock != kMonotonic) return call.gas_used();
+  const auto& seed = call.invocation.seed;
+  const uint64_t drawn = read_u64({reinterpret_cast<const char*>(seed.data()), seed.size()});
+  const uint64_t spread = clock == kRealtime ? kRealtimeSpreadNs : kMonotonicSpreadNs;
+  return start + (drawn % spread) + call.gas_used();
 }
 
 /// The memory layouts of preview 1's `subscription` and `event`.
@@ -47,11 +62,11 @@ constexpr uint8_t kEventRead = 1;
 constexpr uint8_t kEventWrite = 2;
 constexpr uint16_t kAbsoluteTime = 1;
 
-/// Returns the time at which a clock subscription is due, on the program's monotonic clock.
-uint64_t due_ns(const Call& call, const Subscription& subscription) {
+/// Returns the time at which a clock subscription is due, on the ProgramClock.
+uint64_t due_ns(Call& call, const Subscription& subscription) {
   if ((subscription.flags & kAbsoluteTime) != 0) {
-    const uint64_t origin = clock_origin(subscription.id);
-    return subscription.timeout > origin ? subscription.timeout - origin : 0;
+    const uint64_t offset = clock_offset(call, subscription.id);
+    return subscription.timeout > offset ? subscription.timeout - offset : 0;
   }
   const uint64_t now = call.wasi.clock.elapsed_ns();
   const uint64_t most = std::numeric_limits<uint64_t>::max() - now;
@@ -109,6 +124,10 @@ Errno find_events(Call& call, const std::vector<Subscription>& subscriptions,
 
 }  // namespace
 
+uint64_t realtime_ns(Call& call) {
+  return clock_offset(call, kRealtime) + call.wasi.clock.elapsed_ns();
+}
+
 Errno clock_res_get(Call& call, uint32_t clock, uint32_t result) {
   if (clock >= kClocks) return Errno::invalid;
   return store_result(call, result, ProgramClock::kStepNs);
@@ -116,7 +135,8 @@ Errno clock_res_get(Call& call, uint32_t clock, uint32_t result) {
 
 Errno clock_time_get(Call& call, uint32_t clock, uint64_t, uint32_t result) {
   if (clock >= kClocks) return Errno::invalid;
-  return store_result(call, result, clock_origin(clock) + call.wasi.clock.tick());
+  call.note_clock_read();
+  return store_result(call, result, clock_offset(call, clock) + call.wasi.clock.tick());
 }
 
 Errno random_get(Call& call, uint32_t buffer, uint32_t size) {

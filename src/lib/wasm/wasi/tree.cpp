@@ -89,7 +89,7 @@ std::expected<ProgramDescriptor, Errno> open_file(Call& call, const OpenDirector
 }  // namespace
 
 FileTree& mutable_tree(Call& call) {
-  call.wasi.files->set_time(ProgramClock::kRealtimeStartNs + call.wasi.clock.elapsed_ns());
+  call.wasi.files->set_time(realtime_ns(call));
   return *call.wasi.files;
 }
 

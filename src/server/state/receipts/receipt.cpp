@@ -77,7 +77,7 @@ struct Receipt {
 
 /// Returns the lowest version that can express the receipt, so that older readers can read as many
 /// receipts as possible. Version 2 adds members; version 3 omits some that version 1 requires;
-/// versions 4 and 5 have an input without which an older reader would replay another run;
+/// versions 4, 5 and 7 have an input without which an older reader would replay another run;
 /// version 6 has `answers` for only the end of a run, which an older reader would overrate.
 std::uint8_t version_of(const Receipt& receipt) {
   const auto& proof = receipt.task.spec->verification.proof;

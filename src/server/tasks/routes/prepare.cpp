@@ -37,6 +37,10 @@ Result<> resolve_module_name(State& api, const http::Principal& who, Submission&
 
 /// Checks the task's call, and restricts the task to nodes that can run the module.
 Result<> bind_to_module(const wasm::ModuleInfo& info, model::TaskSpec& spec) {
+  if (!spec.success_codes.is_default() &&
+      (info.abi != wasm::Abi::wasi_command || !spec.function.empty())) {
+    return fail_field("/success_codes", "needs a WASI command, not an exported function");
+  }
   if (auto features = features_for(info); !features.empty()) {
     model::Constraints wanted = *spec.requirements.constraints;
     wanted.features = std::move(features);

@@ -3,6 +3,8 @@
 // the rules that involve several.
 #include "submission.hpp"
 
+#include <set>
+
 #include "checkpoints/routes/options.hpp"
 #include "proofs/binding.hpp"
 #include "rest/path_set.hpp"
@@ -114,6 +116,29 @@ void check_segments(Fields& fields, TaskSpec& spec) {
       *spec.segments * std::uint64_t{spec.requirements.max_execution_time_sec};
   if (seconds > model::kMaxRunSeconds) {
     fields.fail("segments", "multiplied by max_execution_time_sec must be at most 30 days");
+  }
+}
+
+/// Checks `success_codes`, and gives equivalent lists one form for reuse keys and receipts.
+void check_success_codes(Fields& fields, TaskSpec& spec) {
+  std::set<std::uint32_t> codes(spec.success_codes->begin(), spec.success_codes->end());
+  codes.erase(0);
+  spec.success_codes = std::vector<std::uint32_t>(codes.begin(), codes.end());
+  if (codes.empty()) return;
+  if (spec.segments && codes.contains(model::kNextSegment)) {
+    fields.fail("success_codes", "cannot include 75 with segments, where it asks for the next one");
+  } else if (spec.requirements.min_nodes > 1) {
+    fields.fail("success_codes", "cannot be used for a gang, whose result has no single exit code");
+  } else if (spec.verification.mode == VerificationMode::proof) {
+    fields.fail("success_codes", "cannot be combined with a proof, which covers no exit code");
+  }
+}
+
+void check_running_clock(Fields& fields, const TaskSpec& spec) {
+  if (spec.segments) {
+    fields.fail("running_clock", "cannot be combined with segments; use checkpoints instead");
+  } else if (spec.type == TaskType::zk_proof) {
+    fields.fail("running_clock", "is not allowed for tasks of type zk_proof");
   }
 }
 
@@ -263,6 +288,8 @@ void read_task(Fields& fields, Submission& submission) {
   }
   check_checkpoints(fields, submission.spec);
   check_segments(fields, submission.spec);
+  if (!submission.spec.success_codes.is_default()) check_success_codes(fields, submission.spec);
+  if (submission.spec.running_clock) check_running_clock(fields, submission.spec);
   check_files(fields, sources.files);
   check_output_folder(fields, submission.spec, sources.files);
   check_verification(fields, submission.spec);

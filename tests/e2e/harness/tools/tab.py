@@ -109,6 +109,8 @@ def invocation_of(submission: dict[str, Any]) -> dict[str, Any]:
             for file in submission.get("files", [])
         ],
         "seed": hashlib.sha256(f"{submission.get('seed', 0)}/0".encode()).digest(),
+        "successCodes": submission.get("success_codes", []),
+        "runningClock": submission.get("running_clock", False),
         "limits": {
             "gas": {"bigint": str(limits["gas"])},
             "memoryBytes": limits["memory_mb"] << 20,

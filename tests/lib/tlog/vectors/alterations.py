@@ -100,6 +100,10 @@ SIGNED: dict[str, list[tuple[Expected, str]]] = {
         ("receipt", "checkpoints/count checkpoints/rerun/0/first checkpoints/rerun/0/last"),
         ("verification", "verification/rechecked"),
     ],
+    "options": [
+        ("success_codes", "success_codes/0"),
+        ("receipt", "success_codes/1 running_clock version"),
+    ],
     "bound": [("verification", "verification/bind/0")],
     "automatic": [
         ("verification", "verification/max_wrong verification/plan/agree"),
@@ -544,6 +548,36 @@ def requests_for_checkpoints() -> Iterator[Json]:
     yield signed("with gas known as numbers", "checkpoints_rechecked", PASSES, patch, *numbers)
 
 
+def task_options() -> Iterator[Json]:
+    base, codes, clock = "options", "success_codes", "running_clock"
+    rows: list[tuple[str, Expected, str, Any]] = [
+        (base, PASSES, codes, [20, 0, 10, 10]),
+        *((base, codes, codes, value) for value in (None, [], [20], [1, 10, 20], "10,20")),
+        (base, clock, clock, False),
+        ("scratch", PASSES, codes, [0]),
+        ("scratch", codes, codes, [10]),
+        ("scratch", clock, clock, True),
+    ]
+    for case, expected, name, value in rows:
+        yield vector(f"asked {name} {value}", case, expected, [[f"/asked/{name}", value]])
+    yield vector("asked a program without codes", base, codes, [[f"/asked/{codes}"]])
+    patch: Patch = [["/reported/module_id", digest("module")]]
+    yield vector("reported a program without codes", base, codes, patch)
+    unknown = ["module_id", clock, codes]
+    patch = [[f"/asked/{name}"] for name in unknown]
+    yield vector("asked neither program nor options", base, {"not_compared": unknown}, patch)
+    yield signed("with options in version 5", base, "receipt", [["/version", 5]])
+    changes: list[tuple[str, Expected, str, Any]] = [
+        ("checkpoints", {"not_compared": [clock]}, clock, True),
+        ("run", "receipt", clock, True),
+        ("run", "receipt", codes, [75]),
+        ("run", "chain", codes, [10]),
+        ("gang", "receipt", codes, [10]),
+    ]
+    for case, expected, name, value in changes:
+        yield signed(f"with {name} {value}", case, expected, [["/version", 7], [f"/{name}", value]])
+
+
 def all_vectors() -> Iterator[Json]:
     for base in BASES:
         yield vector("unaltered", base, PASSES, [])
@@ -551,5 +585,5 @@ def all_vectors() -> Iterator[Json]:
         yield from group()
     for group in (asked_and_received, requests, omissions, results, chains):
         yield from group()
-    for group in (checks_of_intervals, requests_for_checkpoints):
+    for group in (checks_of_intervals, requests_for_checkpoints, task_options):
         yield from group()

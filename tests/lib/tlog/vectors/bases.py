@@ -256,6 +256,12 @@ def dev_null() -> Json:
     return case(head, "unchecked", asked, {})
 
 
+def options() -> Json:
+    both = {"success_codes": [10, 20], "running_clock": True}
+    head = receipt(27, NONE, 1, exit_code=20, version=7, **both)
+    return case(head, "unchecked", {"verification": NONE, **both}, {})
+
+
 def intervals(first: int, last: int) -> Json:
     return {"first": first, "last": last}
 
@@ -324,6 +330,6 @@ BASES = {
     for make in (
         *(quorum, gang, private, bound, automatic, automatic_recheck, refereed, adaptive),
         *(reused, run, chain, release_0_1_0, release_0_2_0, training, scratch, dev_null),
-        *(checkpoints, checkpoints_rechecked, after_checkpoints),
+        *(checkpoints, checkpoints_rechecked, after_checkpoints, options),
     )
 }

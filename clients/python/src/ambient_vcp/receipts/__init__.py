@@ -13,7 +13,7 @@ from ..base.errors import warn
 from ..base.tables import Row
 from . import claims
 from .checks.basics import Json, described, require, step, summary
-from .checks.chains import NEXT_SEGMENT
+from .checks.methods import NEXT_SEGMENT
 from .checks.check import EXPECTED, Claims, ReceiptCheck, check_receipt
 from .checks.evidence import LOG, Witnesses, read_keys
 

@@ -15,7 +15,8 @@ from .checks.limits import DEFAULTS
 # The submission members that `Request.asked` translates. All others are reported as not compared.
 TRANSLATED = set(
     "task_type module_id function args argv env input inputs input_blob files limits seed "
-    "verification reuse segments checkpoints checkpoint_gas requirements".split()
+    "verification reuse segments checkpoints checkpoint_gas success_codes running_clock "
+    "requirements".split()
 )
 
 
@@ -48,6 +49,8 @@ class Request:
             "segments": "segments" in body,
             "checkpoints": bool(body.get("checkpoints") or body.get("checkpoint_gas")),
             "checkpoint_gas": body.get("checkpoint_gas"),
+            "success_codes": body.get("success_codes"),
+            "running_clock": body.get("running_clock", False),
         }
         if asked["segments"] and not asked["limits"].get("files_bytes"):
             asked["limits"]["files_bytes"] = None  # For a run, 0 stands for the default.
@@ -121,6 +124,7 @@ def default_seed_of_run(task: Json) -> int | None:
 def reported(task: Json, receipt: Json) -> Json:
     """Returns the request as the server describes it."""
     names = "task_id task_type owner module_id function argv env seed verification".split()
+    names += ["success_codes", "running_clock"]
     request = {name: task[name] for name in names if name in task}
     if "commitment" in task.get("verification", {}):
         request["commitment"] = task["verification"]["commitment"]

@@ -10,11 +10,10 @@ from hashlib import sha256
 from ...base.errors import ReceiptError
 from .basics import Json, canonical, digest, integer, require, same
 from .evidence import Key, check_evidence
-from .methods import LEVELS, check_consistent, level_of
+from .methods import LEVELS, NEXT_SEGMENT, check_consistent, level_of
 
 MAX_LINKS = 1000
-NEXT_SEGMENT = 75  # the exit code
-SAME_IN_A_RUN = "owner module_id function args argv env input limits size".split()
+SAME_IN_A_RUN = "owner module_id function args argv env input limits size success_codes".split()
 
 
 def links(head: Json, linked: Mapping[str, Json]) -> Iterator[tuple[Json, Json, bool]]:

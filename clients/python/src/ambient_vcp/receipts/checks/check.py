@@ -27,6 +27,8 @@ EXPECTED_WITH = {
     "clock_ns": "segments",
     "reused": "reuse",
     "checkpoints": "checkpoints",
+    "success_codes": "success_codes",
+    "running_clock": "running_clock",
 }
 
 
@@ -118,6 +120,8 @@ def _compare(claims: Claims, chain: Chain) -> tuple[str, ...]:
     def matches(
         name: str, side: Json, compare: Callable[[str, Json, Chain], bool | None], what: str
     ) -> bool:
+        if name == "success_codes" and name in receipt and "module_id" in side:
+            side = {name: None, **side}  # Whoever names a program and no exit codes expects 0.
         if name not in side:
             return False
         with step(name):

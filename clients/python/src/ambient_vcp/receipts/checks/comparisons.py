@@ -12,12 +12,13 @@ from .basics import Json, canonical, digest, entry, same, same_count, summary
 from .chains import Chain
 from .intervals import has_interval_for
 from .limits import compare_limits
-from .methods import accepted, is_verified_as
+from .methods import accepted, is_verified_as, success_codes
 
 # The fields, in comparison order.
 REQUEST = (
     "task_id task_type owner module_id argv env size function args input files limits seed "
-    "verification commitment reuse segments checkpoints checkpoint_gas sources"
+    "verification commitment reuse segments checkpoints checkpoint_gas success_codes "
+    "running_clock sources"
 ).split()
 RESULT = (
     "receipt_id output output_text exit_code gas_used output_files file_contents parts proof_id "
@@ -63,6 +64,10 @@ def compare_request(name: str, request: Json, chain: Chain) -> bool | None:
             return same(value, "checkpoints" in receipt)
         case "checkpoint_gas":
             return has_interval_for(value, receipt)
+        case "success_codes":
+            return success_codes(value) == success_codes(receipt.get(name))
+        case "running_clock":
+            return (value is True) == (name in receipt)
         case "sources":
             return _compare_sources(value, receipt, chain)
     return same(value, receipt.get(name))

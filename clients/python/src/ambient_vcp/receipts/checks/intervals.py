@@ -14,6 +14,8 @@ def check_intervals(receipt: Json) -> None:
     """Checks that `checkpoints` is in the receipts that need it and in no others, and is
     well-formed."""
     is_expected = receipt["version"] == VERSION_WITH_CHECKPOINTS
+    if receipt["version"] > VERSION_WITH_CHECKPOINTS:
+        is_expected = "checkpoints" in receipt
     has_interval = "checkpoint_interval" in receipt.get("limits", ())
     require(
         ("checkpoints" in receipt) == has_interval == is_expected,

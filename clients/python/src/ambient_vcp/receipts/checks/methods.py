@@ -8,15 +8,18 @@ from .intervals import check_intervals, count_rerun, has_several_plans, is_endin
 
 LEVELS = ("unknown", "unchecked", "quorum", "refereed", "rechecked", "proof")  # weakest first
 PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha256")
+NEXT_SEGMENT = 75  # the exit code
+VERSION_WITH_OPTIONS = 7
 
 
 def check_consistent(receipt: Json) -> None:
     """Checks that a receipt's result matches its accepted answers."""
     version = integer(receipt["version"])
-    require(1 <= version <= 6, f"the receipt has version {version}, which this package cannot read")
+    require(1 <= version <= 7, f"the receipt has version {version}, which this package cannot read")
     if "commitment" in receipt:
         require(receipt["verification"]["mode"] == "proof", "the commitment has no proof")
     check_intervals(receipt)
+    _check_options(receipt)
     if (checks := receipt.get("checkpoints")) and _has(_method(receipt), "rechecked"):
         require(count_rerun(checks) == checks["count"] + 1, "only a part of the run was rechecked")
     if receipt.get("task_type") == "federated_learning":
@@ -35,6 +38,31 @@ def check_consistent(receipt: Json) -> None:
             result[0] == "ok" and all(all(map(same, _result_of(a), result)) for a in answers),
             "an accepted answer differs from the result in the receipt",
         )
+
+
+def success_codes(listed: list[int] | None) -> set[int]:
+    """Returns 0 and the listed exit codes."""
+    require(listed is None or isinstance(listed, list), "success_codes is not a list")
+    return {0, *map(integer, listed or ())}
+
+
+def _check_options(receipt: Json) -> None:
+    """Checks that the options of version 7 occur in exactly that version, and where they may."""
+    has_codes, has_clock = "success_codes" in receipt, "running_clock" in receipt
+    is_segment = "clock_ns" in receipt
+    require(
+        (has_codes or has_clock) == (receipt["version"] == VERSION_WITH_OPTIONS),
+        "the receipt's version does not fit its success_codes and running_clock",
+    )
+    if has_clock:
+        require(receipt["running_clock"] is True and not is_segment, "its running_clock is invalid")
+    if has_codes:
+        codes = success_codes(receipt["success_codes"])
+        require(same(receipt["size"], 1), "a gang has no success_codes")
+        if is_segment:
+            require(NEXT_SEGMENT not in codes, "a segment has 75 among its success_codes")
+            codes.add(NEXT_SEGMENT)
+        require(integer(receipt["exit_code"]) in codes, "its exit code is not a successful one")
 
 
 def accepted(receipt: Json) -> dict[int, list[Json]]:
