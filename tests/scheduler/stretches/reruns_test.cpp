@@ -362,16 +362,17 @@ TEST(Reruns, GarbledReportsBreakNoInvariantAndGetNoHonestNodeBlamed) {
   const std::vector<Verification> methods{
       kLongQuorum, kLongRefereed, {.mode = VerificationMode::recheck, .probability = 0.5}};
   std::size_t convictions = 0;
-  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
     SCOPED_TRACE(seed);
     SeededRandom random(seed);
     LongMesh mesh(20, Settings());
     mesh.coordinator.pauses_after = 1 + random.below(8);
-    mesh.join("bad", {.alters = [&](Report& report) { garble(report, random); }});
-    for (const char* id : {"a", "b"}) mesh.join(id, {.pauses_after = 1 + random.below(12)});
+    for (const char* id : {"0", "1", "2"}) mesh.join(id, {.pauses_after = 1 + random.below(12)});
+    const std::string bad = std::to_string(random.below(3));
+    mesh.conducts.at(bad).alters = [&](Report& report) { garble(report, random); };
     mesh.begin(LongMesh::spec_of(methods[seed % methods.size()]));
     EXPECT_TRUE(is_final(mesh.play()->status));
-    for (const std::string& node : mesh.caught()) EXPECT_EQ(node, "bad");
+    for (const std::string& node : mesh.caught()) EXPECT_EQ(node, bad);
     convictions += mesh.caught().size();
   }
   EXPECT_GT(convictions, 0U);
