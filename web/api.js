@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calls the server's API with this tab's token.
 
+import { causeOfOlderProblem } from "./released_words.js";
+
 /** The path under which a proxy offers the server, such as `/vcp`. It is empty without one. */
 const kSubpath = new URL("..", import.meta.url).pathname.slice(0, -1);
 /** The server's URL as this browser reaches it, without a final slash. */
@@ -34,9 +36,10 @@ export class Problem extends Error {
    * @param {number} status
    * @param {string} detail
    * @param {Api.Problem["errors"]} errors
+   * @param {Api.Problem["cause"]} cause
    */
-  constructor(status, detail, errors = []) {
-    super(detail);
+  constructor(status, detail, errors = [], cause = undefined) {
+    super(detail, { cause });
     this.status = status;
     this.errors = errors;
   }
@@ -116,6 +119,7 @@ export async function request(method, target, { query, headers, ...options } = {
     answer.status,
     problem.detail ?? `The server answered ${answer.status}.`,
     problem.errors,
+    problem.cause ?? causeOfOlderProblem(problem),
   );
 }
 

@@ -17,6 +17,7 @@
 #include "commands/completion.hpp"
 #include "commands/help.hpp"
 #include "tasks/advice.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
@@ -67,8 +68,9 @@ void print(const vcp::Error& error) {
     std::cerr << "Your token comes from --token-file, VCP_TOKEN_FILE or VCP_TOKEN.\n"
                  "Without them, it is the one that vcp login remembered for this server.\n";
   }
-  if (error.fields.size() < 2) return;  // The message already names a single field.
-  for (const auto& [pointer, detail] : error.fields) {
+  const auto fields = vcp::without_cause(error).fields;
+  if (fields.size() < 2) return;  // The message already names a single field.
+  for (const auto& [pointer, detail] : fields) {
     const std::string line = pointer + ": " + detail;
     std::cerr << "  " << line << vcp::cli::advice_on_refusal(line) << '\n';
   }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "vcp/base/cause.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/session.hpp"
@@ -48,6 +49,13 @@ Result<> check_completed(std::string_view task) {
     message += ": " + text_of(*failure, "reason") + ": " + text_of(*failure, "detail");
   }
   return fail(Code::invalid, std::move(message));
+}
+
+/// Keeps the promise of the installed API that `Error::fields` lists only invalid fields.
+template <class T>
+Result<T> for_caller(Result<T> result) {
+  if (result) return result;
+  return std::unexpected(without_cause(std::move(result.error())));
 }
 
 }  // namespace
@@ -108,20 +116,20 @@ Result<Client> Client::open(std::string_view url, const Options& options) {
 }
 
 Result<std::string> Client::get(std::string_view path) {
-  return impl_->session().get(std::string(path), kTimeout);
+  return for_caller(impl_->session().get(std::string(path), kTimeout));
 }
 
 Result<std::string> Client::post(std::string_view path, std::string_view body,
                                  std::string_view content_type) {
-  return impl_->session().post(std::string(path), body, content_type, kTimeout);
+  return for_caller(impl_->session().post(std::string(path), body, content_type, kTimeout));
 }
 
 Result<> Client::remove(std::string_view path) {
-  return impl_->session().remove(std::string(path));
+  return for_caller(impl_->session().remove(std::string(path)));
 }
 
 Result<std::string> Client::run(std::string_view module, std::string_view input) {
-  return impl_->run(module, input);
+  return for_caller(impl_->run(module, input));
 }
 
 }  // namespace vcp::client

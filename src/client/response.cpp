@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/released_words.hpp"
 
 namespace vcp::client {
 
@@ -95,9 +96,14 @@ std::optional<Error> api_error_of(const Response& response) {
 
   Error error{.code = code_of(response.status), .message = message};
   auto fields = problem->find("errors");
-  if (!fields || !fields->is(json::Kind::array)) return error;
-  for (const auto& [name, field] : *fields) {
-    error.fields.push_back({string_member(field, "pointer"), string_member(field, "detail")});
+  if (fields && fields->is(json::Kind::array)) {
+    for (const auto& [name, field] : *fields) {
+      error.fields.push_back({string_member(field, "pointer"), string_member(field, "detail")});
+    }
+  }
+  const std::string named = string_member(*problem, "cause");
+  if (const auto cause = named.empty() ? cause_of_older_problem(error) : parse_cause(named)) {
+    error.fields.push_back(cause_entry(*cause));
   }
   return error;
 }

@@ -24,6 +24,7 @@
 #include "program/settings.hpp"
 #include "program/shared_dir.hpp"
 #include "program/status.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/authority.hpp"
@@ -202,8 +203,9 @@ node::OnHangup prepare_for_hangups(bool has_joined_by_invitation) {
 
 int report(const vcp::Error& error, int status) {
   vcp::systemd::print_error("vcp-node: " + vcp::wasm::with_limit_hint(error.message));
-  if (error.fields.size() < 2) return status;  // the message already names the field
-  for (const auto& [pointer, detail] : error.fields) {
+  const auto fields = vcp::without_cause(error).fields;
+  if (fields.size() < 2) return status;  // the message already names the field
+  for (const auto& [pointer, detail] : fields) {
     vcp::systemd::print_error("  " + pointer + ": " + detail);
   }
   return status;

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "vcp/base/cause.hpp"
+
 namespace vcp::client {
 namespace {
 
@@ -22,6 +24,19 @@ TEST(Answer, ARefusalHasItsMessageAndFields) {
   EXPECT_EQ(error->message, "two fields are bad");
   EXPECT_THAT(error->fields,
               ::testing::ElementsAre(FieldError{"/a", "missing"}, FieldError{"/b", "too long"}));
+}
+
+TEST(Answer, OnlyARefusalWithoutACauseIsRecognisedByItsWords) {
+  const auto cause_in = [](const std::string& members) {
+    const std::string body = R"({"status":404,"error":"not_found",)" + members + "}";
+    return cause_of(api_error_of(problem(404, body)).value());
+  };
+  EXPECT_EQ(cause_in(R"("message":"other words","cause":"ambiguous_id")"), Cause::ambiguous_id);
+  EXPECT_EQ(cause_in(R"("message":"several ids begin with 1")"), Cause::ambiguous_id);
+  EXPECT_EQ(cause_in(R"("message":"the manifest belongs to another circuit: it")"),
+            Cause::circuit_mismatch);
+  EXPECT_FALSE(cause_in(R"("message":"several ids begin with 1","cause":"of_a_later_release")"));
+  EXPECT_FALSE(cause_in(R"("message":"no file several ids begin with 1")"));
 }
 
 TEST(Answer, OthersHaveProblemsToo) {

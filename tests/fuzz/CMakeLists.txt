@@ -27,6 +27,7 @@ vcp_fuzz(s3 s3.cpp LINKS vcp::client)
 vcp_fuzz(gzip gzip.cpp LINKS vcp::node)
 vcp_fuzz(invitation invitation.cpp LINKS vcp::server)
 vcp_fuzz(slurm slurm.cpp "${CMAKE_SOURCE_DIR}/src/node/machine/slurm.cpp" LINKS vcp::base)
+vcp_fuzz(failure_causes lib/failure_causes.cpp LINKS vcp::base)
 vcp_fuzz(tar lib/tar.cpp LINKS vcp::base)
 vcp_fuzz(kept_log lib/kept_log.cpp LINKS vcp::base)
 vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/cli/base/csv/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/base/csv/csv_values.cpp"

@@ -63,7 +63,8 @@ export class Sandbox {
     const reply = await sandbox.#ask("probe", {});
     if ("failure" in reply) {
       sandbox.close();
-      throw new Error(`This browser cannot run tasks: ${reply.failure.detail}`);
+      const message = `This browser cannot run tasks: ${reply.failure.detail}`;
+      throw new Error(message, { cause: "unsupported_browser" });
     }
     sandbox.engine = `browser/rules-${reply.answer.rules}`;
     sandbox.abilities = reply.answer.abilities;

@@ -171,7 +171,7 @@ async function openSandbox() {
   try {
     return await Sandbox.open({ workerUrl: WORKER_URL, coreUrl: CORE_URL });
   } catch (error) {
-    const isUnsupported = messageOf(error).startsWith("This browser");
+    const isUnsupported = error instanceof Error && error.cause === "unsupported_browser";
     throw new Error(
       isUnsupported
         ? `${messageOf(error)}. ${SUPPORTED_BROWSERS}`

@@ -25,8 +25,7 @@ export async function readByShortId(id) {
 }
 
 /** @param {unknown} error */
-export const isAmbiguous = (error) =>
-  error instanceof Error && error.message.startsWith("several ids begin with");
+export const isAmbiguous = (error) => error instanceof Error && error.cause === "ambiguous_id";
 
 /**
  * Returns the view of the one program, circuit or learning job whose id begins like this.

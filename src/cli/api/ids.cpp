@@ -6,6 +6,7 @@
 
 #include "base/files/files.hpp"
 #include "responses.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/try.hpp"
@@ -54,7 +55,7 @@ Result<std::string> ask_server(Session& session, const IdKind& kind, std::string
   if (is_task) target += "/timeline?logs=false";  // The task itself may have a large output.
   Result<std::string> id = string_member(session.get(target), kind.member);
   if (id || id.error().code != Code::not_found) return id;
-  if (id.error().message.contains("several ids")) return fail(Code::invalid, id.error().message);
+  if (cause_of(id.error()) == Cause::ambiguous_id) return fail(Code::invalid, id.error().message);
   return "";
 }
 

@@ -50,7 +50,8 @@ struct TaskAnswer {
 struct TaskFailure {
   std::string reason;
   std::string detail;
-  void describe(auto visit) { visit("reason", reason, "detail", detail); }
+  std::optional<std::vector<std::string>> causes;
+  void describe(auto visit) { visit("reason", reason, "detail", detail, "causes", causes); }
 };
 
 struct TaskCheckpoints {

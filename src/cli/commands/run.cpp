@@ -117,8 +117,10 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const RunArguments& a
   // No node is involved in a local run, so a fault of the machine has a different name here.
   const bool is_host_failure = outcome.status == RunStatus::node_error;
   const std::string_view reason = is_host_failure ? "host_failure" : to_string(outcome.status);
+  const TaskFailure failure{
+      .reason = std::string(reason), .detail = outcome.detail, .causes = std::nullopt};
   std::cerr << "vcp: " << reason << ": " << outcome.detail
-            << advice_for(reason, outcome.detail, outcome.log, arguments.is_saved()) << '\n';
+            << advice_for(failure, outcome.log, arguments.is_saved()) << '\n';
   return Exit::failure;
 }
 

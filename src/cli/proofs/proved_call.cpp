@@ -16,6 +16,7 @@
 #include "base/output/warning.hpp"
 #include "registration.hpp"
 #include "salts.hpp"
+#include "tasks/advice.hpp"
 #include "tasks/waiting.hpp"
 #include "vcp/base/text/plain_text.hpp"
 #include "vcp/base/try.hpp"
@@ -40,7 +41,9 @@ Result<TaskInfo> run_proved(Session& session, const std::string& body, const std
   if (is_completed(task)) return task;
   std::string detail = task.failure.detail;
   // A compiled generator never produces a witness that its circuit rejects, so the key is wrong.
-  if (detail.contains("does not satisfy the circuit")) detail += "\nvcp: " + wrong_key_advice(name);
+  if (failed_with(task, FailureCause::unsatisfied_circuit)) {
+    detail += "\nvcp: " + wrong_key_advice(name);
+  }
   return fail(Code::invalid, "task " + task.task_id + " " + task.status + ": " + detail);
 }
 

@@ -7,6 +7,7 @@
 #include "api/responses.hpp"
 #include "base/files/files.hpp"
 #include "proving.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -26,8 +27,9 @@ struct CircuitUpload {
 Result<> upload_in_order(Session& session, const std::vector<CircuitUpload>& uploads) {
   for (const CircuitUpload& upload : uploads) {
     if (!upload.is_needed) continue;
-    const auto given = session.put(upload.route, *upload.bytes, upload.media_type);
-    if (!given) return fail(given.error().code, upload.file + ": " + given.error().message);
+    auto given = session.put(upload.route, *upload.bytes, upload.media_type);
+    if (!given) given.error().message.insert(0, upload.file + ": ");
+    VCP_TRY(given);
   }
   return {};
 }
@@ -66,7 +68,7 @@ Result<> upload_circuit_files(Session& session, const LocalCircuit& circuit,
 
   const bool has_others = !known_generator.empty() || known.function.has_value();
   if (!has_others || !calculator.is_needed) {
-    const bool is_mismatch = given.error().message.contains("another circuit");
+    const bool is_mismatch = cause_of(given.error()) == Cause::circuit_mismatch;
     if (is_mismatch) given.error().message += "\nvcp: " + wrong_key_advice(circuit.name);
     return given;
   }

@@ -230,7 +230,7 @@ std::string canonical_task_id(const std::string& typed) {
 }
 
 bool failed_in(const Error& error, std::string_view step) {
-  return error.message.starts_with(std::string(step) + ": ");
+  return !error.fields.empty() && error.fields.front().pointer == json::pointer("", step);
 }
 
 std::string explain_signer_of(const std::string& evidence, const log::TrustPolicy& policy) {

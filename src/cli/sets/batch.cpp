@@ -6,6 +6,10 @@
 #include <string_view>
 #include <system_error>
 
+#include "tasks/advice.hpp"
+#include "tasks/task_log.hpp"
+#include "vcp/base/text/released_words.hpp"
+
 namespace vcp::cli {
 
 namespace {
@@ -101,9 +105,9 @@ std::optional<ItemBatch> batch_of(const TaskInfo& task) {
 
 bool needs_splitting(const TaskInfo& task, const ItemBatch& batch) {
   // The program reports a bad item in its frame, so its own exit code usually blames the model.
-  const bool blames_input = task.result && task.result->log.contains("not a batch");
-  const bool blames_model = task.failure.reason == "exit_code" &&
-                            !task.failure.detail.contains("memory_mb") && !blames_input;
+  const bool blames_items = failed_with(task, FailureCause::memory_limit) ||
+                            reports_unreadable_batch(last_log_line(task));
+  const bool blames_model = task.failure.reason == "exit_code" && !blames_items;
   return task.status == "failed" && batch.count > 1 && !blames_model;
 }
 

@@ -35,8 +35,7 @@ TaskInfo task_of_item(const TaskInfo& task, const ItemBatch& batch, std::uint64_
 std::string why_no_result(const TaskInfo& task) {
   const std::string words = last_log_line(task);
   return outcome_of(task) + (words.empty() ? "" : ": " + words) +
-         std::string(advice_for(task.failure.reason, task.failure.detail, words,
-                                task.checkpoints.count > 0));
+         advice_for(task.failure, words, task.checkpoints.count > 0);
 }
 
 class ItemReader {
@@ -82,7 +81,7 @@ class ItemReader {
       SetItem item{.task = own, .total = batch.total};
       const auto refuse = [&](const char* reason, const std::string& why) {
         own.status = "failed";
-        own.failure = {.reason = reason, .detail = why};
+        own.failure = {.reason = reason, .detail = why, .causes = std::vector<std::string>()};
         item.error = "failed: " + why;
       };
       if (batch.unread.contains(offset)) {

@@ -19,6 +19,7 @@
 #include "tasks/results/result_files.hpp"
 #include "tasks/task_log.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 
@@ -166,11 +167,10 @@ std::size_t index_digits(std::uint64_t count) {
 /// The sandbox, or the loader of Python's packages, ends a log with a warning if a result is lost.
 /// A set shows no logs, so this repeats the warning. Returns whether the task has one.
 bool repeat_warning(const TaskInfo& task) {
-  constexpr std::string_view kStart = "warning: ";
   const std::string line = last_log_line(task);
-  if (!line.starts_with(kStart) || !line.contains(" discarded; write results under")) return false;
-  print_warning("task " + task.task_id + ": " + line.substr(kStart.size()));
-  return true;
+  const auto warning = discarded_result_warning(line);
+  if (warning) print_warning("task " + task.task_id + ": " + std::string(*warning));
+  return warning.has_value();
 }
 
 /// Visits the items of one set, and returns how many have completed.

@@ -13,8 +13,8 @@
 #include "base/signal_callback.hpp"
 #include "batch.hpp"
 #include "items.hpp"
-#include "sweep/sweep.hpp"
 #include "tasks/advice.hpp"
+#include "tasks/submission.hpp"
 #include "tasks/task_log.hpp"
 #include "tasks/waiting.hpp"
 #include "vcp/base/try.hpp"
@@ -81,9 +81,7 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
               << terminal::strip_controls(outcome);
     const std::string words = fetch_last_line(session, task.task_id);
     if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
-    std::cerr << advice_for(task.failure.reason, task.failure.detail, words,
-                            task.checkpoints.count > 0)
-              << '\n';
+    std::cerr << advice_for(task.failure, words, task.checkpoints.count > 0) << '\n';
     return {};
   };
   const Result<> printed = for_each_task(session, id, status, name);

@@ -1,29 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "advice.hpp"
 
+#include <algorithm>
+#include <nlohmann/json.hpp>
 #include <string>
+#include <vector>
 
+#include "advice_files.hpp"
 #include "base/interpreters.hpp"
+#include "base/json/text.hpp"
+#include "vcp/base/text/released_words.hpp"
 
 namespace vcp::cli {
+namespace {
 
-std::string_view advice_for(std::string_view reason, std::string_view detail, std::string_view log,
-                            bool has_checkpoints) {
-  if (reason == "out_of_gas") return "; to allow more, use --gas";
-  if (reason == "timeout") {
-    if (has_checkpoints) return "; to allow more, use --max-time-sec";
-    return "; to allow more, use --max-time-sec, with --checkpoints for more than an hour";
+/// Returns the causes of a failure. An older coordinator and a local run give only the detail.
+std::vector<std::string> causes_of(const TaskFailure& failure) {
+  if (failure.causes) return *failure.causes;
+  const auto reasons = names_of(RunStatus{});
+  const auto reason = std::ranges::find(reasons, failure.reason);
+  if (reason == reasons.end()) return {};
+  std::vector<std::string> causes;
+  const auto status = static_cast<RunStatus>(reason - reasons.begin());
+  for (const FailureCause cause : failure_causes(status, failure.detail)) {
+    causes.emplace_back(to_string(cause));
   }
-  if (reason == "out_of_memory") return "; to allow more, use --memory-mb";
-  if (reason == "output_too_large") return "; to allow more, use --output-bytes or --out-mb";
-  if (reason != "exit_code" && reason != "trap") return {};
-  if (detail.contains("(limits.memory_mb)")) return "; to allow more, use --memory-mb";
-  if (detail.contains("(limits.scratch_bytes)")) return "; to allow more, use --scratch-mb";
-  if (detail.contains("(limits.dev_null)")) return "; to add it, use --dev-null";
-  // Older nodes name none of these, and no node names the rest, so the log is searched too. The C
-  // library, Rust, Go and Python all word their errors in this way.
-  if (log.contains("fatal error: out of memory")) return "; to allow more, use --memory-mb";
-  if (log.contains("No space left on device")) return "; to allow more, use --scratch-mb";
+  return causes;
+}
+
+/// Returns the clause that advice.json has for a reason or a cause, or "".
+std::string listed_advice(const std::string& cause) {
+  static const Json kList = parse_json(advice_files().front().content).value();
+  return kList.contains(cause) ? "; " + kList.at(cause).at("vcp").get<std::string>() : "";
+}
+
+/// Guesses a remedy from the errors of the C library, Rust, Go and Python. Older nodes name no
+/// limits, and no node names the rest.
+std::string advice_on_log(std::string_view log) {
+  if (log.contains("fatal error: out of memory")) return listed_advice("memory_limit");
+  if (log.contains("No space left on device")) return listed_advice("scratch_limit");
   // Python prints the exception that ended it last. The program has handled any earlier ones.
   const std::string_view text = log.substr(0, log.find_last_not_of("\r\n") + 1);
   const std::string_view exception = text.substr(text.rfind('\n') + 1);
@@ -31,11 +46,13 @@ std::string_view advice_for(std::string_view reason, std::string_view detail, st
   if (log.contains("Read-only file system") || log.contains("No usable temporary directory")) {
     return "; write results under /out, and for temporary files use --scratch-mb";
   }
-  if (exception.contains("MemoryError")) return "; to allow more, use --memory-mb";
+  if (exception.contains("MemoryError")) return listed_advice("memory_limit");
   if (exception.contains("/dev/null")) return "; for /dev/null, use --dev-null";
   for (const Interpreter& interpreter : kInterpreters) {
     const std::string missing = "No module named '" + std::string(interpreter.package) + "'";
-    if (!interpreter.package.empty() && exception.contains(missing)) return interpreter.advice;
+    if (!interpreter.package.empty() && exception.contains(missing)) {
+      return std::string(interpreter.advice);
+    }
   }
   if (exception.starts_with("ModuleNotFoundError")) {
     return "; send a module of your own with --file, and a package with --package";
@@ -43,9 +60,26 @@ std::string_view advice_for(std::string_view reason, std::string_view detail, st
   return {};
 }
 
+}  // namespace
+
+bool failed_with(const TaskInfo& task, FailureCause cause) {
+  return std::ranges::count(causes_of(task.failure), to_string(cause)) > 0;
+}
+
+std::string advice_for(const TaskFailure& failure, std::string_view log, bool has_checkpoints) {
+  std::string advice = listed_advice(failure.reason);
+  if (failure.reason == "timeout" && !has_checkpoints) {
+    advice += ", with --checkpoints for more than an hour";
+  }
+  for (const std::string& cause : causes_of(failure)) {
+    if (advice.empty()) advice = listed_advice(cause);
+  }
+  const bool has_run = failure.reason == "exit_code" || failure.reason == "trap";
+  return advice.empty() && has_run ? advice_on_log(log) : advice;
+}
+
 std::string_view advice_on_refusal(std::string_view message) {
-  const bool is_old = message.contains("/checkpoints: unknown member") ||
-                      message.contains("/checkpoint_gas: unknown member");
+  const bool is_old = predates_checkpoints(message);
   return is_old ? "; checkpoints need a coordinator of release 0.4.0 or later" : "";
 }
 

@@ -57,7 +57,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   if (as_json) {
     VCP_TRY(print(ended.text + "\n"));
   } else if (task.result) {
-    std::cerr << log.next(shown_log(task)) << std::flush;
+    std::cerr << log.next(shown_log(task), task.result->log_cut.offset) << std::flush;
     if (is_completed(task) || reason == "exit_code") {
       if (const auto written = write_output(session, task); !written) {
         return fail(written.error().code, written.error().message + "; `vcp tasks output " +
@@ -74,7 +74,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   }
   if (is_completed(task)) return Exit::success;
   std::cerr << "vcp: task " << task.task_id << ' ' << outcome_of(task)
-            << advice_for(reason, task.failure.detail, task.result ? shown_log(task) : "",
+            << advice_for(task.failure, task.result ? shown_log(task) : "",
                           shows_checkpoints(ended.text));
   if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";

@@ -57,12 +57,6 @@ std::string with_gaps_shown(const KeptLog& log, bool truncated) {
   return shown.append(kEndIsMissing).append("\n");
 }
 
-/// Returns the offset of the line that stands for a log's omitted middle, or 0 if there is none.
-std::size_t find_cut_line(std::string_view log) {
-  const std::size_t words = log.find(" bytes omitted ...]");
-  return words == std::string_view::npos ? 0 : log.rfind('\n', words) + 1;
-}
-
 /// Prints the log of an unfinished task's saved work. Unlike the stream, it keeps its newest lines.
 Result<Exit> print_saved_log(Session& session, const std::string& id) {
   VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(id)));
@@ -147,10 +141,10 @@ Result<> TaskLog::read_event(std::string_view data) {
 
 PrintedLog::PrintedLog(int descriptor) : is_terminal_(isatty(descriptor) != 0) {}
 
-std::string PrintedLog::next(std::string_view log) {
+std::string PrintedLog::next(std::string_view log, std::size_t cut_at) {
   if (!log.starts_with(printed_)) {
     // With checkpoints, more of a long log is streamed than the result keeps of its start.
-    const std::size_t cut = find_cut_line(log);
+    const std::size_t cut = cut_at == 0 ? 0 : log.find('\n', cut_at - 1) + 1;  // the marker line
     if (cut > 0 && printed_.starts_with(log.substr(0, cut - 1))) {
       const std::string line_end = printed_.ends_with('\n') ? "" : "\n";
       printed_ = log.substr(0, cut);
@@ -188,7 +182,7 @@ Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
 
   Result<Exit> shown = Exit::success;
   const auto show = [&](const std::string& text) -> Result<> {
-    shown = print(printed.next(text));
+    shown = print(printed.next(text, log.cut_at()));
     return shown ? Result<>() : std::unexpected(shown.error());
   };
   wait_when_unreachable(session, "vcp keeps following the log");

@@ -8,7 +8,7 @@
 
 #include "api/responses.hpp"
 #include "api/session.hpp"
-#include "commands/command.hpp"
+#include "base/exit.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/result.hpp"
 
@@ -38,6 +38,7 @@ class TaskLog {
   [[nodiscard]] Result<bool> follow(std::chrono::seconds at_most, const Show& show);
 
   [[nodiscard]] bool was_cancelled() const { return was_cancelled_; }
+  [[nodiscard]] std::size_t cut_at() const { return log_.cut_at; }
 
  private:
   [[nodiscard]] Result<> read_event(std::string_view data);
@@ -58,7 +59,8 @@ class PrintedLog {
   explicit PrintedLog(int descriptor);
 
   /// Returns the unprinted part of `log`. Warns on standard error if the log has restarted.
-  [[nodiscard]] std::string next(std::string_view log);
+  /// `cut_at` is the offset at which its middle is omitted, or 0.
+  [[nodiscard]] std::string next(std::string_view log, std::size_t cut_at = 0);
 
  private:
   [[nodiscard]] std::string take_rest(std::string_view log);

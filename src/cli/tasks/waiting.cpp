@@ -83,8 +83,8 @@ void show_reason(Session& session, const TaskInfo& task, Progress& progress,
 }
 
 /// Prints the new complete lines of a log above the progress line.
-void show_lines(PrintedLog& printed, std::string_view log) {
-  const std::string more = printed.next(log.substr(0, log.rfind('\n') + 1));
+void show_lines(PrintedLog& printed, std::string_view log, std::size_t cut_at) {
+  const std::string more = printed.next(log.substr(0, log.rfind('\n') + 1), cut_at);
   if (more.empty()) return;
   clear_line();
   std::cerr << more << std::flush;
@@ -128,11 +128,10 @@ Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLo
   while (true) {
     seconds wait = progress.visible() ? kInteractiveWait : kUnattendedWait;
     if (follows) {
-      const auto followed =
-          log.follow(kInteractiveWait, [printed](const std::string& text) -> Result<> {
-            show_lines(*printed, text);
-            return {};
-          });
+      const auto followed = log.follow(kInteractiveWait, [&](const std::string& text) -> Result<> {
+        show_lines(*printed, text, log.cut_at());
+        return {};
+      });
       if (followed) wait = seconds(0);
       // Older servers cannot stream a log before the task has ended.
       if (!followed) follows = client::is_transient(followed.error().code);

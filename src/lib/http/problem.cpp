@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "vcp/base/cause.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
 
@@ -100,7 +101,12 @@ std::string render(unsigned status, std::string_view error, const Error& what,
       .member("status", status)
       .member("detail", message);
   if (!instance.empty()) writer.member("instance", cut(instance, kMaxInstanceBytes));
-  if (!what.fields.empty()) write_fields(writer, what.fields, out);
+  const std::vector<FieldError> fields = without_cause(what).fields;
+  if (!fields.empty()) write_fields(writer, fields, out);
+  if (const auto cause = cause_of(what); cause && *cause < Cause::database) {
+    writer.member("cause", to_string(*cause));
+    if (cause == Cause::scratch_over_limit) writer.key("limit").raw(cause_argument(what));
+  }
   writer.member("error", error).member("message", message).end_object();
   return out;
 }

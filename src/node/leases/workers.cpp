@@ -6,8 +6,8 @@
 
 #include <exception>
 
-#include "vcp/base/full_stack.hpp"
 #include "vcp/base/system/threads.hpp"
+#include "vcp/base/text/released_words.hpp"
 
 namespace vcp::node {
 
@@ -48,7 +48,8 @@ Report attempt(const Execute& execute, const Job& job) {
 
 /// Returns the status, unless the run was cancelled or may have failed through its program's fault.
 std::optional<RunStatus> sign_of_health(const Report& report) {
-  if (report.status == RunStatus::cancelled || is_full_stack(report.status, report.detail)) {
+  if (report.status == RunStatus::cancelled ||
+      has_cause(report.status, report.detail, FailureCause::native_stack_full)) {
     return std::nullopt;
   }
   return report.status;

@@ -6,23 +6,19 @@
 #include <utility>
 
 #include "records/spec_size.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/scheduler/predecessors.hpp"
 
 namespace vcp::scheduler {
-namespace {
-
-/// Stored tasks are recognized by this suffix of their detail, so it must not change.
-constexpr std::string_view kStoppedByPredecessor = ", which it was to come after";
-
-}  // namespace
 
 std::string stopped_by_predecessor(std::string cause) {
-  cause += kStoppedByPredecessor;
+  cause += kPredecessorDetail;
   return cause;
 }
 
 bool was_stopped_by_predecessor(const Task& task) {
-  return task.status == TaskStatus::cancelled && task.detail.ends_with(kStoppedByPredecessor);
+  return task.status == TaskStatus::cancelled &&
+         has_cause(RunStatus::cancelled, task.detail, FailureCause::predecessor_incomplete);
 }
 
 void Dependencies::start() {

@@ -12,7 +12,7 @@
 #include "rules/quorum.hpp"
 #include "rules/votes.hpp"
 #include "vcp/base/check.hpp"
-#include "vcp/base/full_stack.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/model/history.hpp"
 
 namespace vcp::scheduler {
@@ -222,7 +222,8 @@ NextStep Verifier::take(TaskEntry& entry, const step::Finish&) {
   VCP_CHECK(task.accepted(0) != nullptr);
   // The program has turned out not to be the cause of earlier timeouts and full stacks.
   for (const Attempt& attempt : task.failures) {
-    const bool full_stack = is_full_stack(attempt.outcome, attempt.detail);
+    const bool full_stack =
+        has_cause(attempt.outcome, attempt.detail, FailureCause::native_stack_full);
     if (full_stack) parts_.nodes.note_error(attempt.node);
     if (full_stack || attempt.outcome == RunStatus::timeout)
       parts_.nodes.note_failure(attempt.node);

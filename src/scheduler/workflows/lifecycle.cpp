@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "stretches/progress.hpp"
-#include "vcp/base/full_stack.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/model/history.hpp"
 #include "verification/rules/claims.hpp"
 #include "verification/rules/quorum.hpp"
@@ -150,7 +150,8 @@ void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus out
   parts_.leases.note_end(entry, lease, outcome, detail);
   Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
   // A full stack may be the program's fault, so it counts only if the task completes.
-  if (!is_deterministic(attempt.outcome) && !is_full_stack(attempt.outcome, attempt.detail) &&
+  if (!is_deterministic(attempt.outcome) &&
+      !has_cause(attempt.outcome, attempt.detail, FailureCause::native_stack_full) &&
       !may_be_due_to_state(*entry.record, outcome)) {
     parts_.nodes.note_error(attempt.node);
     // The time limit may be too short for any node, so a timeout counts only if the task completes.

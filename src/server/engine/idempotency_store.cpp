@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "records/keys.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
@@ -21,7 +22,8 @@ Result<std::optional<OriginalResponse>> IdempotencyStore::find(
     const IdempotencyKey& idempotency_key, Time now) const {
   const std::string key = idempotency_key.name();
   if (const auto fresh = fresh_.find(key); fresh != fresh_.end() && !gate_.passed(fresh->second)) {
-    return fail(Code::conflict, "a request with this Idempotency-Key is still in progress");
+    return fail(Code::conflict, Cause::request_in_progress,
+                "a request with this Idempotency-Key is still in progress");
   }
   const auto read = [&](const std::string& name) -> Result<std::optional<IdempotencyRecord>> {
     VCP_TRY_ASSIGN(const auto stored, backend_.get(Table::idempotency, name));

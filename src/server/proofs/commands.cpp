@@ -3,6 +3,7 @@
 
 #include "engine/transaction.hpp"
 #include "records/keys.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -28,15 +29,16 @@ void put_circuit(Transaction& transaction, Circuit circuit) {
 
 Result<> check_manifest(const Circuit& circuit, const wasm2r1cs::ProvedFunction& function) {
   if (function.public_signals() != circuit.public_signals) {
-    return fail(Code::invalid, "the manifest belongs to another circuit: its proofs have " +
-                                   std::to_string(function.public_signals()) +
-                                   " public signals, but the key is for " +
-                                   std::to_string(circuit.public_signals));
+    return fail(Code::invalid, Cause::circuit_mismatch,
+                "the manifest belongs to another circuit: its proofs have " +
+                    std::to_string(function.public_signals()) +
+                    " public signals, but the key is for " +
+                    std::to_string(circuit.public_signals));
   }
   if (circuit.witness_generator &&
       circuit.witness_generator->digest != function.witness_generator) {
     return fail(
-        Code::invalid,
+        Code::invalid, Cause::circuit_mismatch,
         "the manifest belongs to another circuit: it was made with a different witness generator");
   }
   return {};

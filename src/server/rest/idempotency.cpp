@@ -5,6 +5,7 @@
 
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "vcp/base/cause.hpp"
 
 namespace vcp::rest {
 
@@ -44,7 +45,10 @@ Result<std::optional<IdempotencyKey>> idempotency_key_of(const Request& request)
 }
 
 Result<InFlightKeys::Hold> InFlightKeys::hold(const server::IdempotencyKey& idempotency_key) {
-  return hold(idempotency_key.name(), "a request with this Idempotency-Key is still in progress");
+  auto held = hold(idempotency_key.name(), {});
+  if (held) return held;
+  return fail(Code::conflict, Cause::request_in_progress,
+              "a request with this Idempotency-Key is still in progress");
 }
 
 Result<InFlightKeys::Hold> InFlightKeys::hold(std::string key, std::string message) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/command.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/try.hpp"
 
@@ -70,8 +71,9 @@ Result<WorkId> expand_id(const Views& views, std::string_view text, const IdScop
     if (scope.tasks && scope.sets) kind += " or set";
     return not_found(scope.older_than ? kind + " that is older than the task's set" : kind);
   }
-  return fail(Code::not_found, "several ids begin with " + std::string(text) + ", such as " +
-                                   ids[0].to_string() + " and " + ids[1].to_string());
+  return fail(Code::not_found, Cause::ambiguous_id,
+              "several ids begin with " + std::string(text) + ", such as " + ids[0].to_string() +
+                  " and " + ids[1].to_string());
 }
 
 }  // namespace vcp::server

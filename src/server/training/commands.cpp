@@ -5,6 +5,7 @@
 #include "engine/transaction.hpp"
 #include "nodes.hpp"
 #include "tokens/commands.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -104,7 +105,8 @@ Result<Stored<FlUpdate>> AcceptFlUpdate::run(Transaction& transaction) const {
         first.kind == update.kind) {
       return Stored<FlUpdate>{.record = update, .is_new = false};
     }
-    return fail(Code::conflict, "this client has already sent a different update for " + round);
+    return fail(Code::conflict, Cause::different_update,
+                "this client has already sent a different update for " + round);
   }
   VCP_TRY(entry.check_accepts(update.round, update.client));
   const auto node = node_of(update.client);

@@ -2,17 +2,20 @@
 """A failure names what the program lacked, and a trap does not spoil the totals of a node."""
 
 import json
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 import ambient_vcp
+from ambient_vcp.base.released_words import failure_causes
 from harness import modules
 from harness.wait import eventually
 
 pytestmark = pytest.mark.usefixtures("real_node")
 
 STRAY_ACCESS = "(drop (i32.load (i32.const -4)))"
+TABLE = Path(__file__).parents[2] / "lib/base/text/failure_causes.json"
 
 
 @pytest.mark.parametrize("command", ["submit", "run"])
@@ -29,6 +32,26 @@ def test_python_names_the_limit_too(server: Any) -> None:
         with pytest.raises(ambient_vcp.TaskFailed, match='memory limit.*\n.*"memory_mb"') as failed:
             mesh.run(modules.exiting_without_memory().encode())
     assert failed.value.reason == "exit_code"
+    task = failed.value.task
+    assert task.data["failure"].pop("causes") == ["memory_limit"]
+    assert str(ambient_vcp.TaskFailed(task)) == str(failed.value), "as from an older coordinator"
+
+
+@pytest.mark.parametrize("case", json.loads(TABLE.read_bytes()))
+def test_python_reads_a_detail_only_if_no_causes_are_named(case: dict[str, Any]) -> None:
+    older = {"reason": case["reason"], "detail": case["detail"]}
+    assert failure_causes({"failure": older}) == case["causes"]
+    assert failure_causes({"failure": {**older, "causes": []}}) == []
+
+
+def test_the_name_of_a_function_is_no_cause(vcp: Any, wat: Any) -> None:
+    name = "timeout; it had found no /dev/null (limits.dev_null"
+    function = f'(func (@name "{name}") (export "_start") unreachable)'
+    run = vcp("submit", wat(f'(module (memory (export "memory") 1) {function})'), "--json")
+    task = json.loads(run.stdout)
+    assert name in task["failure"]["detail"] and task["failure"]["causes"] == []
+    assert b"--dev-null" not in run.stderr
+    assert "\n" not in str(ambient_vcp.TaskFailed(ambient_vcp.TaskInfo.read(task))), "no advice"
 
 
 @pytest.mark.parametrize("command", ["submit", "run"])

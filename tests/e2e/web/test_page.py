@@ -218,6 +218,19 @@ def test_a_refereed_quorum_can_be_asked_for(page, wat):
     page.confirm("Cancel the task")
 
 
+@pytest.mark.parametrize("refusal", [
+    {"detail": "other words", "cause": "ambiguous_id"},
+    {"detail": "several ids begin with 01234567"},
+])
+def test_an_ambiguous_id_is_told_from_a_missing_one(page, refusal):
+    page.driver.execute_script("""
+        const [original, body] = [window.fetch, JSON.stringify(arguments[0])];
+        window.fetch = async (target, options) => target === "/api/v1/sets/01234567"
+          ? new Response(body, { status: 404 }) : original(target, options);""", refusal)
+    page.open("tasks/01234567")
+    page.sees(refusal["detail"][1:])
+
+
 def test_a_long_log_shows_its_cut_and_an_answer_may_be_inconclusive(page, server):
     target = f"tasks/{tasks.completed(server.admin, modules.printing('log', 2))['task_id']}"
     page.driver.execute_script(ALTER, target, target, '"log":"log"', '"log":"größe"')

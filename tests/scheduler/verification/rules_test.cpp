@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "scheduler/mesh.hpp"
-#include "vcp/base/full_stack.hpp"
+#include "vcp/base/text/released_words.hpp"
 
 namespace vcp::scheduler {
 namespace {

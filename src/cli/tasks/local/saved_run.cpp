@@ -13,6 +13,7 @@
 #include "base/signal_callback.hpp"
 #include "saved_state.hpp"
 #include "vcp/base/kept_log.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {
@@ -103,8 +104,7 @@ Result<wasm::Outcome> run_stretches(SavedRun& run, wasm::Stretch& stretch, const
         run.stretch_gas ? deadline : std::min(deadline, now + kLocalStretch);
     wasm::Outcome outcome = execute_until(run, stretch, due, hold);
     // The sandbox blames the machine, because a node is only ever given the right state.
-    if (outcome.status == RunStatus::node_error &&
-        outcome.detail.starts_with("cannot continue from the state: it ")) {
+    if (has_cause(outcome.status, outcome.detail, FailureCause::unusable_state)) {
       return fail(Code::invalid, saved.path().string() + ": " + outcome.detail);
     }
     if (outcome.state) {

@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
+#include "vcp/base/cause.hpp"
+
 namespace vcp::store {
 namespace {
-
-constexpr std::string_view kDatabasePrefix = "the database: ";
 
 struct ErrorClass {
   std::string_view sqlstate;  ///< a full code, or a two-character class
@@ -47,7 +47,7 @@ std::string on_one_line(std::string_view message) {
 }  // namespace
 
 std::unexpected<Error> database_error(std::string_view message, std::string_view sqlstate) {
-  std::string text = std::string(kDatabasePrefix) + on_one_line(message);
+  std::string text = "the database: " + on_one_line(message);
   if (!sqlstate.empty()) {
     text += " (SQLSTATE " + std::string(sqlstate);
     const auto* const known = std::ranges::find_if(
@@ -55,11 +55,13 @@ std::unexpected<Error> database_error(std::string_view message, std::string_view
     if (known != kErrorClasses.end()) text += "; " + std::string(known->advice);
     text += ')';
   }
-  return fail(is_out_of_space(message, sqlstate) ? Code::no_space : Code::unavailable,
-              std::move(text));
+  return std::unexpected(
+      Error{.code = is_out_of_space(message, sqlstate) ? Code::no_space : Code::unavailable,
+            .message = std::move(text),
+            .fields = {cause_entry(Cause::database, std::string(sqlstate))}});
 }
 
-bool is_database_error(const Error& error) { return error.message.starts_with(kDatabasePrefix); }
+bool is_database_error(const Error& error) { return cause_of(error) == Cause::database; }
 
 Error for_clients(Error error) {
   constexpr std::string_view kBegin = "connection to server ";

@@ -59,7 +59,8 @@ std::string describe_limits(std::initializer_list<Resource> resources) {
 }
 
 std::string with_limit_hint(std::string message) {
-  if (message.contains("(ulimit -")) return message;
+  const auto is_named = [&](const ResourceName& name) { return message.contains(name.settings); };
+  if (std::ranges::any_of(kResourceNames, is_named)) return message;
   const auto quotes = [&message](int error) {
     return message.contains(std::generic_category().message(error));
   };

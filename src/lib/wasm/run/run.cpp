@@ -7,7 +7,7 @@
 
 #include "rewrite/stack_pointer.hpp"
 #include "trap.hpp"
-#include "vcp/base/full_stack.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "wasm_stack.hpp"
 
 namespace vcp::wasm {

@@ -50,7 +50,8 @@ std::string describe(const wasm_trap_t& trap, const OffsetMap& offsets, const Se
   constexpr std::size_t kUnknown = SIZE_MAX;
   const FramePtr frame(wasm_trap_origin(&trap));
   const std::size_t offset = frame == nullptr ? kUnknown : wasm_frame_module_offset(frame.get());
-  if (offset == kUnknown) return text;
+  // The program chooses its functions' names, so one must not end the detail. See failure_causes.
+  if (offset == kUnknown) return text.ends_with(')') ? text + " at an unknown byte" : text;
   const OffsetMap& map = is_in_copy(*frame, copy) ? copy->offsets : offsets;
   return text + fmt::format(" at byte {}", map.original_of(offset));
 }

@@ -7,6 +7,7 @@
 
 #include "content/routes/content.hpp"
 #include "engine/local_content.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -20,10 +21,12 @@ void check_plain_limits(protocol::Fields& fields, const model::TaskSpec& spec) {
   if (spec.requirements.max_execution_time_sec > model::kMaxPlainSeconds) {
     fields.errors().add(json::pointer(fields.pointer("requirements"), "max_execution_time_sec"),
                         "more than 3600 seconds needs checkpoints, which allow up to 30 days");
+    fields.errors().add_cause(cause_entry(Cause::needs_checkpoints));
   }
   if (spec.limits.gas > model::kNoGasLimit) {
     fields.errors().add(json::pointer(fields.pointer("limits"), "gas"),
                         "more than 10^15 needs checkpoints");
+    fields.errors().add_cause(cause_entry(Cause::needs_checkpoints));
   }
 }
 

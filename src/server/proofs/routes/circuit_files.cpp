@@ -9,6 +9,7 @@
 #include "rest/catalogs.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/responses.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/circom/witness.hpp"
 #include "vcp/wasm2r1cs/call.hpp"
@@ -47,7 +48,7 @@ Result<zk::Prover> open_prover(ProofState& api, const Digest& proving_key) {
 Result<> check_fit(const std::string& witness_generator, const zk::Prover& prover) {
   const auto values = circom::witness_values(witness_generator);
   if (!values || *values == prover.witness_values()) return {};
-  return fail(Code::invalid,
+  return fail(Code::invalid, Cause::circuit_mismatch,
               "the witness generator belongs to another circuit, or to another version of this "
               "one: its witnesses have " +
                   std::to_string(*values) + " values, but the proving key needs " +

@@ -20,6 +20,12 @@ Schema problem_schema() {
       .optional("instance", Schema::string().help("The path of the request."))
       .optional("errors", Schema::array(field).help("Every invalid field."))
       .required("error", Schema::string().help("A machine-readable code.").example(R"("invalid")"))
+      .optional("cause",
+                Schema::string().help(
+                    "Tells some errors with the same code apart: `ambiguous_id`, "
+                    "`request_in_progress`, `needs_checkpoints`, `scratch_over_limit`, "
+                    "`circuit_mismatch`, `job_paused` or `different_update`. More may be added."))
+      .optional("limit", Schema::integer().help("With `scratch_over_limit`: the limit in bytes."))
       .required("message", Schema::string().help("The same as `detail`, for older clients."))
       .optional("open_round",
                 Schema::integer().or_null().help(

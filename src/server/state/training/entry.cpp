@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "metrics.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::server {
@@ -67,7 +68,9 @@ Result<> FlJobEntry::check_accepts(std::uint64_t round) const {
   if (!job->model(round)) {
     return fail(Code::conflict, "the model of " + name + " is no longer kept");
   }
-  if (job->state == FlState::paused) return fail(Code::conflict, "the job is paused");
+  if (job->state == FlState::paused) {
+    return fail(Code::conflict, Cause::job_paused, "the job is paused");
+  }
   if (job->terms.accepts_stale_updates()) {
     // Updates that arrive while a buffer is being aggregated go into the next buffer.
     if (accepted < 2 * job->terms.target()) return {};

@@ -9,6 +9,7 @@
 
 #include "nodes/node_protocol.hpp"
 #include "tasks/member_path.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/scratch.hpp"
 
@@ -222,7 +223,12 @@ Result<> check_scratch(const State& api, const wasm::ModuleInfo* info,
                                    : "only WASI programs can write files";
   if (problem.empty() && spec.files) problem = wasm::scratch_input_problem(spec.files->list);
   if (problem.empty()) return {};
-  return fail_field("/limits/scratch_bytes", std::move(problem));
+  auto refusal = fail_field("/limits/scratch_bytes", std::move(problem));
+  if (is_command && spec.limits.scratch_bytes > api.limits.scratch_bytes) {
+    refusal.error().fields.push_back(
+        cause_entry(Cause::scratch_over_limit, std::to_string(api.limits.scratch_bytes)));
+  }
+  return refusal;
 }
 
 }  // namespace vcp::rest

@@ -13,6 +13,7 @@
 #include "rest/state.hpp"
 #include "submission.hpp"
 #include "tasks/short_ids.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -63,7 +64,11 @@ Result<model::WorkId> expand_member(State& api, const std::string& text,
                                     const server::IdScope& scope, std::string pointer) {
   Result<model::WorkId> id = server::expand_id(api.views, text, scope);
   if (id || id.error().code != Code::not_found) return id;
-  return fail_field(std::move(pointer), id.error().message);
+  auto refusal = fail_field(std::move(pointer), id.error().message);
+  if (const auto cause = cause_of(id.error())) {
+    refusal.error().fields.push_back(cause_entry(*cause));
+  }
+  return refusal;
 }
 
 /// Expands the short ids in `set_id`, `after` and `from`.
@@ -160,7 +165,7 @@ Async<Result<SubmitTask>> prepare(State& api, const http::Principal& who, Submis
   if (submission.wasm_module) {
     auto stored = co_await store_module(api, who.owner, std::move(*submission.wasm_module));
     if (!stored) {
-      Error error = stored.error();
+      Error error = without_cause(stored.error());
       if (error.fields.empty()) error.fields = {{"/wasm_module", error.message}};
       if (error.code == Code::malformed) error.code = Code::invalid;
       co_return std::unexpected(std::move(error));

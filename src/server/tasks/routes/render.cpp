@@ -8,6 +8,7 @@
 #include "rest/openapi/member_schemas.hpp"
 #include "tasks/retries.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/model/replication.hpp"
 
 namespace vcp::rest {
@@ -153,6 +154,14 @@ template <class Visitor>
 void describe(Visitor& visit, const FailureResponse& r) {
   visit(*r.task->reason, {.name = "reason", .schema = "FailureReason"});
   visit(r.task->detail, {.name = "detail"});
+  std::vector<std::string> causes;
+  for (const FailureCause cause : failure_causes(*r.task->reason, r.task->detail)) {
+    causes.emplace_back(to_string(cause));
+  }
+  visit(causes, {.name = "causes",
+                 .help = "What led to `reason`, if known: `memory_limit`, `scratch_limit`, "
+                         "`no_dev_null`, `native_stack_full`, `unusable_state`, "
+                         "`unsatisfied_circuit` or `predecessor_incomplete`. More may be added."});
   visit(r.task->failures, {.name = "attempts",
                            .help = "The leases that ended without a usable result.",
                            .schema = "TaskAttempt"});

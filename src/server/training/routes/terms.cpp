@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "training/secure/charter.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/model/protocol/member_reader.hpp"
 
 namespace vcp::rest {
@@ -38,6 +39,8 @@ void check_trainer(Fields& fields, const server::FlTrainer& trainer, const Limit
   std::string problem = limits.scratch_problem(trainer.limits.scratch_bytes);
   if (problem.empty()) return;
   fields.errors().add(fields.pointer("client") + "/limits/scratch_bytes", std::move(problem));
+  fields.errors().add_cause(
+      cause_entry(Cause::scratch_over_limit, std::to_string(limits.scratch_bytes)));
 }
 
 void check_config(Fields& fields, const FlTerms& terms) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "vcp/base/cause.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::store {
@@ -38,7 +39,8 @@ Result<> create(Connection& connection) {
       if (done.error().code == Code::no_space) return std::unexpected(done.error());
       std::string message = "cannot create the tables: " + done.error().message;
       // The role may not create tables in the first schema, or there is no schema.
-      if (message.contains("SQLSTATE 42501") || message.contains("SQLSTATE 3F000")) {
+      const std::string_view sqlstate = cause_argument(done.error());
+      if (sqlstate == "42501" || sqlstate == "3F000") {
         message += " (the role needs its own schema, first in its search_path)";
       }
       return fail(Code::forbidden, std::move(message));
