@@ -126,8 +126,8 @@ def new_options(command: Command, described: dict[Option, str]) -> list[str]:
     parts = [options_table(option for option in own if option not in grouped)]
     for heading, options in groupby(grouped, lambda option: option.heading):
         parts += [f"**{heading}**", options_table(options)]
-    return parts + [f"It also takes {', '.join(names)} (see {place})."
-                    for place, names in shared.items()]
+    references = "; ".join(f"{', '.join(names)} (see {place})" for place, names in shared.items())
+    return [*parts, references and f"It also takes {references}."]
 
 
 def command_section(command: Command, described: dict[Option, str]) -> list[str]:

@@ -82,7 +82,7 @@ struct TaskInfo {
   std::optional<TaskResultInfo> result;
   TaskFailure failure;
   bool unsafe_development_key = false;
-  TaskCheckpoints checkpoints;
+  std::optional<TaskCheckpoints> checkpoints;
   void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
     "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
     retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",

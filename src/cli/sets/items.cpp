@@ -35,7 +35,7 @@ TaskInfo task_of_item(const TaskInfo& task, const ItemBatch& batch, std::uint64_
 std::string why_no_result(const TaskInfo& task) {
   const std::string words = last_log_line(task);
   return outcome_of(task) + (words.empty() ? "" : ": " + words) +
-         advice_for(task.failure, words, task.checkpoints.count > 0);
+         advice_for(task.failure, words, task.checkpoints.has_value());
 }
 
 class ItemReader {

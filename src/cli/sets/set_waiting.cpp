@@ -81,7 +81,7 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
               << terminal::strip_controls(outcome);
     const std::string words = fetch_last_line(session, task.task_id);
     if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
-    std::cerr << advice_for(task.failure, words, task.checkpoints.count > 0) << '\n';
+    std::cerr << advice_for(task.failure, words, task.checkpoints.has_value()) << '\n';
     return {};
   };
   const Result<> printed = for_each_task(session, id, status, name);

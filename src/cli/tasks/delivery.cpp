@@ -13,7 +13,6 @@
 #include "run_segments.hpp"
 #include "task_log.hpp"
 #include "tasks/results/result_files.hpp"
-#include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "waiting.hpp"
 
@@ -36,13 +35,6 @@ Result<> write_results(Session& session, const TaskInfo& task, ResultFolder& fol
   VCP_TRY(fetch_files(session, task, folder));
   if (may_have_lost_files(session, task)) print_warning(kNoFilesKept);
   return folder.finish(completed ? EarlierResults::remove : EarlierResults::keep);
-}
-
-/// Returns whether the task has checkpoints, even if it has not reached the first.
-bool shows_checkpoints(const std::string& task) {
-  json::Document document;
-  const auto object = document.parse(task);
-  return object && object->find("checkpoints");
 }
 
 }  // namespace
@@ -75,7 +67,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   if (is_completed(task)) return Exit::success;
   std::cerr << "vcp: task " << task.task_id << ' ' << outcome_of(task)
             << advice_for(task.failure, task.result ? shown_log(task) : "",
-                          shows_checkpoints(ended.text));
+                          task.checkpoints.has_value());
   if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }

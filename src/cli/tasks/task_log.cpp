@@ -60,7 +60,7 @@ std::string with_gaps_shown(const KeptLog& log, bool truncated) {
 /// Prints the log of an unfinished task's saved work. Unlike the stream, it keeps its newest lines.
 Result<Exit> print_saved_log(Session& session, const std::string& id) {
   VCP_TRY_ASSIGN(const auto task, fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(id)));
-  const TaskCheckpoints& saved = task.checkpoints;
+  const TaskCheckpoints saved = task.checkpoints.value_or(TaskCheckpoints());
   if (saved.count == 0 || has_ended(task)) {
     return fail(Code::conflict, "the task has not ended; --follow shows its log as it grows");
   }
@@ -78,7 +78,7 @@ std::string shown_log(const TaskInfo& task) {
 
 bool has_saved_work(Session& session, const std::string& task) {
   const auto found = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
-  return found && found->checkpoints.count > 0;
+  return found && found->checkpoints && found->checkpoints->count > 0;
 }
 
 std::string last_log_line(const TaskInfo& task) {

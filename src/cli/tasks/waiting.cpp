@@ -45,7 +45,7 @@ std::string stage_of(const TaskInfo& task) {
 
 /// Says how much of a task's work would survive the loss of its node, or returns "" if none would.
 std::string saved_work_of(const TaskInfo& task) {
-  const TaskCheckpoints& saved = task.checkpoints;
+  const TaskCheckpoints saved = task.checkpoints.value_or(TaskCheckpoints());
   if (saved.count == 0) return {};
   const auto time = std::chrono::duration<double>(saved.time_used_sec);
   return "checkpoint " + std::to_string(saved.count) + " is saved, after " +
