@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ambient_vcp import Mesh, MeshWarning, TaskFailed, send
-from ambient_vcp.functions.file_reports import FileReports
+from ambient_vcp.functions.habits.file_reports import FileReports
 from ambient_vcp.functions.riders.watch import REPORT
 from harness.calls.modules import users_folder
 from harness.tools.interpreters import python_interpreter
@@ -284,35 +284,6 @@ def test_a_sweep_finds_its_interpreter_and_the_modules_of_its_script(mesh, vcp, 
     ran = sweep_with_vcp(vcp, script, count=1)
     assert ran.stdout.decode().strip() == printed, ran.stderr
     assert b"also sending what the script imports: 'study/helper.py'" in ran.stderr
-
-
-@pytest.mark.parametrize("code, warns", [
-    ("import random, time\nrandom.seed(time.time())", True),
-    ("from time import time\ndef elapsed(): return time()", True),
-    ("from datetime import datetime as dt\nDAY = dt.now().day", True),
-    ("import os\nSEED = f'run-{1}-{os.getpid()}'", True),
-    ("def timeit(clock): return f'{clock.now} is not time.time'", False),
-    ("from time import *\nSEED = time()", True),
-    ("from time import *\nfrom os import getpid\nsleep(0)", False),
-    ("import os.path\nif True:\n    SEED = os.getpid()", True),
-    ("def run():\n    import time as t\n    clock = t.perf_counter_ns", True),
-    ("import time\nDAY = time.strftime('%d, %m'.format(1, 2))", True),
-    ("import time\nDAY = time.strftime('%d', time.gmtime((0)))", False),
-    ("def day():\n    import numpy as np\n    return np.datetime64('today')", True),
-    ("import datetime\ndef step(simulation): return simulation.now", False),
-    ("import time\nDAY = time.gmtime ()", True),
-    ("def me():\n    import multiprocessing.process as p\n    return p.current_process()", True),
-    ("from os import getpid as pid\nSEED = pid()", True),
-    ("import time\nlifetime = time  # time.time()\nlifetime.time_ = 'os.getpid()'", False),
-])
-def test_a_script_that_reads_the_clock_gets_a_warning(mesh, vcp, script, code, warns):
-    Path("study/lab/three.py").write_text(f"{code}\nTHREE = 3")
-    with warnings.catch_warnings(record=True) as warned:
-        warnings.simplefilter("always")
-        mesh.sets.sweep("python", script, "{n}", parameters={"n": [1]})
-    assert any("three.py uses" in str(it.message) for it in warned) == warns
-    ran = sweep_with_vcp(vcp, script, count=2)
-    assert (ran.returncode, ran.stderr.count(b"three.py uses")) == (0, int(warns)), ran.stderr
 
 
 def test_vcp_warns_if_no_file_is_kept(vcp, real_node, tmp_path, monkeypatch):

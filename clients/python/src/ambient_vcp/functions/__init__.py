@@ -32,7 +32,7 @@ from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
 from .definition import Call, Definition
 from .environment import Environment, Environments
-from .file_reports import FileReports
+from .habits.file_reports import FileReports
 from .layer import Terms
 
 # Matches the last log line if serialization changed the result. The log is untrusted.

@@ -19,14 +19,14 @@ from ..interpreter import DEFAULT_VERSION, LINKED_MODULES, MODULES_WITH_SCIPY
 from ..tasks.answers import NEWER_SYNTAX
 from ..tasks.uploads.content import Content
 from .certain_imports import certain_imports
-from .habits import SKLEARN_CALL, Habits
+from .habits.random_generators import SentGenerators
+from .habits.references import SKLEARN_CALL, Habits
+from .habits.settings import lost_settings
 from .layer import Context, Layer, Terms, Unsendable, describe
 from .origins import Origin, Origins, top_level
-from .random_generators import SentGenerators
 from .results import decode_result
 from .sender import Sender
 from .sent_paths import contents_of
-from .settings import lost_settings
 
 SHARED_BYTES = 4096  # Larger keyword arguments are stored once, in a file.
 PROJECT = re.compile(r"\w+(-[A-Za-z]\w*)*")  # the start of a requirement or of a wheel's name

@@ -25,7 +25,7 @@ from ..packages.resolver import WITH_PANDAS
 from ..tasks.submission import Program
 from ..tasks.work import Work
 from .delivery import Delivery
-from .random_generators import SentGenerators
+from .habits.random_generators import SentGenerators
 
 DOWNLOADS = 8  # calls whose files are fetched at the same time
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from ..calls.encoding import PLAIN, Encoder, Node, expand
 from ..calls.rebuilding import STAGES
-from .habits import Habits
+from .habits.references import Habits
 from .origins import Origin, Origins, top_level
 
 

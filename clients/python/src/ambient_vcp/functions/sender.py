@@ -14,7 +14,7 @@ from typing import Any
 
 from ..calls.encoding import PLAIN, type_name
 from . import sending_classes, sending_functions, sending_science
-from .habits import ENVIRONMENT, GLOBS, dotted_name, is_notable
+from .habits.references import ENVIRONMENT, GLOBS, dotted_name, is_notable
 from .layer import Layer
 from .origins import Origin, is_ours, top_level
 from .reducing import Result, has_own_recipe, reduced

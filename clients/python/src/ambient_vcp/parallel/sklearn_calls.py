@@ -7,7 +7,7 @@ import copy
 from typing import Any
 
 from ..calls.encoding import type_name
-from ..functions.habits import SKLEARN_CALL
+from ..functions.habits.references import SKLEARN_CALL
 from ..functions.origins import THIS_PACKAGE, Origins, top_level
 from ..functions.reducing import Result
 from ..functions.riders import batch

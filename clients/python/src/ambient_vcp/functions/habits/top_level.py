@@ -13,8 +13,8 @@ import sys
 import tokenize
 from dataclasses import dataclass, field
 
-from ..base.mentions import Mention, mentions_in
-from .origins import THIS_PACKAGE, Origin, Origins, top_level
+from ...base.mentions import Mention, mentions_in
+from ..origins import THIS_PACKAGE, Origin, Origins, top_level
 
 MAX_MODULES = 200  # An editable installation can be a large package.
 MAIN_TESTS = ("__name__ == '__main__'", "'__main__' == __name__")

@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterator
 from itertools import islice
 
-from ..base.errors import warn_of_difference
-from .habits import lost_variables
-from .riders.watch import REPORT, REPORTED
+from ...base.errors import warn_of_difference
+from ..riders.watch import REPORT, REPORTED
+from .references import lost_variables
 
 MAX_WILDCARDS = 3  # A pattern with more could search the whole disk.
 MAX_FOLDERS = 2000  # that ** stands for

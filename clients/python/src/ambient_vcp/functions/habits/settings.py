@@ -13,9 +13,9 @@ import sys
 from collections.abc import Collection, Iterator
 from importlib import metadata
 
-from ..interpreter import LINKED_MODULES
-from .habits import ENVIRONMENT, Habits
-from .origins import top_level
+from ...interpreter import LINKED_MODULES
+from ..origins import top_level
+from .references import ENVIRONMENT, Habits
 from .top_level import Change, changes_of
 
 # The settings that matter only to some users of their module, with the names that those use.

@@ -14,10 +14,10 @@ from dataclasses import dataclass, field
 from types import FunctionType, ModuleType
 from typing import Any
 
-from ..base.clocks import CLOCK, PROCESS, PROCESS_ID, arguments_of, is_reading
-from ..base.mentions import Mention, mentions_in
-from .function_names import usage_of
-from .function_source import Source
+from ...base.clocks import CLOCK, PROCESS, PROCESS_ID, arguments_of, is_reading
+from ...base.mentions import Mention, mentions_in
+from ..function_names import usage_of
+from ..function_source import Source
 
 # These match references, as CLOCK does.
 ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
