@@ -35,6 +35,7 @@ struct UsageResponse {
   std::uint64_t objects = 0;
   std::uint64_t active_tasks = 0;
   scheduler::OwnerPolicy policy = {};
+  std::uint64_t max_blob_bytes = 0;
 };
 
 template <class Visitor>
@@ -59,6 +60,7 @@ void describe(Visitor& visit, const UsageResponse& r) {
   quota(r.policy.max_pending, "max_pending");
   quota(r.policy.max_running, "max_running");
   quota(r.policy.max_fl_jobs, "max_fl_jobs");
+  visit(r.max_blob_bytes, {.name = "max_blob_bytes", .help = "The limit on the size of one blob."});
 }
 
 Async<Handled> list_usage(State& api, http::Request& request, Query query) {
@@ -82,7 +84,8 @@ Async<Handled> list_usage(State& api, http::Request& request, Query query) {
                                  .stored = bytes,
                                  .objects = views.count_objects(owner),
                                  .active_tasks = active[owner],
-                                 .policy = views.policy(owner)};
+                                 .policy = views.policy(owner),
+                                 .max_blob_bytes = api.limits.blob_bytes};
     pager.add(protocol::to_json(response, Empty::written), owner);
   }
   co_return pager.response(request);
