@@ -15,10 +15,13 @@ add_inference_program() {
 
 add_interpreters() {
   local option
-  for option in '' --numpy --pandas --3.13 --3.13-numpy --scipy --sklearn; do
+  local lists=$root/clients/python/src/ambient_vcp/base/shared_lists.json
+  local -a options
+  mapfile -t options < <(grep -oP '"build_option": "\K[^"]+' "$lists")
+  for option in '' "${options[@]}"; do
     say "Building the Python interpreter $option"
     # This also fails if the module lacks the hash that the package expects.
-    logged "$root/clients/python/interpreter/build" $option
+    logged "$root/clients/python/interpreter/build" ${option:+"$option"}
   done
   cp "$root"/clients/python/src/ambient_vcp/python*.wasm "$dist"
   say 'Building QuickJS'

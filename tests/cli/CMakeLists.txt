@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Only the files under test are compiled, because the whole program takes long with sanitizers.
 set(tested base/signal_callback.cpp
+           base/shared_lists.cpp
            commands/completion.cpp
            base/csv/csv.cpp
            base/csv/csv_values.cpp
@@ -20,5 +21,5 @@ set(tested base/signal_callback.cpp
 list(TRANSFORM tested PREPEND "${CMAKE_SOURCE_DIR}/src/cli/")
 vcp_sources(tests)
 vcp_test_program(cli SOURCES ${tests} ${tested} LINKS vcp::client vcp::config vcp::model
-                  vcp::terminal CLI11::CLI11 nlohmann_json::nlohmann_json)
+                  vcp::terminal CLI11::CLI11 nlohmann_json::nlohmann_json vcp_shared_files)
 target_include_directories(test_cli PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")

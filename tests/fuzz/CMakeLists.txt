@@ -33,11 +33,13 @@ vcp_fuzz(kept_log lib/kept_log.cpp LINKS vcp::base)
 vcp_fuzz(csv csv.cpp "${CMAKE_SOURCE_DIR}/src/cli/base/csv/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/base/csv/csv_values.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/base/csv/json_cells.cpp" LINKS vcp::base)
 vcp_fuzz(placeholders placeholders.cpp "${CMAKE_SOURCE_DIR}/src/cli/base/csv/csv.cpp" "${CMAKE_SOURCE_DIR}/src/cli/tasks/submission.cpp" "${CMAKE_SOURCE_DIR}/src/cli/sweep/sweep.cpp"
-         "${CMAKE_SOURCE_DIR}/src/cli/base/json/text.cpp" LINKS vcp::config vcp::model CLI11::CLI11 nlohmann_json::nlohmann_json)
+         "${CMAKE_SOURCE_DIR}/src/cli/base/json/text.cpp" "${CMAKE_SOURCE_DIR}/src/cli/base/shared_lists.cpp"
+         LINKS vcp_shared_files vcp::config vcp::model CLI11::CLI11 nlohmann_json::nlohmann_json)
 vcp_fuzz(result_record result_record.cpp "${CMAKE_SOURCE_DIR}/src/cli/tasks/results/result_record.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/base/json/text.cpp" LINKS vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(python_imports python_imports.cpp "${CMAKE_SOURCE_DIR}/src/cli/tasks/scripts/python_imports.cpp"
-         "${CMAKE_SOURCE_DIR}/src/cli/tasks/scripts/python_clock.cpp" LINKS vcp::base)
+         "${CMAKE_SOURCE_DIR}/src/cli/tasks/scripts/python_clock.cpp" "${CMAKE_SOURCE_DIR}/src/cli/base/shared_lists.cpp"
+         "${CMAKE_SOURCE_DIR}/src/cli/base/json/text.cpp" LINKS vcp_shared_files vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(model_outline cli/model_outline.cpp "${CMAKE_SOURCE_DIR}/src/cli/models/finding/outline.cpp" LINKS vcp::base)
 vcp_fuzz(frames cli/frames.cpp "${CMAKE_SOURCE_DIR}/src/cli/sets/frames.cpp" LINKS vcp::base)
 vcp_fuzz(squeue squeue.cpp "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_jobs.cpp" LINKS vcp::base)

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "base/files/files.hpp"
-#include "base/interpreters.hpp"
+#include "base/shared_lists.hpp"
 #include "ids.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/child_process.hpp"

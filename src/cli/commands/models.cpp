@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/files/files.hpp"
+#include "base/shared_lists.hpp"
 #include "command.hpp"
 #include "models/jobs.hpp"
 #include "models/openai.hpp"
@@ -59,15 +60,14 @@ struct ModelCommand {
 using RunModelCommand = std::function<Result<Exit>(Session&, ModelArguments&)>;
 
 /// Adds a command with the options that all have.
-ModelCommand add_model_command(const Group& models, const Verb& verb, std::string model,
-                               const RunModelCommand& run) {
+ModelCommand add_model_command(const Group& models, const Verb& verb, const RunModelCommand& run) {
   const auto arguments = std::make_shared<ModelArguments>();
   CLI::App& app = *models.add(verb, arguments, [run](Session& s, ModelArguments& given) {
     const Result<> good = check(given.request.task);
     return good ? run(s, given) : usage_error(good.error().message);
   });
   ModelRequest& request = arguments->request;
-  request.model = std::move(model);
+  request.model = default_model(verb.name);
   request.task.module = "infer";
   request.task.default_time_sec = kModelTimeSec;
   request.task.argv = {verb.name};
@@ -106,15 +106,17 @@ CLI::Option* declare_items(const ModelCommand& command, const std::string& name,
                            const std::string& what) {
   CLI::Option* const inputs =
       command.app
-          .add_option(name, command.arguments.inputs,
+          .add_option(name, command.arguments.source.path,
                       what + ": a folder, one file, or a table in CSV or JSON Lines")
           ->check(CLI::ExistingPath.description(""))
           ->type_name("PATH")
           ->required();
   command.app
-      .add_option("--column", command.arguments.column,
+      .add_option("--column", command.arguments.source.column,
                   "the column or member of that table with the texts, or the paths of files "
                   "(default: the only column, or the member text)")
+      ->type_name("NAME");
+  command.app.add_option("--encoding", command.arguments.source.encoding, kEncodingHelp)
       ->type_name("NAME");
   declare(command.app, command.arguments.target);
   command.app.add_flag("--no-wait", command.arguments.request.no_wait,
@@ -131,7 +133,7 @@ void add_embed(const Group& models) {
   const ModelCommand command = add_model_command(
       models,
       {"embed", "Turn texts into vectors", kPlain, "abstracts.csv --column text --npy vectors.npy"},
-      "sentence-transformers/all-MiniLM-L6-v2", [](Session& s, ModelArguments& given) {
+      [](Session& s, ModelArguments& given) {
         if (given.prefix) given.request.task.argv.push_back("--prefix=" + *given.prefix);
         if (given.dimensions) pass_option(given, "--dimensions", std::to_string(*given.dimensions));
         return run_model_job(s, given);
@@ -150,7 +152,7 @@ void add_rerank(const Group& models) {
       add_model_command(models,
                         {"rerank", "Score how well each text answers a query", kPlain,
                          "'How do bees navigate?' texts/"},
-                        "cross-encoder/ms-marco-MiniLM-L6-v2", run_model_job);
+                        run_model_job);
   command.app.add_option("query", command.arguments.query, "the query")
       ->check(check_utf8)
       ->required();
@@ -161,7 +163,7 @@ void add_classify(const Group& models) {
   const ModelCommand command = add_model_command(
       models,
       {"classify", "Find the classes of images or texts", kPlain, "photos/ --csv classes.csv"},
-      "timm/resnet18.a1_in1k", [](Session& s, ModelArguments& given) {
+      [](Session& s, ModelArguments& given) {
         pass_option(given, "--top", std::to_string(given.top));
         return run_model_job(s, given);
       });
@@ -177,13 +179,13 @@ void add_classify(const Group& models) {
 void add_transcribe(const Group& models) {
   const ModelCommand command = add_model_command(
       models, {"transcribe", "Turn speech into text", kPlain, "interviews/ --out transcripts"},
-      "openai/whisper-tiny", [](Session& s, ModelArguments& given) {
+      [](Session& s, ModelArguments& given) {
         pass_option(given, "--language", given.language);
         if (given.translates) given.request.task.argv.emplace_back("--translate");
         return run_model_job(s, given);
       });
   const auto& [app, arguments] = command;
-  declare_items(command, "recordings", "WAV, FLAC and MP3 files");
+  declare_items(command, "recordings", "WAV, FLAC, MP3, M4A and Ogg files");
   app.add_option("--language", arguments.language, "the language, such as en (default: detect it)")
       ->type_name("CODE")
       ->check(check_utf8);
@@ -197,7 +199,7 @@ Result<Exit> generate_text(Session& session, ModelArguments& arguments) {
   if (arguments.system) argv.push_back("--system=" + *arguments.system);
   pass_option(arguments, "--date", arguments.date);
   if (arguments.is_raw) argv.emplace_back("--raw");
-  if (!arguments.inputs.empty()) return run_model_job(session, arguments);
+  if (!arguments.source.path.empty()) return run_model_job(session, arguments);
   if (!arguments.prompt) return usage_error("prompt is required, unless --prompts is given");
   VCP_TRY_ASSIGN(std::string prompt, *arguments.prompt == "-" ? read_standard_input(kMaxInputBytes)
                                                               : *arguments.prompt);
@@ -208,14 +210,14 @@ void add_generate(const Group& models) {
   const ModelCommand command = add_model_command(
       models,
       {"generate", "Answer prompts with a language model", kPlain, "'Why is the sky blue?'"},
-      "HuggingFaceTB/SmolLM2-135M-Instruct", generate_text);
+      generate_text);
   const auto& [app, arguments] = command;
   auto* prompt = app.add_option("prompt", arguments.prompt, "the prompt, or - for standard input");
   auto* many = declare_items(command, "--prompts", "many prompts")->required(false);
   many->excludes(prompt);
   // Here --raw is about the prompt, so the option for tables gives way.
   app.remove_option(app.get_option("--raw"));
-  for (const char* name : {"--column", "--csv", "--out", "--per-task"}) {
+  for (const char* name : {"--column", "--csv", "--encoding", "--out", "--per-task"}) {
     app.get_option(name)->needs(many);
   }
   app.get_option("--no-wait")->description("print the id of the task or the set, and exit");
@@ -243,12 +245,13 @@ void add_request_file(const Group& models) {
       models,
       {"batch", "Answer a file of requests in the format of OpenAI's batch API", kPlain,
        "requests.jsonl -o responses.jsonl"},
-      "", [](Session& s, ModelArguments& given) -> Result<Exit> {
-        VCP_TRY(check_result_file(given.output, {given.inputs}));
-        return run_request_file(s, given.request, given.inputs, given.output, given.per_task);
+      [](Session& s, ModelArguments& given) -> Result<Exit> {
+        VCP_TRY(check_result_file(given.output, {given.source.path}));
+        return run_request_file(s, given.request, given.source, given.output, given.per_task);
       });
   app.get_option("--model")->description("the model for all requests, instead of those they name");
-  add_path(app, "requests", arguments.inputs,
+  app.add_option("--encoding", arguments.source.encoding, kEncodingHelp)->type_name("NAME");
+  add_path(app, "requests", arguments.source.path,
            "JSON Lines with requests for /v1/embeddings and /v1/chat/completions")
       ->required();
   add_path(app, "-o,--output", arguments.output, "write the responses to this file");
@@ -263,12 +266,12 @@ void add_models(const Group& root) {
   add_classify(models);
   const ModelCommand entities = add_model_command(
       models, {"entities", "Find names of people and places in texts", kPlain, "texts/"},
-      "dslim/bert-base-NER", run_model_job);
+      run_model_job);
   declare_items(entities, "texts", "UTF-8 texts");
   add_transcribe(models);
   add_generate(models);
   const ModelCommand tensors = add_model_command(
-      models, {"run", "Run any ONNX model on raw tensors", kPlain, "--model net.onnx tensors/"}, "",
+      models, {"run", "Run any ONNX model on raw tensors", kPlain, "--model net.onnx tensors/"},
       run_model_job);
   declare_items(tensors, "tensors", "safetensors, .npy, or JSON objects of named arrays");
   tensors.app.get_option("--model")->required();

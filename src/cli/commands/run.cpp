@@ -7,8 +7,8 @@
 #include <set>
 
 #include "base/files/files.hpp"
-#include "base/interpreters.hpp"
 #include "base/output/warning.hpp"
+#include "base/shared_lists.hpp"
 #include "command.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/local/compilation.hpp"

@@ -17,6 +17,7 @@
 #include "sweep/sweep_submitter.hpp"
 #include "tasks/scripts/packages.hpp"
 #include "tasks/task_files.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/config/config.hpp"
 
@@ -26,8 +27,8 @@ namespace {
 
 constexpr std::size_t kMaxTableBytes = std::size_t{1} << 30;
 
-Result<> add_table(Combinations& all, const std::string& path) {
-  VCP_TRY_ASSIGN(const auto bytes, read_file(path, kMaxTableBytes));
+Result<> add_table(Combinations& all, const std::string& path, const std::string& encoding) {
+  VCP_TRY_ASSIGN(const auto bytes, read_table_file(path, kMaxTableBytes, encoding));
   auto csv = read_csv(bytes);
   if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
   drop_row_numbers(*csv);
@@ -44,6 +45,9 @@ Result<> add_table(Combinations& all, const std::string& path) {
 /// Adds the parameter `file`, whose values are the sorted names of a folder's non-hidden files.
 Result<> add_folder(Combinations& all, const std::string& path) {
   VCP_TRY_ASSIGN(auto names, list_input_folder(path));
+  if (!std::ranges::all_of(names, is_utf8)) {
+    return fail(Code::invalid, path + ": a file has a name that is not UTF-8");
+  }
   std::vector<std::vector<std::string>> rows;
   for (std::string& name : names) rows.push_back({std::move(name)});
   return all.add({"file"}, std::move(rows));
@@ -74,7 +78,7 @@ Result<Combinations> combine(const SweepArguments& arguments, FreeTable paramete
     VCP_TRY(all.add({name}, std::move(rows)));
   }
   Result<> added;
-  if (!arguments.table.empty()) added = add_table(all, arguments.table);
+  if (!arguments.table.empty()) added = add_table(all, arguments.table, arguments.encoding);
   if (added && !arguments.folder.empty()) added = add_folder(all, arguments.folder);
   VCP_TRY(added);
   all.repeat(arguments.count, has_count && uses_run(arguments.pattern));
@@ -165,6 +169,7 @@ void add_set_submit(const Group& sets) {
   begin_options(*verb, "Sweep");
   add_path(*verb, "--parameters-file", arguments->table,
            "CSV file with a column for each parameter");
+  verb->add_option("--encoding", arguments->encoding, kEncodingHelp)->type_name("NAME");
   verb->add_option("--input-folder", arguments->folder,
                    "run the program on each file in this folder")
       ->type_name("FOLDER");

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/csv/csv.hpp"
+#include "base/csv/json_cells.hpp"
 #include "base/files/files.hpp"
 #include "base/output/warning.hpp"
 #include "vcp/base/system/mapped_file.hpp"
@@ -51,14 +52,16 @@ Result<Csv> read_tsv(std::string_view bytes, const std::string& path) {
   return csv;
 }
 
-Result<ModelItems> items_of_table(const std::string& path, const std::string& column, bool is_tsv) {
-  VCP_TRY_ASSIGN(const std::string bytes, read_file(path, kMaxInputBytes));
+Result<ModelItems> items_of_table(const ItemSource& source, bool is_tsv) {
+  const auto& [path, column, encoding] = source;
+  VCP_TRY_ASSIGN(const std::string bytes, read_table_file(path, kMaxInputBytes, encoding));
   auto csv = is_tsv ? read_tsv(bytes, path) : read_csv(bytes, CsvCells::texts);
   if (!csv) return fail(csv.error().code, path + ": " + csv.error().message);
   const bool is_evident = column.empty() && csv->names.size() == 1;
   const auto found = is_evident ? csv->names.begin() : std::ranges::find(csv->names, column);
-  if (found == csv->names.end()) {
-    const std::string flaw = column.empty() ? "needs --column" : "has no column '" + column + "'";
+  if (!is_evident && (column.empty() || std::ranges::count(csv->names, column) != 1)) {
+    const std::string flaw =
+        column.empty() ? "needs --column" : "has no column '" + column + "', or several";
     return fail(Code::invalid,
                 path + " " + flaw + "; its columns are " + plain_text(list_names(csv->names)));
   }
@@ -90,42 +93,42 @@ Result<std::string> text_of_line(const json::Value& line, const std::string& col
   return fail(Code::invalid, "its member '" + member + "' is not a string");
 }
 
-Result<ModelItems> items_of_lines(const std::string& path, const std::string& column,
-                                  bool takes_objects) {
+Result<ModelItems> items_of_lines(const ItemSource& source, bool takes_objects) {
   ModelItems items{.kind = "line"};
-  VCP_TRY(for_each_json_line(path, [&](std::size_t number, const Result<json::Value>& line) {
-    ModelItem& item = items.list.emplace_back(ModelItem{.name = std::to_string(number)});
-    Result<std::string> text =
-        line ? text_of_line(*line, column, takes_objects) : std::unexpected(line.error());
-    if (text) {
-      item.text = std::move(*text);
-    } else {
-      item.error = text.error().message;
-    }
-  }));
+  VCP_TRY(for_each_json_line(
+      source, !takes_objects, [&](std::size_t number, const Result<json::Value>& line) {
+        ModelItem& item = items.list.emplace_back(ModelItem{.name = std::to_string(number)});
+        Result<std::string> text = line ? text_of_line(*line, source.column, takes_objects)
+                                        : std::unexpected(line.error());
+        if (text) {
+          item.text = std::move(*text);
+        } else {
+          item.error = text.error().message;
+        }
+      }));
   if (std::ranges::any_of(items.list, [](const ModelItem& item) { return item.error.empty(); })) {
     return items;
   }
   const ModelItem& first = items.list.front();
-  return fail(Code::invalid, path + ": line " + first.name + ": " + first.error);
+  return fail(Code::invalid, source.path + ": line " + first.name + ": " + first.error);
 }
 
 }  // namespace
 
-Result<ModelItems> read_items(const std::string& path, const std::string& column,
-                              bool takes_objects) {
+Result<ModelItems> read_items(const ItemSource& source, bool takes_objects) {
+  const auto& [path, column, encoding] = source;
   std::error_code ignored;
-  if (fs::is_directory(path, ignored)) {
-    if (column.empty()) return items_of_folder(path);
+  const bool is_folder = fs::is_directory(path, ignored);
+  if (is_folder && !column.empty()) {
     return fail(Code::invalid, "--column: " + path + " is a folder, not a table");
   }
-  const std::string extension = lower_case(fs::path(path).extension().string());
-  if (extension == ".jsonl" || extension == ".ndjson") {
-    return items_of_lines(path, column, takes_objects);
-  }
+  const std::string extension = is_folder ? "" : lower_case(fs::path(path).extension().string());
+  if (extension == ".jsonl" || extension == ".ndjson") return items_of_lines(source, takes_objects);
   if (extension == ".csv" || extension == ".tsv" || !column.empty()) {
-    return items_of_table(path, column, extension == ".tsv");
+    return items_of_table(source, extension == ".tsv");
   }
+  if (!encoding.empty()) return fail(Code::invalid, "--encoding: " + path + " is not a table");
+  if (is_folder) return items_of_folder(path);
   return ModelItems{.kind = "file",
                     .list = {{.name = fs::path(path).filename().string(), .path = path}}};
 }
@@ -149,6 +152,7 @@ Result<> treat_as_paths(ModelItems& items, const std::string& table) {
 }
 
 std::uint64_t item_size(const ModelItems& items, const ModelItem& item) {
+  if (!item.error.empty()) return 0;
   std::error_code error;
   const std::uint64_t size = item.path.empty() ? item.text.size() : fs::file_size(item.path, error);
   return error ? 0 : size + item.options.size() + (items.query ? items.query->size() : 0);
@@ -171,18 +175,24 @@ Result<std::string> item_content(const ModelItems& items, const ModelItem& item)
 }
 
 Result<> for_each_json_line(
-    const std::string& path,
+    const ItemSource& source, bool ignores_numbers,
     const std::function<void(std::size_t, const Result<json::Value>&)>& visit) {
-  VCP_TRY_ASSIGN(const std::string text, read_json_file(path, kMaxInputBytes));
+  const std::string& path = source.path;
+  VCP_TRY_ASSIGN(const std::string text, read_table_file(path, kMaxInputBytes, source.encoding));
   if (trim<is_white_space>(text).empty()) return fail(Code::invalid, path + ": it has no lines");
   json::Document document;
   std::size_t number = 0;
   for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
+    std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     ++number;
+    if (line.starts_with("\xEF\xBB\xBF"))
+      line.remove_prefix(3);  // Joined files have several marks.
     if (trim<is_white_space>(line).empty()) continue;
     Result<json::Value> value = document.parse(line);
+    const std::string finite = !value && ignores_numbers ? with_finite_numbers(line) : "";
+    if (!finite.empty()) value = document.parse(finite);
+    if (!value && !is_utf8(line)) value.error().message += "; see --encoding";
     if (!value) value.error().message.insert(0, "it is not JSON: ");
     visit(number, value);
   }

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "item_set.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <iostream>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -24,7 +28,7 @@ namespace vcp::cli {
 namespace {
 
 constexpr std::size_t kMaxCountedNodes = 100;
-constexpr std::size_t kMaxTaskTags = 16;
+constexpr std::uint64_t kMaxFrameOverhead = 64;  ///< beyond item_size()
 
 /// Returns a name in a form that a parameter can have. Escapes could make it too long for that.
 std::string as_item_name(const std::string& name) {
@@ -38,6 +42,10 @@ std::string as_item_name(const std::string& name) {
 }  // namespace
 
 Result<std::string> ItemSet::submit_singly(bool has_placeholders) {
+  // Only a batch can hold the place of an item that cannot be sent.
+  if (mark_unsendable(0) && items_.list.size() > 1 && model_.can_batch && !has_placeholders) {
+    return submit_batches(1);
+  }
   std::vector<Span> spans;
   for (std::size_t i = 0; i < items_.list.size(); ++i) spans.push_back({.first = i, .count = 1});
   return submit_spans(model_.task, spans, has_placeholders ? Form::filled_in : Form::single);
@@ -48,10 +56,13 @@ Result<std::string> ItemSet::submit_batches(std::optional<std::uint32_t> per_tas
   const std::uint64_t most =
       std::min<std::uint64_t>(per_task ? *per_task : default_per_task(), layout.max_batch_items);
   std::vector<Span> spans;
+  mark_unsendable(kMaxFrameOverhead);
+  const std::uint64_t room =
+      std::min(layout.max_batch_bytes, model_.max_blob_bytes - most * kMaxFrameOverhead);
   std::uint64_t bytes = 0;
   for (std::size_t i = 0; i < items_.list.size(); ++i) {
     const std::uint64_t size = item_size(items_, items_.list[i]);
-    if (spans.empty() || spans.back().count == most || bytes + size > layout.max_batch_bytes) {
+    if (spans.empty() || spans.back().count == most || bytes + size > room) {
       spans.push_back({.first = i});
       bytes = 0;
     }
@@ -72,9 +83,9 @@ Result<SetInfo> ItemSet::wait_for_batches(const std::string& set, const std::str
     std::cerr << "vcp: the task of " << plain_text(name + " " + outcome_of(task))
               << "; they run again singly\n";
     Submission pattern = model_.task;
-    if (pattern.tags.size() >= kMaxTaskTags) {
+    if (pattern.tags.size() >= model_layout().max_tags) {
       print_warning("their tasks lack the tag " + plain_text(pattern.tags.back()) +
-                    ", because one of the " + std::to_string(kMaxTaskTags) +
+                    ", because one of the " + std::to_string(model_layout().max_tags) +
                     " tags must link them to their batch; use fewer tags to keep all");
       pattern.tags.pop_back();
     }
@@ -90,6 +101,21 @@ Result<SetInfo> ItemSet::wait_for_batches(const std::string& set, const std::str
     VCP_TRY(wait_for_set_end(session_, singles, way_back));
   }
   return ended;
+}
+
+/// Gives an error to each item that cannot be read or uploaded, and returns whether any has one.
+bool ItemSet::mark_unsendable(std::uint64_t overhead) {
+  bool has_errors = false;
+  for (ModelItem& item : items_.list) {
+    const Result<> fits = check_blob_size(model_, "it", item_size(items_, item) + overhead);
+    if (!fits) item.error = fits.error().message;
+    if (!item.path.empty() && ::access(item.path.c_str(), R_OK) != 0) {
+      item.error = std::generic_category().message(errno);
+      item.error.insert(0, item.path + ": ");
+    }
+    has_errors |= !item.error.empty();
+  }
+  return has_errors;
 }
 
 /// Follows the plan, unless that would leave nodes idle.
@@ -108,7 +134,8 @@ Result<std::string> ItemSet::submit_spans(const Submission& pattern, const std::
     task.set_id = set;
     task.set_index = index;
     std::string bytes;
-    if (form == Form::batch) {
+    const bool is_unread = !items_.list[spans[index].first].error.empty() && spans.size() > 1;
+    if (form == Form::batch || is_unread) {
       bytes = batch_input(spans[index], task);
     } else {
       const ModelItem& item = items_.list[spans[index].first];

@@ -42,6 +42,7 @@ class ItemSet {
     std::size_t count = 0;
   };
 
+  bool mark_unsendable(std::uint64_t overhead);
   [[nodiscard]] std::size_t default_per_task();
   [[nodiscard]] Result<std::string> submit_spans(const Submission& pattern,
                                                  const std::vector<Span>& spans, Form form);

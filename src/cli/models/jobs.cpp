@@ -83,7 +83,7 @@ Result<> prepare_targets(ModelJob& job, const ModelItems& items) {
     }
     return {};
   }
-  target.inputs.insert(job.inputs);
+  target.inputs.insert(job.source.path);
   for (const ModelItem& item : items.list) target.inputs.insert(item.path);
   if (!target.folder.empty()) VCP_TRY(make_folder(target.folder));
   VCP_TRY(check_result_file(job.npy, target.inputs));
@@ -113,7 +113,7 @@ Result<Exit> run_model_job(Session& session, ModelJob& job) {
   const std::string command = task.argv.front();
   // Only drawn text is random. With a fixed seed, equal tasks use equal gas.
   if (command != "generate") task.seed = task.seed.value_or(0);
-  VCP_TRY_ASSIGN(ModelItems items, read_items(job.inputs, job.column, command == "run"));
+  VCP_TRY_ASSIGN(ModelItems items, read_items(job.source, command == "run"));
   items.query = job.query;
   // For `classify`, a table's cells can be texts or paths, and only a plan tells which.
   job.request.may_skip_plan = command == "embed" || (command == "classify" && items.kind == "file");
@@ -123,7 +123,7 @@ Result<Exit> run_model_job(Session& session, ModelJob& job) {
   if (!can_plan) std::erase(task.argv, "--prefix=");  // Older programs have no default to replace.
   VCP_TRY_ASSIGN(const PreparedModel model, prepare_model(session, job.request, can_plan));
   for (const std::string& warning : model.plan.warnings) print_warning(warning);
-  if (model.plan.takes_files && command != "run") VCP_TRY(treat_as_paths(items, job.inputs));
+  if (model.plan.takes_files && command != "run") VCP_TRY(treat_as_paths(items, job.source.path));
   job.target.inputs.insert(model.sources.begin(), model.sources.end());
   VCP_TRY(prepare_targets(job, items));
 

@@ -7,6 +7,7 @@
 
 #include "api/session.hpp"
 #include "base/exit.hpp"
+#include "inputs.hpp"
 #include "preparation.hpp"
 #include "sets/set_results.hpp"
 
@@ -16,8 +17,7 @@ namespace vcp::cli {
 /// A model's work on many items.
 struct ModelJob {
   ModelRequest request = {};
-  std::string inputs = {};  ///< see read_items()
-  std::string column = {};
+  ItemSource source = {};
   std::optional<std::string> query = {};
   std::optional<std::uint32_t> per_task = {};
   SetTarget target = {};

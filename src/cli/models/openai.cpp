@@ -177,9 +177,10 @@ Result<> run_api_requests(Session& session, ModelRequest common,
   VCP_TRY_ASSIGN(const std::string set, runner.submit_batches(per_task));
   VCP_TRY(runner.wait_for_batches(
       set, "to keep its work, let it end, and repeat this command with --reuse"));
-  VCP_TRY(for_each_item(session, set, "", [&owners](const SetItem& item) -> Result<> {
+  VCP_TRY(for_each_item(session, set, "", [&](const SetItem& item) -> Result<> {
     if (item.task.set_index >= owners.size()) return {};
     ApiRequest& request = *owners[item.task.set_index];
+    if (request.error.empty()) request.error = items.list[item.task.set_index].error;
     if (!request.error.empty()) return {};
     if (const Result<> added = add_result(request, item); !added) {
       request.error = added.error().message;
@@ -228,26 +229,27 @@ std::string response_line(const ApiRequest& request) {
   return text + '\n';
 }
 
-Result<std::vector<ApiRequest>> read_api_requests(const std::string& path,
+Result<std::vector<ApiRequest>> read_api_requests(const ItemSource& source,
                                                   const ModelRequest& common) {
   std::vector<ApiRequest> requests;
   std::set<std::optional<std::string>> ids;
-  VCP_TRY(for_each_json_line(path, [&](std::size_t number, const Result<json::Value>& line) {
-    ApiRequest& request = requests.emplace_back(ApiRequest{.line = number});
-    const Result<> read =
-        line ? read_api_request(*line, common, request) : std::unexpected(line.error());
-    if (!read) {
-      request.error = read.error().message;
-    } else if (!ids.insert(request.custom_id).second) {
-      request.error = "an earlier line has the same custom_id";
-    }
-  }));
+  VCP_TRY(
+      for_each_json_line(source, false, [&](std::size_t number, const Result<json::Value>& line) {
+        ApiRequest& request = requests.emplace_back(ApiRequest{.line = number});
+        const Result<> read =
+            line ? read_api_request(*line, common, request) : std::unexpected(line.error());
+        if (!read) {
+          request.error = read.error().message;
+        } else if (!ids.insert(request.custom_id).second) {
+          request.error = "an earlier line has the same custom_id";
+        }
+      }));
   return requests;
 }
 
 }  // namespace
 
-Result<Exit> run_request_file(Session& session, ModelRequest common, const std::string& requests,
+Result<Exit> run_request_file(Session& session, ModelRequest common, const ItemSource& requests,
                               const std::string& output, std::optional<std::uint32_t> per_task) {
   common.task.seed = common.task.seed.value_or(0);
   VCP_TRY_ASSIGN(std::vector<ApiRequest> all, read_api_requests(requests, common));

@@ -7,6 +7,7 @@
 
 #include "api/session.hpp"
 #include "base/exit.hpp"
+#include "inputs.hpp"
 #include "preparation.hpp"
 
 namespace vcp::cli {
@@ -15,7 +16,7 @@ namespace vcp::cli {
 /// `output`, or on standard output. `common.model`, if set, replaces the model that each request
 /// names.
 [[nodiscard]] Result<Exit> run_request_file(Session& session, ModelRequest common,
-                                            const std::string& requests, const std::string& output,
+                                            const ItemSource& requests, const std::string& output,
                                             std::optional<std::uint32_t> per_task);
 
 }  // namespace vcp::cli

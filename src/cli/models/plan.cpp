@@ -110,7 +110,7 @@ std::vector<std::string> strings_at(const json::Value& object, std::string_view 
 /// taken for paths would hand local files to a node.
 Result<bool> takes_files(const json::Value& plan, const std::string& command,
                          const ModelFiles& model) {
-  if (command != "classify") return command == "transcribe" || command == "run";
+  if (command != "classify") return may_take_files(command);
   if (text_at(plan, "items") != "files") return false;
   const bool has_tokenizer =
       model.small.contains("tokenizer.json") || model.small.contains("tokenizer_config.json");
@@ -149,6 +149,10 @@ Result<ModelPlan> read_plan(const std::string& output, const std::string& comman
 }
 
 }  // namespace
+
+bool may_take_files(const std::string& command) {
+  return command == "classify" || command == "run" || command == "transcribe";
+}
 
 std::vector<SentFile> sent_blobs(const TaskBlobs& blobs) {
   std::vector<SentFile> files;

@@ -29,6 +29,9 @@ struct ModelPlan {
   std::vector<std::string> warnings = {};
 };
 
+/// Returns whether a command's items are files. A plan can say that `classify` takes texts.
+[[nodiscard]] bool may_take_files(const std::string& command);
+
 /// How long to wait for a node to take a plan's task, and for its end. Zero is no limit.
 struct PlanPatience {
   int start_seconds = 0;

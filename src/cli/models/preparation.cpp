@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/modules.hpp"
+#include "base/json/exact.hpp"
 #include "base/output/warning.hpp"
 #include "models/finding/layout.hpp"
 #include "tasks/task_files.hpp"
@@ -17,6 +18,27 @@ namespace {
 
 constexpr std::uint32_t kUncheckedPerTask = 32;
 
+/// Coordinators before release 0.5.0 do not tell their limit, so only an upload finds it.
+std::uint64_t fetch_max_blob_bytes(Session& session) {
+  const auto owners = session.list("/usage", 1);
+  if (!owners || owners->empty()) return UINT64_MAX;
+  json::Document document;
+  const auto usage = document.parse(owners->front());
+  const std::uint64_t most = usage ? integer_at(*usage, "max_blob_bytes") : 0;
+  return most > 0 ? most : UINT64_MAX;
+}
+
+/// Like fetch_weights(), but downloads nothing if the coordinator would refuse one of the files.
+Result<bool> fetch_sendable_weights(ModelFiles& model, const std::vector<std::string>& paths,
+                                    const PreparedModel& prepared) {
+  for (const std::string& path : paths) {
+    if (model.has_on_disk(path)) continue;
+    VCP_TRY(check_blob_size(prepared, path + " of '" + model.name + "'",
+                            model.weights.at(path).value_or(0)));
+  }
+  return fetch_weights(model, paths);
+}
+
 /// Uploads a file of the model unless the server has it. One hash serves both that and the check.
 Result<> send_model_file(Session& session, const std::string& path,
                          const std::filesystem::path& source, PreparedModel& prepared) {
@@ -26,7 +48,9 @@ Result<> send_model_file(Session& session, const std::string& path,
   prepared.sources.insert(source.string());
   std::string& blob = prepared.blobs["model/" + path];
   if (file.bytes().empty()) return {};
-  VCP_TRY_ASSIGN(blob, upload_blob(session, file.bytes(), digest));
+  const Result<std::string> sent = upload_blob(session, file.bytes(), digest);
+  if (!sent) VCP_TRY(check_blob_size(prepared, source.string(), file.bytes().size()));
+  VCP_TRY_ASSIGN(blob, sent);
   return {};
 }
 
@@ -45,8 +69,7 @@ std::vector<std::string> inference_arguments(const ModelRequest& request, const 
 Result<ModelPlan> assumed_plan(const ModelRequest& request, const ModelFiles& model) {
   const std::string& command = request.task.argv.front();
   VCP_TRY_ASSIGN(const std::uint32_t memory_mb, unplanned_memory_mb(model));
-  return ModelPlan{.memory_mb = memory_mb,
-                   .takes_files = command == "classify" || command == "transcribe"};
+  return ModelPlan{.memory_mb = memory_mb, .takes_files = may_take_files(command)};
 }
 
 Result<ModelPlan> plan_and_fetch(Session& session, const ModelRequest& request, ModelFiles& model,
@@ -70,19 +93,25 @@ Result<ModelPlan> plan_and_fetch(Session& session, const ModelRequest& request, 
     }
     if (!plan) {
       print_warning("no node checked the model in time, so it is submitted unchecked");
-      VCP_TRY(fetch_weights(model, {usual}));
+      VCP_TRY(fetch_sendable_weights(model, {usual}, prepared));
       VCP_TRY_ASSIGN(ModelPlan assumed, assumed_plan(request, model));
       assumed.weights = {usual};
       assumed.per_task = kUncheckedPerTask;
       return assumed;
     }
-    VCP_TRY_ASSIGN(const bool has_news, fetch_weights(model, plan->weights));
+    VCP_TRY_ASSIGN(const bool has_news, fetch_sendable_weights(model, plan->weights, prepared));
     if (!has_news) return std::move(*plan);
   }
   return fail(Code::malformed, "the program asks for other weights each time");
 }
 
 }  // namespace
+
+Result<> check_blob_size(const PreparedModel& model, const std::string& name, std::uint64_t size) {
+  if (size <= model.max_blob_bytes) return {};
+  return fail(Code::too_large, name + " is larger than the coordinator's max_blob_mb, " +
+                                   std::to_string(model.max_blob_bytes >> 20) + " MiB");
+}
 
 Result<bool> find_inference_program(Session& session, Submission& task) {
   VCP_TRY(check_length(task));
@@ -105,7 +134,8 @@ Result<PreparedModel> prepare_model(Session& session, const ModelRequest& reques
   if (!model.graph.empty() && request.task.argv.front() == "run") model.small.clear();
   PreparedModel prepared{.task = request.task,
                          .can_batch = can_plan,
-                         .has_given_memory = request.task.memory_mb.has_value()};
+                         .has_given_memory = request.task.memory_mb.has_value(),
+                         .max_blob_bytes = fetch_max_blob_bytes(session)};
   prepared.task.argv = inference_arguments(request, model);
   for (const auto& [path, size] : model.small) {
     VCP_TRY(send_model_file(session, path, model.folder / path, prepared));

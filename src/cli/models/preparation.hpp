@@ -32,8 +32,13 @@ struct PreparedModel {
   std::set<std::string> sources = {};  ///< the local paths of those files
   bool can_batch = false;
   bool has_given_memory = false;
+  std::uint64_t max_blob_bytes = 0;
   ModelPlan plan = {};  ///< for a program that cannot plan, what it is assumed to need
 };
+
+/// Fails with `too_large` if the coordinator would refuse a blob of this size.
+[[nodiscard]] Result<> check_blob_size(const PreparedModel& model, const std::string& name,
+                                       std::uint64_t size);
 
 /// Replaces the program's name with its id, and returns whether it understands plans and batches.
 [[nodiscard]] Result<bool> find_inference_program(Session& session, Submission& task);

@@ -7,6 +7,7 @@
 #include <cmath>
 #include <limits>
 #include <map>
+#include <utility>
 
 #include "base/files/output_file.hpp"
 #include "base/output/warning.hpp"
@@ -30,6 +31,14 @@ std::string npy_header(std::size_t rows, std::size_t columns) {
             std::to_string(columns) + "), }";
   header.resize(kHeaderBytes - 1, ' ');
   return header + '\n';
+}
+
+/// Returns whether an output is an embedding or a score of only the start of its text.
+bool is_truncated(std::string_view output) {
+  if (!output.contains(R"("truncated":true)")) return false;  // This is cheaper than parsing.
+  json::Document document;
+  const auto result = document.parse(output);
+  return result && result->find("tokens") && (result->find("vector") || result->find("score"));
 }
 
 /// The embeddings of a set, as one array in NumPy's format.
@@ -95,9 +104,16 @@ CLI::Option* declare_npy(CLI::App& app, std::string& npy) {
 
 Result<std::uint64_t> collect_with_vectors(Session& session, const std::string& set,
                                            const SetTarget& target, const std::string& npy) {
-  if (npy.empty()) return collect(session, set, target);
   VectorArray array;
-  const VisitItem add = [&array](const SetItem& item) { return array.add(item); };
+  bool has_warned = false;
+  const VisitItem add = [&](const SetItem& item) {
+    if (is_truncated(item.output) && !std::exchange(has_warned, true)) {
+      print_warning("the model read only the start of some long texts, first of " +
+                    name_of_item(item.task.set_index, item.task.parameters));
+    }
+    return npy.empty() ? Result<>() : array.add(item);
+  };
+  if (npy.empty()) return collect(session, set, target, add);
   const bool is_only = target.folder.empty() && target.csv.empty();
   VCP_TRY_ASSIGN(const std::uint64_t completed, is_only ? for_each_item(session, set, "", add)
                                                         : collect(session, set, target, add));

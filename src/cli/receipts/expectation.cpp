@@ -190,7 +190,6 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
   const bool has_checkpoints = asked.checkpoints || asked.checkpoint_gas;
   if (has_checkpoints || asked.exact) writer.member("checkpoints", has_checkpoints);
   if (asked.checkpoint_gas || asked.exact) writer.member("checkpoint_gas", asked.checkpoint_gas);
-  write_expected_limits(writer, asked);
 }
 
 Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& asked) {
@@ -262,6 +261,7 @@ Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
   request.begin_object();
   write_expected_call(request, arguments);
   write_expected_terms(request, arguments);
+  write_expected_limits(request, arguments, receipt);
   Result<> written = write_expected_files(request, arguments);
   request.end_object();
 

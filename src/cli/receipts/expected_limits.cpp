@@ -9,6 +9,7 @@
 
 #include "base/json/exact.hpp"
 #include "tasks/submission.hpp"
+#include "tasks/task_files.hpp"
 #include "vcp/model/task_spec.hpp"
 
 namespace vcp::cli {
@@ -73,10 +74,20 @@ bool states_a_limit(const ExpectationArguments& asked) {
                              [](const ExpectedLimit& limit) { return limit.stated.has_value(); });
 }
 
-void write_expected_limits(json::Writer& writer, const ExpectationArguments& asked) {
+bool has_memory_of_a_model(const ExpectationArguments& asked, const json::Value& receipt) {
+  const std::optional<json::Value> limits = receipt.find("limits");
+  return asked.exact && !asked.memory_mb && limits &&
+         integer_at(*limits, "memory_mb") > model::Limits().memory_mb &&
+         std::ranges::any_of(asked.files,
+                             [](const std::string& file) { return names_folder(file, "model"); });
+}
+
+void write_expected_limits(json::Writer& writer, const ExpectationArguments& asked,
+                           const json::Value& receipt) {
   if (!asked.exact && !states_a_limit(asked)) return;
   writer.key("limits").begin_object();
   for (const ExpectedLimit& limit : expected_limits(asked)) {
+    if (limit.name == "memory_mb" && has_memory_of_a_model(asked, receipt)) continue;
     if (limit.stated) {
       writer.member(limit.name, limit.stated);
     } else if (asked.exact) {
@@ -93,6 +104,7 @@ std::string flags_for_unstated_limits(const ExpectationArguments& asked,
   std::string flags;
   if (!asked.exact || !limits) return flags;
   for (const ExpectedLimit& limit : expected_limits(asked)) {
+    if (limit.name == "memory_mb" && has_memory_of_a_model(asked, receipt)) continue;
     // The state of a run has the same default size as the folder of `--out`.
     const bool is_state = limit.name == "files_bytes" && receipt.find("clock_ns");
     std::uint64_t usual = is_state ? kDefaultOutMb * kBytesPerLimitMb : limit.usual;

@@ -20,6 +20,7 @@ struct SweepArguments {
   std::string on_failure;
   bool copies = false;
   std::string table;
+  std::string encoding;  ///< of the table
   std::string folder;
   bool reads_folder = false;  ///< whether each task's input is its file in `folder`
   std::uint64_t count = 1;

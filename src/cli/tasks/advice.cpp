@@ -6,9 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "advice_files.hpp"
-#include "base/interpreters.hpp"
 #include "base/json/text.hpp"
+#include "base/shared_lists.hpp"
 #include "vcp/base/text/released_words.hpp"
 
 namespace vcp::cli {
@@ -30,7 +29,7 @@ std::vector<std::string> causes_of(const TaskFailure& failure) {
 
 /// Returns the clause that advice.json has for a reason or a cause, or "".
 std::string listed_advice(const std::string& cause) {
-  static const Json kList = parse_json(advice_files().front().content).value();
+  static const Json kList = shared_json("advice.json");
   return kList.contains(cause) ? "; " + kList.at(cause).at("vcp").get<std::string>() : "";
 }
 
@@ -48,10 +47,10 @@ std::string advice_on_log(std::string_view log) {
   }
   if (exception.contains("MemoryError")) return listed_advice("memory_limit");
   if (exception.contains("/dev/null")) return "; for /dev/null, use --dev-null";
-  for (const Interpreter& interpreter : kInterpreters) {
-    const std::string missing = "No module named '" + std::string(interpreter.package) + "'";
+  for (const Interpreter& interpreter : interpreters()) {
+    const std::string missing = "No module named '" + interpreter.package + "'";
     if (!interpreter.package.empty() && exception.contains(missing)) {
-      return std::string(interpreter.advice);
+      return interpreter.advice;
     }
   }
   if (exception.starts_with("ModuleNotFoundError")) {

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <utility>
 
-#include "base/interpreters.hpp"
 #include "base/json/text.hpp"
 #include "base/options.hpp"
+#include "base/shared_lists.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"

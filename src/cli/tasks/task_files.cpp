@@ -119,6 +119,13 @@ Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& argumen
   return fail(Code::io, "--file: " + error.path1().string() + ": " + error.code().message());
 }
 
+bool names_folder(const std::string& argument, const std::string& folder) {
+  const PathMapping named = split(argument, [](const std::string& path) { return path; });
+  std::error_code ignored;
+  return named.path.starts_with(folder + "/") ||
+         (named.path == folder && fs::is_directory(named.source, ignored));
+}
+
 Result<> add_script(Submission& submission, std::vector<LocalFile>& files, const FindPath& find) {
   const std::string& module = submission.module;
   std::error_code ignored;

@@ -70,4 +70,7 @@ inline constexpr std::size_t kMaxInlineFilesBytes = std::size_t{8} << 20;
 /// Fails with `invalid` if a file's path conflicts with /out, where the program writes.
 [[nodiscard]] Result<> check_no_files_in_out(std::span<const LocalFile> files);
 
+/// Returns whether a value of `--file` names this folder of the program, or a file in it.
+[[nodiscard]] bool names_folder(const std::string& argument, const std::string& folder);
+
 }  // namespace vcp::cli

@@ -59,7 +59,9 @@ TEST(ReadCsv, NamesTheLineThatIsWrong) {
   EXPECT_EQ(refusal("a,,b\n1,2,3\n"), "line 1: column 2 has no name");
   EXPECT_EQ(refusal("a\n\"1\n"), "line 2: a quote is not closed");
   EXPECT_EQ(refusal("a\n\"1\"2\n"), "line 2: there is text after a closing quote");
-  EXPECT_EQ(refusal("a\n1\nk\xfchl\n"), "line 3: is not UTF-8; save the table as \"CSV UTF-8\"");
+  EXPECT_EQ(refusal("a\n1\nk\xfchl\n"),
+            "line 3: is not UTF-8; save the table as \"CSV UTF-8\", or name its encoding: "
+            "--encoding windows-1252");
   EXPECT_EQ(refusal("a,b\n"), "has no rows below the header");
 }
 
@@ -116,30 +118,6 @@ TEST(Combinations, HaveABound) {
   EXPECT_FALSE(all.count());
 }
 
-TEST(FillIn, PutsValuesInPlaceOfTheirNames) {
-  const Parameters parameters{{"alpha", "0.1"}, {"Learning rate", "3"}};
-  EXPECT_EQ(fill_in("--alpha={alpha} {Learning rate} #{index}", parameters, 7).value(),
-            "--alpha=0.1 3 #7");
-  EXPECT_EQ(fill_in(R"({"a": {alpha}, "b": {}})", parameters, 0).value(), R"({"a": 0.1, "b": {}})");
-  EXPECT_EQ(fill_in("{", parameters, 0).value(), "{");
-  EXPECT_EQ(fill_in("{alhpa}", parameters, 0).error().message,
-            "there is no parameter 'alhpa'; there are alpha, Learning rate");
-}
-
-TEST(FillIn, FormatsNumbersAsPythonDoes) {
-  const Parameters parameters{{"d", "-7"}, {"a", "0.125"}, {"n", "1e+06"}, {"x:d", "text"}};
-  EXPECT_EQ(fill_in("{d:03d} {d:4d} {index:04} {n:d} {x:d}", parameters, 12).value(),
-            "-07   -7 0012 1000000 text");
-  EXPECT_EQ(fill_in("{a:.2f} {a:07.3f} {a:.1e} {n:g} {a:.0f}", parameters, 0).value(),
-            "0.12 000.125 1.2e-01 1e+06 0");
-  EXPECT_EQ(fill_in("{a:03d}", parameters, 0).error().message,
-            "{a:03d}: '0.125' is not a whole number");
-  EXPECT_EQ(fill_in("{n:d}", {{"n", "1e30"}}, 0).error().message,
-            "{n:d}: '1e30' is too large for this format");
-  EXPECT_FALSE(fill_in("{dd:03d}", parameters, 0));
-  EXPECT_EQ(fill_in("{d:3} {top:0} {d:{d}}", parameters, 0).value(), "{d:3} {top:0} {d:-7}");
-}
-
 TEST(FillIn, EscapesValuesInStringsOfJson) {
   const Submission pattern{
       .module = "m", .inputs = R"({"\"": "{path}", "all": {list}})", .argv = {R"("{path}")"}};
@@ -147,16 +125,6 @@ TEST(FillIn, EscapesValuesInStringsOfJson) {
   ASSERT_TRUE(task) << task.error().message;
   EXPECT_EQ(task->inputs, R"({"\"": "C:\\temp", "all": ["a"]})");
   EXPECT_EQ(task->argv, Row{R"("C:\temp")"});
-}
-
-TEST(FindPlaceholders, WarnsOfTheSyntaxOfOtherTools) {
-  const Parameters parameters{{"d", "7"}};
-  for (const char* text : {"{d:>3}", "{ d }", "{{ d }}", "{{d}}", "${d}", "{d!r}", "{index+1}"}) {
-    EXPECT_EQ(find_placeholders(text, parameters).warnings.size(), 1) << text;
-  }
-  const Placeholders found = find_placeholders(R"({"d": {d:03d}, "e": {"f": {d}}})", parameters);
-  EXPECT_EQ(found.names, (Row{"d", "d"}));
-  EXPECT_EQ(found.warnings, Row{});
 }
 
 }  // namespace

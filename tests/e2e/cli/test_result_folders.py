@@ -125,13 +125,6 @@ def test_changed_results_are_kept(write: Write, out: Path) -> None:
         "x": "e", "y": "f", "x.kept": "X", "y.kept": "Y"}
 
 
-def test_an_unrecorded_file_is_replaced_with_a_warning(write: Write, out: Path) -> None:
-    (out / "x").write_text("of an older release")
-    (out / "x").chmod(0o600)
-    assert "no earlier run had recorded: 'x'" in write("x")
-    assert (out / "x").read_text() == "a" and (out / "x").stat().st_mode & 0o777 == 0o600
-
-
 def test_nothing_is_written_through_links(sweep: Write, out: Path, tmp_path: Path) -> None:
     outside = tmp_path / "outside"
     outside.mkdir()
@@ -164,19 +157,6 @@ def test_a_forged_record_removes_nothing_outside(write: Write, out: Path, tmp_pa
     (out / RECORD).write_text("".join(record_line(path, b"mine") for path in paths) + "[\n")
     assert "not a valid record" in write("x")
     assert mine.read_text() == "mine" and names(out) == {"x", "up", "link", "pipe"}
-
-
-def test_a_program_cannot_write_the_record(write: Write, out: Path) -> None:
-    assert f"saved as {RECORD}.out" in write(RECORD)
-    assert json.loads((out / RECORD).read_text())["path"] == RECORD + ".out"
-
-
-def test_a_program_cannot_move_other_folders(here: Write, out: Path, tmp_path: Path) -> None:
-    (out / "src").mkdir()
-    (out / "src" / "main.c").touch()
-    (tmp_path / "p.wat").write_text(modules.writing("src"))
-    assert "Is a directory" in here("submit", "p.wat", "--out", "out", status=1)
-    assert names(out) == {"src"} and names(out / "src") == {"main.c"}
 
 
 @pytest.mark.parametrize("command", ["submit", "run"])

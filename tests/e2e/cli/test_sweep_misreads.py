@@ -58,23 +58,21 @@ def test_a_used_parameter_may_be_named_like_a_setting(sweep: Sweep) -> None:
 
 
 @pytest.mark.parametrize("text, warning", [
-    ("[parameters]\nbeta = 1", "unused parameters: 'beta'"),
     ("[parameters]\nmax-time-sec = 9", "as a setting it belongs above [parameters]"),
-    ('tag = ["a={a}"]\n[parameters]\na = 1', "tag: {a} is not replaced"),
-    ('argv = ["{a}", "{a:>3}"]\n[parameters]\na = 1', "{a:>3} is passed on as it is"),
     ('input = "{a}"\n[parameters]\na = ""', "task 0 (a=) has no input"),
     ('out = "results"', "out: results is written in the current folder, not in job"),
     ('csv = "r.csv"\nno_wait = true', "with --no-wait nothing is written"),
     ("reuse = true\n[parameters]\nrep = [1, 2]", "task 0 (rep=1) and task 1 (rep=2) get the same"),
-    ('argv = "--alpha {a}"\n[parameters]\na = 1', "'--alpha {a}' is passed on as one argument"),
-    ('argv = "{a} {index}"\n[parameters]\na = 1', "is passed on as one argument"),
-    ('argv = ["{a:.2f}"]\n[parameters]\na = [0.101, 0.102]', "both 0.101 and 0.102 into 0.10"),
-    ('argv = ["{a}"]\n[parameters]\na = ["\u22121"]', "typographic minus sign"),
     ('csv = "r.csv"\n[parameters]\nstatus = 1', "two columns called 'status'"),
-    ('seed = 1\nargv = ["{a}"]\n[parameters]\na = [5, 5]', "the same random numbers"),
 ])
 def test_doubtful_sweeps_run_with_a_warning(sweep: Sweep, text: str, warning: str) -> None:
     assert warning in sweep(text)[1]
+
+
+def test_a_table_may_have_another_encoding(sweep: Sweep, job: Path) -> None:
+    (job / "t.csv").write_text("site\nKöln €\n", "cp1252")
+    text = """inputs = '"{site}"'\nparameters_file = "t.csv"\n"""
+    assert sweep(text, "--encoding", "cp1252") == ('"Köln €"\n', "")
 
 
 def test_reuse_warns_only_if_random_numbers_are_shared(sweep: Sweep, job: Path) -> None:

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Stands in for `huggingface_hub` and, as a program, for `hf`. The folder HUB_STAND_IN has a folder
 for each revision of one model, and the cache. It is out of reach if it has a file `offline`, and
-acts like an old client, which keeps no lists of files, if it has a file `old`. With a file
-`strict`, it refuses an incomplete cache, as the newest clients do."""
+acts like an old client, which keeps no lists of files, if it has a file `old`, which may hold a
+version before 1.0. With a file `strict`, it refuses an incomplete cache, as the newest clients
+do."""
 
 import json
 import os
@@ -13,9 +14,32 @@ from types import SimpleNamespace
 from typing import Any
 
 
+def version() -> str:
+    old = Path(os.environ["HUB_STAND_IN"], "old")
+    return (old.read_text() or "1.0.0") if old.exists() else "2.0.0"
+
+
+def __getattr__(name: str) -> str:
+    if name != "__version__" or "HUB_STAND_IN" not in os.environ:
+        raise AttributeError(name)
+    return version()
+
+
+class HfApi:
+    def model_info(self, name: str, revision: str, **options: object) -> SimpleNamespace:
+        source = Path(os.environ["HUB_STAND_IN"], revision)
+        if source.with_name("offline").exists():
+            raise OSError("offline")
+        return SimpleNamespace(siblings=[
+            SimpleNamespace(rfilename=str(path.relative_to(source)), size=path.stat().st_size)
+            for path in source.rglob("*") if path.is_file()])
+
+
 def snapshot_download(
     name: str, allow_patterns: Any = (), revision: str = "main", dry_run: bool = False
 ) -> Any:
+    if dry_run and version() < "1":
+        raise TypeError("unexpected keyword argument")
     hub = Path(os.environ["HUB_STAND_IN"])
     source, snapshot = hub / revision, hub / "cache/snapshots" / revision
     files = {str(path.relative_to(source)): path for path in source.rglob("*") if path.is_file()}
@@ -37,9 +61,13 @@ def snapshot_download(
     return str(snapshot)
 
 
-if __name__ == "__main__":
+if __name__ == "__main__" and sys.argv[1] == "version":
+    print("huggingface_hub version:", version())
+elif __name__ == "__main__":
     flags = [word.partition("=")[::2] for word in sys.argv[3:]]
     patterns = [value for flag, value in flags if flag == "--include"]
+    if version() < "1":  # Only the last --include counts, but it takes several patterns.
+        patterns = patterns[-1:] + [word for word in sys.argv[3:] if not word.startswith("-")]
     named = dict(flags)
     got = snapshot_download(
         sys.argv[2], patterns, named.get("--revision", "main"), "--dry-run" in named

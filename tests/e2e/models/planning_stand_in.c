@@ -60,6 +60,7 @@ int main(int argc, char** argv) {
   if (strcmp(argv[1], "--batch") != 0) {
     const int length = compute(argv[first], "", input, size, out);
     if (length < 0) return fputs("infer: told to fail\n", stderr), 1;
+    if (begins(input, "warn")) fputs("infer: told to warn\n", stderr);
     return fwrite(out, 1, length, stdout) != length;
   }
   for (char* header = input; header < input + size;) {

@@ -125,6 +125,22 @@ def test_a_given_memory_limit_replaces_the_estimate(vcp, mesh, model):
         assert task["limits"]["memory_mb"] == 20
 
 
+@pytest.mark.parametrize(("memory", "folder", "code", "message"), [
+    ([], "model=model", 0, "was not compared"), ([], "model", 0, "was not compared"),
+    (["--memory-mb", 100], "model", 1, "ran with --memory-mb 100"),
+    (["--gas", 10**9], "model", 1, "ran with --gas"), ([], ".", 1, "ran with --memory-mb 326")])
+def test_an_exact_check_allows_the_memory_of_a_named_model(vcp, mesh, server, tmp_path, memory,
+                                                           folder, code, message):
+    here = make_folder(tmp_path / "here", {"model/model.safetensors": WEIGHTS})
+    ran = vcp("models", "generate", "", "--model", here / "model", "--json", *memory)
+    receipt = output(vcp("receipts", "get", json.loads(output(ran))["task_id"]))
+    make_folder(tmp_path, {"receipt": receipt.encode(),
+                           "key": server.anonymous.get("/log/key").body})
+    ran = vcp("receipts", "verify", "../receipt", "--key", "../key", "--exact", "--file", folder,
+              "--argv=generate", "--argv=--max-tokens=256", "--argv=--temperature=0", cwd=here)
+    assert ran.returncode == code and message in ran.stderr.decode(), ran.stderr
+
+
 def test_a_new_client_does_not_upload_the_weights_again(mesh, server, model):
     mesh.models.generate("Hello", model=model)
     with ambient_vcp.Mesh(server.url, server.admin_token, ca_file=server.ca_file) as other:

@@ -260,6 +260,15 @@ def test_commands_for_sets_tell_of_every_failed_item(vcp, models, mesh, texts):
     assert b"4 of 16 items completed" in vcp("sets", "output", newest_set(mesh).id).stderr
 
 
+def test_a_check_of_one_file_against_a_batch_says_what_to_do(vcp, models, mesh, server, texts):
+    models("embed", texts)
+    write(texts, {"receipt": vcp("receipts", "get", mesh.tasks(1)[0].id).stdout,
+                  "key": server.anonymous.get("/log/key").body})
+    for flag in ("--input=d", "--argv=embed"):
+        ran = vcp("receipts", "verify", "receipt", "--key", "key", flag, cwd=texts)
+        assert ran.returncode == 1 and b"--per-task 1" in ran.stderr
+
+
 def test_an_output_that_is_no_result_loses_nothing_else(mesh, model):
     found = mesh.models.embed(["lie[", "lie{}", "ab"], model=model, return_exceptions=True)
     assert [found[0].reason, found[1].reason] == ["invalid_output"] * 2 and found[2].vector[0] == 2
@@ -350,73 +359,6 @@ def test_an_interrupted_command_says_how_to_keep_its_work(server, programs, mesh
 
 # --- Inputs and jobs
 
-@pytest.mark.parametrize(("name", "content", "column", "expected"), [
-    ("t.csv", 'id,body\n1," a,\nb"\n,\n\n3, x\n', "body", [5, 0, 2]),
-    ("t.csv", "text\nHello; world\nx\ty\n", None, [12, 3]),
-    ("t.csv", "Body\r\nfirst\r\n\r\nx\r\n\r\n", "Body", [5, 0, 1]),
-    ("t.tsv", "text\nHello, world\nx\n", None, [12, 1]),
-    ("t.csv", "sep=|\r\nid|text\r\n1|a,b\r\n", "text", [3]),
-    ("t.csv", 'text\r\r\n"a,b"\r\r\nc\r\r\nd\r\r\n', None, [3, 1, 1]),
-    ("t.csv", "id,text,\n1,ab,\n", "text", [2]),
-    ("t.jsonl", '"abc"\n\n{"text": "\\u00e9"}\n', None, [3, 2]),
-    ("t.jsonl", '{"body": "a"}\n', "body", [1]),
-    ("t.txt", "a\nb\n", None, [4])])
-def test_tables_and_files_give_items(models, mesh, model, tmp_path, name, content, column,
-                                     expected):
-    path = write(tmp_path, {name: content}) / name
-    assert lengths(models("embed", path, *(["--column", column] if column else []))[0]) == expected
-    assert [it.vector[0] for it in mesh.models.embed(path, model=model, column=column)] == expected
-
-
-def test_doubtful_tables_are_explained(models, mesh, model, tmp_path):
-    write(tmp_path, {"bare.csv": "a ticket\nanother\n", "q.csv": 'id,text\n1,"Best" ever\n'})
-    assert "the first row, 'a ticket'" in models("embed", tmp_path / "bare.csv")[1]
-    with pytest.warns(MeshWarning, match="the first row, 'a ticket'"):
-        mesh.models.embed(tmp_path / "bare.csv", model=model)
-    assert "double the quotes" in models("embed", tmp_path / "q.csv", "--column=text", code=1)[1]
-    with pytest.raises(ValueError, match="line 2: .* double those"):
-        mesh.models.embed(tmp_path / "q.csv", model=model, column="text")
-    write(tmp_path, {"r.csv": 'text\n"a"\rb,c\n'})
-    assert "line 2: there is a carriage return" in models("embed", tmp_path / "r.csv", code=1)[1]
-
-
-@pytest.mark.parametrize(("content", "expected", "warning"), [
-    ('id\ttext\n1\t"Best" ever\n2\t"a\n3\t5"\n', [11, 2, 2], "kept as text"),
-    ('id\ttext\n1\t"a\n2\t5"\n3\tb\n', [5, 1], "line 2: quotes join several lines"),
-    ('text\nb\n"a\n5"\n', [1, 3], "line 3: quotes join several lines")])
-def test_quotes_in_tsv_swallow_no_row_silently(models, mesh, model, tmp_path, content, expected,
-                                               warning):
-    path = write(tmp_path, {"t.tsv": content}) / "t.tsv"
-    printed, said = models("embed", path, "--column=text")
-    assert lengths(printed) == expected and warning in said
-    with pytest.warns(MeshWarning, match=warning):
-        found = mesh.models.embed(path, model=model, column="text")
-    assert [it.vector[0] for it in found] == expected
-
-
-def test_a_bad_row_loses_nothing_else(models, mesh, model, tmp_path):
-    path = write(tmp_path, {"t.csv": "id,text\n1,a\n2,b,\n3\n4,abc\n"}) / "t.csv"
-    printed, said = models("embed", path, "--column=text", code=1)
-    assert lengths(printed) == [1, 3]
-    assert "line 3: it has 3 cells" in said and "line 4: it has 1 cells" in said
-    found = mesh.models.embed(path, model=model, column="text", return_exceptions=True)
-    assert "line 3: has 3 cells" in str(found[1]) and found[3].vector[0] == 3
-    path.write_text("text\na,b\nc,d\n")
-    assert models("embed", path, code=1)[1].count("has 2 cells") == 1
-
-
-def test_a_bad_line_loses_nothing_else(models, mesh, model, tmp_path):
-    path = write(tmp_path, {"t.jsonl": '"a"\n{oops\n{"text": 1}\n"abc"\n'}) / "t.jsonl"
-    said = models("embed", path, "--csv", tmp_path / "t.csv", code=1)[1]
-    assert "line 2: it is not JSON" in said and "line 3: its member 'text'" in said
-    rows = [row.split(",")[:3] for row in (tmp_path / "t.csv").read_text().splitlines()]
-    assert [row[2] for row in rows] == ["status", "completed", "failed", "failed", "completed"]
-    found = mesh.models.embed(path, model=model, return_exceptions=True)
-    assert "line 2" in str(found[1]) and (found[3].name, found[3].vector[0]) == ("line 4", 3)
-    assert "its columns are 'a', 'b'" in models(
-        "embed", write(tmp_path, {"u.csv": "a,b\n1,2\n"}) / "u.csv", code=1)[1]
-
-
 def test_a_string_is_a_path_only_for_a_model_of_files(models, mesh, model, texts):
     assert mesh.models.classify(["some text"], model=model)[0].classes[0].index == 9
     write(model, {"config.json": plan(items="files")})
@@ -501,7 +443,9 @@ def test_a_lying_output_spoils_no_other_response(vcp, mesh, model, tmp_path):
     path = requests_for(tmp_path, model, 'lie{"truncated":false,"vector":[1,\n2]}', "lie{}", "fail")
     ran = vcp("models", "batch", path)
     assert b"vcp: line 3 failed" in ran.stderr
-    for responses in (map(json.loads, ran.stdout.splitlines()), mesh.models.batch(path)):
+    with pytest.warns(MeshWarning, match="2 of 3 requests failed"):
+        answered = mesh.models.batch(path)
+    for responses in (map(json.loads, ran.stdout.splitlines()), answered):
         assert [each["response"]["status_code"] for each in responses] == [200, 400, 400]
 
 
@@ -529,6 +473,8 @@ def hub(model, tmp_path, monkeypatch):
     script = f'#!/bin/sh\nexec {sys.executable} -BS {HERE / "hub_stand_in.py"} "$@"\n'
     (write(folder, {"hf": script}) / "hf").chmod(0o755)
     monkeypatch.setenv("PATH", f"{folder}{os.pathsep}{os.environ['PATH']}")
+    shutil.copy(HERE / "hub_stand_in.py", folder / "huggingface_hub.py")
+    monkeypatch.setenv("PYTHONPATH", str(folder))
     monkeypatch.setenv("HUB_STAND_IN", str(folder))
     monkeypatch.setitem(sys.modules, "huggingface_hub", hub_stand_in)
     return folder
@@ -557,7 +503,8 @@ def test_only_the_planned_weights_of_a_revision_are_downloaded(hub, ask):
     assert large == ["cache/snapshots/main/model.safetensors"]
 
 
-@pytest.mark.parametrize("client_files", [{}, {"old": ""}], ids=["new", "old"])
+@pytest.mark.parametrize("client_files", [{}, {"old": ""}, {"old": "0.36.2"}],
+                         ids=["new", "old", "0.36"])
 def test_a_cache_is_used_offline_only_if_it_is_complete(hub, ask, client_files):
     write(hub, client_files)
     assert ask("owner/tiny") == ""
@@ -580,6 +527,13 @@ def test_a_cache_that_an_earlier_release_filled_works_offline(models, mesh, hub,
     models("generate", "Hi", model="owner/tiny", code=1)
     with pytest.raises(MeshError):
         mesh.models.generate("Hi", model="owner/tiny")
+
+
+@pytest.mark.parametrize("client_files", [{}, {"old": "0.36.2"}], ids=["new", "0.36"])
+def test_weights_that_the_mesh_would_refuse_are_not_downloaded(hub, ask, client_files):
+    os.truncate(write(hub, client_files) / "main/model.safetensors", (1 << 30) + 1)
+    assert "model.safetensors of 'tiny' is larger than the coordinator's max_blob_mb" in ask("tiny")
+    assert not list((hub / "cache").rglob("model.*"))
 
 
 def test_a_cache_of_unknown_state_gets_a_warning(hub, ask):

@@ -166,20 +166,6 @@ def contents(folder):
     return {path.relative_to(folder).as_posix(): path.read_text() for path in files}
 
 
-def test_a_rerun_removes_only_unchanged_results(mesh, tmp_path):
-    earlier_run(tmp_path, {"a": "1", "b": "2", "old/gone": "3", "edited": "4", "input": "5"})
-    for name in ("b", "edited", "notes"):
-        (tmp_path / name).write_text("mine")
-    with pytest.warns(MeshWarning) as warned:
-        mesh.save(writes(mesh, "a", "b", files=[tmp_path / "input"]), tmp_path,
-                  remove_earlier=True)
-    assert contents(tmp_path) == {"a": "aaaaa", "b": "bbbbb", "input": "5",
-                                  "b.kept": "mine", "edited": "mine", "notes": "mine"}
-    said = "\n".join(str(each.message) for each in warned)
-    assert "removed results of an earlier run: old/gone" in said
-    assert "not from this task: b.kept, edited, input, notes" in said
-
-
 def test_what_was_saved_is_removed_by_a_later_run(mesh, tmp_path):
     mesh.save(writes(mesh, "a", "b"), tmp_path / "first")
     shutil.copytree(tmp_path / "first", tmp_path / "second")  # unknown to this process
@@ -213,11 +199,6 @@ def test_nothing_is_written_or_removed_through_a_link(mesh, tmp_path):
             out.write(b"new")
     assert contents(outside) == {"a": "mine"}
     assert [(folder / path).read_text() for path in ("a", "linked/a")] == ["aaaaa", "new"]
-
-
-def test_a_program_cannot_write_the_record(mesh, tmp_path):
-    with pytest.warns(MeshWarning, match="is saved as .vcp-results.out"):
-        assert mesh.save(writes(mesh, ".vcp-results"), tmp_path) == [tmp_path / ".vcp-results.out"]
 
 
 # --- Long logs

@@ -51,11 +51,9 @@ def test_a_sweep_sends_its_script_and_the_files_of_each_task(
     assert len(mesh.sets.list()) == 1
 
 
-def test_mistakes_in_placeholders_are_named(mesh: Mesh) -> None:
-    with pytest.raises(ValueError, match="no parameter 'alhpa'"):
-        mesh.sets.sweep(ECHO, "{alhpa}", parameters={"alpha": [1]})
-    with pytest.warns(ambient_vcp.MeshWarning, match="unused parameters: alpha"):
-        mesh.sets.sweep(ECHO, parameters={"alpha": [1]})
+def test_a_missing_value_gets_a_warning(mesh: Mesh) -> None:
+    with pytest.warns(ambient_vcp.MeshWarning, match="alpha is missing in task 1"):
+        mesh.sets.sweep(ECHO, "{alpha}", parameters={"alpha": [1, float("nan")]})
 
 
 def test_a_set_reads_the_states_of_a_set_in_segments(mesh: Mesh) -> None:

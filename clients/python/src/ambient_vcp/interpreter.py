@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The interpreters that run functions on nodes: each is CPython in one WebAssembly module.
 
-`vcp` embeds this module and `base.errors`, so they may import nothing else of the client.
+`vcp` embeds this module with the two that it imports, so they may import no other of ours.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 from .base.errors import MeshError, warn
+from .base.shared_lists import INTERPRETERS
 
 PACKAGE = Path(__file__).parent
 OTHER_HASH = 3  # The build script's exit status if other tools than Debian 12's built the module.
@@ -111,48 +112,25 @@ class Interpreter:
             raise Unavailable(f"cannot build the interpreter {self.name}:\n{done.stderr[-3000:]}")
 
 
-PLAIN = Interpreter("python", "e431c752038381f6751c1211fa7563ef15586d2ec1aa323aa5d41970b6c1c5fc")
-NUMPY = Interpreter(
-    "python-numpy",
-    "4adca4e4da185cc61bf7293720a523939194adfcfae1d58338ffb128505519a2",
-    frozenset({"numpy"}),
-    ("--numpy",),
+def _pinned(name: str, digest: str) -> Interpreter:
+    row = INTERPRETERS[name]
+    provides, options = frozenset(row.get("provides", ())), row.get("build_option", "").split()
+    return Interpreter(name, digest, provides, tuple(options), row["version"], row.get("memory_mb"))
+
+
+# `interpreter/build` looks for the hashes in this file. The usual wheel has only the first two.
+PLAIN = _pinned("python", "e431c752038381f6751c1211fa7563ef15586d2ec1aa323aa5d41970b6c1c5fc")
+NUMPY = _pinned("python-numpy", "4adca4e4da185cc61bf7293720a523939194adfcfae1d58338ffb128505519a2")
+PANDAS = _pinned(
+    "python-pandas", "a7f6f67d2cb5ba326246a2a5124efeba7143bef258a866bd9e0974ec629b2a4b"
 )
-# The usual wheel lacks the following ones.
-PANDAS = Interpreter(
-    "python-pandas",
-    "a7f6f67d2cb5ba326246a2a5124efeba7143bef258a866bd9e0974ec629b2a4b",
-    frozenset({"numpy", "pandas", "dateutil"}),
-    ("--pandas",),
+PLAIN_313 = _pinned("python313", "f309b4d4b889d255000437aaa5ccb79490092ddb24a7e19e2c279e30e541ef50")
+NUMPY_313 = _pinned(
+    "python313-numpy", "c0af2a72ebb41994098ee19ac28d98395533e851f3a81538362e0c2dfef66b7e"
 )
-PLAIN_313 = Interpreter(
-    "python313",
-    "f309b4d4b889d255000437aaa5ccb79490092ddb24a7e19e2c279e30e541ef50",
-    build_options=("--3.13",),
-    version=NEWEST_VERSION,
-)
-NUMPY_313 = Interpreter(
-    "python313-numpy",
-    "c0af2a72ebb41994098ee19ac28d98395533e851f3a81538362e0c2dfef66b7e",
-    NUMPY.provides,
-    ("--3.13-numpy",),
-    version=NEWEST_VERSION,
-)
-SCIPY = Interpreter(
-    "python-scipy",
-    "f248d6aa40df935eb6577f605b54c6f77167a95ead5e0da5d92ef0e4342e0ef9",
-    NUMPY.provides | {"scipy"},
-    ("--scipy",),
-    version=NEWEST_VERSION,
-    memory_mb=512,
-)
-SKLEARN = Interpreter(
-    "python-sklearn",
-    "83993332ed92bed9d5fb678c8854d4567178c8f3509bc418150f6592e4d974c8",
-    PANDAS.provides | {"scipy", "sklearn", "cloudpickle", "joblib", "narwhals", "threadpoolctl"},
-    ("--sklearn",),
-    version=NEWEST_VERSION,
-    memory_mb=512,
+SCIPY = _pinned("python-scipy", "f248d6aa40df935eb6577f605b54c6f77167a95ead5e0da5d92ef0e4342e0ef9")
+SKLEARN = _pinned(
+    "python-sklearn", "83993332ed92bed9d5fb678c8854d4567178c8f3509bc418150f6592e4d974c8"
 )
 ALL = (PLAIN, NUMPY, PANDAS, PLAIN_313, NUMPY_313, SCIPY, SKLEARN)  # in the order of preference
 MODULES_WITH_SCIPY = LINKED_MODULES - PANDAS.provides  # The default version has none of these.

@@ -43,7 +43,7 @@ from .tasks.arguments import rows, warn_of_replicates
 from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .tasks.result_folder import ResultFolder
-from .tasks.saving import save_files, url_of
+from .tasks.saving import save_files, url_of, warn_of_lost_files
 from .tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from .tasks.waiting import AsyncTask, events_of
 from .tasks.work import BATCH, Stream, Work
@@ -414,10 +414,11 @@ class AsyncMesh:
         also removes unchanged files that an earlier process saved there.
         """
         answer = await self._answer_of(answer)
-        results = ResultFolder.at(folder)
-        paths = await save_files(self._api, answer, results)
         request = answer.task._request
-        results.finish(paths, request.digests() if request else (), remove_earlier)
+        results = ResultFolder.at(folder, request.digests() if request else ())
+        paths = await save_files(self._api, answer, results)
+        results.finish(paths, remove_earlier)
+        await warn_of_lost_files(self._api, answer)
         return [Path(folder, path) for path in paths]
 
     async def link(

@@ -248,7 +248,9 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind, std::optional<char> 
       rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
       ++line;
     }
-    return line_error(line, "is not UTF-8; save the table as \"CSV UTF-8\"");
+    return line_error(line,
+                      "is not UTF-8; save the table as \"CSV UTF-8\", or name its encoding: "
+                      "--encoding windows-1252");
   }
   if (text.contains('\0')) return fail(Code::invalid, "is not a text file");
   // Convert classic Mac OS line endings, which Excel still offers.
@@ -282,7 +284,7 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind, std::optional<char> 
       while (cells.back().empty()) cells.pop_back();
       csv.has_row_names = cells.front().empty();
       if (csv.has_row_names) cells.front() = kRowName;
-      VCP_TRY(check_names(cells, rows.line()));
+      if (!has_texts) VCP_TRY(check_names(cells, rows.line()));  // Of texts, one column is used.
       csv.names = std::move(cells);
       continue;
     }

@@ -12,26 +12,6 @@ namespace {
 
 constexpr std::size_t kMaxColumnNameBytes = 256;
 
-/// Replaces the words that Python writes for numbers that are not finite with zeros. The text keeps
-/// its length, so that the original spelling of any value is found at the same offset.
-std::string with_finite_numbers(std::string_view text) {
-  constexpr std::array<std::string_view, 2> kWords{"NaN", "Infinity"};
-  std::string finite(text);
-  bool in_string = false;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '"') in_string = !in_string;
-    if (in_string) {
-      if (text[i] == '\\') ++i;
-      continue;
-    }
-    for (const std::string_view word : kWords) {
-      if (!text.substr(i).starts_with(word)) continue;
-      finite.replace(i, word.size(), "0." + std::string(word.size() - 2, '0'));
-    }
-  }
-  return finite;
-}
-
 /// Collects the cells of an object that was parsed from `parsed`, a modified copy of `original`.
 struct CellCollector {
   std::string_view original;
@@ -64,6 +44,24 @@ struct CellCollector {
 };
 
 }  // namespace
+
+std::string with_finite_numbers(std::string_view text) {
+  constexpr std::array<std::string_view, 2> kWords{"NaN", "Infinity"};
+  std::string finite(text);
+  bool in_string = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') in_string = !in_string;
+    if (in_string) {
+      if (text[i] == '\\') ++i;
+      continue;
+    }
+    for (const std::string_view word : kWords) {
+      if (!text.substr(i).starts_with(word)) continue;
+      finite.replace(i, word.size(), "0." + std::string(word.size() - 2, '0'));
+    }
+  }
+  return finite;
+}
 
 std::optional<JsonCells> json_cells(std::string_view text) {
   const std::size_t start = text.find_first_not_of(" \t\r\n");

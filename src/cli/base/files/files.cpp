@@ -7,13 +7,15 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/locale/utf.hpp>
 #include <cerrno>
 #include <filesystem>
 #include <iostream>
+#include <iterator>
 #include <system_error>
 
 #include "base/output/warning.hpp"
-#include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -73,6 +75,34 @@ Result<std::string> read_json_file(const std::string& path, std::size_t max_byte
   return std::string(as_utf8(bytes, converted));
 }
 
+Result<std::string> read_table_file(const std::string& path, std::size_t max_bytes,
+                                    const std::string& encoding) {
+  // Windows-1252 differs from Latin-1 only from 0x80 to 0x9F. A space marks an unused byte.
+  // iconv is no option, because a static program cannot load its converters.
+  constexpr std::u32string_view kWindows = U"€ ‚ƒ„…†‡ˆ‰Š‹Œ Ž  ‘’“”•–—˜™š›œ žŸ";
+  std::string name = lower_case(encoding);
+  std::erase_if(name, [](char c) { return c == '-' || c == '_'; });
+  if (name.empty() || name == "utf8" || name == "utf16") return read_json_file(path, max_bytes);
+  const bool is_windows = name == "windows1252" || name == "cp1252";
+  if (!is_windows && name != "latin1" && name != "iso88591") {
+    return fail(Code::invalid,
+                "--encoding is windows-1252 or latin-1; convert other tables with `iconv -f " +
+                    encoding + " -t utf-8`");
+  }
+  VCP_TRY_ASSIGN(const std::string bytes, read_file(path, max_bytes));
+  std::string text;
+  if (!foreign_encoding(bytes).empty()) return std::string(as_utf8(bytes, text));
+  for (const char byte : bytes) {
+    char32_t character = static_cast<unsigned char>(byte);
+    if (is_windows && character >= 0x80 && character < 0xA0) {
+      character = kWindows[character - 0x80];
+      if (character == U' ') return fail(Code::invalid, path + " is not " + encoding);
+    }
+    boost::locale::utf::utf_traits<char>::encode(character, std::back_inserter(text));
+  }
+  return text;
+}
+
 Result<std::vector<std::string>> list_input_folder(const std::string& path) {
   namespace fs = std::filesystem;
   std::vector<std::string> names;
@@ -85,7 +115,6 @@ Result<std::vector<std::string>> list_input_folder(const std::string& path) {
       others.push_back(name);
       continue;
     }
-    if (!is_utf8(name)) return fail(Code::invalid, path + ": a file has a name that is not UTF-8");
     names.push_back(name);
   }
   if (error) return fail(Code::io, path + ": " + error.message());

@@ -27,6 +27,14 @@ inline constexpr std::size_t kMaxInlineInputBytes = std::size_t{64} << 10;
 /// Reads a JSON file like read_file(), and converts it to UTF-8 without a byte-order mark.
 [[nodiscard]] Result<std::string> read_json_file(const std::string& path, std::size_t max_bytes);
 
+inline constexpr const char* kEncodingHelp =
+    "the table's encoding if it is not Unicode: windows-1252 or latin-1";
+
+/// Reads a table as UTF-8. `encoding` is the value of --encoding, which may be empty, and which a
+/// byte-order mark overrides.
+[[nodiscard]] Result<std::string> read_table_file(const std::string& path, std::size_t max_bytes,
+                                                  const std::string& encoding);
+
 /// Returns the sorted names of a folder's files, except the hidden ones. Fails if there are none.
 [[nodiscard]] Result<std::vector<std::string>> list_input_folder(const std::string& path);
 

@@ -161,6 +161,16 @@ Result<Exit> explain_failed_check(Error error, const ExpectationArguments& given
   if (failed_in(error, "output_files") && given.out) {
     error.message += "\nvcp: " + describe_folder_difference(*given.out, receipt);
   }
+  const bool may_expect_one_item =
+      failed_in(error, "argv") || failed_in(error, "input") || failed_in(error, "output");
+  const auto argv = receipt.find("argv");
+  if (may_expect_one_item && argv && argv->size() > 0 &&
+      (*argv->begin()).value.as_string() == "--batch") {
+    error.message +=
+        "\nvcp: this task ran a batch, and its receipt covers all of its items together. With "
+        "--per-task 1, `vcp models embed` and `classify` give each file of a folder its own "
+        "receipt; `vcp receipts replay` checks any batch";
+  }
   const std::string flags = flags_for_unstated_limits(given, receipt);
   if (failed_in(error, "limits") && !flags.empty()) {
     error.message += "\nvcp: --exact expects the default for each limit that you leave out, but ";
@@ -179,6 +189,9 @@ void explain_uncompared_limits(const ExpectationArguments& given, const json::Va
   if (const std::string flags = flags_for_unstated_limits(given, receipt); !flags.empty()) {
     std::cerr << "vcp: the task ran with " << flags
               << ", the default only in release 0.1.0; add that if the task is from then\n";
+  } else if (has_memory_of_a_model(given, receipt)) {
+    std::cerr << "vcp: the memory limit was not compared, because `vcp models` chooses it; the "
+                 "other limits match\n";
   } else if (!given.exact && states_a_limit(given)) {
     std::cerr << "vcp: the limits that you gave match; --exact also compares the others\n";
   }

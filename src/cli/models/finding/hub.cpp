@@ -21,6 +21,21 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxListingBytes = std::size_t{64} << 20;
 
+/// Prints a revision's files as newer clients cache them. An old `hf` cannot list them, but its
+/// library can. The current folder leaves the path, because the user's files could hide modules.
+constexpr const char* kListingScript = R"(
+import sys
+sys.path[:] = filter(None, sys.path)
+try:
+    import json, huggingface_hub
+    name, commit = sys.argv[1].split("@")
+    api = huggingface_hub.HfApi()
+    files = api.model_info(name, revision=commit, files_metadata=True, timeout=30).siblings
+    print(json.dumps({"files": {it.rfilename: {"size": it.size} for it in files}}))
+except Exception:
+    sys.exit(1)
+)";
+
 /// Returns whether the text is up to `most` plain names with slashes between them.
 bool is_hub_path(std::string_view text, int most) {
   const auto is_alphanumeric = [](char c) { return is_alpha(c) || is_digit(c); };
@@ -42,8 +57,7 @@ std::vector<std::string> download_command(const std::string& name) {
 }
 
 /// Reads the list that newer clients keep of each revision that the hub has described to them.
-std::optional<FileSizes> read_cached_tree(const fs::path& file) {
-  const auto text = read_file(file.string(), kMaxListingBytes);
+std::optional<FileSizes> files_in_tree(const Result<std::string>& text) {
   if (!text) return std::nullopt;
   json::Document document;
   const auto tree = document.parse(*text);
@@ -80,9 +94,19 @@ bool is_hub_name(std::string_view text) {
          (at == std::string_view::npos || is_hub_path(text.substr(at + 1), kMaxRevisionParts));
 }
 
+bool has_old_hub_client() {
+  static const bool kIsOld =
+      output_of_program({"hf", "version"}).value_or("").contains("version: 0.");
+  return kIsOld;
+}
+
 Result<fs::path> download_model(const std::string& name, const std::vector<std::string>& patterns) {
   std::vector<std::string> words = download_command(name);
-  for (const std::string& pattern : patterns) words.push_back("--include=" + pattern);
+  // An old client keeps only the last --include, but takes several patterns after it.
+  const bool is_old = has_old_hub_client();
+  if (is_old) words.emplace_back("--include");
+  for (const std::string& pattern : patterns)
+    words.push_back((is_old ? "" : "--include=") + pattern);
   const Result<std::string> output = output_of_program(words);
   if (!output) {
     const bool is_missing = output.error().code == Code::not_found;
@@ -109,11 +133,19 @@ std::string pinned_name(const std::string& name, const fs::path& folder) {
 std::optional<FileSizes> list_revision(const std::string& name, const fs::path& folder) {
   const fs::path repository = folder.parent_path().parent_path();
   const std::string commit = cached_commit(folder);
-  if (auto tree = read_cached_tree(repository / "trees" / (commit + ".json"))) return tree;
-  // Older clients keep no list. Their dry run prints one, but only while the hub answers.
+  // Only the newest clients keep a list. For the others we keep one, with sizes or only with names.
   const std::string record = (repository / (".ambient-vcp-" + commit)).string();
+  for (const std::string& tree : {(repository / "trees" / commit).string(), record}) {
+    if (auto files = files_in_tree(read_file(tree + ".json", kMaxListingBytes))) return files;
+  }
   FileSizes files = files_in_table(read_file(record, kMaxListingBytes).value_or(""));
   if (!files.empty()) return files;
+  if (has_old_hub_client()) {
+    const auto tree =
+        output_of_program({"python3", "-c", kListingScript, pinned_name(name, folder)});
+    if (tree) (void)write_file(record + ".json", *tree, 0666);
+    return files_in_tree(tree);
+  }
   std::vector<std::string> words = download_command(pinned_name(name, folder));
   words.emplace_back("--dry-run");
   files = files_in_table(output_of_program(words).value_or(""));

@@ -21,6 +21,9 @@ using FileSizes = std::map<std::string, std::optional<std::uint64_t>>;
 /// Returns whether `text` has the form of a name on huggingface.co, [OWNER/]NAME[@REVISION].
 [[nodiscard]] bool is_hub_name(std::string_view text);
 
+/// Returns whether `hf` is from before version 1.0, which transformers 4 still demands.
+[[nodiscard]] bool has_old_hub_client();
+
 /// Downloads the files that match the patterns, and returns the folder of their revision. If the
 /// hub is out of reach, the folder may hold only some of them.
 [[nodiscard]] Result<std::filesystem::path> download_model(

@@ -6,15 +6,14 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "base/json/text.hpp"
-#include "layout_files.hpp"
+#include "base/shared_lists.hpp"
 #include "vcp/base/file_list.hpp"
 
 namespace vcp::cli {
 
 const ModelLayout& model_layout() {
   static const ModelLayout kLayout = [] {
-    const Json all = parse_json(layout_files().front().content).value();
+    const Json all = shared_json("model_files.json");
     ModelLayout layout;
     all.at("planning_export").get_to(layout.planning_export);
     all.at("small_files").get_to(layout.small_files);
@@ -29,6 +28,7 @@ const ModelLayout& model_layout() {
     all.at("max_outline_bytes").get_to(layout.max_outline_bytes);
     all.at("max_batch_bytes").get_to(layout.max_batch_bytes);
     all.at("max_batch_items").get_to(layout.max_batch_items);
+    all.at("max_tags").get_to(layout.max_tags);
     return layout;
   }();
   return kLayout;

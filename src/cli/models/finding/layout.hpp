@@ -28,6 +28,7 @@ struct ModelLayout {
   std::uint64_t max_outline_bytes = 0;
   std::uint64_t max_batch_bytes = 0;
   std::uint64_t max_batch_items = 0;  ///< few enough for a task's parameters to name them all
+  std::uint64_t max_tags = 0;         ///< of a task
 };
 
 [[nodiscard]] const ModelLayout& model_layout();

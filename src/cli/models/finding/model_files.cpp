@@ -128,6 +128,14 @@ Result<ModelFiles> find_model(const std::string& name, const std::vector<std::st
   if (!model.is_from_hub || cached_commit(model.folder).empty()) return model;
 
   const std::optional<FileSizes> published = list_revision(name, model.folder);
+  if (!published && has_old_hub_client()) {
+    print_warning("the files of '" + name +
+                  "' could not be listed, so its cached copy may be incomplete, which can change "
+                  "the results; if the hub answers, upgrade huggingface_hub to 1.0");
+    // Most models have these weights. If this one does not, its plan says what is missing.
+    if (!weights.empty()) (void)fetch_weights(model, {model_layout().unplanned_weights});
+    return model;
+  }
   if (!published) {
     print_warning("huggingface.co is out of reach, and the cached copy of '" + name +
                   "' may be incomplete, which can change the results; run this once while the hub "

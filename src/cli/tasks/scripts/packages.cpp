@@ -10,9 +10,9 @@
 
 #include "base/files/output_file.hpp"
 #include "base/files/temporary_folder.hpp"
-#include "base/interpreters.hpp"
 #include "base/json/text.hpp"
 #include "base/options.hpp"
+#include "base/shared_lists.hpp"
 #include "bundler_files.hpp"
 #include "tasks/waiting.hpp"
 #include "vcp/base/system/child_process.hpp"

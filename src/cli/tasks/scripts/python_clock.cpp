@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "python_clock.hpp"
 
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <initializer_list>
 #include <map>
-#include <optional>
 #include <ranges>
 #include <set>
-#include <vector>
 
+#include "base/shared_lists.hpp"
 #include "python_tokens.hpp"
+#include "vcp/base/text/ascii.hpp"
 
 namespace vcp::cli {
 
@@ -23,50 +25,35 @@ bool is_one_of(std::string_view name, std::initializer_list<std::string_view> na
   return std::ranges::find(names, name) != names.end();
 }
 
-/// Returns the first token of each argument, if the text begins with the brackets of a call.
-std::optional<std::vector<std::string_view>> arguments_of(std::string_view text) {
+/// Describes the call with whose brackets the text begins, as the patterns do. Returns "" for none.
+std::string arguments_of(std::string_view text) {
   const std::string_view call = text.substr(0, kMaxArgumentBytes);
-  const std::size_t first = call.find_first_not_of(" \t");
-  if (first == std::string_view::npos || call[first] != '(') return std::nullopt;
-  std::vector<std::string_view> arguments;
+  if (!trim(call).starts_with('(')) return {};
+  std::size_t count = 0;
   PythonTokens tokens(call);
   bool begins = true;
   for (auto token = tokens.next(); !token.empty() && tokens.depth() > 0; token = tokens.next()) {
-    if (begins) arguments.push_back(token);
+    if (count == 0 && is_one_of(token, {"'now'", "\"now\"", "'today'", "\"today\""}))
+      return "(now)";
+    if (begins) ++count;
     begins = token == "," && tokens.depth() == 1;
   }
-  return arguments;
+  return "(" + std::to_string(count) + ")";
 }
 
 /// `after` is the text that follows the name.
-bool reads_clock(std::string_view name, std::string_view after) {
-  const std::size_t dot = name.find('.');
-  if (dot == std::string_view::npos) return false;
-  const std::string_view module = name.substr(0, dot);
-  std::string_view function = name.substr(name.rfind('.') + 1);
-  if (module == "time") {
-    if (is_one_of(function, {"localtime", "gmtime", "ctime", "asctime", "strftime"})) {
-      const auto arguments = arguments_of(after);
-      return arguments && arguments->size() == (function == "strftime" ? 1U : 0U);
-    }
-    if (function.ends_with("_ns")) function.remove_suffix(3);
-    return is_one_of(function, {"time", "monotonic", "perf_counter", "process_time", "thread_time",
-                                "clock_gettime"});
-  }
-  if (is_one_of(module, {"numpy", "pandas"}) &&
-      is_one_of(function, {"datetime64", "Timestamp", "to_datetime"})) {
-    const auto arguments = arguments_of(after);
-    return arguments && !arguments->empty() &&
-           is_one_of(arguments->front(), {"'now'", "\"now\"", "'today'", "\"today\""});
-  }
-  if (is_one_of(module, {"datetime", "pandas"})) {
-    return is_one_of(function, {"now", "utcnow", "today"});
-  }
-  return is_one_of(module, {"timeit", "cProfile", "profile"}) ||
-         is_one_of(name,
-                   {"os.times", "os.getpid", "threading.get_ident", "threading.get_native_id",
-                    "multiprocessing.current_process", "multiprocessing.process.current_process",
-                    "uuid.uuid1", "uuid.uuid6", "uuid.uuid7"});
+bool reads_clock(const std::string& name, std::string_view after) {
+  if (!name.contains('.')) return false;
+  const std::string call = name + arguments_of(after);
+  return std::ranges::any_of(clock_functions(), [&](const std::string& pattern) {
+    return ::fnmatch(pattern.c_str(), (pattern.ends_with(')') ? call : name).c_str(), 0) == 0;
+  });
+}
+
+/// Returns whether the name before this text gets a value, as a keyword argument does.
+bool is_assigned(std::string_view after) {
+  const std::string_view next = trim(after.substr(0, kMaxArgumentBytes));
+  return next.starts_with('=') && !next.starts_with("==");
 }
 
 class ClockSearch {
@@ -92,9 +79,9 @@ class ClockSearch {
     for (auto token = tokens.next(); !token.empty(); token = tokens.next()) {
       is_import = token == "import" || (is_import && token != "\n" && token != ";");
       std::string found;
-      if (is_one_of(last, {"f", "F", "rf", "fr"}) && !is_dotted_name(token)) {
+      if (is_one_of(lower_case(last.substr(0, 3)), {"f", "rf", "fr"}) && !is_dotted_name(token)) {
         found = in_formatted_string(token);
-      } else if (!is_import && last != "from") {
+      } else if (!is_import && last != "from" && !is_assigned(tokens.rest())) {
         found = in_name(token, tokens.rest());
       }
       if (!found.empty()) return found;

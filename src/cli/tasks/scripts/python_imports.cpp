@@ -19,8 +19,10 @@ std::vector<PythonImport> python_imports(std::string_view source) {
     if (last == "\n") {
       const auto start = static_cast<std::size_t>(token.data() - source.data());
       const bool is_indented = start > 0 && source[start - 1] != '\n';
-      always_runs = !is_indented && (token == "import" || token == "from");
+      always_runs = !is_indented;
     }
+    if (token == ":" && tokens.depth() == 0)
+      always_runs = false;  // A block may follow on this line.
     if (token == "import") {
       const std::string module(before_last == "from" && is_dotted_name(last) ? last : "");
       const std::string prefix = module.empty() || module.ends_with('.') ? module : module + ".";

@@ -11,11 +11,13 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from ..base.errors import MeshError, warn
+from ..base.shared_lists import DEFAULT_MODELS
+from ..sets.doubts import about_fixed_options
 from ..tasks.answers import Answer, TaskInfo
 from ..tasks.files import LocalPath
 from ..tasks.submission import Input, Program
 from ..tasks.work import Work
-from .inputs import Item, Items, as_text, convert, read_items
+from .inputs import Item, Items, as_text, convert, prepare_output
 from .jobs import MODELS_PREFIX, TEXTS_PER_TASK, Job, Jobs
 from .openai import ApiRequest, Requests, read_requests
 from .results import (
@@ -45,7 +47,7 @@ __all__ = [
 ]
 
 PROGRAM = "infer"
-LANGUAGE_MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
+LANGUAGE_MODEL = DEFAULT_MODELS["generate"]
 
 T = TypeVar("T")
 
@@ -60,7 +62,9 @@ class AsyncModels:
     for. Other `options` are as for `Mesh.run`, such as `verify` and `seed`.
 
     Many items are a list, a folder, one file, or a table in CSV or JSON Lines with its `column`.
-    They run as a set, with up to `per_task` in a task, which does not affect the results. If an
+    A table that is not in Unicode needs its `encoding`, such as "windows-1252".
+
+    Items run as a set, with up to `per_task` in a task, which does not affect the results. If an
     item fails, the call raises TaskFailed, whose `results` has those of all items. With
     `return_exceptions=True`, errors stay in the list instead. An interrupted call cancels its set.
     """
@@ -76,7 +80,7 @@ class AsyncModels:
         /,
         texts: Items,
         *,
-        model: LocalPath = "sentence-transformers/all-MiniLM-L6-v2",
+        model: LocalPath = DEFAULT_MODELS["embed"],
         prefix: str = MODELS_PREFIX,
         per_task: int = TEXTS_PER_TASK,
         dimensions: int | None = None,
@@ -90,9 +94,11 @@ class AsyncModels:
         given = None if prefix is MODELS_PREFIX else prefix
         argv = ["embed", *_options(prefix=given, dimensions=dimensions)]
         job = Job.of(argv, model, program, {**options, "per_task": per_task})
-        if npy is not None and not Path(npy).parent.is_dir():
-            raise FileNotFoundError(f"{npy} cannot be written: there is no such folder")
-        items = read_items(texts, job.column)
+        items = job.items(texts)
+        if npy is not None:
+            prepare_output(npy, (item.table or item.source for item in items))
+        for doubt in about_fixed_options({"prefix": prefix}, ("file", "index")):
+            warn(doubt)
         convert(items, lambda item: as_text(item).encode(), job.return_exceptions)
 
         def read(name: str | None, result: Computed) -> Embedding:
@@ -112,13 +118,13 @@ class AsyncModels:
         query: str,
         texts: Items,
         *,
-        model: LocalPath = "cross-encoder/ms-marco-MiniLM-L6-v2",
+        model: LocalPath = DEFAULT_MODELS["rerank"],
         program: Program = PROGRAM,
         **options: Any,
     ) -> list[Score]:
         """Scores how well each text answers a query. The scores are in the order of the texts."""
         job = Job.of(["rerank"], model, program, options)
-        items = read_items(texts, job.column)
+        items = job.items(texts)
 
         def as_pair(item: Item) -> bytes:
             pair = {"query": query, "text": as_text(item)}
@@ -134,7 +140,7 @@ class AsyncModels:
         /,
         images: Items,
         *,
-        model: LocalPath = "timm/resnet18.a1_in1k",
+        model: LocalPath = DEFAULT_MODELS["classify"],
         top: int = 5,
         labels: Sequence[str] | None = None,
         program: Program = PROGRAM,
@@ -152,14 +158,14 @@ class AsyncModels:
         def read(name: str | None, answer: Answer) -> Classification:
             return Classification(name, [ImageClass(**each) for each in answer.json()], answer)
 
-        return await self._map(job, read_items(images, job.column), read)
+        return await self._map(job, job.items(images), read)
 
     async def entities(
         self,
         /,
         texts: Items,
         *,
-        model: LocalPath = "dslim/bert-base-NER",
+        model: LocalPath = DEFAULT_MODELS["entities"],
         program: Program = PROGRAM,
         **options: Any,
     ) -> list[TextEntities]:
@@ -169,24 +175,24 @@ class AsyncModels:
         def read(name: str | None, answer: Answer) -> TextEntities:
             return TextEntities(name, [Entity(**each) for each in answer.json()], answer)
 
-        return await self._map(job, read_items(texts, job.column), read)
+        return await self._map(job, job.items(texts), read)
 
     async def transcribe(
         self,
         /,
         recordings: Items,
         *,
-        model: LocalPath = "openai/whisper-tiny",
+        model: LocalPath = DEFAULT_MODELS["transcribe"],
         language: str | None = None,
         translate: bool = False,
         program: Program = PROGRAM,
         **options: Any,
     ) -> list[Transcript]:
-        """Turns WAV, FLAC or MP3 recordings into text. A list has their paths or bytes. `language`
-        is a code such as "en"; by default it is detected. `translate` gives English."""
+        """Turns WAV, FLAC, MP3, M4A or Ogg recordings into text. A list has their paths or bytes.
+        `language` is a code such as "en"; by default it is detected. `translate` gives English."""
         argv = ["transcribe", *_options(language=language), *(["--translate"] if translate else [])]
         job = Job.of(argv, model, program, options)
-        items = read_items(recordings, job.column)
+        items = job.items(recordings)
         return await self._map(
             job, items, lambda name, it: Transcript(name, **it.json(), answer=it)
         )
@@ -214,10 +220,17 @@ class AsyncModels:
             )
         argv = _generating(max_tokens, temperature, system, date, raw)
         job = Job.of(argv, model, program, options)
-        if job.column or job.per_task or job.return_exceptions:
-            raise TypeError("column, per_task and return_exceptions are for generate_many")
+        if job.column or job.encoding or job.per_task or job.return_exceptions:
+            raise TypeError(
+                "column, encoding, per_task and return_exceptions are for generate_many"
+            )
         ready = await self._jobs.preparer.prepare(job.call)
-        return await self._run(ready.module, *ready.argv, input=prompt, **ready.options)
+        answer = await self._run(ready.module, *ready.argv, input=prompt, **ready.options)
+        # Outside a batch, the program logs its warning, such as that the text was cut off.
+        said = answer.log.rstrip("\n").rpartition("\n")[2].partition("infer: ")[2]
+        if said and said.isprintable() and said not in ready.plan.warnings:
+            warn(said)
+        return answer
 
     async def generate_many(
         self,
@@ -237,7 +250,7 @@ class AsyncModels:
         alone."""
         argv = _generating(max_tokens, temperature, system, date, raw)
         job = Job.of(argv, model, program, options)
-        return await self._map(job, read_items(prompts, job.column), lambda name, answer: answer)
+        return await self._map(job, job.items(prompts), lambda name, answer: answer)
 
     async def run(
         self, /, inputs: Any, *, model: LocalPath, program: Program = PROGRAM, **options: Any
@@ -259,7 +272,7 @@ class AsyncModels:
     ) -> list[Tensors]:
         """Like `run`, for many items."""
         job = Job.of(["run"], model, program, options)
-        items = read_items(inputs, job.column, takes_objects=True)
+        items = job.items(inputs)
 
         def encoded(item: Item) -> Any:
             return item.source.encode() if item.table else encode_arrays(item.source)
@@ -281,9 +294,11 @@ class AsyncModels:
         batch API: a file of JSON Lines, or a list. Returns a response for each, and writes them to
         `output`. A bad request gets an `error`. `model` replaces the model that each names."""
         options["seed"] = options.get("seed") or 0
-        lines = read_requests(requests, model, options["seed"])
-        if output is not None and not Path(output).parent.is_dir():
-            raise FileNotFoundError(f"{output} cannot be written: there is no such folder")
+        lines = read_requests(requests, model, options["seed"], options.get("encoding"))
+        if output is not None:
+            prepare_output(
+                output, [Path(requests)] if isinstance(requests, (str, os.PathLike)) else []
+            )
         if not (await self._jobs.preparer.find_program(program))[1]:
             raise MeshError("this needs the inference program of release 0.4.0 or later")
         groups: dict[tuple[str, str], list[ApiRequest]] = defaultdict(list)
@@ -296,6 +311,8 @@ class AsyncModels:
         responses = [line.response() for line in lines]
         if output is not None:
             Path(output).write_text("".join(json.dumps(each) + "\n" for each in responses))
+        if failed := sum(bool(line.error) for line in lines):
+            warn(f"{failed} of {len(lines)} requests failed; their responses say why")
         return responses
 
     async def _map(

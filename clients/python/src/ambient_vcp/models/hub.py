@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import sys
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
@@ -53,24 +54,39 @@ def pinned_name(name: str, folder: Path) -> str:
 def list_revision(name: str, folder: Path) -> FileSizes | None:
     """Returns all files of the revision in a cached folder, or None if they were never listed."""
     repository, commit = folder.parent.parent, cached_commit(folder)
-    with suppress(OSError, ValueError, LookupError, TypeError, AttributeError):
-        tree = json.loads((repository / "trees" / f"{commit}.json").read_bytes())
-        return {path: entry.get("size") for path, entry in tree["files"].items()}
-    # Older clients keep no list. Their dry run gives one, but only while the hub answers.
-    record = repository / f".ambient-vcp-{commit}"
-    with suppress(OSError, ValueError):
-        if paths := record.read_text("utf-8").splitlines():
+    # Only the newest clients keep a list. For the others, we keep one in the same format.
+    record = repository / f".ambient-vcp-{commit}.json"
+    for tree in (repository / "trees" / f"{commit}.json", record):
+        with suppress(OSError, ValueError, LookupError, TypeError, AttributeError):
+            entries = json.loads(tree.read_bytes())["files"]
+            return {path: entry.get("size") for path, entry in entries.items()}
+    with suppress(OSError, ValueError):  # `vcp` and release 0.4.0 may have noted only the names.
+        if paths := record.with_suffix("").read_text("utf-8").splitlines():
             return dict.fromkeys(paths)
-    try:
-        listed = _snapshot(pinned_name(name, folder), dry_run=True)
-        files: FileSizes = {each.filename: each.file_size for each in listed}
-    except (MeshError, AttributeError, TypeError):
+    if (files := _ask_for_files(pinned_name(name, folder))) is None:
         return None
     with suppress(OSError):  # If the cache is read-only, the hub is asked again.
         unfinished = record.with_name(f"{record.name}.{os.getpid()}")
-        unfinished.write_text("".join(f"{path}\n" for path in files), "utf-8")
+        unfinished.write_text(json.dumps({"files": {it: {"size": files[it]} for it in files}}))
         unfinished.replace(record)
     return files
+
+
+def _ask_for_files(name: str) -> FileSizes | None:
+    with suppress(MeshError, AttributeError, TypeError):
+        return {each.filename: each.file_size for each in _snapshot(name, dry_run=True)}
+    if is_old_client():
+        with suppress(Exception):  # The errors of its HTTP client have no common base.
+            repository, _, commit = name.partition("@")
+            api = sys.modules["huggingface_hub"].HfApi()
+            info = api.model_info(repository, revision=commit, files_metadata=True, timeout=30)
+            return {each.rfilename: each.size for each in info.siblings}
+    return None
+
+
+def is_old_client() -> bool:
+    """Returns whether the loaded client is from before version 1.0, and so has no dry run."""
+    return getattr(sys.modules.get("huggingface_hub"), "__version__", "").startswith("0.")
 
 
 def check_download(file: Path, id: str) -> None:

@@ -15,10 +15,10 @@ from ..tasks.answers import Answer, TaskInfo
 from ..tasks.files import LocalPath
 from ..tasks.submission import Program, _Default
 from ..tasks.work import Work
-from .inputs import Item, as_content, convert
+from .inputs import Item, Items, as_content, convert, read_items
 from .openai import ApiRequest
 from .preparation import Call, PreparedModel, Preparer
-from .running import Computed, ItemSet, with_unreadable
+from .running import Computed, ItemSet
 
 # The texts in a task of `embed`, unless a plan chooses their number.
 TEXTS_PER_TASK: int = _Default(32)
@@ -38,6 +38,7 @@ class Job:
 
     call: Call
     column: str | None
+    encoding: str | None
     per_task: int | None
     return_exceptions: bool
 
@@ -45,6 +46,7 @@ class Job:
     def of(argv: list[str], model: LocalPath, program: Program, given: dict[str, Any]) -> Job:
         options = {**given}
         column, per_task = options.pop("column", None), options.pop("per_task", None)
+        encoding = options.pop("encoding", None)
         if isinstance(per_task, _Default):
             per_task = None
         if per_task is not None and per_task < 1:
@@ -55,7 +57,10 @@ class Job:
             options.setdefault("seed", 0)
         names = [ignored] if isinstance(ignored, str) else list(ignored)
         call = Call(argv, model, program, options, weights, names, options.pop("labels", None))
-        return Job(call, column, per_task, return_exceptions)
+        return Job(call, column, encoding, per_task, return_exceptions)
+
+    def items(self, given: Items) -> list[Item]:
+        return read_items(given, self.column, self.encoding, self.call.argv[0] == "run")
 
     @property
     def has_terms_per_task(self) -> bool:
@@ -90,9 +95,9 @@ class Jobs:
         if is_old_call and per_task is None and job.has_terms_per_task:
             per_task = TEXTS_PER_TASK if command == "embed" else 1
             logger.info("with limits or reuse, per_task is %d; more can be faster", per_task)
-        runner = ItemSet(self._work, self._read, model, items)
+        runner = ItemSet(self._work, self._read, model, items, job.return_exceptions)
         if not model.can_batch or (is_old_call and 1 in (per_task, len(items))):
-            return await runner.singly(not model.can_batch and not job.return_exceptions)
+            return await runner.singly()
         return await runner.in_batches(per_task)
 
     async def answer_requests(self, job: Job, requests: list[ApiRequest], is_chosen: bool) -> None:
@@ -103,7 +108,8 @@ class Jobs:
             model = await self.preparer.prepare(job.call)
             advice = ""
             items = [item for request in requests for item in request.items]
-            outcomes = await ItemSet(self._work, self._read, model, items).in_batches(job.per_task)
+            runner = ItemSet(self._work, self._read, model, items, keeps_errors=True)
+            outcomes = await runner.in_batches(job.per_task)
         except (MeshError, OSError, ValueError) as error:
             warn(f"{error}{advice}")
             for request in requests:
@@ -122,9 +128,8 @@ class Jobs:
         after = model.argv.index("embed") + 1
         model = replace(model, argv=[*model.argv[:after], "--lines", *model.argv[after:]])
         tasks = [Item("".join(group).encode()) for group in groups]
-        ended = await ItemSet(self._work, self._read, model, tasks).singly(
-            not job.return_exceptions
-        )
+        runner = ItemSet(self._work, self._read, model, tasks, job.return_exceptions)
+        ended = await runner.singly()
         found: list[Computed | Exception] = []
         for group, outcome in zip(groups, ended, strict=True):
             if isinstance(outcome, Exception):
@@ -132,4 +137,5 @@ class Jobs:
                 continue
             printed = zip(group, outcome.answer.text.splitlines(), strict=True)
             found += [Computed(outcome.answer, {"line": line}) for _, line in printed]
-        return with_unreadable(items, found)
+        rest = iter(found)
+        return [item.error or next(rest) for item in items]

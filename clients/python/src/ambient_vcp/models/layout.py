@@ -34,6 +34,7 @@ class Layout:
     max_outline_bytes: int
     max_batch_bytes: int
     max_batch_items: int
+    max_tags: int  # of a task
 
 
 LAYOUT = Layout(**json.loads((files("ambient_vcp") / "models" / "model_files.json").read_bytes()))

@@ -73,6 +73,12 @@ def open_model(name: LocalPath, small: Sequence[str], weights: Sequence[str]) ->
     if not model.is_from_hub or not hub.cached_commit(model.folder):
         return model
     published = hub.list_revision(model.name, model.folder)
+    if published is None and hub.is_old_client():
+        warn(
+            f"the files of '{name}' could not be listed, so its cached copy may be incomplete, "
+            "which can change the results; if the hub answers, upgrade huggingface_hub to 1.0"
+        )
+        return model
     if published is None:
         warn(
             f"huggingface.co is out of reach, and the cached copy of '{name}' may be incomplete, "

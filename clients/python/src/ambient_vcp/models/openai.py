@@ -16,8 +16,9 @@ from typing import Any
 from ..base.errors import warn
 from ..tasks.answers import TaskFailed
 from ..tasks.files import LocalPath
-from .inputs import Item, json_lines
+from .inputs import Item
 from .running import UNREADABLE, Computed
+from .tables import json_lines
 from .tensors import packed
 
 COMMANDS = {"/v1/embeddings": "embed", "/v1/chat/completions": "generate"}
@@ -84,7 +85,9 @@ class ApiRequest:
     def _embedding(self, index: int, result: Computed) -> dict[str, Any]:
         found = result.answer.json()
         vector = found["vector"]
-        embedding = b64encode(packed(vector)).decode() if self.wants_base64 else vector
+        if not (floats := packed(vector)):
+            raise ValueError("its vector is empty")
+        embedding = b64encode(floats).decode() if self.wants_base64 else vector
         entry = {"index": index, "object": "embedding", "embedding": embedding}
         return {**entry, "truncated": True} if found["truncated"] else entry
 
@@ -104,11 +107,17 @@ class ApiRequest:
         }
 
 
-def read_requests(given: Requests, model: LocalPath | None, seed: int) -> list[ApiRequest]:
+def read_requests(
+    given: Requests, model: LocalPath | None, seed: int, encoding: str | None
+) -> list[ApiRequest]:
     """Returns a request for each line. A bad line gets its `error`."""
     if isinstance(given, Mapping):
         raise TypeError("requests is a path or a list; put a single request into a list")
-    lines = json_lines(given) if isinstance(given, (str, os.PathLike)) else enumerate(given, 1)
+    lines = (
+        json_lines(given, encoding)
+        if isinstance(given, (str, os.PathLike))
+        else enumerate(given, 1)
+    )
     requests, ids = [], set()
     for number, line in lines:
         requests.append(request := ApiRequest(number))

@@ -5,12 +5,14 @@ from __future__ import annotations
 
 import asyncio
 import json
+import sys
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ..base.errors import MeshError, warn
+from ..base.errors import ApiError, MeshError, warn
 from ..tasks.answers import Answer
 from ..tasks.files import LocalPath
 from ..tasks.submission import Program
@@ -63,6 +65,13 @@ class PreparedModel:
     plan: Plan
     can_batch: bool
     has_given_memory: bool
+    max_blob_bytes: int
+
+
+def too_large(name: str, max_blob_bytes: int) -> ApiError:
+    """Returns the error that the coordinator would give for an upload."""
+    detail = f"{name} is larger than the coordinator's max_blob_mb, {max_blob_bytes >> 20} MiB"
+    return ApiError({"status": 413, "error": "too_large", "detail": detail})
 
 
 class Preparer:
@@ -92,6 +101,7 @@ class Preparer:
             raise TypeError("the task's files are those of model=, so files= cannot be given")
         # Look for the program first, because a download may take minutes.
         module, can_plan = await self.find_program(call.program)
+        most = await self._max_blob_bytes()
         files = {} if call.labels is None else {"model/labels.txt": Content.of(call.labels)}
         if can_plan:
             model = await asyncio.to_thread(
@@ -101,7 +111,7 @@ class Preparer:
                 model.small.clear()  # A config.json beside a lone graph may be anything.
             argv = _arguments(call, model.graph)
             files |= await self._load(_paths(model, list(model.small)))
-            plan = await self._plan_and_fetch(module, argv, model, files, call.options)
+            plan = await self._plan_and_fetch(module, argv, model, files, call.options, most)
             files |= await self._load(_paths(model, plan.weights))
         else:
             found = await asyncio.to_thread(find_model, call.model)
@@ -113,7 +123,13 @@ class Preparer:
             warn(warning)
         limits = call.options.get("limits") or {}
         options = {**call.options, "files": files, "limits": {"memory_mb": plan.memory_mb} | limits}
-        return PreparedModel(module, argv, options, plan, can_plan, "memory_mb" in limits)
+        return PreparedModel(module, argv, options, plan, can_plan, "memory_mb" in limits, most)
+
+    async def _max_blob_bytes(self) -> int:
+        with suppress(ApiError, LookupError):  # Coordinators before 0.5.0 do not tell it.
+            usage = await self._work.api.request("GET", "/usage", params={"limit": 1})
+            return int(usage.json()["items"][0]["max_blob_bytes"])
+        return sys.maxsize
 
     async def _load(self, files: dict[str, Path]) -> dict[str, Content]:
         """Hashes and checks files. A large one is hashed again only if it has changed."""
@@ -133,6 +149,7 @@ class Preparer:
         model: Model,
         small: dict[str, Content],
         given: dict[str, Any],
+        max_blob_bytes: int,
     ) -> Plan:
         options = {name: given[name] for name in PLAN_OPTIONS if name in given}
         requirements = (given.get("requirements") or {}).items()
@@ -147,6 +164,9 @@ class Preparer:
                 outlines = await asyncio.to_thread(_outlines, model, on_disk)
                 plan = await self._ask(module, argv, model, small, outlines, options)
                 _remember(self._plans, key, plan)
+            for path in plan.weights:
+                if (model.weights[path] or 0) > max_blob_bytes and path not in on_disk:
+                    raise too_large(f"{path} of '{model.name}'", max_blob_bytes)
             if not await asyncio.to_thread(model.fetch, plan.weights):
                 return plan
         raise MeshError("the program asks for other weights each time")

@@ -8,7 +8,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
-from ..base.errors import MeshError, warn
+from ..base.errors import MeshError
+from ..sets.results import warn_of_items
 from ..tasks.answers import Answer, TaskFailed
 from .inputs import Item
 from .running import UNREADABLE, Computed
@@ -105,10 +106,11 @@ def read_results(
     """Converts the outcomes of items. Raises the first failure, with all results, unless failures
     should stay in the list."""
     results: list[Any] = []
-    warnings = []
+    details = []
     for index, (item, outcome) in enumerate(zip(items, outcomes, strict=True)):
         result: Any = outcome
         if isinstance(outcome, Computed):
+            details.append((item.label(index), outcome.details))
             try:
                 result = read(item.name, outcome)
             except UNREADABLE as error:
@@ -117,12 +119,8 @@ def read_results(
             result.index = index
         if isinstance(result, TaskFailed):
             result._mention(item.label(index))
-        if isinstance(outcome, Computed) and "warning" in outcome.details:
-            warnings.append(f"{item.label(index)}: {outcome.details['warning']}")
         results.append(result)
-    if warnings:
-        more = f"; {len(warnings) - 1} more items have warnings" if warnings[1:] else ""
-        warn(warnings[0] + more)
+    warn_of_items(details)
     failures = [result for result in results if isinstance(result, TaskFailed)]
     if failures and not return_exceptions:
         # A failure is the reason for any cancellations.

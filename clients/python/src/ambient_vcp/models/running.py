@@ -4,9 +4,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from itertools import pairwise
 from typing import Any
 
 from ..base.errors import ApiError, MeshError, logger, warn
@@ -14,6 +15,7 @@ from ..receipts.claims import Request
 from ..sets import AsyncSets
 from ..sets.batches import (
     SPLIT_TAG,
+    UNREAD,
     SetItem,
     batch_parameters,
     frame,
@@ -28,10 +30,10 @@ from ..tasks.submission import TIME_LIMIT, Prepared, read_input, submission
 from ..tasks.work import Work
 from .inputs import Item
 from .layout import LAYOUT
-from .preparation import PreparedModel
+from .preparation import PreparedModel, too_large
 
 MAX_COUNTED_NODES = 100
-MAX_TAGS = 16
+MAX_UNREAD = 800  # in one batch, so that a parameter can list them
 
 # The errors from reading an output that does not have the expected form.
 UNREADABLE = (ValueError, TypeError, LookupError, AttributeError, OverflowError, RecursionError)
@@ -61,16 +63,12 @@ class _Frames:
         return b"".join(frame(read_input(item.source), item.options) for item in self.items)
 
 
-def with_unreadable(
-    items: list[Item], outcomes: Iterable[Computed | Exception]
-) -> list[Computed | Exception]:
-    """Returns an outcome for each item. `outcomes` are of the items that have no error yet."""
-    rest = iter(outcomes)
-    return [item.error or next(rest) for item in items]
+def _frame_size(item: Item) -> int:
+    return len(frame(b"", {"bytes": item.size, **item.options})) + item.size
 
 
 class ItemSet:
-    """One run of a model. Items with an error are left out, and interrupting cancels the tasks."""
+    """One run of a model. Items with an error keep their places. Interrupting cancels the tasks."""
 
     def __init__(
         self,
@@ -78,33 +76,48 @@ class ItemSet:
         read: Callable[[TaskInfo], Answer],
         model: PreparedModel,
         items: list[Item],
+        keeps_errors: bool,
     ) -> None:
         self._work = work
         self._sets = AsyncSets(work)
         self._read = read
         self._model = model
-        self._given = items
-        self._items = [item for item in items if item.error is None]
+        self._items = items
+        self._keeps_errors = keeps_errors
         self._requests: dict[str, list[Request]] = {}  # of each set
 
-    async def singly(self, stops_at_failure: bool) -> list[Computed | Exception]:
+    async def singly(self) -> list[Computed | Exception]:
         """Runs an ordinary task for each item."""
+        self._refuse_oversized(lambda item: item.size)
+        stops_at_failure = not self._model.can_batch and not self._keeps_errors
         spans = [range(index, index + 1) for index in range(len(self._items))]
         return await self._run(spans, False, "cancel" if stops_at_failure else "continue")
 
     async def in_batches(self, per_task: int | None) -> list[Computed | Exception]:
         """Runs batches of up to `per_task` items, or as many as suit the model and the mesh."""
+        self._refuse_oversized(_frame_size)
         most = min(per_task or await self._default_per_task(), LAYOUT.max_batch_items)
-        spans: list[range] = []
-        size = 0
+        # A batch is limited in its items, their bytes, its upload and its list of unread items.
+        limits = (most, LAYOUT.max_batch_bytes, self._model.max_blob_bytes, MAX_UNREAD)
+        starts: list[int] = []
+        room = [0, 0, 0, 0]
         for index, item in enumerate(self._items):
-            own = item.size + len(str(item.options))
-            if not spans or len(spans[-1]) == most or size + own > LAYOUT.max_batch_bytes:
-                spans.append(range(index, index))
-                size = 0
-            spans[-1] = range(spans[-1].start, index + 1)
-            size += own
+            size = item.size + len(str(item.options))
+            needs = (0, 0, 0, 1) if item.error else (1, size, _frame_size(item), 0)
+            if any(need > max(left, 0) for need, left in zip(needs, room, strict=True)):
+                starts.append(index)
+                room = list(limits)
+            room = [left - need for need, left in zip(needs, room, strict=True)]
+        spans = [range(*ends) for ends in pairwise([*starts, len(self._items)])]
         return await self._run(spans, True, "continue")
+
+    def _refuse_oversized(self, size_of: Callable[[Item], int]) -> None:
+        for index, item in enumerate(self._items):
+            if size_of(item) > self._model.max_blob_bytes:
+                item.error = error = too_large(item.label(index), self._model.max_blob_bytes)
+                error.index = index
+                if not self._keeps_errors:
+                    raise error
 
     async def _default_per_task(self) -> int:
         """Follows the plan, unless that would leave nodes idle."""
@@ -112,42 +125,48 @@ class ItemSet:
         with suppress(ApiError):
             listed = self._work.api.items("/nodes", {"status": "online"}, MAX_COUNTED_NODES)
             nodes = len([node async for node in listed])
-        return min(self._model.plan.per_task, -(-len(self._items) // max(nodes, 1)))
+        readable = sum(not item.error for item in self._items)
+        return min(self._model.plan.per_task, -(-readable // max(nodes, 1)))
 
     async def _run(
         self, spans: list[range], as_batches: bool, on_failure: str
     ) -> list[Computed | Exception]:
-        found: dict[int, Computed | Exception] = {}
-        if spans:
-            options = await self._work.with_files(self._model.options)
-            try:
-                id = await self._submit(spans, as_batches, options, on_failure)
-                if (await self._sets.wait(id)).failed and as_batches:
-                    await self._split_failed(id, options)
-            except asyncio.CancelledError:
-                with suppress(asyncio.TimeoutError, MeshError):
-                    cancelling = asyncio.gather(*map(self._sets.cancel, self._requests))
-                    await asyncio.wait_for(cancelling, waiting.CANCEL_SECONDS)
-                raise
-            found = await self._collect(id)
+        if all(item.error for item in self._items):
+            return [item.error for item in self._items if item.error]
+        options = await self._work.with_files(self._model.options)
+        try:
+            id = await self._submit(spans, as_batches, options, on_failure)
+            if (await self._sets.wait(id)).failed and as_batches:
+                await self._split_failed(id, options)
+        except asyncio.CancelledError:
+            with suppress(asyncio.TimeoutError, MeshError):
+                cancelling = asyncio.gather(*map(self._sets.cancel, self._requests))
+                await asyncio.wait_for(cancelling, waiting.CANCEL_SECONDS)
+            raise
+        found = await self._collect(id)
         if found.keys() != set(range(len(self._items))):
             raise MeshError("the set does not have a task for each item")
-        return with_unreadable(self._given, (found[index] for index in range(len(found))))
+        return [item.error or found[index] for index, item in enumerate(self._items)]
 
     async def _submit(
         self, spans: list[range], as_batches: bool, options: dict[str, Any], on_failure: str
     ) -> str:
         model, options = self._model, {**options}
-        argv = ["--batch", *model.argv] if as_batches else model.argv
-        body = submission(model.module, None, argv, options.pop("time_limit", TIME_LIMIT), options)
+        time_limit = options.pop("time_limit", TIME_LIMIT)
+        body = submission(model.module, None, model.argv, time_limit, options)
 
         def task_of(span: range) -> Prepared:
             items = self._items[span.start : span.stop]
-            own = {**body, "limits": self._limits_for(items[0].size, body["limits"])}
-            if not as_batches:
+            own = {**body, "limits": self._limits_for(max(it.size for it in items), body["limits"])}
+            unread = [str(offset) for offset, item in enumerate(items) if item.error]
+            # Only a batch can hold the place of an item that cannot be read.
+            if not as_batches and not unread:
                 return own, items[0].source
+            own["argv"] = ["--batch", *body["argv"]]
             own["parameters"] = batch_parameters(span, len(self._items))
-            frames: Any = _Frames(items)
+            if unread:
+                own["parameters"][UNREAD] = "/".join(unread)
+            frames: Any = _Frames([item for item in items if not item.error])
             return own, frames
 
         terms = {"name": options.get("name", ""), "tasks": len(spans), "on_failure": on_failure}
@@ -171,10 +190,10 @@ class ItemSet:
         for task in [task async for task in self._sets.tasks(id, "failed")]:
             if needs_splitting(task):
                 logger.warning("task %s failed: %s; its items run singly", task.id, task.reason)
-                if len(tags) == MAX_TAGS:
+                if len(tags) == LAYOUT.max_tags:
                     warn(
                         f"the items of failed batches run without the tag {tags.popitem()[0]}, "
-                        f"because they need one of their own and a task has at most {MAX_TAGS}"
+                        f"because they need their own and a task has at most {LAYOUT.max_tags}"
                     )
                 spans = [range(index, index + 1) for index in items_in(task) or ()]
                 tagged = {**options, "tags": {**tags, SPLIT_TAG: split_tag(task)}}

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -20,13 +19,13 @@ from ..tasks import waiting
 from ..tasks.answers import TaskInfo
 from ..tasks.arguments import rows, warn_of_replicates
 from ..tasks.obstacles import CHECK_SECONDS, Obstacles
+from ..tasks.saving import warn_of_discarded
 from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
-from ..tasks.uploads.modules import NAME
 from ..tasks.uploads.uploader import for_each
 from ..tasks.work import BATCH, Stream, Work
 from .batches import items_of_set
 from .parameters import Parameters
-from .results import result_rows
+from .results import result_rows, warn_of_items
 from .stages import RETRY_SECONDS, retry_stages
 from .tasks import Sweep, SweepTask
 
@@ -137,8 +136,8 @@ class AsyncSets:
         that script is sent too, with the Python modules beside it that it imports. `on_failure` and
         `copies` are as for `submit`.
         """
-        is_named = isinstance(program, str) and NAME.fullmatch(program) is not None
-        sweep = Sweep(parameters, args, input, options, is_named and not os.path.isfile(program))
+        settings = {**options, "name": name, "function": function}
+        sweep = Sweep(program, parameters, args, input, settings)
         module = await self._work.upload(program)
         shared = await self._work.with_files({**options, "files": sweep.shared or None})
 
@@ -230,7 +229,10 @@ class AsyncSets:
         index, the parameters as text, the status, the failure, the output and, if that is a JSON
         object, its members. A model's batch has a row for each item."""
         info = await self.wait(id)
-        return result_rows([item.as_task() async for item in items_of_set(self._api, info.id)])
+        items = [item async for item in items_of_set(self._api, info.id)]
+        warn_of_items((f"item {item.index}", item.details) for item in items)
+        warn_of_discarded(item.task for item in items)
+        return result_rows([item.as_task() for item in items])
 
     async def delete(self, /, id: str) -> None:
         """Deletes an ended set with its tasks. Their input files occupy space until

@@ -67,10 +67,10 @@ def batch_parameters(items: range, total: int) -> dict[str, str]:
 def items_in(task: TaskInfo) -> range | None:
     """Returns the indexes of a batch's items, or None for any other task."""
     text = task.data.get("parameters", {}).get(BATCH, "")
-    if not (found := re.fullmatch(r"([0-9]{1,18})/([0-9]{1,18})/[0-9]+", text)):
+    if not (found := re.fullmatch(r"([0-9]{1,18})/([0-9]{1,18})/([0-9]{1,18})", text)):
         return None
-    first, count = map(int, found.groups())
-    return range(first, first + count) if 0 < count <= MAX_ITEMS else None
+    first, count, total = map(int, found.groups())
+    return range(first, first + count) if 0 < count <= min(MAX_ITEMS, total - first) else None
 
 
 def needs_splitting(task: TaskInfo) -> bool:

@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Mapping, Set
+from decimal import Decimal
 from itertools import product
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,7 @@ Parameters = Mapping[str, Any] | Iterable[Mapping[str, Any]]
 
 # A format ends with its type or is padded with zeros, because `{n:3}` is a JavaScript object.
 PLACEHOLDER = re.compile(r"\{(\w[\w .-]*)(?::(\d*(?:\.\d+)?[defg]|0\d+))?\}")
+NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?", re.ASCII)
 
 
 def rows_of(parameters: Parameters) -> list[dict[str, Any]]:
@@ -44,6 +46,18 @@ def _values_of(name: str, values: Any) -> list[Any]:
         warn(f"the values of {name} are a set, whose order is arbitrary; use a list")
     is_one = isinstance(values, TEXTS) or not isinstance(values, Iterable)
     return [values] if is_one else list(values)
+
+
+def formatted(value: Any, form: str) -> str:
+    """Formats a number. Tables often hold one as a text, and a whole one as a float."""
+    try:
+        return format(value, form)
+    except ValueError:
+        if not NUMBER.fullmatch(str(value)):
+            raise
+    number = Decimal(str(value))
+    is_whole = form.endswith("d") and abs(number) < 2**64 and number == int(number)
+    return format(int(number) if is_whole else float(number), form)
 
 
 class Filler:
@@ -82,6 +96,6 @@ class Filler:
         self._used.add(name)
         value = self._values[name]
         try:
-            return format(value, form) if form else str(value)
-        except (TypeError, ValueError):
+            return formatted(value, form) if form else str(value)
+        except (ArithmeticError, TypeError, ValueError):
             raise ValueError(f"{found[0]}: {value!r} does not fit this format") from None

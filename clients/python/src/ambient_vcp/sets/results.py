@@ -18,7 +18,7 @@ def result_rows(tasks: Sequence[TaskInfo]) -> list[dict[str, Any]]:
     """Returns a row for each task. All rows have the same keys, in the order of `vcp --csv`."""
     outputs = [_output_of(task) for task in tasks]
     members = [_members_of(output) for output in outputs]
-    if any(members):
+    if any(members) or any(isinstance(it, str) and it.startswith('{"') for it in outputs):
         for task, output, found in zip(tasks, outputs, members, strict=True):
             if found is None and output is not None:
                 index = task.data["set_index"]
@@ -39,6 +39,12 @@ def result_rows(tasks: Sequence[TaskInfo]) -> list[dict[str, Any]]:
         }
         for task, parameters, output, found in zip(tasks, given, outputs, members, strict=True)
     ]
+
+
+def warn_of_items(items: Iterable[tuple[str, dict[str, Any]]]) -> None:
+    """Repeats the first warning of a model. Each item is given as its label and its details."""
+    if said := [f"{label}: {it['warning']}" for label, it in items if "warning" in it]:
+        warn(said[0] + (f"; {len(said) - 1} more items have warnings" if said[1:] else ""))
 
 
 def _keys(names: Iterable[str], taken: Sequence[str], prefix: str) -> dict[str, str]:

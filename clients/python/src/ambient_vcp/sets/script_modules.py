@@ -5,34 +5,59 @@ clock, as `vcp` does."""
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
 from ..base.clocks import arguments_of, is_reading
-from ..base.errors import warn_of_difference
+from ..base.errors import warn, warn_of_difference
 from ..base.mentions import mentions_in
+from ..tasks.submission import Input, read_input
+
+MAX_SKIPPED_LINES = 100
 
 
-def modules_beside(script: Path) -> list[PurePosixPath]:
-    """Returns the files that a script imports, directly or not, relative to its folder."""
+def modules_beside(
+    script: Path, replacement: Callable[[PurePosixPath], Input]
+) -> list[PurePosixPath]:
+    """Returns the files that a script imports, directly or not, relative to its folder.
+    `replacement` returns the content that the user sends under such a path, or None."""
+
+    def versions_of(file: PurePosixPath) -> list[Input]:
+        beside = script.parent / file if (script.parent / file).is_file() else None
+        given = replacement(file)
+        return [it for it in (given, None if beside == given else beside) if it is not None]
+
     found = [PurePosixPath(script.name)]
     for importer in found:  # The list grows meanwhile.
-        try:
-            tree = ast.parse((script.parent / importer).read_bytes())
-        except (SyntaxError, ValueError):  # The node will report it.
-            continue
-        if reading := next(_clock_readings(tree), None):
+        trees = [_parsed(read_input(version), importer) for version in versions_of(importer)]
+        if trees and (reading := next(_clock_readings(trees[0]), None)):
             warn_of_difference(
                 f"{importer} uses {reading}, but all tasks have the same simulated clock and "
                 "process id. Seeds from them give identical replicates, timings are wrong, and "
                 "waiting for the clock runs into the time limit. Pass a seed or the date as an "
                 "argument, and count steps"
             )
-        for module in _imports(tree, importer):
+        for module in (it for tree in trees for it in _imports(tree, importer)):
             for file in (PurePosixPath(f"{module}.py"), module / "__init__.py"):
-                if file not in found and (script.parent / file).is_file():
+                if file not in found and versions_of(file):
                     found.append(file)
     return found[1:]
+
+
+def _parsed(source: bytes, name: PurePosixPath) -> ast.Module:
+    """Parses a file without the lines that this Python rejects, because the node's may be newer."""
+    lines = source.splitlines()
+    with suppress(IndexError, ValueError):
+        for _ in range(MAX_SKIPPED_LINES):
+            try:
+                return ast.parse(b"\n".join(lines))
+            except SyntaxError as error:
+                line = lines[at := (error.lineno or 1) - 1]
+                indentation = line.removesuffix(line.lstrip())
+                lines[at] = indentation + (b"if 1:" if line.rstrip().endswith(b":") else b"0,")
+    warn(f"this Python cannot parse {name}, so send the modules that it imports with files=")
+    return ast.Module([], [])
 
 
 def _clock_readings(tree: ast.Module) -> Iterator[str]:

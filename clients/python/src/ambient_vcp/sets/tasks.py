@@ -4,14 +4,17 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Collection, Mapping, Sequence
+from collections import ChainMap
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any
 
 from ..base.errors import warn
 from ..tasks.files import File, listed, repeatable
-from ..tasks.submission import Input, read_input
+from ..tasks.submission import Input, Program, read_input
+from ..tasks.uploads.modules import NAME
+from . import doubts
 from .parameters import Filler, Parameters, rows_of
 from .script_modules import modules_beside
 
@@ -32,11 +35,11 @@ class Sweep:
 
     def __init__(
         self,
+        program: Program,
         parameters: Parameters,
         args: Sequence[Any],
         input: Input,
         options: Mapping[str, Any],
-        may_have_script: bool,
     ) -> None:
         rows = rows_of(parameters)
         used: set[str] = set()
@@ -44,23 +47,62 @@ class Sweep:
         files = repeatable(options.get("files") or ())
         self._varying = [file for file in files if any(map(first.varies, _templates_of(file)))]
         self.shared = list(listed([file for file in files if file not in self._varying]))
-        self._shared_paths = {_path_of(file) for file in self.shared}
+        self._shared_by_path = {_path_of(file): file for file in self.shared}
         self._args = list(args)
         self._input = read_input(input) if hasattr(input, "read") else input
         self._env: Mapping[str, str] = options.get("env") or {}
+        is_name = isinstance(program, str) and NAME.fullmatch(program) is not None
+        self._sends_script = is_name and not os.path.isfile(program)
+        self._is_python = isinstance(program, (str, os.PathLike)) and Path(program).name.startswith(
+            "python"
+        )
         self._modules: dict[Path, list[PurePosixPath]] = {}  # by script
-        self._script_varies = may_have_script and bool(args) and first.varies(args[0])
-        if may_have_script and not self._script_varies:
+        self._script_varies = bool(args) and first.varies(args[0])
+        if not self._script_varies:
             fillers = [Filler(row, index, used) for index, row in enumerate(rows)]
             given = {_path_of(_filled(file, it)) for file in self._varying for it in fillers}
             self._add_script(self._args, self.shared, given)
-            self._shared_paths.update(map(_path_of, self.shared))
         self.tasks = [self._task(row, Filler(row, index, used)) for index, row in enumerate(rows)]
         if unused := [name for name in rows[0] if name not in used]:
             warn(
                 f"unused parameters: {', '.join(unused)}; the program only receives a parameter "
                 f"through a placeholder such as {{{unused[0]}}}"
             )
+        for doubt in dict.fromkeys(self._doubts(rows, files, options)):
+            warn(doubt)
+
+    def _doubts(
+        self, rows: doubts.Rows, files: list[File], options: Mapping[str, Any]
+    ) -> Iterator[str]:
+        names = [*rows[0], "index"]
+        # An argument that is only a placeholder works with any name.
+        lone = {f"{{{name}}}" for name in names}.intersection(_texts(self._args))
+        paths = (template for file in files for template in _templates_of(file))
+        for text in _texts([*self._args, self._input, *self._env.values(), *paths]):
+            yield from () if text in lone else doubts.about_braces(text, names)
+            yield from doubts.about_values(text, rows)
+        for text in _texts(self._args):
+            yield from doubts.about_argument(text, len(self._args) == 1, names)
+        if isinstance(self._input, str):
+            yield from doubts.about_json(self._input, rows)
+        fixed = {name: value for name, value in options.items() if name not in ("env", "files")}
+        yield from doubts.about_fixed_options(fixed, names)
+        if options.get("reuse") or options.get("seed") is not None:
+            yield from self._about_equal_tasks()
+
+    def _about_equal_tasks(self) -> Iterator[str]:
+        first_by_hash: dict[int, int] = {}
+        for index, task in enumerate(self.tasks):
+            paths = list(map(_templates_of, task.files))
+            input = task.input if isinstance(task.input, (str, Path)) else None
+            given = hash((input, repr((task.args, paths, task.options.get("env")))))
+            if (first := first_by_hash.setdefault(given, index)) != index:
+                yield (
+                    f"task {first} and task {index} get the same input and, through reuse or seed, "
+                    "the same random numbers, so their results are equal; let replicates seed "
+                    "themselves from {index}"
+                )
+                return
 
     def _task(self, row: Mapping[str, Any], filler: Filler) -> SweepTask:
         args = [filler.argument(arg) for arg in self._args]
@@ -79,18 +121,32 @@ class Sweep:
     def _add_script(self, args: list[Any], files: list[File], given: Collection[str] = ()) -> None:
         """Adds the first argument to `files` if it is a local file, with the modules beside it that
         it imports, as `vcp submit` does. Leaves out the paths that tasks are `given` otherwise."""
-        if not args or not isinstance(args[0], (str, os.PathLike)) or not os.path.isfile(args[0]):
+        if not args or not isinstance(args[0], (str, os.PathLike)):
             return
-        source = Path(args[0])
-        [script] = listed([source])
-        args[0] = path = _path_of(script)
-        if source.suffix == ".py" and source not in self._modules:
-            self._modules[source] = modules_beside(source)
-        folder = PurePosixPath(path).parent
+        sent = ChainMap({_path_of(file): file for file in files}, self._shared_by_path)
+        if self._sends_script and os.path.isfile(args[0]):
+            [script] = listed([Path(args[0])])
+            args[0] = _path_of(script)
+        elif self._is_python and os.fspath(args[0]) in sent:
+            script = sent[os.fspath(args[0])]
+        else:
+            return
+        if isinstance(script, dict) or not isinstance(script[1], os.PathLike):
+            return
+        source, folder = Path(script[1]), PurePosixPath(script[0]).parent
+
+        def replacement(module: PurePosixPath) -> Input:
+            file = sent.get(str(folder / module))
+            return file[1] if isinstance(file, tuple) else None
+
+        if (self._is_python or source.suffix == ".py") and source not in self._modules:
+            self._modules[source] = modules_beside(source, replacement)
         modules = [(str(folder / it), source.parent / it) for it in self._modules.get(source, ())]
-        for file in (script, *modules):
-            if _path_of(file) not in {*self._shared_paths, *map(_path_of, files), *given}:
-                files.append(file)
+        files += [it for it in (script, *modules) if it[0] not in sent and it[0] not in given]
+
+
+def _texts(values: Sequence[Any]) -> list[str]:
+    return [os.fspath(value) for value in values if isinstance(value, (str, os.PathLike))]
 
 
 def _path_of(file: File) -> str:

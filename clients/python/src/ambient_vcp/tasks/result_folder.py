@@ -33,14 +33,20 @@ class ResultFolder:
         self._is_cleaned = False
         self._has_warned = False
         self._has_stale_lines = False  # The record still lists removed files.
-        self._read_record()
-        self._write_record()
+        self._inputs: set[str] = set()
+        self._seen: tuple[int, ...] = ()  # the record's version when this process last wrote it
 
     @staticmethod
-    def at(folder: str | os.PathLike[str]) -> ResultFolder:
-        """Opens a result folder. The user chose the folder itself, so it may be a link."""
+    def at(folder: str | os.PathLike[str], inputs: Collection[str] = ()) -> ResultFolder:
+        """Opens a result folder. The user chose the folder itself, so it may be a link. Files with
+        the hashes of the task's `inputs` are never removed."""
         Path(folder).mkdir(parents=True, exist_ok=True)
-        return _folder_at(Path(folder).resolve())
+        results = _folder_at(Path(folder).resolve())
+        results._inputs.update(inputs)
+        if results._seen != results._record_version():  # Another process has saved here.
+            results._read_record()
+            results._write_record()
+        return results
 
     @contextmanager
     def writing(self, path: str, digest: str, keeps_others: bool = False) -> Iterator[IO[bytes]]:
@@ -50,6 +56,9 @@ class ResultFolder:
         unfinished = place.with_name(f".vcp-part-{uuid.uuid4().hex}")
         try:
             with unfinished.open("xb") as out:
+                if place.is_file() and not place.is_symlink():
+                    with suppress(OSError):  # Some file systems have no modes.
+                        unfinished.chmod(place.stat().st_mode & 0o777)
                 yield out
             self._make_room(place, path, digest, keeps_others)
             self._record(path, digest)
@@ -57,12 +66,12 @@ class ResultFolder:
         finally:
             unfinished.unlink(missing_ok=True)
 
-    def finish(self, saved: Collection[str], inputs: Collection[str], remove_earlier: bool) -> None:
-        """With `remove_earlier`, removes the unchanged results of earlier runs whose hashes are not
-        among `inputs`. Then warns once about all files except the paths that were just `saved`."""
+    def finish(self, saved: Collection[str], remove_earlier: bool) -> None:
+        """With `remove_earlier`, removes the unchanged results of earlier runs. Then warns once
+        about all files except the paths that were just `saved`."""
         if remove_earlier and not self._is_cleaned:
             self._is_cleaned = True
-            self._remove_earlier(self._recorded, inputs)
+            self._remove_earlier(self._recorded)
         if self._has_stale_lines:
             self._write_record()
         if not self._has_warned and (others := self._leftovers(saved)):
@@ -76,21 +85,26 @@ class ResultFolder:
             if _ensure_folder(os.path.join(self._root, parent)):
                 continue
             folder = self._root / parent
+            self._remove_earlier([parent])
             if folder.is_symlink():
                 _set_aside(folder, "is a link")
-            elif self._is_unchanged(parent):
-                folder.unlink()
             elif folder.exists() and not folder.is_dir():
                 _set_aside(folder, "is not a folder")
-            folder.mkdir(exist_ok=True)
+            folder.mkdir(parents=True, exist_ok=True)
         return self._root.joinpath(*names)
 
     def _make_room(self, place: Path, path: str, digest: str, keeps_others: bool) -> None:
         if place.is_symlink():
             _set_aside(place, "is a link")
         elif place.is_dir():
-            # If other files remain, replacing it fails: a program must not move the user's folders.
-            self._remove_earlier(self._files_below(place), ())
+            below = list(self._files_below(place))
+            held_results = any(file in self._recorded for file in below)
+            self._remove_earlier(below)
+            with suppress(OSError):  # It is gone, or not empty.
+                place.rmdir()
+            # Otherwise replacing it fails: a program must not move the user's own folders.
+            if held_results and place.exists():
+                _set_aside(place, "is a folder with other files")
         elif place.exists() and not place.is_file():
             _set_aside(place, "is not a file")
         elif place.exists() and (found := _digest_of(place)) != digest:
@@ -108,13 +122,13 @@ class ResultFolder:
             for name in names:
                 yield Path(folder, name).relative_to(self._root).as_posix()
 
-    def _remove_earlier(self, paths: Iterable[str], inputs: Collection[str]) -> None:
+    def _remove_earlier(self, paths: Iterable[str]) -> None:
         removed = sorted(
             path
             for path in paths
             if path in self._recorded
             and path not in self._written
-            and self._recorded[path].isdisjoint(inputs)
+            and self._recorded[path].isdisjoint(self._inputs)
             and self._is_unchanged(path)
         )
         for path in removed:
@@ -173,6 +187,13 @@ class ResultFolder:
             with record.open("xb") as out:
                 for path, digests in self._recorded.items():
                     out.writelines(_line(path, digest) for digest in sorted(digests))
+        self._seen = self._record_version()
+
+    def _record_version(self) -> tuple[int, ...]:
+        with suppress(FileNotFoundError):
+            status = os.lstat(self._root / RECORD)
+            return status.st_ino, status.st_size, status.st_mtime_ns
+        return ()
 
     def _record(self, path: str, digest: str) -> None:
         self._recorded.setdefault(path, set()).add(digest)
@@ -183,6 +204,7 @@ class ResultFolder:
             return
         with record.open("ab") as out:
             out.write(_line(path, digest))
+        self._seen = self._record_version()
 
 
 @functools.cache
@@ -223,10 +245,15 @@ def _ensure_folder(path: str) -> bool:
     return False
 
 
-def _set_aside(place: Path, why: str) -> None:
+def kept_name(place: Path) -> Path:
+    """Returns a free path at which to keep a file that is in the way of a result."""
     endings = (".kept" if copy == 1 else f".kept-{copy}" for copy in count(1))
     names = (place.with_name(place.name + ending) for ending in endings)
-    free = next(name for name in names if not os.path.lexists(name))
+    return next(name for name in names if not os.path.lexists(name))
+
+
+def _set_aside(place: Path, why: str) -> None:
+    free = kept_name(place)
     place.rename(free)
     warn(f"{place} {why}, and was renamed to {free.name}")
 

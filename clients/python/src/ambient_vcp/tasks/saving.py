@@ -3,18 +3,39 @@
 
 from __future__ import annotations
 
-from contextlib import aclosing
+from collections.abc import Iterable
+from contextlib import aclosing, suppress
 from hashlib import sha256
 from typing import IO, Any
 from urllib.parse import quote
 
+from ..base.errors import MeshError, warn
+from ..base.released_words import discarded_result_warning
 from ..net.transport import Api
-from .answers import Answer
+from .answers import Answer, TaskInfo
 from .result_folder import ResultFolder, saved_path
 
 
 def url_of(answer: Answer, file: str) -> str:
     return f"/tasks/{answer.task.id}/files/{quote(file)}"
+
+
+def warn_of_discarded(tasks: Iterable[TaskInfo]) -> None:
+    """Repeats the sandbox's first warning that a program wrote a result outside /out."""
+    for task in tasks:
+        if (said := discarded_result_warning(task.log)) and said.isprintable():
+            return warn(f"task {task.id}: {said}")
+
+
+async def warn_of_lost_files(api: Api, answer: Answer) -> None:
+    warn_of_discarded([answer.task])
+    if "files" not in answer.task.data["result"]:
+        warn('no files were kept: a task has /out only with limits={"files_bytes": ...}')
+    elif not answer.listed_files:
+        with suppress(MeshError):  # The task may be deleted, or the coordinator too old to answer.
+            settings = (await api.request("GET", f"/tasks/{answer.task.id}/settings")).json()
+            if settings.get("limits", {}).get("scratch_bytes"):
+                warn("no files were kept: what a program writes outside /out is discarded")
 
 
 async def save_files(

@@ -6,12 +6,12 @@
 
 namespace vcp::cli {
 
-/// The Python package's list of advice on failures, embedded at build time.
-struct AdviceFile {
+/// A data file of the Python package, embedded at build time so that both clients follow it.
+struct SharedFile {
   std::string_view path;
   std::string_view content;
 };
 
-[[nodiscard]] std::span<const AdviceFile> advice_files();
+[[nodiscard]] std::span<const SharedFile> shared_files();
 
 }  // namespace vcp::cli
