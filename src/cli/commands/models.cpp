@@ -104,6 +104,7 @@ ModelCommand add_model_command(const Group& models, const Verb& verb, const RunM
 /// Declares where the items come from, and where their results go.
 CLI::Option* declare_items(const ModelCommand& command, const std::string& name,
                            const std::string& what) {
+  begin_options(command.app, "Items and results");
   CLI::Option* const inputs =
       command.app
           .add_option(name, command.arguments.source.path,
@@ -121,6 +122,7 @@ CLI::Option* declare_items(const ModelCommand& command, const std::string& name,
   declare(command.app, command.arguments.target);
   command.app.add_flag("--no-wait", command.arguments.request.no_wait,
                        "print the set's id and exit");
+  begin_options(command.app, "Options");
   return inputs;
 }
 
