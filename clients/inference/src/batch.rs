@@ -44,3 +44,32 @@ pub fn write(stream: &mut impl Write, results: Vec<Result<Output>>) -> io::Resul
     }
     stream.flush()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn content_may_contain_line_breaks() {
+        let items = read(b"{\"bytes\":3,\"top\":1}\na\nb{\"bytes\":0}\n").unwrap();
+        assert_eq!(Vec::from_iter(items.iter().map(|item| item.text().unwrap())), ["a\nb", ""]);
+        assert_eq!(json!(items[0].options), json!({"top": 1}));
+    }
+
+    #[test]
+    fn a_bad_frame_is_named_by_its_number() {
+        for bad in ["{\"bytes\":2}\na", "{\"bytes\":-1}\n", "{}\n", "{\"bytes\":0}"] {
+            let error = read(format!("{{\"bytes\":0}}\n{bad}").as_bytes()).err().unwrap();
+            assert_eq!(error.to_string(), "item 2");
+        }
+    }
+
+    #[test]
+    fn errors_and_warnings_stay_with_their_items() {
+        let output =
+            Output { content: "a".into(), warning: Some("odd".into()), details: Map::new() };
+        let mut bytes = Vec::new();
+        write(&mut bytes, vec![Err(anyhow::anyhow!("bad")), Ok(output)]).unwrap();
+        assert_eq!(bytes, b"{\"bytes\":0,\"error\":\"bad\"}\n{\"bytes\":1,\"warning\":\"odd\"}\na");
+    }
+}

@@ -29,7 +29,7 @@ pub fn top_option(mut arguments: Parser) -> Result<usize> {
     Ok(top)
 }
 
-/// What a model was trained for, which decides how its logits become scores.
+/// The task that a model was trained for, which decides how its logits become scores.
 #[derive(Clone, Copy, Deserialize)]
 pub enum Problem {
     #[serde(rename = "single_label_classification")]

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What all commands have in common. A command first reads its arguments and the model's settings,
+//! The types that all commands share. A command first reads its arguments and the model's settings,
 //! which is enough to refuse a model, and loads the weights only when there are items.
 
 use std::str::FromStr;
@@ -25,7 +25,7 @@ pub struct Job {
     pub load: Box<dyn FnOnce() -> Result<Worker>>,
 }
 
-/// What a command expects its items to be.
+/// The kind of items that a command expects.
 #[derive(Clone, Copy, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Items {
@@ -43,7 +43,7 @@ pub fn one_by_one(mut work: impl FnMut(Item) -> Result<Output> + 'static) -> Wor
 
 pub struct Item {
     pub content: Vec<u8>,
-    /// What a batch says about this item alone.
+    /// The options that a batch gives this item alone.
     pub options: Map<String, Value>,
 }
 
@@ -70,9 +70,9 @@ impl Item {
 
 #[derive(Default)]
 pub struct Output {
-    /// What a task with only this item prints.
+    /// The output of a task with only this item.
     pub content: Vec<u8>,
-    /// What that task writes to its log.
+    /// The warning that such a task writes to its log.
     pub warning: Option<String>,
     /// Further facts, such as counts of tokens, which only a batch reports.
     pub details: Map<String, Value>,

@@ -12,6 +12,7 @@ import pytest
 
 from harness.tools.inference import SECONDS, Infer, export, inference_program, reference_tools
 from harness.tools.packages import succeed
+from harness.tools.tab import Tab, open_tab
 
 # A repository often has its weights in other formats too.
 DOWNLOADED = ["*.json", "*.txt", "*.jinja", "model.safetensors"]
@@ -20,6 +21,12 @@ DOWNLOADED = ["*.json", "*.txt", "*.jinja", "model.safetensors"]
 @pytest.fixture(scope="session")
 def infer(programs: Any) -> Infer:
     return Infer(programs, inference_program())
+
+
+@pytest.fixture(scope="module")
+def tab(programs: Any) -> Iterator[Tab]:
+    with open_tab(programs.bin_dir) as opened:
+        yield opened
 
 
 @pytest.fixture(scope="session")
@@ -56,7 +63,7 @@ def reference(tools: Path) -> Callable[..., Any]:
     """Runs a script of this folder with the reference libraries, and returns the JSON it prints."""
 
     def run(script: str, *arguments: object) -> Any:
-        command = [tools / "python", "-B", Path(__file__).with_name(script), *arguments]
+        command = [tools / "python", "-B", Path(__file__).parent / script, *arguments]
         return json.loads(succeed(*command, timeout=SECONDS))
 
     return run

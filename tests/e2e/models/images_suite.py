@@ -209,6 +209,7 @@ def test_a_bad_image_gets_its_own_error(infer: Infer, models: Path, images: Any)
         (png(100_000, 100_000, b""), "too large"),
         (huge, "too large: it has 65000 x 65000 pixels"),
         (png(20_000, 20_000, b""), "raise --memory-mb"),
+        (replaced(huge, frame, struct.pack(">HH", 9000, 9000)), "raise --memory-mb"),
         (boastful, "raise --memory-mb"),
         (png(1, 60_000), "too narrow"),
         ((png(8, 8), {"top": 1}), "unknown field `top`"),

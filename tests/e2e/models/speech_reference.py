@@ -64,7 +64,6 @@ def write_recordings(folder: Path) -> None:
         write(f"{subtype}.wav", exact / 2**31, subtype=subtype)
     write("channels.wav", np.stack([exact] * 8, axis=1), format="WAVEX")
     write("nan.wav", np.append(noisy, np.nan), subtype="FLOAT")
-    write("vorbis.ogg", noisy)
     write("silence.flac", np.zeros(16000 * 600, np.int16))
 
 

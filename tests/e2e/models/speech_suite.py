@@ -131,6 +131,15 @@ def test_other_rates_give_the_same_words_within_the_planned_memory(
         assert outcome.json()["seconds"] == expected["seconds"] and "warning" not in outcome.header
 
 
+def test_noise_before_the_speech_is_reported(infer: Infer, folder: Path, whisper: Path) -> None:
+    noise = numbers("noise", 30 * 16000, scale=100).astype("<i2")
+    words = np.frombuffer((folder / "german.wav").read_bytes()[44:], "<i2")
+    late = speech.wav_of(np.concatenate([noise, words]), 16000)
+    [outcome] = infer.batch(whisper, "transcribe", items=[late])
+    assert "no speech from 0 to" in outcome.header["warning"]
+    assert "the language may be wrong" in outcome.header["warning"]
+
+
 def test_a_sound_gives_the_same_result_at_any_rate(hear: Callable[..., list[Outcome]]) -> None:
     def sampled(rate: int, delay: float = 0) -> bytes:
         time = np.arange(2 * rate) / rate - delay
@@ -188,8 +197,7 @@ def test_a_flaw_is_named(hear: Callable[..., list[Outcome]], folder: Path) -> No
         (wav[:24] + bytes(4) + wav[28:], "the sample rate is 0 Hz"),
         (flac[:22] + b"\xff" + flac[23:], "longer than 6 hours"),
         ("nan.wav", "NaN"),
-        ("vorbis.ogg", "not a WAV, FLAC or MP3 file"),
-        (b"", "not a WAV, FLAC or MP3 file"),
+        (b"", "not audio in a known format"),
         ((wav, {"speed": 2}), "unknown field `speed`"),
     ]
     outcomes = hear(*(item for item, _ in flaws))

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes ONNX models into a folder, each with an input and with what onnxruntime makes of it.
 
-python tensors_reference.py FOLDER own|standard|MODEL_FILE...
+python tensors_reference.py FOLDER own|MODEL_FILE...
 """
 
 import contextlib
-import re
 import sys
 import warnings
 from collections.abc import Iterator
@@ -21,30 +20,6 @@ from safetensors.numpy import save_file
 Arrays = dict[str, np.ndarray]
 Cases = Iterator[tuple[str, onnx.ModelProto, Arrays]]
 RANDOM = np.random.default_rng(0)
-TYPES = {"float16", "float32", "float64", "int8", "int32", "int64", "uint8", "bool"}
-
-# The operators of ONNX's test cases that the program refuses.
-LACKING = """Adagrad Adam AffineGrid Bernoulli Binarizer BitCast BitShift BitwiseAnd BitwiseNot
-    BitwiseOr BitwiseXor BlackmanWindow CausalConvWithState Celu CenterCropPad Col2Im Compress
-    CumProd DeformConv DequantizePacked Det Expm1 FlexAttention GeGLU GlobalLpPool
-    GroupNormalization GroupedMatMul HammingWindow HannWindow Hardmax ImageDecoder LRN
-    LinearAttention Log1p LogCumSumExp LpPool MaxUnpool MeanVarianceNormalization MelWeightMatrix
-    Mish Momentum NegativeLogLikelihoodLoss NonMaxSuppression OptionalGetElement OptionalHasElement
-    Pack QLinearConv QLinearMatMul RNN RoiAlign Scan Selu Shrink SoftmaxCrossEntropyLoss
-    SpaceToDepth SwiGLU TensorScatter TfIdfVectorizer ThresholdedRelu TreeEnsemble Unique Unpack"""
-LEFT_OUT = re.compile(
-    # These repeat other cases, and the engine refuses two outputs that are equal constants.
-    r"_expanded|test_(shape|size)_"
-    # These fail with a message about an attribute, a type or an output.
-    r"|cubic|antialias|pool_3d|same_lower|autopad_same|pool_.*dilations|training|dropout.*mask"
-    r"|blocked|tf_crop|not_larger|not_smaller|symmetric|resize.*axes|isinf_|with_argmax|qk_matmul"
-    r"|gridsample.*(nearest|border|reflection|volumetric)|_gru|batchwise|peepholes|convtranspose"
-    r"|(?<!linear)_u?int8|attention.*(window|padded_kv)|pow_types_float32_int|convinteger"
-    r"|matmulinteger|onehot|scatter.*_mean|gemm_(linear|high)|test_layer_normalization"
-    r"|pad_.*axes|pad_negative_pads"
-    # The engine can round a byte the other way, and the largest of no booleans is true there.
-    r"|dynamicquantizelinear|reduce_max_empty_set_bool"
-)
 
 
 def save(folder: Path, inputs: Arrays, outputs: Arrays) -> None:
@@ -241,28 +216,6 @@ def own(folder: Path) -> None:
     write(folder / "outline", outline)
 
 
-def standard(folder: Path) -> None:
-    """Writes ONNX's own test cases, as one graph for each opset."""
-    from onnx.backend.test.case.node import collect_testcases
-
-    groups: dict[int, tuple[onnx.GraphProto, Arrays, Arrays]] = {}
-    for case in collect_testcases():
-        [(inputs, outputs), *_] = case.data_sets
-        kinds = {str(getattr(array, "dtype", None)) for array in (*inputs, *outputs)}
-        is_lacking = any(node.op_type in LACKING.split() for node in case.model.graph.node)
-        opset = max((s.version for s in case.model.opset_import if not s.domain), default=18)
-        if kinds <= TYPES and opset >= 7 and not is_lacking and not LEFT_OUT.search(case.name):
-            own = onnx.compose.add_prefix_graph(case.model.graph, f"{case.name}/")
-            joined, given, expected = groups.setdefault(opset, (onnx.GraphProto(), {}, {}))
-            joined.MergeFrom(own)
-            given.update(zip((port.name for port in own.input), inputs, strict=True))
-            expected.update(zip((port.name for port in own.output), outputs, strict=True))
-    for opset, (joined, given, expected) in groups.items():
-        versions = [onnx.helper.make_opsetid("", opset)]
-        write(folder / str(opset), onnx.helper.make_model(joined, opset_imports=versions))
-        save(folder / str(opset), given, expected)
-
-
 def language_models(folder: Path, files: list[Path]) -> None:
     ids = RANDOM.integers(1000, 20000, (2, 40))
     inputs = {"input_ids": ids, "attention_mask": np.ones_like(ids), "token_type_ids": 0 * ids}
@@ -273,8 +226,8 @@ def language_models(folder: Path, files: list[Path]) -> None:
 def main(folder: str, *what: str) -> None:
     warnings.simplefilter("ignore")
     with contextlib.redirect_stdout(sys.stderr):
-        if what[0] in ("own", "standard"):
-            {"own": own, "standard": standard}[what[0]](Path(folder))
+        if what[0] == "own":
+            own(Path(folder))
         else:
             language_models(Path(folder), [*map(Path, what)])
     print("null")

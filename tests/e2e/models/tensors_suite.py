@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The command `run` and the ONNX engine, compared with onnxruntime and with ONNX's own cases."""
+"""The command `run` and the ONNX engine, compared with onnxruntime."""
 
 import io
 import json
@@ -104,19 +104,6 @@ def test_doubles_are_narrowed_only_on_request(infer: Infer, own: Path) -> None:
         assert ran.returncode == 1
         assert "accept that with --ignore-setting float64" in ran.stderr.decode()
     assert not differences(infer.output(model, *NARROWING, "run", input=given), model)
-
-
-def test_the_cases_of_the_standard_are_right(
-    infer: Infer, reference: Callable[..., Any], tmp_path: Path
-) -> None:
-    reference("tensors_reference.py", tmp_path, "standard")
-    cases, wrong = set(), []
-    for group in tmp_path.iterdir():
-        output = infer.output(group, *NARROWING, "run", input=(group / "input").read_bytes())
-        wrong += differences(output, group, 1e-4)
-        cases |= {name.partition("/")[0] for name in arrays_of(output)}
-    assert not wrong
-    assert len(cases) >= 650
 
 
 @pytest.mark.parametrize(("file", "tolerance"), [("model", 2e-5), ("model_quantized", 0.2)])

@@ -15,10 +15,11 @@ TEXTS = [
     "A [MASK] or <mask>, a [SEP] or <pad>, and a newword.",
     LICENSE,
 ]
+# transformers ends the words of RoBERTa only at spaces. tiny/inputs_suite.py tests punctuation.
 NAMES = [
-    "Angela Merkel met Wolfgang Schäuble of Siemens in São Paulo.",
+    "Angela Merkel met Wolfgang Schäuble of Siemens in São Paulo .",
     "",
-    "🙂 Zürich is far from the Mississippi, said the Licensor.",
+    "🙂 Zürich is far from the Mississippi , said the Licensor .",
 ]
 QUERY = "Where does the cat sleep?"
 # If both texts are too long, their lengths decide which keeps one token more.

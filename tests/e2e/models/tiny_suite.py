@@ -5,7 +5,6 @@ This is the step `inference` of `scripts/test --all`. It builds the program, but
 """
 
 import json
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +13,7 @@ from tiny import TinyJob, generation, images, speech, tensors, texts, write_json
 
 from harness.tools.inference import Infer, files_of
 from harness.tools.pair import file
-from harness.tools.tab import Tab, open_tab
+from harness.tools.tab import Tab
 
 JOBS = [job for part in (texts, images, speech, generation, tensors) for job in part.JOBS]
 
@@ -24,12 +23,6 @@ def job(request: pytest.FixtureRequest, tmp_path: Path) -> TinyJob:
     chosen: TinyJob = request.param
     chosen.write_model(tmp_path)
     return chosen
-
-
-@pytest.fixture(scope="module")
-def tab(programs: Any) -> Iterator[Tab]:
-    with open_tab(programs.bin_dir) as opened:
-        yield opened
 
 
 def test_the_result_is_that_of_the_reference(infer: Infer, job: TinyJob, tmp_path: Path) -> None:

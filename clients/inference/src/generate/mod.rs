@@ -30,7 +30,7 @@ use crate::text::tokenizer::Tokenizer;
 /// No task has the memory for the tokens of a longer prompt.
 const MAX_PROMPT_BYTES: usize = 2 << 20;
 
-/// What counts for an item unless it has its own options.
+/// The defaults for an item without options of its own.
 #[derive(Default)]
 struct Options {
     max_tokens: usize,

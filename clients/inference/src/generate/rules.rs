@@ -96,7 +96,7 @@ pub struct Rules {
     pub ends: Vec<u32>,
     pub max_length: Option<usize>,
     pub max_new_tokens: Option<usize>,
-    /// What is added to the score of a sequence's last token if the text ends with the others.
+    /// The bias for the score of a sequence's last token if the text ends with the others.
     biases: Vec<(Vec<u32>, f32)>,
     repetition_penalty: f32,
     no_repeat_ngram_size: usize,

@@ -101,3 +101,25 @@ impl Sampler {
         Ok(tokens.sample(generator.as_mut()) as u32)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_cutoff_leaves_out_the_least_probable_tokens() {
+        let lowest =
+            |top_k, top_p, min_p| Cutoffs { top_k, top_p, min_p }.lowest(&[0.15, 0.5, 0.05, 0.3]);
+        assert_eq!(lowest(0, 1.0, 0.0), 0.0);
+        assert_eq!(lowest(3, 1.0, 0.0), 0.15);
+        assert_eq!(lowest(0, 0.6, 0.0), 0.3);
+        assert_eq!(lowest(0, 1.0, 0.5), 0.25);
+        // The share is that of the tokens that top_k has left.
+        assert_eq!(lowest(2, 0.6, 0.0), 0.5);
+    }
+
+    #[test]
+    fn a_greedy_choice_takes_the_first_of_equal_tokens() {
+        assert_eq!(Sampler::Greedy.choose(&mut [1.0, 2.0, 2.0]).unwrap(), 1);
+    }
+}

@@ -23,7 +23,7 @@ const SHARED_BYTES: u64 = 208 << 20;
 const BYTES_PER_WORD: u64 = 512;
 const MIN_CACHE_BYTES: u64 = 32 << 20;
 
-/// What the caches must leave free for the layers, since a failure there would end all items.
+/// The memory that the caches leave for the layers, since a failure there would end all items.
 const SPARE_MB: usize = 40;
 
 struct Running {

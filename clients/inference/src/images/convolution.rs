@@ -37,7 +37,7 @@ pub struct Convolution {
     bias: Vec<f32>,
 }
 
-/// What follows the normalisation.
+/// The step that follows the normalisation.
 #[derive(Clone, Copy)]
 pub enum Then<'a> {
     Nothing,

@@ -9,6 +9,7 @@ mod processor;
 mod resample;
 mod resnet;
 mod timm;
+mod upright;
 mod vit;
 
 use anyhow::{Result, anyhow, ensure};
@@ -22,7 +23,7 @@ use crate::job::{Item, Items, Job, Output};
 use crate::model::files;
 use crate::model::settings::{Settings, Unknown};
 
-/// Holds a photograph of 24 megapixels while it is decoded.
+/// Holds a photograph of 48 megapixels while it is decoded.
 const WORKING_MB: u64 = 320;
 
 /// A task takes about ten seconds if its images times the size of the weights come to this.

@@ -10,6 +10,8 @@ use image::{
     DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits, RgbImage, RgbaImage,
 };
 
+use super::upright::Upright;
+
 const UNREADABLE: &str = "the input is not a readable JPEG, PNG or WebP image";
 const CUT_OFF: &str = "it is cut off";
 
@@ -17,25 +19,25 @@ const CUT_OFF: &str = "it is cut off";
 const SMALL_PARTS: u64 = 16 << 20;
 
 /// Decodes an image, turns it upright if its Exif data says so, and puts it on a white ground.
-pub fn decode(file: &[u8]) -> Result<RgbImage> {
+pub fn decode(file: &[u8]) -> Result<Upright> {
     let (decoder, orientation, working_bytes) = open(file).context(UNREADABLE)?;
     let size = decoder.dimensions();
     let pixels = u64::from(size.0) * u64::from(size.1);
     ensure_memory(size, &[decoder.total_bytes(), working_bytes])?;
-    let mut image = DynamicImage::from(match DynamicImage::from_decoder(decoder) {
+    let image = match DynamicImage::from_decoder(decoder) {
         Ok(DynamicImage::ImageRgb8(image)) => image,
         Ok(DynamicImage::ImageRgba8(image)) => on_white(image),
         Ok(image) => {
             ensure_memory(size, &[4 * pixels])?;
             if image.has_alpha() { on_white(image.into_rgba8()) } else { image.into_rgb8() }
         }
+        // The decoder reports the lack of memory for a progressive JPEG as a fault of the file.
+        Err(error) if error.to_string().contains("Could not allocate") => {
+            bail!(lack_of_memory(size))
+        }
         Err(error) => return Err(error).context(UNREADABLE),
-    });
-    if orientation != Orientation::NoTransforms {
-        ensure_memory(size, &[3 * pixels])?;
-        image.apply_orientation(orientation);
-    }
-    Ok(image.into_rgb8())
+    };
+    Ok(Upright::new(image, orientation))
 }
 
 /// Fails unless blocks of these sizes can be allocated together, for an image of this size.
@@ -48,12 +50,16 @@ pub fn ensure_memory((width, height): (u32, u32), blocks: &[u64]) -> Result<()> 
         let mut trial = Vec::<u8>::new();
         ensure!(
             trial.try_reserve_exact(bytes.unsigned_abs()).is_ok(),
-            "too little memory for an image of {width} x {height} pixels; raise --memory-mb"
+            lack_of_memory((width, height))
         );
         trials.push(trial);
     }
     std::hint::black_box(trials);
     Ok(())
+}
+
+fn lack_of_memory((width, height): (u32, u32)) -> String {
+    format!("too little memory for an image of {width} x {height} pixels; raise --memory-mb")
 }
 
 /// Reads the headers. Also returns the bytes that the decoder needs apart from its result.
@@ -146,4 +152,22 @@ fn on_white(image: RgbaImage) -> RgbImage {
     }
     values.truncate(3 * pixels);
     RgbImage::from_raw(width, height, values).expect("each pixel has three values")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_end_of_a_thumbnail_is_not_that_of_the_jpeg() {
+        let file = b"\xff\xd8\xff\xe1\0\x06\xff\xda\xff\xd9\xff\xda..\xff\xd9";
+        assert!(is_whole_jpeg(file));
+        assert!((0..file.len()).all(|length| !is_whole_jpeg(&file[..length])));
+    }
+
+    #[test]
+    fn transparent_pixels_become_white() {
+        let image = RgbaImage::from_raw(3, 1, vec![1, 2, 3, 255, 1, 2, 3, 0, 0, 0, 255, 128]);
+        assert_eq!(*on_white(image.unwrap()), [1, 2, 3, 255, 255, 255, 127, 127, 255]);
+    }
 }

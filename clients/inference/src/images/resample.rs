@@ -4,14 +4,15 @@
 
 use std::arch::wasm32::{f32x4, f32x4_add, f32x4_extract_lane as lane, f32x4_mul, f32x4_splat};
 use std::array::from_fn;
+use std::collections::BTreeMap;
 use std::f32::consts::PI;
 use std::ops::Range;
 
 use anyhow::Result;
-use image::RgbImage;
 use serde::Deserialize;
 
 use super::picture::ensure_memory;
+use super::upright::Upright;
 
 #[derive(Clone, Copy, PartialEq, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -55,7 +56,7 @@ pub enum Rounding {
     AtTheEnd,
 }
 
-/// What becomes of an image's width or height.
+/// The scaling and cropping of an image's width or height.
 #[derive(Clone, Copy)]
 pub struct Axis {
     pub scaled: u32,
@@ -99,7 +100,7 @@ impl Axis {
 
 /// Returns the red, green and blue of the pixels that are kept, row by row.
 pub fn resample(
-    image: &RgbImage,
+    image: &Upright,
     [horizontal, vertical]: [Axis; 2],
     filter: Filter,
     rounding: Rounding,
@@ -109,16 +110,23 @@ pub fn resample(
     ensure_memory((width, height), &[40 * u64::from(width) + 28 * u64::from(height)])?;
     let (used_columns, columns) = horizontal.taps(width, filter);
     let (used_rows, rows) = vertical.taps(height, filter);
-    let used_part = |row: usize| {
-        let start = (used_rows.start + row) * width as usize;
-        &image.as_raw()[3 * (start + used_columns.start)..3 * (start + used_columns.end)]
-    };
+    let used_part = |row: usize| image.row(used_rows.start + row, used_columns.clone());
     let length = 3 * columns.len();
     let mut result = Vec::with_capacity(length * rows.len());
     let mut numbers = vec![0.0; 3 * used_columns.len() + 1];
     if rounding == Rounding::AtTheEnd {
+        if image.copies_rows() {
+            let most_rows = rows.iter().map(|taps| taps.weights.len()).max().unwrap_or(0);
+            ensure_memory((width, height), &[most_rows as u64 * (numbers.len() as u64 + 64)])?;
+        }
+        // Neighbouring rows of the result share most of their sources, which are read only once.
+        let mut sources = BTreeMap::new();
         for taps in &rows {
-            mix_rows(used_part, taps, &mut numbers);
+            sources = sources.split_off(&taps.first);
+            for row in (taps.first..).take(taps.weights.len()) {
+                sources.entry(row).or_insert_with(|| used_part(row));
+            }
+            mix_rows(|row| &sources[&row], taps, &mut numbers);
             mix_columns(&numbers, &columns, &mut result);
         }
         return Ok(result);
@@ -126,7 +134,7 @@ pub fn resample(
     ensure_memory((width, height), &[used_rows.len() as u64 * length as u64])?;
     let mut narrowed = Vec::with_capacity(used_rows.len() * length);
     for row in (0..used_rows.len()).map(used_part) {
-        numbers.iter_mut().zip(row).for_each(|(number, &byte)| *number = byte.into());
+        numbers.iter_mut().zip(row.iter()).for_each(|(number, &byte)| *number = byte.into());
         mix_columns(&numbers, &columns, &mut narrowed);
     }
     numbers.resize(length, 0.0);
@@ -168,4 +176,25 @@ fn mix_columns(row: &[f32], columns: &[Taps], result: &mut Vec<u8>) {
 /// Rounds as `f32::round` does, for which WebAssembly has no instruction.
 fn to_byte(value: f32) -> u8 {
     (value + 0.5f32.next_down()) as u8
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scaling_has_the_bits_of_the_image_crate() {
+        use image::imageops::{FilterType, resize, rotate90};
+        let stored = image::RgbImage::from_fn(23, 17, |x, y| [(x * x * y) as u8; 3].into());
+        let expected = resize(&rotate90(&stored), 5, 7, FilterType::CatmullRom);
+        let upright = Upright::new(stored, image::metadata::Orientation::Rotate90);
+        let axes = [5, 7].map(|scaled| Axis { scaled, first: 0, kept: scaled });
+        let found = resample(&upright, axes, Filter::Bicubic, Rounding::AtTheEnd).unwrap();
+        assert_eq!(found, *expected);
+    }
+
+    #[test]
+    fn bytes_are_rounded_and_clamped() {
+        assert_eq!([-3.0, 0.5f32.next_down(), 0.5, 2.5, 300.0].map(to_byte), [0, 0, 1, 3, 255]);
+    }
 }

@@ -54,3 +54,18 @@ fn sigmoid(x: f32) -> f32 {
     let small = power_of_two(-LOG2_E * x.abs());
     (if x < 0.0 { small } else { 1.0 }) / (1.0 + small)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_function_keeps_nan() {
+        use Activation::*;
+        for function in [Gelu, GeluNew, QuickGelu, Relu, Silu, Tanh, Sigmoid, Identity] {
+            let mut values = [f32::NAN; 5];
+            function.apply(&mut values, &[0.0; 5]);
+            assert!(values.iter().all(|value| value.is_nan()));
+        }
+    }
+}

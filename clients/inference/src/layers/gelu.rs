@@ -57,3 +57,29 @@ fn finish(x: v128, power: v128) -> [f32; 4] {
     let half = v128_bitselect(splat(-0.5), splat(0.5), f32x4_lt(x, splat(0.0)));
     lanes_of(mul(add(mul(erf, half), splat(0.5)), x))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_values_are_those_of_the_normal_distribution() {
+        let mut values = [-3.0, -2.0, -1.0, 0.0, 1.0];
+        gelu(&mut values, &[1.0; 5]);
+        for (found, exact) in values.iter().zip([-0.0455003, -0.1586553, 0.0, 0.8413447, 1.9544997])
+        {
+            assert!((found - exact).abs() < 1e-6, "{found}");
+        }
+    }
+
+    #[test]
+    fn a_value_does_not_depend_on_its_position() {
+        for length in 0..24 {
+            let mut together = Vec::from_iter((0..length).map(|i| i as f32 / 4.0 - 3.0));
+            let mut singly = together.clone();
+            gelu(&mut together, &[0.5; 24]);
+            singly.chunks_mut(1).for_each(|value| gelu(value, &[0.5]));
+            assert_eq!(together, singly);
+        }
+    }
+}

@@ -38,3 +38,22 @@ pub fn power_of_two(x: f32) -> f32 {
     let series = SERIES[1..].iter().fold(SERIES[0], |sum, term| sum * fraction + term);
     series * f32::from_bits(rounded.to_bits() << 23)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn powers_of_two_have_the_stated_accuracy() {
+        for x in (0..10_000).map(|step| step as f32 / -100.0) {
+            assert!((f64::from(power_of_two(x)) / f64::from(x).exp2() - 1.0).abs() < 3e-7, "{x}");
+        }
+    }
+
+    #[test]
+    fn large_scores_do_not_overflow() {
+        let mut row = [1e30; 10];
+        softmax(&mut row, 1.0);
+        assert_eq!(row, [0.1; 10]);
+    }
+}

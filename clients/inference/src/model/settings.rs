@@ -43,7 +43,7 @@ const HARMLESS_IN_CONFIG: &[&str] = &[
     "use_cache",
 ];
 
-/// What happens if a file has a member that nothing has read.
+/// The policy for a member of a file that nothing has read.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Unknown {
     Refuse,
@@ -157,7 +157,7 @@ impl Settings {
     }
 }
 
-/// What else a model asks for that the program cannot follow, each with its name and a message.
+/// Further demands of a model that the program cannot follow, each with its name and a message.
 static UNFOLLOWED: Mutex<Vec<(&str, &str)>> = Mutex::new(Vec::new());
 
 /// Makes `review` refuse the model, unless the user ignores this name like an unknown setting.

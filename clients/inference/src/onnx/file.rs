@@ -290,3 +290,14 @@ pub fn check_constant(value: i64) -> Result<()> {
     ensure!(fits, "it holds {value}, but the engine's integers have 32 bits");
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_constant_must_have_32_bits_or_stand_for_no_limit() {
+        assert!([i64::MIN, -1 << 31, i64::MAX].into_iter().all(|it| check_constant(it).is_ok()));
+        assert!([1 << 31, -1 << 40].into_iter().all(|it| check_constant(it).is_err()));
+    }
+}

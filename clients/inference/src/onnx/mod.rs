@@ -93,7 +93,8 @@ impl Graph {
         content.pieces.load(&mut options, content.loaded_mb)?;
         let model = load_with(&options, content.encoded.clone())
             .with_context(|| format!("unsupported model: {}", self.file))?;
-        Ok(Session::new(model, content.inputs.clone(), content.outputs.clone(), content.findings))
+        let Content { inputs, outputs, findings, .. } = content;
+        Ok(Session::new(model, inputs.clone(), outputs.clone(), findings.clone()))
     }
 }
 

@@ -20,10 +20,16 @@ const TYPES: [(DataType, Dtype, &str); 8] = [
 ];
 
 pub fn dtype_of(data_type: DataType) -> Result<Dtype> {
-    match TYPES.iter().find(|row| row.0 == data_type) {
-        Some(row) => Ok(row.1),
-        None => bail!("it has the type {data_type}, which the engine lacks"),
+    if let Some(row) = TYPES.iter().find(|row| row.0 == data_type) {
+        return Ok(row.1);
     }
+    // rten knows the newest types only by their numbers.
+    let name = match data_type.0 {
+        25 => "UINT2".into(),
+        26 => "INT2".into(),
+        _ => data_type.to_string(),
+    };
+    bail!("it has the type {name}, which the engine lacks")
 }
 
 pub fn name_of(dtype: Dtype) -> String {

@@ -64,6 +64,18 @@ impl Session {
         })
     }
 
+    /// Returns a warning if an input has a missing value that the outputs may not show.
+    pub(super) fn nan_warning(&self, values: &[Value]) -> Option<String> {
+        let node = self.findings.hides_nan.as_ref()?;
+        let has_nan =
+            |value: &Value| matches!(value, Value::FloatTensor(x) if x.iter().any(|x| x.is_nan()));
+        let name = &self.inputs.names[values.iter().position(has_nan)?];
+        Some(format!(
+            "the input {name} contains NaN, which the node {node} would turn into an ordinary \
+             number, so the results may be meaningless"
+        ))
+    }
+
     /// Adds to a complaint about the inputs what they should be.
     pub(super) fn explain(&self, error: anyhow::Error) -> anyhow::Error {
         anyhow!("{error:#}, but the graph takes {}", self.inputs.describe())

@@ -19,6 +19,9 @@ const HOP: usize = 160;
 
 pub const FRAMES_PER_SECOND: usize = RATE / HOP;
 
+/// No band reaches this power in noise of about 80 dB below full scale.
+const SILENT_POWER: f32 = 1e-6;
+
 pub struct Extractor {
     /// Shorter audio is filled with silence up to this number of samples.
     min_length: usize,
@@ -196,7 +199,7 @@ impl<'a> Spectra<'a> {
 pub struct Features<'a> {
     pub frames: usize,
     pub seconds: f64,
-    /// What is wrong with the file.
+    /// A warning about the file, if it has a flaw.
     pub flaw: Option<String>,
     floor: f32,
     spectra: Spectra<'a>,
@@ -217,5 +220,10 @@ impl Features<'_> {
         let mut window: Vec<_> = self.kept.iter().map(feature).collect();
         window.resize(count * bands, 0.0);
         Ok(window)
+    }
+
+    /// Returns whether the latest window has no sound.
+    pub fn is_silent(&self) -> bool {
+        self.kept.iter().all(|&power| power < SILENT_POWER)
     }
 }

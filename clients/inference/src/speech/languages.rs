@@ -24,3 +24,13 @@ pub fn code_of(language: &str) -> String {
     let mut pairs = CODES_AND_NAMES.split(' ').filter_map(|pair| pair.split_once('='));
     pairs.find(|pair| pair.1 == name).map_or(name, |(code, _)| code.into())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_language_is_known_by_its_code_name_or_token() {
+        assert_eq!(["ht", "Haitian Creole", "<|ht|>"].map(code_of), ["ht"; 3]);
+    }
+}

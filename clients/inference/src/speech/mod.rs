@@ -2,13 +2,16 @@
 //! The command `transcribe`, which turns speech into text with Whisper.
 
 mod config;
+mod damage;
 mod features;
+mod format;
 mod languages;
 mod network;
 mod prompt;
 mod recording;
 mod resample;
 mod search;
+mod silence;
 mod timestamps;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -80,7 +83,8 @@ impl Transcriber {
     fn transcribe(&self, network: &Network, item: &Item) -> Result<Output> {
         item.refuse_options()?;
         let mut features = self.extractor.open(&item.content)?;
-        let found = self.search.run(network, &mut features)?;
+        let found =
+            self.search.run(network, &mut features, silence::no_speech_token(&self.tokenizer))?;
 
         let seconds = (features.seconds * 1000.0).round() / 1000.0;
         // The model cannot tell the end of the audio from the silence that fills its window.
@@ -97,7 +101,8 @@ impl Transcriber {
         let unfinished = found.unfinished.map(|frame| {
             format!("text may be missing after {} s, as the model ran out of tokens", time(frame))
         });
-        let warnings: Vec<_> = features.flaw.into_iter().chain(unfinished).collect();
+        let silence = found.silence.warning(time);
+        let warnings: Vec<_> = [features.flaw, silence, unfinished].into_iter().flatten().collect();
         let result = json!({
             "text": self.text_of(&tokens)?,
             "language": found.language,

@@ -72,7 +72,7 @@ impl Members {
     }
 }
 
-/// What the user asks for.
+/// The user's options.
 #[derive(Default)]
 pub struct Request {
     pub language: Option<String>,

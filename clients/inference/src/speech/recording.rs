@@ -1,44 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decodes a WAV, FLAC or MP3 file piece by piece, and notices where it is damaged.
+//! Decodes a recording piece by piece, and notices where it is damaged.
 
-use std::io::{ErrorKind, Read};
+use std::io::ErrorKind;
 use std::ops::RangeInclusive;
 
-use anyhow::{Context, Result, bail, ensure};
-use symphonia::core::codecs::audio::{AudioDecoder, AudioDecoderOptions};
+use anyhow::{Context, Result, anyhow, ensure};
+use symphonia::core::codecs::audio::well_known::CODEC_ID_OPUS;
+use symphonia::core::codecs::audio::{AudioCodecParameters, AudioDecoder, AudioDecoderOptions};
 use symphonia::core::errors::Error;
-use symphonia::core::formats::{FormatOptions, FormatReader};
-use symphonia::core::io::{MediaSourceStream, MediaSourceStreamOptions, ReadOnlySource};
+use symphonia::core::formats::{FormatReader, Track, TrackType};
 use symphonia::core::packet::Packet;
 use symphonia::core::units::Duration;
-use symphonia::default::formats::{FlacReader, MpaReader, WavReader};
+
+use super::damage::has_damaged_ogg_page;
+use super::format::{Format, without_leading_tags};
+
+const ADVICE: &str = "convert it with `ffmpeg -i FILE -vn -ac 1 -ar 16000 recording.flac`";
 
 const RATES: RangeInclusive<u32> = 1_000..=768_000;
 
 /// A few kilobytes of FLAC can hold days of silence.
 const MAX_HOURS: u64 = 6;
 
-#[derive(Clone, Copy, PartialEq)]
-enum Format {
-    Wav,
-    Flac,
-    Mp3,
-}
+/// A decoder allocates for the size that the header states, and a failure would end the whole task.
+const MAX_SAMPLES_IN_PACKET: u64 = 1 << 22;
+
+/// The number of bytes before each packet of an AAC file.
+const MAX_AAC_HEADER: usize = 9;
+
+/// Containers round their times, and count samples that the decoder drops.
+const TOLERANCE_SECONDS: f64 = 0.2;
 
 pub struct Recording<'a> {
+    file: &'a [u8],
     format: Format,
     reader: Box<dyn FormatReader + 'a>,
+    track: Track,
     decoder: Box<dyn AudioDecoder>,
-    /// The bytes after the last packet of an MP3 file.
+    /// The bytes after the last packet of an MP3 or AAC file.
     unread: &'a [u8],
     interleaved: Vec<f32>,
     pub rate: u32,
     /// The number of samples in each channel so far.
     pub length: u64,
-    /// The length according to the header.
-    announced: Option<u64>,
-    /// The number of samples with which the encoder filled the last packets.
-    padding: u64,
+    /// The time of the previous packet according to the container, less that of its samples.
+    drift: Option<f64>,
+    ends_abruptly: bool,
+    /// A damaged index can list billions of packets, but a file has fewer packets than bytes.
+    packets_left: usize,
     /// The length at which the first bytes had to be skipped.
     first_damage: Option<u64>,
 }
@@ -46,37 +55,30 @@ pub struct Recording<'a> {
 impl<'a> Recording<'a> {
     pub fn open(file: &'a [u8]) -> Result<Self> {
         let file = without_leading_tags(file);
-        // symphonia's own search for a format would find packets of MP3 in any large file.
-        let format = match file {
-            [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'A', b'V', b'E', ..] => Format::Wav,
-            [b'f', b'L', b'a', b'C', ..] => Format::Flac,
-            [0xff, second, ..] if second & 0xe6 == 0xe2 => Format::Mp3,
-            _ => bail!("the input is not a WAV, FLAC or MP3 file"),
-        };
-        let reader = reader_of(format, file).context("cannot read the audio's header")?;
-        let track = reader.tracks().first().context("the file has no audio")?;
-        let codec = track.codec_params.as_ref().and_then(|codec| codec.audio());
-        let codec = codec.context("the file has no audio")?;
-        let rate = codec.sample_rate.unwrap_or(0);
-        ensure!(RATES.contains(&rate), "the sample rate is {rate} Hz, which is outside {RATES:?}");
-        let decoder = symphonia::default::get_codecs()
-            .make_audio_decoder(codec, &AudioDecoderOptions::default())
-            .context("cannot decode this kind of audio")?;
-        let (announced, padding) = (track.num_frames, track.padding.unwrap_or(0).into());
+        let format = Format::of(file).with_context(|| {
+            format!("the input is not audio in a known format, such as WAV, MP3 or M4A; {ADVICE}")
+        })?;
+        let reader = format.reader(file);
+        let reader = reader
+            .map_err(|error| anyhow!("cannot read the audio's header ({error}); {ADVICE}"))?;
+        let (track, decoder, rate) = open_track(&*reader)?;
         // A program that writes WAV to a pipe announces the largest length that it can.
         if format != Format::Wav {
-            check_length(announced.unwrap_or(0), rate)?;
+            check_length(track.num_frames.unwrap_or(0), rate)?;
         }
         Ok(Self {
+            file,
             format,
             reader,
+            track,
             decoder,
             unread: file,
             interleaved: Vec::new(),
             rate,
             length: 0,
-            announced,
-            padding,
+            drift: None,
+            ends_abruptly: false,
+            packets_left: file.len(),
             first_damage: None,
         })
     }
@@ -89,6 +91,7 @@ impl<'a> Recording<'a> {
             return Ok(true);
         };
         let channels = decoded.num_planes();
+        ensure!(channels > 0, "the audio has no channels");
         decoded.copy_to_vec_interleaved(&mut self.interleaved);
         let moments = self.interleaved.chunks_exact(channels);
         self.length += moments.len() as u64;
@@ -103,44 +106,92 @@ impl<'a> Recording<'a> {
 
     /// Says what is wrong with a file that was read to its end.
     pub fn flaw(&self) -> Option<String> {
-        let missing = self.announced.filter(|&announced| announced > self.length);
+        let is_exact = matches!(self.format, Format::Wav | Format::Flac | Format::Mp3);
         let seconds = self.seconds();
+        let latest_end = seconds + if is_exact { 0.0 } else { TOLERANCE_SECONDS };
+        let missing = self.announced_seconds().filter(|&announced| announced > latest_end);
+        let tracks = self.reader.tracks().iter().filter_map(audio_of).count();
         if let Some(place) = self.first_damage {
             let place = self.seconds_of(place);
             Some(format!("the audio is damaged after {place:.2} s, and parts of it were skipped"))
+        } else if self.format == Format::Ogg && has_damaged_ogg_page(self.file) {
+            Some("the audio is damaged, and parts of it were skipped".into())
         } else if let Some(announced) = missing {
-            let announced = self.seconds_of(announced);
             Some(format!("the audio is cut off after {seconds:.2} of {announced:.2} s"))
-        } else if self.format == Format::Mp3 && !is_mp3_metadata(self.unread) {
+        } else if self.ends_abruptly || self.format == Format::Mp3 && !is_mp3_metadata(self.unread)
+        {
             Some(format!("the audio is cut off after {seconds:.2} s"))
+        } else if tracks > 1 {
+            Some(format!("the file has {tracks} audio tracks, and only the main one was used"))
         } else {
             None
         }
     }
 
+    /// Returns the duration according to the header.
+    fn announced_seconds(&self) -> Option<f64> {
+        if self.format == Format::Matroska {
+            let media = self.reader.media_info();
+            return Some(media.time_base?.calc_duration(media.duration?)?.as_secs_f64());
+        }
+        self.track.num_frames.map(|length| self.seconds_of(length))
+    }
+
     fn next_packet(&mut self) -> Result<Option<Packet>> {
-        let mut packet = match self.reader.next_packet() {
-            Ok(Some(packet)) => packet,
-            Ok(None) => return Ok(None),
-            Err(Error::IoError(error)) if error.kind() == ErrorKind::UnexpectedEof => {
-                return Ok(None);
-            }
-            Err(error) => return Err(error).context("the audio is damaged"),
-        };
+        let Some(mut packet) = self.next_of_track()? else { return Ok(None) };
         // The readers skip what they cannot parse, and do not say so.
         let start = u64::try_from(packet.pts.get()).unwrap_or(0);
         let is_next = match self.format {
             Format::Wav | Format::Flac => start == self.length,
             Format::Mp3 => is_mp3_metadata(self.skip_past(&packet.data)),
+            Format::Aac => {
+                let skipped = self.skip_past(&packet.data);
+                skipped.len() <= MAX_AAC_HEADER || is_mp3_metadata(skipped)
+            }
+            _ => self.is_on_time(&packet),
         };
         if !is_next {
             self.note_damage();
         }
         // MP3 files can be joined, and then the header describes only the first.
-        if self.announced.is_some_and(|announced| start >= announced + self.padding) {
+        let padding = u64::from(self.track.padding.unwrap_or(0));
+        if self.format == Format::Mp3
+            && self.track.num_frames.is_some_and(|announced| start >= announced + padding)
+        {
             packet.trim_end = Duration::ZERO;
         }
         Ok(Some(packet))
+    }
+
+    fn next_of_track(&mut self) -> Result<Option<Packet>> {
+        loop {
+            self.packets_left =
+                self.packets_left.checked_sub(1).context("the audio's index is damaged")?;
+            match self.reader.next_packet() {
+                Ok(Some(packet)) if packet.track_id != self.track.id || packet.data.is_empty() => {}
+                Ok(packet) => return Ok(packet),
+                // Ogg files can be joined, and each part has its own header.
+                Err(Error::ResetRequired) => {
+                    let (track, decoder, rate) = open_track(&*self.reader)?;
+                    ensure!(rate == self.rate, "the audio changes its sample rate; {ADVICE}");
+                    (self.track, self.decoder, self.drift) = (track, decoder, None);
+                }
+                Err(Error::IoError(error)) if error.kind() == ErrorKind::UnexpectedEof => {
+                    // The readers of the other formats also report this for a complete file.
+                    self.ends_abruptly =
+                        matches!(self.format, Format::Aac | Format::Mp4 | Format::Ogg);
+                    return Ok(None);
+                }
+                Err(error) => return Err(error).context("the audio is damaged"),
+            }
+        }
+    }
+
+    /// Returns whether a packet begins about where the previous one has ended.
+    fn is_on_time(&mut self, packet: &Packet) -> bool {
+        let Some(base) = self.track.time_base else { return true };
+        let drift = base.calc_time_saturating(packet.pts).as_secs_f64() - self.seconds();
+        self.drift.replace(drift).is_none_or(|previous| drift - previous < TOLERANCE_SECONDS)
     }
 
     /// Returns the bytes between the previous packet and this one.
@@ -162,38 +213,32 @@ impl<'a> Recording<'a> {
     }
 }
 
-fn reader_of<'a>(format: Format, file: &'a [u8]) -> Result<Box<dyn FormatReader + 'a>, Error> {
-    // In a source that it could seek in, symphonia would guess the length of an MP3 file without a
-    // header, and drop whatever follows.
-    let stream = |start: &'a [u8]| {
-        let source = ReadOnlySource::new(start.chain(&file[start.len()..]));
-        MediaSourceStream::new(Box::new(source), MediaSourceStreamOptions::default())
-    };
-    let options = FormatOptions::default();
-    Ok(match format {
-        // The outer length is often wrong, and adds nothing to that of the data. This one means
-        // that it is unknown.
-        Format::Wav => Box::new(WavReader::try_new(stream(b"RIFF\xff\xff\xff\xff"), options)?),
-        Format::Flac => Box::new(FlacReader::try_new(stream(b""), options)?),
-        Format::Mp3 => Box::new(MpaReader::try_new(stream(b""), options)?),
-    })
+/// Returns the main audio track, a decoder for it, and its sample rate.
+fn open_track(reader: &dyn FormatReader) -> Result<(Track, Box<dyn AudioDecoder>, u32)> {
+    let unknown = || format!("the file has no audio in a known codec; {ADVICE}");
+    let track = reader.default_track(TrackType::Audio).with_context(unknown)?;
+    let codec = audio_of(track).with_context(unknown)?;
+    ensure!(codec.codec != CODEC_ID_OPUS, "cannot decode Opus audio; {ADVICE}");
+    let channels = codec.channels.as_ref().map_or(1, |channels| channels.count()) as u64;
+    let samples = codec.max_frames_per_packet.unwrap_or(0).saturating_mul(channels);
+    ensure!(samples <= MAX_SAMPLES_IN_PACKET, "the audio is damaged: its packets are too large");
+    let decoder = symphonia::default::get_codecs()
+        .make_audio_decoder(codec, &AudioDecoderOptions::default())
+        .map_err(|error| anyhow!("cannot decode this kind of audio ({error}); {ADVICE}"))?;
+    // The codec's own header is right where the container says something else.
+    let rate = decoder.codec_params().sample_rate.unwrap_or(0);
+    ensure!(RATES.contains(&rate), "the sample rate is {rate} Hz, which is outside {RATES:?}");
+    Ok((track.clone(), decoder, rate))
+}
+
+fn audio_of(track: &Track) -> Option<&AudioCodecParameters> {
+    track.codec_params.as_ref()?.audio()
 }
 
 fn check_length(length: u64, rate: u32) -> Result<()> {
     let limit = MAX_HOURS * 3600 * u64::from(rate);
     ensure!(length <= limit, "the audio is longer than {MAX_HOURS} hours; split it");
     Ok(())
-}
-
-/// Skips ID3 tags of version 2, and the zeros that may follow them.
-fn without_leading_tags(mut file: &[u8]) -> &[u8] {
-    while let [b'I', b'D', b'3', _, _, flags, a, b, c, d, rest @ ..] = file {
-        let size = [a, b, c, d].iter().fold(0, |size, &&byte| size << 7 | usize::from(byte & 0x7f));
-        let footer = if flags & 0x10 == 0 { 0 } else { 10 };
-        file = rest.get(size + footer..).unwrap_or_default();
-        file = &file[file.iter().take_while(|&&byte| byte == 0).count()..];
-    }
-    file
 }
 
 /// Returns whether bytes outside the packets of an MP3 file are padding, a tag or a header.

@@ -8,11 +8,12 @@ use super::config::Config;
 use super::features::Features;
 use super::network::{Decoding, Network};
 use super::prompt::{self, Members, Prompt, Request};
+use super::silence::{Silence, hears_no_speech};
 use super::timestamps::{Segment, Timestamps};
 use crate::generate::rules::{Rules, most_likely};
 use crate::model::settings::Settings;
 
-/// What transformers takes for `max_length` if the model does not say.
+/// The value that transformers takes for `max_length` if the model does not say.
 const DEFAULT_MAX_LENGTH: usize = 20;
 
 pub struct Search {
@@ -29,6 +30,7 @@ pub struct Found {
     pub segments: Vec<Segment>,
     /// The start of the first window that was left before its text had ended.
     pub unfinished: Option<usize>,
+    pub silence: Silence,
 }
 
 impl Search {
@@ -51,7 +53,12 @@ impl Search {
         Ok(Self { config: *config, rules, members, prompt, timestamps })
     }
 
-    pub fn run(&self, network: &Network, features: &mut Features) -> Result<Found> {
+    pub fn run(
+        &self,
+        network: &Network,
+        features: &mut Features,
+        no_speech_token: Option<u32>,
+    ) -> Result<Found> {
         let Self { config, rules, members, .. } = self;
         let is_timed = features.frames > config.window() || members.return_timestamps == Some(true);
         ensure!(
@@ -65,18 +72,32 @@ impl Search {
         while start < features.frames {
             let encoded = network.encoder.encode(features.window(start, config.window())?)?;
             let mut decoding = network.decoder.begin(&encoded)?;
+            let context = self.context(&found.segments);
+            let mut scores =
+                decoding.scores_after(&[&context[..], &[self.prompt.start]].concat())?;
+            // A fine-tuned model may have lost the use of its token, so the level counts too.
+            let is_silent = features.is_silent()
+                || no_speech_token.is_some_and(|token| hears_no_speech(&scores, token));
             if start == 0 {
-                opening = self.prompt.tokens(self.language(&mut decoding)?, is_timed, members);
+                let language = self.language(&scores);
+                opening = self.prompt.tokens(language, is_timed, members);
                 found.language = prompt::language_of(&opening, members);
+                found.silence.decided_language = is_silent && language.is_some();
             }
-            let prompt = [self.context(&found.segments), opening.clone()].concat();
+            let prompt = [context, opening.clone()].concat();
             max_length = self.next_max_length(max_length, prompt.len())?;
-            let mut text = self.text(&mut decoding, prompt, max_length, is_timed)?;
+            if opening.len() > 1 {
+                scores = decoding.scores_after(&prompt)?;
+            }
+            let mut text = self.text(&mut decoding, prompt, scores, max_length, is_timed)?;
             let has_ended = text.pop_if(|last| rules.ends.contains(last)).is_some();
             let end = features.frames.min(start + config.window());
             let (segments, next) = self.timestamps.split(&text, start..end);
             if !has_ended && next == end {
                 found.unfinished.get_or_insert(start);
+            }
+            if is_silent && (start == 0 || text.iter().any(|&it| !self.timestamps.is_one(it))) {
+                found.silence.add(start..next);
             }
             found.segments.extend(segments);
             start = next;
@@ -85,14 +106,10 @@ impl Search {
     }
 
     /// Returns the token of the language that the model hears, unless the prompt has one.
-    fn language(&self, decoding: &mut Decoding) -> Result<Option<u32>> {
-        let Prompt { start, candidates, .. } = &self.prompt;
-        if candidates.is_empty() {
-            return Ok(None);
-        }
-        let scores = decoding.scores_after(&[*start])?;
+    fn language(&self, scores: &[f32]) -> Option<u32> {
+        let candidates = &self.prompt.candidates;
         let scores: Vec<_> = candidates.iter().map(|&token| scores[token as usize]).collect();
-        Ok(Some(candidates[most_likely(&scores) as usize]))
+        candidates.get(most_likely(&scores) as usize).copied()
     }
 
     /// Returns the end of the text so far, if the model wants to see it.
@@ -123,27 +140,27 @@ impl Search {
         Ok(max_length)
     }
 
-    /// Returns the tokens that follow the prompt `tokens`.
+    /// Returns the tokens that follow the prompt `tokens`. `scores` are those for the first.
     fn text(
         &self,
         decoding: &mut Decoding,
         mut tokens: Vec<u32>,
+        mut scores: Vec<f32>,
         max_length: usize,
         is_timed: bool,
     ) -> Result<Vec<u32>> {
         let prompt_length = tokens.len();
-        while tokens.len() < max_length {
-            let mut scores = decoding.scores_after(&tokens)?;
+        loop {
             self.rules.apply(&mut scores, &tokens, prompt_length, max_length);
             if is_timed {
                 self.timestamps.restrict(&mut scores, &tokens[prompt_length..]);
             }
             let token = most_likely(&scores);
             tokens.push(token);
-            if self.rules.ends.contains(&token) {
-                break;
+            if self.rules.ends.contains(&token) || tokens.len() >= max_length {
+                return Ok(tokens.split_off(prompt_length));
             }
+            scores = decoding.scores_after(&tokens)?;
         }
-        Ok(tokens.split_off(prompt_length))
     }
 }

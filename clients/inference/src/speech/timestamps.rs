@@ -102,3 +102,24 @@ fn forbid(scores: &mut [f32], tokens: Range<usize>) {
     let count = scores.len();
     scores[tokens.start.min(count)..tokens.end.min(count)].fill(f32::NEG_INFINITY);
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_window_starts_after_the_last_complete_segment() {
+        let timestamps = Timestamps { first: 100, end_of_text: 90, latest_start: None };
+        let (segments, next) = timestamps.split(&[100, 1, 105, 105, 2], 50..90);
+        assert_eq!((segments.len(), next), (1, 60));
+        let (segments, next) = timestamps.split(&[100, 1, 105, 105, 2, 110], 50..90);
+        assert_eq!((&segments[1].frames, next), (&(60..70), 90));
+        // A segment without a length must not stall the search.
+        assert_eq!(timestamps.split(&[100, 1, 100, 100], 50..90).1, 90);
+    }
+
+    #[test]
+    fn only_timestamps_are_removed_from_a_text() {
+        assert_eq!(remove_from("<|0.00|>a<|en|> <|1.|>b<|12.34|><|"), "a<|en|> <|1.|>b<|");
+    }
+}

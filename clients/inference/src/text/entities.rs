@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! `infer entities`: finds names in texts, as the pipeline `token-classification` of transformers
 //! does with `aggregation_strategy="first"`. That pipeline drops the end of a long text; here the
-//! network sees all of it, in windows that overlap.
+//! network sees all of it, in windows that overlap. It also ends the words of RoBERTa and XLM-R
+//! only at spaces, which loses a name in brackets; here punctuation can end them too.
 
 use std::iter::from_fn;
 use std::ops::Range;
@@ -11,7 +12,7 @@ use lexopt::Parser;
 use serde::Serialize;
 
 use super::network::{Blueprint, Head, Network, check_head};
-use super::tokenizer::{Token, Tokenizer};
+use super::tokenizer::{Boundary, Token, Tokenizer};
 use crate::classes::Classes;
 use crate::job::{Item, Job, Output};
 use crate::layers::softmax::softmax;
@@ -145,11 +146,8 @@ impl Tagger {
     ) -> Result<()> {
         for i in window.judged.clone() {
             let (token, (class, probability)) = (&window.tokens[i], verdicts[i]);
-            if self.tokenizer.continues_word(found.text, token) {
-                found.extend_word(token.place.end);
-            } else {
-                found.add_word(token.place.clone(), &self.labels[class], probability);
-            }
+            let boundary = self.tokenizer.boundary_before(found.text, token);
+            found.add_token(boundary, token.place.clone(), &self.labels[class], probability);
         }
         ensure!(
             found.groups.len() <= MOST_ENTITIES,
@@ -188,6 +186,25 @@ impl<'a> Findings<'a> {
         Self { text, groups: Vec::new(), open_tag: None }
     }
 
+    fn add_token(
+        &mut self,
+        boundary: Boundary,
+        place: Range<usize>,
+        label: &'a str,
+        probability: f32,
+    ) {
+        match boundary {
+            Boundary::None => self.extend_word(place.end),
+            // A name such as "Coca-Cola" is one word, with the probability of its first token.
+            Boundary::Possible if self.is_continued_by(label) => self.extend_word(place.end),
+            _ => self.add_word(place, label, probability),
+        }
+    }
+
+    fn is_continued_by(&self, label: &str) -> bool {
+        !label.starts_with("B-") && self.open_tag == Some(tag_of(label))
+    }
+
     fn extend_word(&mut self, end: usize) {
         if let (Some(group), Some(_)) = (self.groups.last_mut(), self.open_tag) {
             group.place.end = end;
@@ -195,11 +212,10 @@ impl<'a> Findings<'a> {
     }
 
     fn add_word(&mut self, place: Range<usize>, label: &'a str, probability: f32) {
-        let beginning = label.strip_prefix("B-");
-        let tag = beginning.or(label.strip_prefix("I-")).unwrap_or(label);
+        let continues = self.is_continued_by(label);
         let name = label.split_once('-').map_or(label, |(_, name)| name);
         match self.groups.last_mut() {
-            Some(group) if beginning.is_none() && self.open_tag == Some(tag) => {
+            Some(group) if continues => {
                 group.place.end = place.end;
                 group.words += 1;
                 group.sum_of_probabilities += probability;
@@ -212,7 +228,7 @@ impl<'a> Findings<'a> {
                     words: 1,
                     sum_of_probabilities: probability,
                 });
-                self.open_tag = Some(tag);
+                self.open_tag = Some(tag_of(label));
             }
         }
     }
@@ -235,5 +251,41 @@ impl<'a> Findings<'a> {
             }
         };
         self.groups.iter().map(entity).collect()
+    }
+}
+
+fn tag_of(label: &str) -> &str {
+    label.strip_prefix("B-").or(label.strip_prefix("I-")).unwrap_or(label)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Labels each character as a token. Only the first has the probability 1.
+    fn find<'a>(text: &'a str, labels: &'a str) -> Vec<(&'a str, usize, f32)> {
+        let mut found = Findings::new(text);
+        let tokens = text.match_indices(|it| it != ' ');
+        for ((start, token), label) in tokens.zip(labels.split(' ')) {
+            let (place, probability) =
+                (start..start + token.len(), if start == 0 { 1.0 } else { 0.5 });
+            found.add_token(Boundary::at(text, start), place, label, probability);
+        }
+        found.entities().iter().map(|it| (it.text, it.start, it.probability)).collect()
+    }
+
+    #[test]
+    fn a_word_has_the_label_of_its_first_token() {
+        assert_eq!(find("ab c de", "B-LOC O I-LOC O B-LOC"), [("ab c", 0, 0.75)]);
+    }
+
+    #[test]
+    fn punctuation_neither_hides_a_name_nor_joins_it() {
+        assert_eq!(find("«a»/b,", "O B-LOC O O B-LOC O"), [("a", 1, 0.5), ("b", 4, 0.5)]);
+    }
+
+    #[test]
+    fn punctuation_inside_a_name_leaves_it_one_word() {
+        assert_eq!(find("a-b", "B-ORG I-ORG I-ORG"), [("a-b", 0, 1.0)]);
     }
 }

@@ -14,7 +14,7 @@ const INPUTS: [&str; 4] = ["input_ids", "attention_mask", "token_type_ids", "pos
 /// The output of a graph that has the modules of sentence-transformers built in.
 const POOLED: &str = "sentence_embedding";
 
-/// What a command needs from a graph.
+/// The output that a command needs from a graph.
 #[derive(Clone, Copy)]
 pub struct Wish {
     pub head: Head,

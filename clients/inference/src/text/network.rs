@@ -21,7 +21,7 @@ const GROUP_TOKENS: usize = 768;
 /// The memory for the largest tokenizers, and for a batch's inputs and outputs.
 const BASIC_MB: u64 = 270;
 
-/// What follows the final states. A head has a number of classes.
+/// The layers that follow the final states. A head has a number of classes.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Head {
     None,

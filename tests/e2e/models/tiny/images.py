@@ -15,7 +15,7 @@ from . import TinyJob, numbers, write_json, write_weights
 LABELS = ["ant", "bee", "cat"]
 
 
-def png(width: int, height: int, rows: bytes | None = None) -> bytes:
+def png(width: int, height: int, rows: bytes | None = None, orientation: int = 1) -> bytes:
     """Returns an RGB image of noise, or one with the given filtered rows."""
 
     def chunk(data: bytes) -> bytes:
@@ -25,8 +25,9 @@ def png(width: int, height: int, rows: bytes | None = None) -> bytes:
         pixels = (numbers("pixels", height, 3 * width, scale=127) + 128).astype(np.uint8)
         rows = b"".join(b"\0" + row.tobytes() for row in pixels)
     header = b"IHDR" + struct.pack(">IIBBBBB", width, height, 8, 2, 0, 0, 0)
+    exif = b"eXIfMM" + struct.pack(">HIHHHIHHI", 42, 8, 1, 0x112, 3, 1, orientation, 0, 0)
     return b"\x89PNG\r\n\x1a\n" + b"".join(
-        map(chunk, [header, b"IDAT" + zlib.compress(rows), b"IEND"])
+        map(chunk, [header, exif, b"IDAT" + zlib.compress(rows), b"IEND"])
     )
 
 

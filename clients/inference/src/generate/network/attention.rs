@@ -9,7 +9,7 @@ use crate::layers::matrix::Matrix;
 /// Softmax adds up its terms in this many lanes.
 pub const LANES: usize = 16;
 
-/// What the network remembers of a sequence.
+/// The keys and values that the network remembers of a sequence.
 pub struct Cache {
     /// For each layer, a row per token with its keys and then its values.
     layers: Vec<Vec<f32>>,

@@ -80,7 +80,11 @@ impl<'a> Array<'a> {
 
     /// Returns the value for an input of this type. A message continues the input's name.
     pub fn into_value(self, wanted: Dtype) -> Result<Value> {
-        ensure!(self.adapts || self.dtype == wanted, "has the type {}", name_of(self.dtype));
+        ensure!(
+            self.adapts || converts(self.dtype, wanted),
+            "has the type {}",
+            name_of(self.dtype)
+        );
         let whole = |x: f64| (x.fract() == 0.0).then_some(x as i64);
         let fits = |x: f64, narrow: f32| (narrow.is_finite() == x.is_finite()).then_some(narrow);
         Ok(match wanted {
@@ -111,6 +115,43 @@ impl<'a> Array<'a> {
     }
 }
 
+/// Returns whether an array may stand for an input of another type. NumPy chooses wide types by
+/// default, whereas bytes for a float input are probably pixels that have not been scaled.
+fn converts(given: Dtype, wanted: Dtype) -> bool {
+    let is_float = |dtype| matches!(dtype, Dtype::F16 | Dtype::F32 | Dtype::F64);
+    given == wanted
+        || matches!(given, Dtype::I32 | Dtype::I64)
+        || is_float(given) && is_float(wanted)
+}
+
 fn encode<T: Copy, const N: usize>(values: &Tensor<T>, bytes: impl Fn(T) -> [u8; N]) -> Vec<u8> {
     Vec::from_iter(values.to_slice().iter().map(|&value| bytes(value))).into_flattened()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn convert(given: Dtype, bytes: &[u8], wanted: Dtype) -> Result<f64> {
+        let value = Array::stored(given, vec![1], bytes)?.into_value(wanted)?;
+        Ok(Array::of(&value, wanted)?.numbers().sum())
+    }
+
+    #[test]
+    fn the_default_types_of_numpy_are_narrowed() {
+        assert_eq!(
+            convert(Dtype::F64, &0.1f64.to_le_bytes(), Dtype::F32).unwrap(),
+            f64::from(0.1f32)
+        );
+        assert_eq!(convert(Dtype::I64, &7i64.to_le_bytes(), Dtype::F32).unwrap(), 7.0);
+        assert!(convert(Dtype::F64, &f64::NAN.to_le_bytes(), Dtype::F16).unwrap().is_nan());
+    }
+
+    #[test]
+    fn a_conversion_that_changes_the_meaning_is_refused() {
+        assert!(convert(Dtype::F64, &1e39f64.to_le_bytes(), Dtype::F32).is_err());
+        assert!(convert(Dtype::I64, &256i64.to_le_bytes(), Dtype::U8).is_err());
+        assert!(convert(Dtype::F64, &1f64.to_le_bytes(), Dtype::I64).is_err());
+        assert!(convert(Dtype::U8, &[255], Dtype::F32).is_err());
+    }
 }

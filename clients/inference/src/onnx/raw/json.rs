@@ -149,3 +149,22 @@ fn write_lists(
     text.push(b']');
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nested_lists_are_read_and_written() {
+        let (name, array) = read(br#"{"x": [[1, 2.5], [true, -4]]}"#).unwrap().remove(0);
+        assert_eq!(array.shape, [2, 2]);
+        assert_eq!(write(&[(&name.unwrap(), array)]).unwrap(), b"{\"x\":[[1.0,2.5],[1.0,-4.0]]}\n");
+    }
+
+    #[test]
+    fn ragged_lists_are_refused() {
+        for text in ["[[1], [2, 3]]", "[[1], 2]", "[1, []]", "[[], 1]"] {
+            assert!(read(text.as_bytes()).is_err(), "{text}");
+        }
+    }
+}

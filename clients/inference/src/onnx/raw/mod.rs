@@ -10,22 +10,17 @@ use lexopt::Parser;
 use rten::Value;
 use safetensors::SafeTensors;
 use safetensors::tensor::TensorView;
-use serde::Deserialize;
 
 use self::array::Array;
 use super::{Graph, Session};
 use crate::job::{Item, Items, Job, Output, one_by_one};
 use crate::model::settings::Unknown;
 
-/// What a graph needs for its intermediate values cannot be known from the graph alone.
+/// The memory for intermediate values cannot be known from the graph alone.
 const WORKING_MB: u64 = 300;
 
 /// An item's arrays. One that stands alone has no name.
 type Arrays<'a> = Vec<(Option<String>, Array<'a>)>;
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NoOptions {}
 
 pub fn run(mut arguments: Parser) -> Result<Job> {
     if let Some(argument) = arguments.next()? {
@@ -46,7 +41,7 @@ pub fn run(mut arguments: Parser) -> Result<Job> {
 }
 
 fn run_item(session: &Session, item: &Item) -> Result<Output> {
-    item.options::<NoOptions>()?;
+    item.refuse_options()?;
     let content = &item.content[..];
     // safetensors start with a length, which can look like a brace.
     let is_safetensors = content.get(4..8) == Some(&[0; 4]);
@@ -61,6 +56,7 @@ fn run_item(session: &Session, item: &Item) -> Result<Output> {
         bail!("the input is not safetensors, .npy or JSON")
     };
     let values = arrange(session, arrays)?;
+    let warning = session.nan_warning(&values);
 
     let outputs = &session.outputs;
     let results = session.compute(values, &Vec::from_iter(0..outputs.names.len()))?;
@@ -71,7 +67,7 @@ fn run_item(session: &Session, item: &Item) -> Result<Output> {
     }
     drop(results);
     let content = if is_json { json::write(&arrays)? } else { write_safetensors(&arrays)? };
-    Ok(Output { content, ..Output::default() })
+    Ok(Output { content, warning, ..Output::default() })
 }
 
 /// Returns a value for each input of the graph.

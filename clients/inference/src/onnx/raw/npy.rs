@@ -58,3 +58,16 @@ fn parse(header: &[u8]) -> Option<Header> {
     serde_json::from_str(&SPELLINGS.iter().fold(text, |text, (old, new)| text.replace(old, new)))
         .ok()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_header_may_have_any_number_of_axes() {
+        for (tuple, shape) in [("()", &[][..]), ("(2,)", &[2]), ("(2, 3)", &[2, 3])] {
+            let text = format!("{{'descr': '<f4', 'fortran_order': True, 'shape': {tuple}, }}");
+            assert_eq!(parse(text.as_bytes()).unwrap().shape, shape);
+        }
+    }
+}

@@ -93,8 +93,7 @@ fn normalise(node: &NodeProto, x: &str, nodes: &mut Nodes) -> Result<String> {
     };
     let (x, last) = (nodes.cast(x, DataType::FLOAT), nodes.ints(&[-1]));
     let norm = nodes.add(reduction, &[&x, &last]);
-    let (is_zero, one) = (nodes.is_zero(&norm), nodes.float(1.0));
-    let divisor = nodes.add("Where", &[&is_zero, &one, &norm]);
+    let divisor = nodes.one_if_zero(&norm);
     Ok(nodes.divide(&x, &divisor))
 }
 

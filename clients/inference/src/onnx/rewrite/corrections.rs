@@ -6,7 +6,8 @@ use anyhow::{Context, Result, bail, ensure};
 use rten_onnx::onnx::{AttributeProto, DataType, NodeProto};
 
 use super::nodes::{Node, Nodes, attribute, int_attribute};
-use super::values::{Values, target_of};
+use super::values::{Values, is_integer, target_of};
+use super::{nan, rounding};
 use crate::onnx::file::check_constant;
 
 /// Part of the name of a node that fails if an integer has overflowed.
@@ -36,11 +37,30 @@ pub fn correct(mut node: NodeProto, opset: i64, values: &Values, nodes: &mut Nod
     refuse_wrong_results(&node)?;
     normalise(&mut node, values)?;
     let is_long = |name: &String| values.type_of(name) == Some(DataType::INT64);
+    let input_type = node.input.first().and_then(|name| values.type_of(name));
     let result = match node.operator() {
         // rten's booleans are integers, and so its cast would keep 2 and drop 0.5.
         "Cast" if target_of(&node) == Some(DataType::BOOL) => {
             let is_zero = nodes.is_zero(node.inputs::<1>()?[0]);
             nodes.add("Not", &[&is_zero])
+        }
+        "Cast" if target_of(&node) == Some(DataType::FLOAT16) && input_type != target_of(&node) => {
+            rounding::to_float16(node.inputs::<1>()?[0], nodes)
+        }
+        "QuantizeLinear" => rounding::quantize(&node, nodes)?,
+        // An integer product is as accurate whichever way a tie goes, so it keeps rten's speed.
+        "DynamicQuantizeLinear" if !values.is_integer_factor(node.outputs::<1>()?[0]) => {
+            rounding::quantize_dynamically(&node, nodes)?
+        }
+        "Relu" => nan::relu(node.inputs::<1>()?[0], nodes),
+        "Clip" if !is_integer(input_type) => nan::clip(&node, node.inputs::<1>()?[0], nodes),
+        "MaxPool" if !node.output.iter().skip(1).any(|indices| values.is_used(indices)) => {
+            nan::max_pool(&node, node.inputs::<1>()?[0], nodes)
+        }
+        // For an empty set of booleans, rten returns the smallest or the largest integer.
+        "ReduceMax" | "ReduceMin" if input_type == Some(DataType::BOOL) => {
+            let (extreme, zero) = (nodes.add_node(node.clone()), nodes.int(0));
+            nodes.add("Greater", &[&extreme, &zero])
         }
         // rten takes zero for positive.
         "Sign" => {
@@ -78,7 +98,7 @@ pub fn correct(mut node: NodeProto, opset: i64, values: &Values, nodes: &mut Nod
             multiply_perhaps_by_vector(&node, nodes)?
         }
         _ => {
-            nodes.list.push(node);
+            nodes.keep(node);
             return Ok(());
         }
     };

@@ -4,7 +4,9 @@
 
 mod classical;
 mod corrections;
+mod nan;
 mod nodes;
+mod rounding;
 mod trees;
 mod values;
 
@@ -22,11 +24,13 @@ use crate::model::settings;
 /// The versions of the standard operators. A later one could change what an operator means.
 const OPSETS: RangeInclusive<i64> = 7..=29;
 
-/// What the rewriting has learnt about a graph.
-#[derive(Clone, Copy, Default)]
+/// The facts that the rewriting has learnt about a graph.
+#[derive(Clone, Default)]
 pub struct Findings {
     /// Whether it quantises a tensor by the range of all its rows.
     pub scales_by_batch: bool,
+    /// The first node that turns NaN into an ordinary number.
+    pub hides_nan: Option<String>,
     /// The size of the values that rten computes from weights alone, and then keeps.
     pub derived_bytes: u64,
 }
@@ -43,7 +47,7 @@ pub fn apply(model: &mut ModelProto) -> Result<Findings> {
     );
     let mut rewriter = Rewriter { opset, ..Rewriter::default() };
     model.graph.iter_mut().try_for_each(|graph| rewriter.graph(graph))?;
-    let Rewriter { values, scales_by_batch, .. } = rewriter;
+    let Rewriter { values, scales_by_batch, hides_nan, .. } = rewriter;
     if values.has_varying(DataType::DOUBLE) {
         settings::refuse_unless_ignored(
             "float64",
@@ -51,7 +55,7 @@ pub fn apply(model: &mut ModelProto) -> Result<Findings> {
              with an example input of float32",
         );
     }
-    Ok(Findings { scales_by_batch, derived_bytes: values.derived_bytes })
+    Ok(Findings { scales_by_batch, hides_nan, derived_bytes: values.derived_bytes })
 }
 
 fn is_standard(domain: Option<&str>) -> bool {
@@ -64,6 +68,7 @@ struct Rewriter {
     values: Values,
     nodes: Nodes,
     scales_by_batch: bool,
+    hides_nan: Option<String>,
 }
 
 impl Rewriter {
@@ -86,6 +91,9 @@ impl Rewriter {
     fn node(&mut self, node: NodeProto) -> Result<()> {
         let operator = node.operator();
         self.scales_by_batch |= operator.starts_with("DynamicQuantize");
+        if nan::is_hidden_by(&node, &self.values) {
+            self.hides_nan.get_or_insert_with(|| self.nodes.origin.clone());
+        }
         if operator.starts_with("Random") || matches!(operator, "Multinomial" | "Bernoulli") {
             bail!("it draws random numbers; make them an input of the graph");
         }
@@ -94,7 +102,7 @@ impl Rewriter {
             domain if is_standard(domain) => {
                 corrections::correct(node, self.opset, &self.values, &mut self.nodes)?;
             }
-            _ => self.nodes.list.push(node),
+            _ => self.nodes.keep(node),
         }
         Ok(())
     }

@@ -108,6 +108,17 @@ impl Nodes {
         })
     }
 
+    /// Adds a binary operator whose second input is a constant.
+    pub fn add_with_float(&mut self, operator: &str, x: &str, constant: f32) -> String {
+        let constant = self.float(constant);
+        self.add(operator, &[x, &constant])
+    }
+
+    /// Adds the original node, with a name that tells its operator in rten's messages.
+    pub fn keep(&mut self, node: NodeProto) {
+        self.list.push(NodeProto { name: Some(self.origin.clone()), ..node });
+    }
+
     /// Adds a node under a new name, and with a new output.
     pub fn add_node(&mut self, node: NodeProto) -> String {
         self.count += 1;
@@ -162,6 +173,11 @@ impl Nodes {
     pub fn is_zero(&mut self, x: &str) -> String {
         let (number, zero) = (self.cast(x, DataType::FLOAT), self.float(0.0));
         self.add("Equal", &[&number, &zero])
+    }
+
+    pub fn one_if_zero(&mut self, x: &str) -> String {
+        let (is_zero, one) = (self.is_zero(x), self.float(1.0));
+        self.add("Where", &[&is_zero, &one, x])
     }
 
     /// Divides by two copies of the divisor, since rten would multiply by the reciprocal of one.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What is known about a graph's values from its declarations, and from the nodes that were seen.
+//! Collects facts about a graph's values from its declarations, and from the nodes that were seen.
 
 use std::collections::{HashMap, HashSet};
 
@@ -17,6 +17,10 @@ pub struct Values {
     varying: HashSet<String>,
     /// Values that will be rounded to whole numbers, perhaps after some arithmetic.
     rounded: HashSet<String>,
+    /// Values that are inputs of a node or outputs of a graph.
+    used: HashSet<String>,
+    /// Values that are inputs of `MatMulInteger` or `ConvInteger`.
+    integer_factors: HashSet<String>,
     /// Values that are known to have at least two axes.
     matrices: HashSet<String>,
     /// The operator that computes each value, and its first input.
@@ -43,7 +47,12 @@ impl Values {
         for tensor in &graph.initializer {
             self.add_constant(tensor.name.as_deref().unwrap_or_default(), tensor);
         }
+        self.used.extend(graph.output.iter().filter_map(|output| output.name.clone()));
         for node in graph.node.iter().rev() {
+            self.used.extend(node.input.iter().filter(|name| !name.is_empty()).cloned());
+            if node.operator().ends_with("Integer") {
+                self.integer_factors.extend(node.input.iter().cloned());
+            }
             let is_rounded = match node.operator() {
                 "Floor" | "Ceil" | "Round" => true,
                 "Cast" if matches!(target_of(node), Some(DataType::INT32 | DataType::INT64)) => {
@@ -140,6 +149,14 @@ impl Values {
         self.matrices.contains(name)
     }
 
+    pub fn is_used(&self, name: &str) -> bool {
+        self.used.contains(name)
+    }
+
+    pub fn is_integer_factor(&self, name: &str) -> bool {
+        self.integer_factors.contains(name)
+    }
+
     pub fn is_rounded(&self, name: &str) -> bool {
         self.rounded.contains(name)
     }
@@ -155,6 +172,11 @@ impl Values {
             None => false,
         })
     }
+}
+
+/// Returns whether a type is known to be an integer or a boolean.
+pub fn is_integer(data_type: Option<DataType>) -> bool {
+    !matches!(data_type, None | Some(DataType::FLOAT | DataType::FLOAT16 | DataType::DOUBLE))
 }
 
 pub fn target_of(cast: &NodeProto) -> Option<DataType> {

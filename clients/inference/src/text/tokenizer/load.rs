@@ -43,7 +43,7 @@ const HARMLESS: &[&str] = &[
 /// For these types of model, transformers takes tokenizer.json as it is, whichever class is named.
 const WITHOUT_CLASS: [&str; 4] = ["mistral", "modernbert", "modernbert-decoder", "xlm-roberta-xl"];
 
-/// What a tokenizer's files say, before its settings are followed.
+/// The contents of a tokenizer's files, before its settings are followed.
 struct Parts {
     model: ModelWrapper,
     steps: Steps,

@@ -6,6 +6,7 @@ mod class;
 mod file;
 mod load;
 mod special;
+mod words;
 
 use std::collections::BTreeMap;
 use std::mem::ManuallyDrop;
@@ -13,6 +14,8 @@ use std::ops::Range;
 
 use anyhow::{Context, Error, Result};
 use tokenizers::{Encoding, ModelWrapper, PostProcessor, TruncationDirection, TruncationParams};
+
+pub use self::words::Boundary;
 
 /// The bytes on both sides of a piece that the library sees too. A token depends only on its word,
 /// so pieces give the same tokens as the whole text unless a word is longer than this. Even then
@@ -41,6 +44,8 @@ pub struct Token {
     /// The bytes of the text that it stands for.
     pub place: Range<usize>,
     begins_word: bool,
+    /// Whether the token before it has the first bytes of its first character.
+    splits_character: bool,
 }
 
 /// The input of a network.
@@ -128,17 +133,17 @@ impl Tokenizer {
         self.inner.token_to_id(token)
     }
 
-    /// Returns whether a token of `text` belongs to the same word as the one before it. Like the
-    /// pipelines of transformers, it goes by spaces unless the vocabulary marks such tokens.
-    pub fn continues_word(&self, text: &str, token: &Token) -> bool {
+    /// Returns the boundary between a token of `text` and the one before it.
+    pub fn boundary_before(&self, text: &str, token: &Token) -> Boundary {
         if matches!(self.inner.get_model(), ModelWrapper::WordPiece(_)) {
-            return !token.begins_word;
+            return if token.begins_word { Boundary::Certain } else { Boundary::None };
         }
-        let (before, rest) = text.split_at(text.floor_char_boundary(token.place.start));
         let unknown = self.named_tokens.get("unk_token").and_then(|it| self.token_to_id(it));
-        before.ends_with(|last: char| !last.is_whitespace())
-            && !rest.starts_with(char::is_whitespace)
-            && unknown != Some(token.id)
+        match Boundary::at(text, token.place.start) {
+            _ if unknown == Some(token.id) => Boundary::Certain,
+            Boundary::Possible if token.splits_character => Boundary::None,
+            boundary => boundary,
+        }
     }
 
     /// Returns up to `count` tokens from the end of a text that is kept.
@@ -188,6 +193,7 @@ impl Tokenizer {
             id,
             place: start + offsets[i].0..start + offsets[i].1,
             begins_word: i == 0 || words[i] != words[i - 1],
+            splits_character: i > 0 && offsets[i].0 < offsets[i - 1].1,
         });
         Ok(tokens.filter(|token| piece.contains(&token.place.start)).collect())
     }

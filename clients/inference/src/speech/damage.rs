@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Finds the damage in containers that symphonia does not report as an error.
+
+use symphonia::core::checksum::Crc32;
+use symphonia::core::io::Monitor;
+
+/// Returns whether further pages follow a damaged one. symphonia skips such a page silently.
+pub fn has_damaged_ogg_page(mut rest: &[u8]) -> bool {
+    while let Some(after) = after_ogg_page(rest) {
+        rest = after;
+    }
+    rest.windows(4).skip(1).any(|mark| mark == b"OggS")
+}
+
+/// Returns the bytes after the first page, if its checksum is right.
+fn after_ogg_page(bytes: &[u8]) -> Option<&[u8]> {
+    let (header, rest) = bytes.split_first_chunk::<22>()?;
+    let (checksum, rest) = rest.split_first_chunk()?;
+    let sizes = rest.get(1..=usize::from(*rest.first()?))?;
+    let content: usize = sizes.iter().copied().map(usize::from).sum();
+    let (body, after) = rest.split_at_checked(1 + sizes.len() + content)?;
+    let mut crc = Crc32::new(0);
+    [header, &[0; 4][..], body].into_iter().for_each(|part| crc.process_buf_bytes(part));
+    (crc.crc() == u32::from_le_bytes(*checksum)).then_some(after)
+}
+
+/// Returns whether an MP4 file's table of chunks points beyond 2 GiB, which no input reaches. With
+/// 32-bit addresses, symphonia would panic there.
+pub fn has_impossible_mp4_offset(file: &[u8]) -> bool {
+    let is_bad_table = |bytes: &[u8]| {
+        let [size, [b's', b't', b'c', b'o'], flags, count, offsets @ ..] = bytes.as_chunks().0
+        else {
+            return false;
+        };
+        let [size, count] = [size, count].map(|word| u64::from(u32::from_be_bytes(*word)));
+        // The name alone can occur in the audio by chance.
+        let is_table = *flags == [0; 4] || size == 16 + 4 * count;
+        is_table && offsets.iter().take(count as usize).any(|it| it[0] >= 0x80)
+    };
+    (0..file.len()).any(|start| is_bad_table(&file[start..]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_entries_of_a_table_count_as_offsets() {
+        let table = b".\0\0\0\x14stco\0\0\0\0\0\0\0\x01";
+        let has = |rest: &[u8]| has_impossible_mp4_offset(&[table, rest].concat());
+        assert!(has(b"\x80\0\0\0"));
+        assert!(!has(b"\0\0\0\x80\x80\0\0\0"));
+    }
+}

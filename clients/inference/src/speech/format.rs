@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Recognises the format of a recording by its first bytes. symphonia's own search would find
+//! packets of MP3 in any large file.
+
+use std::io::{Cursor, Read};
+
+use symphonia::core::errors::Error;
+use symphonia::core::formats::{FormatOptions, FormatReader};
+use symphonia::core::io::{MediaSourceStream, MediaSourceStreamOptions, ReadOnlySource};
+use symphonia::default::formats::{
+    AdtsReader, AiffReader, CafReader, FlacReader, IsoMp4Reader, MkvReader, MpaReader, OggReader,
+    WavReader,
+};
+
+use super::damage::has_impossible_mp4_offset;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Format {
+    Aac,
+    Aiff,
+    Caf,
+    Flac,
+    Matroska,
+    /// MPEG audio of layer 2 or 3.
+    Mp3,
+    Mp4,
+    Ogg,
+    Wav,
+}
+
+impl Format {
+    pub fn of(file: &[u8]) -> Option<Self> {
+        let has = |place: usize, mark: &[u8]| file.get(place..place + mark.len()) == Some(mark);
+        Some(match file {
+            _ if has(0, b"RIFF") && has(8, b"WAVE") => Self::Wav,
+            _ if has(0, b"FORM") && has(8, b"AIF") => Self::Aiff,
+            _ if has(0, b"caff") => Self::Caf,
+            _ if has(0, b"fLaC") => Self::Flac,
+            _ if has(0, b"OggS") => Self::Ogg,
+            _ if has(0, b"\x1a\x45\xdf\xa3") => Self::Matroska,
+            _ if has(4, b"ftyp") => Self::Mp4,
+            [0xff, second, ..] if second & 0xf6 == 0xf0 => Self::Aac,
+            [0xff, second, ..] if matches!(second & 0xe6, 0xe2 | 0xe4) => Self::Mp3,
+            _ => return None,
+        })
+    }
+
+    pub fn reader<'a>(self, file: &'a [u8]) -> Result<Box<dyn FormatReader + 'a>, Error> {
+        // In a source that it could seek in, symphonia would guess the length of an MP3 file
+        // without a header, and drop whatever follows.
+        let stream = |start: &'a [u8]| {
+            let source = ReadOnlySource::new(start.chain(&file[start.len()..]));
+            MediaSourceStream::new(Box::new(source), MediaSourceStreamOptions::default())
+        };
+        // Some formats can have their index after the audio.
+        let seekable = || MediaSourceStream::new(Box::new(Cursor::new(file)), Default::default());
+        let options = FormatOptions::default();
+        Ok(match self {
+            Self::Aac => Box::new(AdtsReader::try_new(stream(b""), options)?),
+            Self::Aiff => Box::new(AiffReader::try_new(seekable(), options)?),
+            Self::Caf => Box::new(CafReader::try_new(seekable(), options)?),
+            Self::Flac => Box::new(FlacReader::try_new(stream(b""), options)?),
+            Self::Matroska => Box::new(MkvReader::try_new(stream(b""), options)?),
+            Self::Mp3 => Box::new(MpaReader::try_new(stream(b""), options)?),
+            Self::Mp4 if has_impossible_mp4_offset(file) => {
+                return Err(Error::DecodeError("its index points beyond its end"));
+            }
+            Self::Mp4 => Box::new(IsoMp4Reader::try_new(seekable(), options)?),
+            Self::Ogg => Box::new(OggReader::try_new(seekable(), options)?),
+            // The outer length is often wrong, and adds nothing to that of the data. This one
+            // means that it is unknown.
+            Self::Wav => Box::new(WavReader::try_new(stream(b"RIFF\xff\xff\xff\xff"), options)?),
+        })
+    }
+}
+
+/// Skips ID3 tags of version 2, and the zeros that may follow them.
+pub fn without_leading_tags(mut file: &[u8]) -> &[u8] {
+    while let [b'I', b'D', b'3', _, _, flags, a, b, c, d, rest @ ..] = file {
+        let size = [a, b, c, d].iter().fold(0, |size, &&byte| size << 7 | usize::from(byte & 0x7f));
+        let footer = if flags & 0x10 == 0 { 0 } else { 10 };
+        file = rest.get(size + footer..).unwrap_or_default();
+        file = &file[file.iter().take_while(|&&byte| byte == 0).count()..];
+    }
+    file
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_with_similar_starts_are_told_apart() {
+        assert_eq!(Format::of(b"\xff\xfb"), Some(Format::Mp3));
+        assert_eq!(Format::of(b"\xff\xf1"), Some(Format::Aac));
+        assert_eq!(Format::of(b"\xff\xfeU\0T\0F\0"), None);
+        assert_eq!(Format::of(b"RIFF....WAVE"), Some(Format::Wav));
+        assert_eq!(Format::of(b"RIFF....WEBP"), None);
+        assert_eq!(Format::of(b"RIFF"), None);
+    }
+
+    #[test]
+    fn tags_are_skipped_even_if_they_are_cut_off() {
+        assert_eq!(without_leading_tags(b"ID3\x04\0\0\0\0\0\x02ab\0\0fLaC"), b"fLaC");
+        assert_eq!(without_leading_tags(b"ID3\x04\0\0\x7f\x7f\x7f\x7fab"), b"");
+    }
+}
