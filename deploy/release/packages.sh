@@ -12,6 +12,7 @@ print_notices() {
   # The sandbox for browsers, which vcpd serves, contains these.
   for name in wasi-libc libc++-19-dev-wasm32; do notice $name /usr/share/doc/$name/copyright; done
   for name in Apache-2.0 GPL-3 LGPL-2.1; do notice $name /usr/share/common-licenses/$name; done
+  [ ! -f "$dist/infer.wasm" ] || "$root/clients/inference/notices" | notice infer.wasm -
 }
 
 # repack_for_arm64 PACKAGE: makes the arm64 package from the amd64 one, which differs only in its
