@@ -26,7 +26,7 @@ declare -A titles=(
   [asan]='AddressSanitizer and UndefinedBehaviorSanitizer'
   [fuzz]='Fuzzing'
   [package]='Packages and systemd'
-  [inference]='The inference program, with a tiny model for each job'
+  [inference]='The inference program: linters, unit tests, and a tiny model for each job'
   [tsan]='ThreadSanitizer'
   [costly]='The costliest cases of the slow tests'
   [repeats]='Black-box tests again, over TLS and on PostgreSQL'
@@ -323,11 +323,13 @@ run_model_suites() {
 }
 
 step_inference() {
-  run_model_suites "$root/tests/e2e/models/tiny_suite.py"
+  build release
+  "$root/clients/inference/check"
+  run_model_suites "$root"/tests/e2e/models/{tiny,tiny/inputs,tiny/numbers}_suite.py
 }
 
 step_models() {
-  run_model_suites "$root"/tests/e2e/models/{test_real_models,*_suite}.py
+  run_model_suites "$root"/tests/e2e/models/{test_real_models,*_suite,operators/standard_suite}.py
 }
 
 step_learning() {
