@@ -327,7 +327,7 @@ def save(root: Path, paths: list[str]) -> None:
     for path in paths:
         with folder.writing(path, f"sha256:{sha256().hexdigest()}"):
             pass
-    folder.finish(paths, (), remove_earlier=False)
+    folder.finish(paths, remove_earlier=False)
 
 
 def test_python_saves_and_lists_deep_folders(tmp_path: Path) -> None:
@@ -340,7 +340,7 @@ def test_python_saves_and_lists_deep_folders(tmp_path: Path) -> None:
         tracemalloc.stop()
     assert [name for name, _ in listed({"d": tmp_path})] == [f"d/{path}" for path in paths]
     with pytest.warns(ambient_vcp.MeshWarning, match="removed results"):
-        ResultFolder(tmp_path).finish([], (), remove_earlier=True)
+        ResultFolder(tmp_path).finish([], remove_earlier=True)
     assert not list(tmp_path.iterdir())
 
 

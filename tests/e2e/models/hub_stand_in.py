@@ -26,13 +26,13 @@ def __getattr__(name: str) -> str:
 
 
 class HfApi:
-    def model_info(self, name: str, revision: str, **options: object) -> SimpleNamespace:
+    def list_repo_tree(self, name: str, revision: str, recursive: bool) -> list[SimpleNamespace]:
         source = Path(os.environ["HUB_STAND_IN"], revision)
         if source.with_name("offline").exists():
             raise OSError("offline")
-        return SimpleNamespace(siblings=[
-            SimpleNamespace(rfilename=str(path.relative_to(source)), size=path.stat().st_size)
-            for path in source.rglob("*") if path.is_file()])
+        return [
+            SimpleNamespace(path=str(path.relative_to(source)), size=path.stat().st_size)
+            for path in source.rglob("*") if path.is_file()]
 
 
 def snapshot_download(

@@ -29,9 +29,8 @@ sys.path[:] = filter(None, sys.path)
 try:
     import json, huggingface_hub
     name, commit = sys.argv[1].split("@")
-    api = huggingface_hub.HfApi()
-    files = api.model_info(name, revision=commit, files_metadata=True, timeout=30).siblings
-    print(json.dumps({"files": {it.rfilename: {"size": it.size} for it in files}}))
+    tree = huggingface_hub.HfApi().list_repo_tree(name, revision=commit, recursive=True)
+    print(json.dumps({"files": {it.path: {"size": it.size} for it in tree if hasattr(it, "size")}}))
 except Exception:
     sys.exit(1)
 )";

@@ -79,8 +79,8 @@ def _ask_for_files(name: str) -> FileSizes | None:
         with suppress(Exception):  # The errors of its HTTP client have no common base.
             repository, _, commit = name.partition("@")
             api = sys.modules["huggingface_hub"].HfApi()
-            info = api.model_info(repository, revision=commit, files_metadata=True, timeout=30)
-            return {each.rfilename: each.size for each in info.siblings}
+            tree = api.list_repo_tree(repository, revision=commit, recursive=True)
+            return {each.path: each.size for each in tree if hasattr(each, "size")}
     return None
 
 

@@ -35,6 +35,7 @@ class ResultFolder:
         self._has_stale_lines = False  # The record still lists removed files.
         self._inputs: set[str] = set()
         self._seen: tuple[int, ...] = ()  # the record's version when this process last wrote it
+        self._refresh()
 
     @staticmethod
     def at(folder: str | os.PathLike[str], inputs: Collection[str] = ()) -> ResultFolder:
@@ -43,10 +44,14 @@ class ResultFolder:
         Path(folder).mkdir(parents=True, exist_ok=True)
         results = _folder_at(Path(folder).resolve())
         results._inputs.update(inputs)
-        if results._seen != results._record_version():  # Another process has saved here.
-            results._read_record()
-            results._write_record()
+        results._refresh()
         return results
+
+    def _refresh(self) -> None:
+        """Reads the record if another process has written it."""
+        if self._seen != self._record_version():
+            self._read_record()
+            self._write_record()
 
     @contextmanager
     def writing(self, path: str, digest: str, keeps_others: bool = False) -> Iterator[IO[bytes]]:
