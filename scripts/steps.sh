@@ -8,9 +8,10 @@
 plain_steps=(build quick)
 # This is the order on a machine without verdicts. The sanitizers come early, so that a slow one
 # reaches them within the time limit.
-all_steps=(sources build quick api asan tsan slow tidy instructions compile fuzz package inference)
+all_steps=(sources build quick api asan tsan slow tidy instructions compile fuzz package inference
+  vcp-build)
 long_steps=("${all_steps[@]}" costly repeats cmake suites browsers peers calls models learning wheels
-  science scipy buckets surviving toolchain clusters release asan-api tsan-api pgo)
+  science scipy buckets surviving toolchain programs clusters release asan-api tsan-api pgo)
 # These steps run regardless of the time limit.
 required_steps=(sources build quick api)
 
@@ -40,6 +41,8 @@ declare -A titles=(
   [buckets]='Content in the buckets of SeaweedFS and Garage'
   [surviving]='Tasks with checkpoints on nodes that are killed, stopped and drained'
   [toolchain]='C++ with exceptions, and Lua with setjmp'
+  [vcp-build]='vcp-build with tiny projects, compared with GCC and glibc'
+  [programs]='Real programs from vcp-build, compared with their native builds'
   [models]='Real models compared with onnxruntime and PyTorch'
   [learning]="Federated learning with PyTorch and Flower's quickstarts"
   [wheels]='Python packages from PyPI in the sandbox, the files of functions, and joblib'
@@ -303,6 +306,19 @@ step_surviving() {
 step_toolchain() {
   build release
   "$python" -B -m pytest -q "$root/tests/e2e/toolchain/toolchain_suite.py" \
+    --bin-dir "$root/build/release/bin"
+}
+
+step_vcp-build() {
+  build release vcpd vcp vcp-node
+  "$root/clients/toolchain/libraries/build"
+  "$python" -B -m pytest -q "$root/tests/e2e/toolchain/build_suite.py" \
+    --bin-dir "$root/build/release/bin"
+}
+
+step_programs() {
+  build release
+  "$python" -B -m pytest -q "$root/tests/e2e/toolchain/real_suite.py" \
     --bin-dir "$root/build/release/bin"
 }
 

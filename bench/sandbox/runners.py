@@ -158,13 +158,25 @@ class StockWasmtime:
         return code
 
     def run(self, workload: Workload, size: int) -> Run:
-        module = self.api.Module.deserialize_file(self.engine, str(self.compiled(workload.module)))
-        with tempfile.NamedTemporaryFile("r") as output, self.api.Store(self.engine) as store:
+        return self.execute(workload.module, [*workload.arguments, str(size)])
+
+    def execute(
+        self, path: Path, arguments: Sequence[str], root: Path | None = None, code: int = 0
+    ) -> Run:
+        """Runs a module. The run's status is 0 if the module exits with `code`."""
+        module = self.api.Module.deserialize_file(self.engine, str(self.compiled(path)))
+        with tempfile.TemporaryDirectory() as folder, self.api.Store(self.engine) as store:
             wasi = self.api.WasiConfig()
-            wasi.argv = ["task", *workload.arguments, str(size)]
-            wasi.stdout_file = output.name
-            wasi.inherit_stderr()
+            wasi.argv = ["task", *arguments]
+            wasi.stdout_file, wasi.stderr_file = files = f"{folder}/output", f"{folder}/log"
+            if root:
+                wasi.preopen_dir(str(root), "/")
             store.set_wasi(wasi)
-            before = time.process_time()
-            self.linker.instantiate(store, module).exports(store)["_start"](store)
-            return Run(time.process_time() - before, output.read())
+            before, status = time.process_time(), 0
+            try:
+                self.linker.instantiate(store, module).exports(store)["_start"](store)
+            except self.api.ExitTrap as ending:
+                status = ending.code
+            seconds = time.process_time() - before
+            output, log = (Path(one).read_text(errors="replace") for one in files)
+            return Run(seconds, output, int(status != code), log)

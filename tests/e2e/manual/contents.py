@@ -21,9 +21,9 @@ SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",
         *_in("docs/guides", """checking-rounds circuits federated-learning flower programs proving
                                python record-privacy secure-aggregation statistics webhooks""")]
 
-# toolchain_suite.py, test_real_models.py, test_real_packages.py and scipy_guide_suite.py: these
+# real_suite.py, test_real_models.py, test_real_packages.py and scipy_guide_suite.py: these
 # need clang 22, the inference program and its models, packages from PyPI, or large interpreters.
-LONG = _in("docs/guides", "exceptions models python-packages scipy")
+LONG = _in("docs/guides", "existing-programs models python-packages scipy")
 
 # test_manual_operations.py: these need a machine with systemd.
 OPERATIONS = _in("docs/operating", "backups coordinator nodes postgresql")
@@ -34,4 +34,4 @@ GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """
     aggregation architecture browser checkpoints contributing dependencies groth16 inference json
-    performance placement python-calls sandbox secure-aggregation storage verification""")
+    performance placement python-calls sandbox secure-aggregation storage toolchain verification""")

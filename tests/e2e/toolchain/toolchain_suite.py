@@ -9,7 +9,6 @@ import pytest
 
 from harness.tools.packages import CACHE, locked, succeed
 from harness.tools.pauses import LocalRun
-from manual.reader import Reader
 
 HERE = Path(__file__).parent
 ROOT = HERE.parents[2]
@@ -112,11 +111,3 @@ def test_the_advice_on_legacy_exceptions_can_be_followed(programs: Any, tmp_path
     advice = re.search(r"compile with clang (\d+) and (.*), or", refusal)
     assert advice, refusal
     assert run(f"clang-{advice[1]}", *advice[2].split()).returncode == 0
-
-
-def test_the_guide(programs: Any, start_daemon: Any, start_node: Any, tmp_path: Path) -> None:
-    succeed(CXX, "--version", timeout=3600)  # The first use takes longer than an example may.
-    reader = Reader(programs, start_daemon(), start_node, tmp_path)
-    reader.env["XDG_CACHE_HOME"] = str(CACHE.parent)
-    (reader.checkout / "scripts").symlink_to(ROOT / "scripts")
-    reader.follow("docs/guides/exceptions.md")

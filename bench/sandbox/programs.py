@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Measures real programs from vcp-build, beside their native builds and stock Wasmtime.
+
+Each figure is the least processor time of several runs. The sandbox's covers the whole `vcp run`
+with its machine code cached; Wasmtime's leaves out loading the code. The first run builds the
+programs, which takes a few minutes.
+"""
+
+import argparse
+import os
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from statistics import geometric_mean
+
+from runners import StockWasmtime, children_seconds
+from workloads import BUILD
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/e2e"))
+
+from toolchain import real_programs as real  # noqa: E402
+
+SORT = real.Program("qsort", "", "", "")
+
+
+def seconds(command: list[str | Path], code: int) -> float:
+    before = children_seconds()
+    ran = subprocess.run(command, cwd=real.inputs(), input=b"", capture_output=True)
+    if ran.returncode != code:
+        sys.exit(f"{command} exited with {ran.returncode}: {ran.stderr.decode()}")
+    return children_seconds() - before
+
+
+def build(program: real.Program) -> tuple[Path, Path]:
+    if program is not SORT:
+        return real.native(program), real.module(program)
+    BUILD.mkdir(parents=True, exist_ok=True)
+    command = ["gcc", "-O2", str(ROOT / "bench/sandbox/qsort.c"), "-o"]
+    subprocess.run([*command, BUILD / "qsort"], check=True)
+    subprocess.run([real.VCP_BUILD, *command, BUILD / "qsort.wasm"], check=True)
+    return BUILD / "qsort", BUILD / "qsort.wasm"
+
+
+def measure(program: real.Program, stock: StockWasmtime | None, runs: int) -> list[float]:
+    """Prints a row, and returns the sandbox's time divided by each of the others."""
+    native, module = build(program)
+    options = ["--success-codes=10", "--memory-mb=512", *(f"--file={one}" for one in program.files)]
+    ways: list[Callable[[], float]] = [
+        lambda: seconds(["vcp", "run", module, *options, "--", *program.arguments], 0),
+        lambda: seconds([native, *program.arguments], program.code),
+    ]
+    if stock:
+        ways.append(
+            lambda: (
+                stock.execute(module, program.arguments, real.inputs(), program.code)
+                .checked(program.package)
+                .seconds
+            )
+        )
+    rounds = [[way() for way in ways] for _ in range(runs)]
+    own, *others = map(min, zip(*rounds, strict=True))
+    print(
+        f"{program.package:14}{own:8.3f} s",
+        *(f"{one:9.3f} s {own / one:5.2f}" for one in others),
+        flush=True,
+    )
+    return [own / one for one in others]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--bin-dir", type=Path, default=ROOT / "build/release/bin")
+    parser.add_argument("--runs", type=int, default=5)
+    parser.add_argument("--wasmtime", action="store_true", help="also run on stock Wasmtime")
+    options = parser.parse_args()
+    os.environ["PATH"] = f"{options.bin_dir.resolve()}:{os.environ['PATH']}"
+    stock = StockWasmtime() if options.wasmtime else None
+    print(
+        f"{'sandbox':>24}",
+        *(f"{name:>11} ratio" for name in ["native", "Wasmtime"][: 1 + bool(stock)]),
+    )
+    ratios = [measure(one, stock, options.runs) for one in real.NAMED]
+    print(
+        f"{'geometric mean':24}",
+        *(f"{geometric_mean(one):17.2f}" for one in zip(*ratios, strict=True)),
+    )
+    measure(SORT, stock, options.runs)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+// File descriptors. WASI cannot duplicate its own, so the program's numbers index a table.
+#pragma once
+#include <dirent.h>
+#include <poll.h>
+#include <stddef.h>
+#include <sys/uio.h>
+
+#include "kernel.h"
+
+enum { MAX_DESCRIPTORS = 1024 };
+enum { DEV_NULL = -1, DEV_ZERO = -2, DEV_RANDOM = -3 };
+
+typedef struct {
+  int host;  ///< WASI's descriptor, or one of the devices.
+  int flags;
+  int references;
+  bool was_read;
+  uint64_t next_entry;
+  char* path;  ///< Null for streams and devices.
+} File;
+
+// The second reference keeps them open, so that a trap can always write its message.
+static File streams[] = {{0, O_RDONLY, 2}, {1, O_WRONLY, 2}, {2, O_WRONLY, 2}};
+static File* descriptors[MAX_DESCRIPTORS] = {streams, streams + 1, streams + 2};
+
+static File* file_of(unsigned descriptor) {
+  return descriptor < MAX_DESCRIPTORS ? descriptors[descriptor] : NULL;
+}
+
+static long add_descriptor(File* file, unsigned lowest) {
+  if (!file) return -EBADF;
+  while (file_of(lowest)) ++lowest;
+  if (lowest >= MAX_DESCRIPTORS) TRAP("the program opened too many files");
+  descriptors[lowest] = file;
+  ++file->references;
+  return lowest;
+}
+
+static long add_file(int host, int flags, const char* path) {
+  File* file = malloc(sizeof *file);
+  *file = (File){.host = host, .flags = flags, .path = path ? strdup(path) : NULL};
+  return add_descriptor(file, 0);
+}
+
+static long close_descriptor(int descriptor) {
+  File* file = file_of(descriptor);
+  if (!file) return -EBADF;
+  descriptors[descriptor] = NULL;
+  if (--file->references > 0) return 0;
+  if (file->path) wasi_fd_close(file->host);
+  free(file->path);
+  free(file);
+  return 0;
+}
+
+static long duplicate_onto(int from, unsigned to) {
+  if (!file_of(from) || to >= MAX_DESCRIPTORS) return -EBADF;
+  if (from == to) return to;
+  close_descriptor(to);
+  return add_descriptor(file_of(from), to);
+}
+
+static long use_device(int device, bool writes, struct iovec part) {
+  if (writes) return part.iov_len;
+  if (device == DEV_NULL) return 0;
+  if (device == DEV_ZERO) memset(part.iov_base, 0, part.iov_len);
+  if (device == DEV_RANDOM) wasi_random_get(AT(part.iov_base), part.iov_len);
+  return part.iov_len;
+}
+
+/// Reads or writes at `offset`, or at the file's position if that is null.
+static long transfer(File* file, bool writes, const struct iovec* parts, int count,
+                     const long* offset) {
+  if (!file || (file->flags & O_ACCMODE) == (writes ? O_RDONLY : O_WRONLY)) return -EBADF;
+  if (count < 0 || count > IOV_MAX) return -EINVAL;
+  uint32_t done = 0;
+  if (file->host < 0) {
+    for (int i = 0; i < count; ++i) done += use_device(file->host, writes, parts[i]);
+    return done;
+  }
+  WasiBuffer buffers[count + 1];
+  for (int i = 0; i < count; ++i)
+    buffers[i] = (WasiBuffer){AT(parts[i].iov_base), parts[i].iov_len};
+  file->was_read |= !writes;
+  const int error =
+      offset ? (writes ? wasi_fd_pwrite : wasi_fd_pread)(file->host, AT(buffers), count, *offset,
+                                                         AT(&done))
+             : (writes ? wasi_fd_write : wasi_fd_read)(file->host, AT(buffers), count, AT(&done));
+  return from_wasi(error) ?: done;
+}
+
+static long seek(File* file, long offset, int whence) {
+  if (!file) return -EBADF;
+  if (file->host < 0) return 0;
+  if (file == streams && file->was_read && whence == SEEK_SET) {
+    TRAP("the program called rewind or fseek on standard input; pass the input with --file");
+  }
+  if (!file->path) return -ESPIPE;
+  if (file->flags & O_DIRECTORY) return file->next_entry = offset;
+  long position;
+  return from_wasi(wasi_fd_seek(file->host, offset, whence, AT(&position))) ?: position;
+}
+
+static mode_t mode_of(int type) {
+  if (type == WASI_FILE) return S_IFREG | 0644;
+  if (type == WASI_DIRECTORY) return S_IFDIR | 0755;
+  return type == WASI_LINK ? S_IFLNK | 0777 : S_IFCHR | 0666;
+}
+
+static long convert_status(const WasiStatus* from, struct stat* to) {
+  *to = (struct stat){.st_dev = 1,
+                      .st_ino = from->inode,
+                      .st_nlink = from->links,
+                      .st_mode = mode_of(from->type),
+                      .st_size = from->size,
+                      .st_blksize = 4096,
+                      .st_blocks = (from->size + 511) / 512,
+                      .st_atim = to_timespec(from->accessed),
+                      .st_mtim = to_timespec(from->modified),
+                      .st_ctim = to_timespec(from->changed)};
+  return 0;
+}
+
+static long file_status(const File* file, struct stat* result) {
+  if (!file) return -EBADF;
+  WasiStatus status;
+  if (file->path)
+    return from_wasi(wasi_fd_filestat_get(file->host, AT(&status)))
+               ?: convert_status(&status, result);
+  *result = (struct stat){.st_ino = file->host,
+                          .st_nlink = 1,
+                          .st_mode = (file->host < 0 ? S_IFCHR : S_IFIFO) | 0666,
+                          .st_blksize = 4096};
+  return 0;
+}
+
+static long resize(const File* file, long size) {
+  if (!file) return -EBADF;
+  return file->path ? from_wasi(wasi_fd_filestat_set_size(file->host, size)) : -EINVAL;
+}
+
+static long read_entry(File* file, struct dirent* result, size_t room) {
+  if (!file) return -EBADF;
+  if (room < sizeof *result) return -EINVAL;
+  struct {
+    WasiEntry entry;
+    char name[NAME_MAX];
+  } found;
+  uint32_t size;
+  const int error =
+      wasi_fd_readdir(file->host, AT(&found), sizeof found, file->next_entry, AT(&size));
+  if (error != 0 || size == 0) return from_wasi(error);
+  if (found.entry.name_size > NAME_MAX) return -ENAMETOOLONG;
+  file->next_entry = found.entry.next;
+  *result = (struct dirent){found.entry.inode, found.entry.next, sizeof *result,
+                            IFTODT(mode_of(found.entry.type))};
+  memcpy(result->d_name, found.name, found.entry.name_size);
+  return sizeof *result;
+}
+
+/// Implements fcntl. Locks succeed, since no other process could hold one.
+static long control(File* file, int command, long argument) {
+  if (!file) return -EBADF;
+  switch (command) {
+    case F_DUPFD:
+    case F_DUPFD_CLOEXEC:
+      return add_descriptor(file, argument);
+    case F_GETFL:
+      return file->flags;
+    case F_SETFL:
+      file->flags ^= (file->flags ^ argument) & (O_APPEND | O_NONBLOCK);
+      return file->path
+                 ? from_wasi(wasi_fd_fdstat_set_flags(file->host, (argument & O_APPEND) != 0))
+                 : 0;
+    case F_GETLK:
+      ((struct flock*)argument)->l_type = F_UNLCK;
+      return 0;
+    case F_GETFD:
+    case F_SETFD:
+    case F_SETLK:
+    case F_SETLKW:
+      return 0;
+    default:
+      return -EINVAL;
+  }
+}
+
+/// Implements poll. Nothing in the sandbox ever blocks.
+static long mark_ready(struct pollfd* requests, long count) {
+  long ready = 0;
+  for (struct pollfd* one = requests; one < requests + count; ++one) {
+    one->revents = file_of(one->fd) ? one->events & (POLLIN | POLLOUT) : one->fd < 0 ? 0 : POLLNVAL;
+    ready += one->revents != 0;
+  }
+  return ready;
+}
