@@ -17,6 +17,7 @@ namespace vcp {
 /// Calls block on the network, for a limited time, and have already been retried when they fail:
 ///
 ///   `not_found`    the object is missing from a bucket that exists
+///   `corrupt`      the object exists, but is archived and cannot be read
 ///   `forbidden`    the store refuses: wrong keys, rights, region or clock, or no such bucket
 ///   `no_space`     the bucket is full
 ///   `unavailable`  the store is away, slow or overloaded

@@ -82,9 +82,18 @@ struct KnownError {
 
 constexpr std::string_view kWrongRegion = "the bucket is in another region; check AWS_REGION";
 constexpr std::string_view kDamaged = "the upload was damaged on its way";
+constexpr std::string_view kSuspended = "the account or the bucket is disabled; ask its provider";
+constexpr std::string_view kUnmetRule =
+    "the request breaks a rule of the bucket; check its settings for encryption and Object Lock";
+constexpr std::string_view kUnsupported =
+    "the server does not offer this operation; check that the endpoint is that of its S3 API";
+constexpr std::string_view kTooLarge = "the upload is larger than the server or a proxy allows";
+constexpr std::string_view kThrottled = "the server is limiting the rate of requests";
 
 constexpr auto kKnownErrors = std::to_array<KnownError>({
     {"NoSuchKey", Code::not_found, "there is no such object"},
+    {"InvalidObjectState", Code::corrupt,
+     "the object is archived; restore it, and exempt this prefix from rules that archive objects"},
     {"NoSuchBucket", Code::forbidden, "the bucket does not exist"},
     {"AccessDenied", Code::forbidden, "access is denied; check the keys and their rights"},
     {"InvalidAccessKeyId", Code::forbidden, "the access key is unknown; check AWS_ACCESS_KEY_ID"},
@@ -96,6 +105,23 @@ constexpr auto kKnownErrors = std::to_array<KnownError>({
     {"AuthorizationHeaderMalformed", Code::forbidden, kWrongRegion},
     {"PermanentRedirect", Code::forbidden, kWrongRegion},
     {"TemporaryRedirect", Code::forbidden, kWrongRegion},
+    {"IllegalLocationConstraintException", Code::forbidden, kWrongRegion},
+    {"InvalidRegion", Code::forbidden, kWrongRegion},
+    {"InvalidBucketName", Code::forbidden, "the server does not allow this name for a bucket"},
+    {"AllAccessDisabled", Code::forbidden, kSuspended},
+    {"AccountProblem", Code::forbidden, kSuspended},
+    {"UserSuspended", Code::forbidden, kSuspended},
+    {"NotSignedUp", Code::forbidden, kSuspended},
+    {"InvalidRequest", Code::forbidden, kUnmetRule},
+    {"InvalidArgument", Code::forbidden, kUnmetRule},
+    {"MethodNotAllowed", Code::forbidden, kUnsupported},
+    {"NotImplemented", Code::forbidden, kUnsupported},
+    {"EntityTooLarge", Code::forbidden, kTooLarge},
+    {"KeyTooLongError", Code::forbidden, "the object's name is too long; use a shorter prefix"},
+    {"SlowDown", Code::unavailable, kThrottled},
+    {"KMS.ThrottlingException", Code::unavailable, kThrottled},
+    {"OperationAborted", Code::unavailable, "another change of the object is in progress"},
+    {"BadDigest", Code::unavailable, kDamaged},
     {"RequestTimeout", Code::unavailable, "the server gave up waiting for the upload"},
     {"IncompleteBody", Code::unavailable, kDamaged},
     {"XAmzContentSHA256Mismatch", Code::unavailable, kDamaged},
@@ -113,6 +139,10 @@ KnownError classify(unsigned status, std::string_view name, std::string_view mes
   if (known != kKnownErrors.end()) return *known;
   if (status == 200 || status == 408 || status == 429 || (status >= 500 && status != 501)) {
     return {name, Code::unavailable, "the server is failing or overloaded"};
+  }
+  if (status == 413) return {name, Code::forbidden, kTooLarge};
+  if (name.starts_with("KMS.")) {
+    return {name, Code::forbidden, "the encryption key cannot be used; check its state and rights"};
   }
   if (name.empty()) return {name, Code::forbidden, "the response is not S3's; check the endpoint"};
   return {name, Code::forbidden, "the server refuses"};
@@ -174,7 +204,7 @@ std::string completion_body(const std::vector<std::string>& etags) {
 
 Error refusal_of(unsigned status, std::string_view xml) {
   std::string_view name = element(xml, "Code").value_or("");
-  const auto is_plain = [](char c) { return is_alpha(c) || is_digit(c); };
+  const auto is_plain = [](char c) { return is_alpha(c) || is_digit(c) || c == '.'; };
   if (name.size() > 64 || !std::ranges::all_of(name, is_plain)) name = {};
   const KnownError error = classify(status, name, element(xml, "Message").value_or(""));
   std::string message = std::string(error.meaning) + " (" + std::to_string(status);

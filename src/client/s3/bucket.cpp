@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <openssl/evp.h>
+
 #include <algorithm>
+#include <array>
 #include <limits>
+#include <memory>
 #include <utility>
 
 #include "answers.hpp"
 #include "caller.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/s3.hpp"
 
@@ -28,16 +33,27 @@ ByteSource window(const ByteSource& whole, std::uint64_t start, std::uint64_t si
           }};
 }
 
-Result<Digest> hash_of(const ByteSource& bytes) {
+/// Gives an upload the hashes of its body. Buckets with Object Lock require the MD5, which is left
+/// out only where OpenSSL is configured to refuse it.
+Result<> add_hashes(Call& call, const ByteSource& bytes) {
+  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> md5(EVP_MD_CTX_new(),
+                                                                    &EVP_MD_CTX_free);
+  bool has_md5 = md5 && EVP_DigestInit_ex(md5.get(), EVP_md5(), nullptr) == 1;
   Sha256 hash;
   std::string buffer(std::min<std::uint64_t>(bytes.size, 256 << 10), '\0');
   for (std::uint64_t offset = 0; offset < bytes.size;) {
     VCP_TRY_ASSIGN(const std::size_t count, bytes.read(offset, buffer));
     if (count == 0) return fail(Code::io, "the data shrank while it was being sent");
     hash.update({buffer.data(), count});
+    has_md5 = has_md5 && EVP_DigestUpdate(md5.get(), buffer.data(), count) == 1;
     offset += count;
   }
-  return hash.finish();
+  call.body_hash = hash.finish();
+  std::array<unsigned char, 16> sum{};
+  if (has_md5 && EVP_DigestFinal_ex(md5.get(), sum.data(), nullptr) == 1) {
+    call.headers["content-md5"] = to_base64(std::string(sum.begin(), sum.end()));
+  }
+  return {};
 }
 
 class S3Bucket final : public Bucket {
@@ -158,7 +174,7 @@ class S3Bucket final : public Bucket {
               .key = key,
               .query = std::move(query),
               .extra_time = std::min(std::chrono::seconds(bytes.size >> 20), kTimeToStore)};
-    VCP_TRY_ASSIGN(call.body_hash, hash_of(bytes));
+    VCP_TRY(add_hashes(call, bytes));
     std::string etag;
     const auto check = [&etag](const Response& response) -> Result<> {
       etag = response.etag;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "answers.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
@@ -29,7 +30,7 @@ Async<Result<Response>> send_unless_closed(Http& http, const Request& request, c
 /// Gives an error of the connection one of the codes of Bucket.
 Error unreached(Error error) {
   const bool is_wrong_setting = error.code == Code::invalid;
-  if (error.message.starts_with("the certificate")) {
+  if (cause_of(error) == Cause::certificate) {
     error.message += "; check the endpoint and AWS_CA_BUNDLE";
   }
   error.code = is_wrong_setting ? Code::forbidden : Code::unavailable;

@@ -50,6 +50,17 @@ struct Sources {
 bool is_name_char(char c) { return is_alpha(c) || is_digit(c) || c == '-' || c == '_' || c == '.'; }
 bool is_visible(char c) { return c > ' ' && c < 0x7f; }
 
+/// Accepts Ceph's TENANT:BUCKET too, but not HOST:PORT.
+bool is_bucket_name(std::string_view name) {
+  if (const std::size_t colon = name.find(':'); colon != std::string_view::npos) {
+    if (!std::ranges::all_of(name.substr(0, colon), is_name_char)) return false;
+    name.remove_prefix(colon + 1);
+    if (std::ranges::all_of(name, is_digit)) return false;
+  }
+  return name.size() >= 3 && name.size() <= kMaxBucketBytes &&
+         std::ranges::all_of(name, is_name_char);
+}
+
 Profile find_profile(const Sources& sources) {
   const std::string folder = sources.first_of({"HOME"}).value_or("/nonexistent") + "/.aws/";
   return {.name = sources.first_of({"AWS_PROFILE", "AWS_DEFAULT_PROFILE"}).value_or("default"),
@@ -148,6 +159,10 @@ Result<> find_server(const Sources& sources, const std::string& bucket, Settings
   VCP_TRY(refuse_other_endpoints(sources));
   const Setting endpoint = sources.first_of(
       {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "s3.endpoint_url", "endpoint_url"});
+  const bool has_tenant = bucket.contains(':');  // No host name can, so it goes into the path.
+  if (has_tenant && !endpoint) {
+    return fail(Code::invalid, "only Ceph has names like TENANT:BUCKET, so set AWS_ENDPOINT_URL");
+  }
   Result<Url> url =
       endpoint ? parse_url(endpoint.value) : default_endpoint(sources, settings.region);
   // The parser's own message would repeat the URL, which may have a password in it.
@@ -163,7 +178,7 @@ Result<> find_server(const Sources& sources, const std::string& bucket, Settings
   }
   // Amazon's certificate covers only a single label before its own name.
   const bool is_label = bucket == lower_case(bucket) && bucket.find_first_of("._") == bucket.npos;
-  if (style == "virtual" || (style == "auto" && !endpoint && is_label)) {
+  if ((style == "virtual" && !has_tenant) || (style == "auto" && !endpoint && is_label)) {
     settings.server.host.insert(0, bucket + '.');
   } else {
     settings.path += '/' + bucket;
@@ -194,11 +209,11 @@ Result<Location> parse_location(std::string_view url) {
   url.remove_prefix(kScheme.size());
   if (url.ends_with('/')) url.remove_suffix(1);
   const std::string_view bucket = url.substr(0, url.find('/'));
-  if (bucket.size() < 3 || bucket.size() > kMaxBucketBytes ||
-      !std::ranges::all_of(bucket, is_name_char)) {
+  if (!is_bucket_name(bucket)) {
     return fail(Code::invalid,
-                "a bucket's name has 3 to 63 letters, digits, dots and dashes; its server and keys "
-                "belong in AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+                "a bucket's name has 3 to 63 letters, digits, dots and dashes, and may follow "
+                "TENANT: on Ceph; its server and keys belong in AWS_ENDPOINT_URL, "
+                "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
   }
   const std::string path = std::string(url.substr(bucket.size())) + '/';
   // Servers and browsers would each normalize such a path in their own way.

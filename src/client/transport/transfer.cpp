@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "transport/tls_advice.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/client/response.hpp"
 
 namespace vcp::client {
@@ -388,7 +389,7 @@ Error Transfer::error_of(CURLcode code) const {
                                 : certificate_problem(to_, verdict);
       // The advice that follows the problem is meant for clients of a coordinator.
       if (request_.is_foreign) problem.resize(std::min(problem.find(';'), problem.size()));
-      return {.code = Code::invalid, .message = std::move(problem)};
+      return fail(Code::invalid, Cause::certificate, std::move(problem)).error();
     }
     case CURLE_OPERATION_TIMEDOUT:
       return {.code = Code::timed_out, .message = to_.origin() + ": timed out"};

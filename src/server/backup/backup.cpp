@@ -89,7 +89,7 @@ Result<> Backup::begin(std::string& part) {
     const std::string remark =
         damaged_ == 0 ? ""
                       : std::to_string(damaged_) +
-                            " files are damaged on the server's disk and therefore in this backup; "
+                            " files are damaged, missing or archived, so this backup lacks them; "
                             "the server's log names them";
     part += tar::seal(hash_.finish(), remark, now_);
     sealed_ = true;
@@ -103,6 +103,7 @@ Result<> Backup::begin(std::string& part) {
     if (!found && found.error().code != Code::not_found && found.error().code != Code::corrupt) {
       return std::unexpected(found.error());
     }
+    if (!found) spdlog::error("{}", found.error().message);
     if (found) file = File::open(next.path, O_RDONLY);
     if (found && !file) return std::unexpected(file.error());
   }
@@ -145,7 +146,7 @@ Result<> Backup::append_data(std::string& part) {
 
 void Backup::note_damage(const Digest& content) {
   ++damaged_;
-  spdlog::error("content {} is damaged on disk and therefore in the backup", content.to_string());
+  spdlog::error("content {} is damaged or unreadable, so the backup lacks it", content.to_string());
 }
 
 // --- Backups

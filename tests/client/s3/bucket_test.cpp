@@ -122,6 +122,17 @@ TEST_F(S3Test, AmazonsBucketsHaveTheirOwnHostNames) {
   EXPECT_EQ(read_settings("a.b", environment()).value().path, "/a.b");
 }
 
+TEST_F(S3Test, ABucketOfATenantIsInThePathOfAGivenEndpoint) {
+  EXPECT_EQ(parse_location("s3://lab_1:data/p").value().bucket, "lab_1:data");
+  EXPECT_FALSE(parse_location("s3://a:b:data"));
+  set_keys();
+  EXPECT_THAT(read_settings("lab:data", environment()).error().message,
+              HasSubstr("AWS_ENDPOINT_URL"));
+  variables_["AWS_ENDPOINT_URL"] = "http://127.0.0.1:1";
+  write("config", "[default]\ns3 =\n  addressing_style = virtual\n");
+  EXPECT_EQ(read_settings("lab:data", environment()).value().path, "/lab:data");
+}
+
 TEST_F(S3Test, VariablesComeBeforeTheProfile) {
   write("credentials",
         "[work]\r\naws_access_key_id = w # mine\r\naws_secret_access_key=s#=\r\n"
@@ -191,6 +202,9 @@ TEST(S3Errors, TellMissingRefusedFullAndAwayApart) {
   EXPECT_EQ(code(404, ""), Code::forbidden);
   EXPECT_EQ(code(400, "XMinioAdminBucketQuotaExceeded"), Code::no_space);
   EXPECT_EQ(code(403, "AccessDenied", "Bucket size quota is reached"), Code::no_space);
+  EXPECT_EQ(code(403, "InvalidObjectState"), Code::corrupt);
+  EXPECT_EQ(code(400, "BadDigest"), Code::unavailable);
+  EXPECT_EQ(code(400, "KMS.ThrottlingException"), Code::unavailable);
   EXPECT_EQ(code(503, "SlowDown"), Code::unavailable);
 }
 
@@ -198,6 +212,7 @@ TEST_F(S3Test, RetriesOnlyWhatMayPassAndRepeatsNoMessage) {
   serve({s3_error("503 Slow", "SlowDown"), s3_stored("e"), s3_error("403 No", "AccessDenied")});
   EXPECT_TRUE(put("text"));
   EXPECT_THAT(request(1), AllOf(StartsWith("PUT /data/p/k "), HasSubstr(sha256("text").hex())));
+  EXPECT_THAT(request(1), HasSubstr("content-md5: HLJR7A1WjeapKbUgxK7Y0Q=="));
   const auto refused = put("text");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Code::forbidden);
@@ -218,6 +233,7 @@ TEST_F(S3Test, UploadsInPartsAndNoticesAnErrorUnderStatus200) {
   EXPECT_TRUE(put("abcde"));
   EXPECT_THAT(request(2), AllOf(StartsWith("PUT /data/p/k?partNumber=2&uploadId=u%26 "),
                                 ::testing::EndsWith("\r\n\r\nde")));
+  EXPECT_THAT(request(2), HasSubstr("content-md5: XwLwiJMB/XvhrJcsEb8+fQ=="));
   EXPECT_THAT(request(4), HasSubstr("<PartNumber>2</PartNumber><ETag>\"2\"</ETag>"));
 }
 

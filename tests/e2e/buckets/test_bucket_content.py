@@ -4,9 +4,12 @@
 import hashlib
 import itertools
 import os
+import re
+import shlex
 import shutil
 import socket
 import subprocess
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -17,6 +20,8 @@ from harness.fakes.relay import Relay
 from harness.node import FakeNode
 from harness.postgresql.meshes import Databases, add_work, give_key, serves_blob
 from harness.postgresql.shared import ready, stands_by_for
+from harness.programs import Daemon
+from harness.tools.s3 import Bucket
 from harness.wait import eventually
 
 AT_ONCE = ["--content-delete-after-sec", "0"]
@@ -83,6 +88,12 @@ class Mesh:
         done = self.run(*more, content=content)
         assert done.returncode == 1, done
         return done.stderr.decode().splitlines()[-1]
+
+    def follow(self, message: str) -> subprocess.CompletedProcess[bytes]:
+        """Runs the first command that a message advises, with nothing but the bucket's keys."""
+        words = shlex.split(re.findall("`(vcpd [^`]*)`", message)[0])
+        return self.programs.run(*(self.store if word == "URL" else word for word in words),
+                                 env=self.env, timeout=30)
 
     def cached(self):
         return list(self.data_dir.glob("content/??/*"))
@@ -205,6 +216,17 @@ def test_unused_objects_go_after_the_delay_and_foreign_ones_never(mesh, bucket):
     assert keys_of(bucket, kept) == [key, foreign]
 
 
+def test_an_object_that_cannot_be_deleted_holds_up_no_other(mesh: Mesh, bucket: Bucket,
+                                                            relay: Relay) -> None:
+    daemon = mesh.start(*AT_ONCE)
+    held, other = upload(daemon), upload(daemon)
+    relay.answer_some(hashlib.sha256(held).hexdigest().encode(), s3_error(403, "AccessDenied"))
+    status(daemon.admin.delete(path_of(held)), 204)
+    eventually(lambda: upload(daemon) and "AccessDenied" in daemon.log(), "refused", interval=0.3)
+    status(daemon.admin.delete(path_of(other)), 204)
+    eventually(lambda: upload(daemon) and not keys_of(bucket, other), "deleted", interval=0.3)
+
+
 @pytest.mark.parametrize("store", ["postgresql"], indirect=True)
 def test_a_late_delete_misses_what_the_next_leader_stored_again(mesh, make_mesh, bucket):
     leader = mesh.start(*AT_ONCE)
@@ -257,6 +279,7 @@ def test_an_old_copy_is_refused_until_it_takes_its_content_out_or_begins_a_new_l
     new = upload(daemon.start())
     daemon.terminate()
     assert "is used by a newer copy" in first.refusal(*AT_ONCE)
+    first.command("--new-log")
     first.command("--move-out")
     assert serves_blob(first.start(content=""), old)
 
@@ -267,6 +290,9 @@ def test_an_old_copy_is_refused_until_it_takes_its_content_out_or_begins_a_new_l
     eventually(lambda: "so nothing is deleted" in restored.log(), "an error in the log")
     assert keys_of(bucket, old)
     assert keys_of(bucket, new)
+    delete_as_advised(bucket, restored.log())
+    eventually(lambda: upload(restored) and metric(restored, "vcp_bucket_contested") == 0,
+               "the copy has replaced the original", interval=0.3)
 
 
 def test_a_copy_of_a_running_store_stops_all_deleting_until_it_is_gone(mesh, bucket):
@@ -363,18 +389,99 @@ def test_one_slow_file_takes_one_thread_and_excuses_only_its_own_tasks(mesh, rel
 
 # --- backups and moves ----------------------------------------------------------------------------
 
-@both_stores
-def test_a_backup_has_all_content_and_needs_no_bucket(mesh, make_mesh, programs, tmp_path):
-    daemon = mesh.start("--content-cache-mb", "1")
-    blobs = [upload(daemon, 700_000) for _ in range(3)]
-    done = programs.run("vcp", "--server", daemon.url, "--token-file", daemon.token_file(),
-                        "backup", tmp_path / "backup.tar")
-    assert done.returncode == 0, done
-    assert len(mesh.cached()) == 1
-    restored = make_mesh()
+def restore_into(restored: Mesh, daemon: Daemon) -> str:
+    """Unpacks a new backup of the daemon, and returns the warnings of `vcp backup`."""
+    done = restored.programs.run("vcp", "--server", daemon.url, "--token-file", daemon.token_file(),
+                                 "backup", "-")
+    assert done.returncode == 0, done.stderr
     restored.store = "rocksdb"
     restored.data_dir.mkdir(mode=0o700)
-    subprocess.run(["tar", "-xf", tmp_path / "backup.tar", "-C", restored.data_dir], check=True)
+    subprocess.run(["tar", "-xC", restored.data_dir], input=done.stdout, check=True)
+    return done.stderr.decode()
+
+
+def delete_as_advised(bucket: Bucket, message: str) -> None:
+    [key] = re.findall(rf"delete the object s3://{bucket.name}/(\S+)", message)
+    bucket.delete(key)
+
+
+@both_stores
+def test_a_restored_mesh_returns_to_its_prefix_by_following_the_messages(
+        mesh: Mesh, make_mesh: Callable[[], Mesh], bucket: Bucket, databases: Databases) -> None:
+    daemon, restored = mesh.start(), make_mesh()
+    blob = add_work(daemon)
+    restore_into(restored, daemon)
+    later = upload(daemon)
+    daemon.terminate()
+    if mesh.store != "rocksdb":
+        restored.store = databases.url(databases.create())
+        moved = restored.follow(restored.refusal())
+        assert moved.returncode == 0, moved
+    advice = restored.refusal()
+    delete_as_advised(bucket, restored.follow(advice).stderr.decode())
+    moved = restored.follow(advice)
+    assert moved.returncode == 0, moved
+    shutil.rmtree(restored.data_dir / "content")
+    daemon = restored.start(*AT_ONCE)
+    eventually(lambda: upload(daemon) and not keys_of(bucket, later), "deleted", interval=0.3)
+    assert serves_blob(daemon, blob)
+    assert metric(daemon, "vcp_bucket_contested") == 0
+    assert "is used by a newer copy" in mesh.refusal()
+
+
+@both_stores
+def test_a_restored_mesh_moves_to_a_new_prefix_beside_the_original(
+        mesh: Mesh, make_mesh: Callable[[], Mesh], bucket: Bucket, databases: Databases) -> None:
+    daemon, restored = mesh.start(), make_mesh()
+    blob = add_work(daemon)
+    restore_into(restored, daemon)
+    restored.url = bucket.url("restored")
+    if mesh.store != "rocksdb":
+        restored.store = databases.url(databases.create())
+    restored.command("--move-in")
+    shutil.rmtree(restored.data_dir / "content")
+    assert serves_blob(restored.start(), blob)
+    next_round(daemon, bucket)
+    assert metric(daemon, "vcp_bucket_contested") == 0
+
+
+@pytest.mark.parametrize("name", ["InvalidObjectState", "KMS.DisabledException"])
+def test_an_object_that_cannot_be_read_stops_nothing_else(
+        mesh: Mesh, make_mesh: Callable[[], Mesh], relay: Relay, name: str) -> None:
+    daemon, restored = mesh.start(), make_mesh()
+    unreadable, other = upload(daemon), upload(daemon)
+    for copy in mesh.cached():
+        copy.unlink()
+    relay.answer_some(hashlib.sha256(unreadable).hexdigest().encode(), s3_error(403, name))
+    assert name in problem(daemon.admin.get(f"{path_of(unreadable)}/content"), 500)["detail"]
+    upload(daemon)
+    assert "1 files are damaged" in restore_into(restored, daemon)
+    assert "bucket for content cannot be used" not in daemon.log()
+    daemon.terminate()
+    assert "--accept-data-loss" in mesh.refusal("--move-out")
+    mesh.command("--move-out", "--accept-data-loss")
+    assert serves_blob(mesh.start(content=""), other)
+    restored.url += "-restored"
+    assert "--accept-data-loss" in restored.refusal("--move-in")
+    restored.command("--move-in", "--accept-data-loss")
+    assert serves_blob(restored.start(), other)
+
+
+def test_keys_that_may_read_nothing_are_no_loss_to_accept(mesh: Mesh, relay: Relay) -> None:
+    daemon = mesh.start()
+    upload(daemon)
+    daemon.terminate()
+    shutil.rmtree(mesh.data_dir / "content")
+    relay.answer_some(b"/mesh/", s3_error(403, "AccessDenied"))
+    assert "cannot be used" in mesh.refusal("--move-out", "--accept-data-loss")
+
+
+@both_stores
+def test_a_backup_has_all_content_and_needs_no_bucket(mesh, make_mesh):
+    daemon, restored = mesh.start("--content-cache-mb", "1"), make_mesh()
+    blobs = [upload(daemon, 700_000) for _ in range(3)]
+    restore_into(restored, daemon)
+    assert len(mesh.cached()) == 1
     assert "is used by a newer copy" in restored.refusal("--move-in")
     daemon = restored.start(content="")
     assert all(serves_blob(daemon, blob) for blob in blobs)

@@ -15,6 +15,7 @@ namespace {
 /// The shortest time between rounds, unless deletions are waiting.
 constexpr Duration kKeeperTick = std::chrono::seconds(1);
 constexpr std::size_t kDeletionsPerRound = 100;
+constexpr int kRefusalsPerRound = 10;
 
 constexpr Duration kOrphanSearchInterval = std::chrono::days(1);
 constexpr int kRoundsBeforeSearchingAgain = 6;
@@ -28,11 +29,19 @@ Result<> delete_due_objects(const BucketContents& contents, Time until,
     due.push_back(tombstone);
     return due.size() < kDeletionsPerRound;
   }));
+  Result<> outcome;
+  int refusals = 0;
   for (const Tombstone& tombstone : due) {
-    VCP_TRY(contents.bucket().remove(tombstone.object.key(contents.mesh())));
-    deleted.push_back(tombstone);
+    Result<> removed = contents.bucket().remove(tombstone.object.key(contents.mesh()));
+    if (removed) {
+      deleted.push_back(tombstone);
+      continue;
+    }
+    // A hold on one object must not keep all later ones in the bucket.
+    outcome = std::move(removed);
+    if (outcome.error().code != Code::forbidden || ++refusals == kRefusalsPerRound) break;
   }
-  return {};
+  return outcome;
 }
 
 /// Finds the objects that have neither a record nor a tombstone, which crashes and failed uploads

@@ -62,7 +62,8 @@ Result<std::optional<File>> open_intact(const ContentStore& files, const Digest&
   if (!found && found.error().code != Code::not_found && found.error().code != Code::corrupt) {
     return std::unexpected(found.error());
   }
-  spdlog::error("content {} is missing or damaged", digest.to_string());
+  spdlog::error("content {} cannot be moved: {}", digest.to_string(),
+                found ? "it is damaged" : found.error().message);
   return std::nullopt;
 }
 
@@ -130,7 +131,8 @@ class ContentMover {
   [[nodiscard]] Result<> check_losses(const std::string& remedy) const {
     if (lost_ == 0 || accepts_loss_) return {};
     return fail(Code::corrupt,
-                std::to_string(lost_.load()) + " files are missing or damaged, so " + remedy +
+                std::to_string(lost_.load()) + " files are missing, damaged or archived, so " +
+                    remedy +
                     " and repeat this command. To move without them, add --accept-data-loss");
   }
 

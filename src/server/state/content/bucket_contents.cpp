@@ -18,6 +18,14 @@ std::unexpected<Error> bucket_problem(const std::string& cause, Code code = Code
   return fail(code, "the bucket for content cannot be used: " + cause);
 }
 
+/// Returns whether a failed read says nothing about the rest of the bucket. An object can have
+/// rights or an encryption key of its own, so a refusal is compared with a read of the mesh's mark.
+bool concerns_one_object(const Error& error, Bucket& bucket, const std::string& mesh) {
+  if (error.code != Code::forbidden) return error.code == Code::corrupt;
+  return bucket.get(BucketClaim::mark_of(mesh), [](std::string_view) { return Result<>(); })
+      .has_value();
+}
+
 }  // namespace
 
 BucketContents::BucketContents(Bucket& bucket, const store::Backend& records, std::string mesh,
@@ -92,6 +100,9 @@ Result<> BucketContents::get(const Digest& digest, const Sink& sink) {
   if (got.error().code == Code::not_found) {
     spdlog::error("{} has lost the object {}", name(), object->key(mesh_));
     return got;
+  }
+  if (concerns_one_object(got.error(), bucket_, mesh_)) {
+    return fail(Code::corrupt, got.error().message);
   }
   note_check(got);
   return bucket_problem(got.error().message);
