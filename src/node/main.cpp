@@ -82,6 +82,10 @@ Result<> settle_data_dir(const CLI::App& app, node::Settings& settings) {
   VCP_TRY_ASSIGN(const vcp::DataDirChoice choice,
                  vcp::choose_data_dir(app, settings.data_dir,
                                       {"lock", "node.id", "node.token", "registration.nonce"}));
+  if (choice.risk == vcp::DataDirRisk::odd_name && app.got_subcommand("check")) {
+    return fail(Code::invalid, choice.warning);
+  }
+  // A node that misses its data only has to join again, so that is no reason to refuse.
   if (!choice.warning.empty()) spdlog::warn("{}", choice.warning);
   settings.data_dir = choice.path;
   return {};
@@ -160,7 +164,7 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
                                         {.coordinators = std::move(coordinators),
                                          .ca_file = settings.ca_file,
                                          .node_id = settings.node_id,
-                                         .host_name = node::default_node_id(),
+                                         .host_name = node::default_node_id(data_dir),
                                          .join_token = join_token.secret,
                                          .data_dir = data_dir,
                                          .authority = join_token.authority,
@@ -244,6 +248,7 @@ int main(int argc, char** argv) {
     if (const auto settled = settle_data_dir(app, settings); !settled) {
       return report(settled.error(), 2);
     }
+    node::warn_of_memory_beyond_job(settings);
   }
   if (outcome && !app.get_subcommands().empty()) {
     if (join->parsed() && settings.ephemeral) {

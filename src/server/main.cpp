@@ -158,6 +158,22 @@ void warn_of_short_heartbeats(const daemon_::Settings& settings) {
       settings.heartbeat_interval_ms);
 }
 
+/// Replaces `data_dir` with the path that it stands for. Fails if that could begin an empty mesh in
+/// place of an existing one.
+Result<> settle_data_dir(const CLI::App& app, daemon_::Settings& settings) {
+  VCP_TRY_ASSIGN(const vcp::DataDirChoice choice,
+                 vcp::choose_data_dir(
+                     app, settings.data_dir,
+                     {"store", "replica", "backup", "log.key", "admin.token", "authority.key"}));
+  if (choice.risk == vcp::DataDirRisk::data_elsewhere ||
+      (choice.risk == vcp::DataDirRisk::odd_name && settings.check_config)) {
+    return vcp::fail(vcp::Code::invalid, choice.warning);
+  }
+  if (!choice.warning.empty()) spdlog::warn("{}", choice.warning);
+  settings.data_dir = choice.path;
+  return {};
+}
+
 /// Fails if a file is in the way. Permissions are not checked, since a service is another user.
 Result<> check_can_be_directory(const std::string& data_dir) {
   std::error_code error;
@@ -182,13 +198,14 @@ int main(int argc, char** argv) {
   const auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
   if (!outcome) return report(outcome.error(), 2);
   if (*outcome == vcp::Outcome::exit) return 0;
-  const auto data_dir = vcp::choose_data_dir(
-      app, settings.data_dir,
-      {"store", "replica", "backup", "log.key", "admin.token", "authority.key"});
-  if (!data_dir) return report(data_dir.error(), 2);
-  settings.data_dir = data_dir->path;
   daemon_::set_up_log(settings);
-  if (!data_dir->warning.empty()) spdlog::warn("{}", data_dir->warning);
+  if (const Result<> settled = settle_data_dir(app, settings); !settled) {
+    return report(settled.error(), 2);
+  }
+  for (const std::string& mistake : daemon_::tolerated_mistakes(settings)) {
+    if (settings.check_config) return report({.code = vcp::Code::invalid, .message = mistake}, 2);
+    spdlog::warn("{}", mistake);
+  }
   warn_of_short_heartbeats(settings);
   auto server_options = daemon_::server_options(settings);
   if (!server_options) return report(server_options.error(), 2);

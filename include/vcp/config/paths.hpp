@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -9,7 +10,6 @@
 
 namespace CLI {
 class App;
-class Option;
 }  // namespace CLI
 
 // Paths in settings. No shell has seen those in a file, in a service's environment or after
@@ -18,27 +18,28 @@ namespace vcp {
 
 /// Replaces a first component `~`, `~USER`, `$HOME` or `${HOME}` with that home directory. A path
 /// that exists as it is written stays as it is, because releases up to 0.3.0 took it literally.
-/// Fails with `invalid` if this user has no home directory.
+/// Fails with `invalid` if this user has no home directory. parse_settings() applies this to
+/// `--config`, and to all options with a type name such as FILE or DIR.
 [[nodiscard]] Result<std::string> expand_home(const std::string& path);
 
-/// Makes the option apply expand_home() to its values, before any check. parse_settings() does this
-/// for `--config`, and for options with a type name such as FILE or FOLDER.
-CLI::Option* as_path(CLI::Option* option);
-
-/// Does the same for values of the form PATH or NAME=PATH, and for the type name PATH.
-CLI::Option* as_named_path(CLI::Option* option);
+enum class DataDirRisk : std::uint8_t {
+  none,
+  odd_name,        ///< The directory would be new, and its name looks like a mistake.
+  data_elsewhere,  ///< It would be new, although the program's data may be in another place.
+};
 
 struct DataDirChoice {
   std::string path;
-  std::string warning = {};  ///< empty unless another working directory would change the choice
+  std::string warning = {};  ///< explains the risk, or that the working directory matters
+  DataDirRisk risk = DataDirRisk::none;
 };
 
 /// Chooses the directory for the value of `--data-dir` in the parsed `app`. Any of `marks` in a
 /// directory shows that the program has used it.
 ///
-/// A wrong choice would not fail, but begin again with no data. So this fails with `invalid` if the
-/// directory would be new although the data may be elsewhere: in a folder named `~` below an
-/// earlier working directory, or beside the settings file. An empty directory is always accepted.
+/// A wrong choice would not fail, but begin again with no data. The data may be in a folder
+/// named `~` below an earlier working directory, or beside the settings file. The caller decides
+/// which risks to take. An empty directory has none.
 [[nodiscard]] Result<DataDirChoice> choose_data_dir(const CLI::App& app, const std::string& given,
                                                     std::initializer_list<std::string_view> marks);
 

@@ -167,20 +167,21 @@ class Arrangement {
 
 bool takes_several(const CLI::Option& option) { return option.get_items_expected_max() > 1; }
 
-std::string type_of(const CLI::Option& option) {
-  // An option keeps only the name of its C++ type, followed by descriptions of its checks.
-  const std::string described = option.get_type_name();
-  return described.substr(0, described.find(':'));
-}
-
 Kind kind_of(const CLI::Option& option) {
-  const std::string type = type_of(option);
+  // An option keeps only the name of its type, followed by descriptions of its checks.
+  const std::string described = option.get_type_name();
+  const std::string type = described.substr(0, described.find(':'));
   using CLI::detail::type_name;
   if (!takes_value(option) || type == type_name<bool>()) return Kind::boolean;
   if (type == type_name<int>()) return Kind::integer;
   if (type == type_name<unsigned>()) return Kind::natural;
   if (type == type_name<double>()) return Kind::real;
   if (type == type_name<std::string>()) return Kind::text;
+  // test_paths.py fails for a new name until someone has decided whether it belongs here.
+  for (const std::string_view name : {"FILE", "FOLDER", "DIR", "MODULE", "MODEL", "KEYS"}) {
+    if (type == name) return Kind::path;
+  }
+  if (type == "PATH") return Kind::named_path;
   return type == "JSON" ? Kind::json : Kind::other;
 }
 

@@ -16,11 +16,18 @@ namespace vcp {
 
 [[nodiscard]] bool takes_several(const CLI::Option& option);
 
-/// Returns the name that the help text gives to the option's values, such as TEXT or FILE.
-[[nodiscard]] std::string type_of(const CLI::Option& option);
-
 /// The type of an option's values. `other` is a custom type name, which hides the underlying type.
-enum class Kind : std::uint8_t { boolean, integer, natural, real, text, json, other };
+enum class Kind : std::uint8_t {
+  boolean,
+  integer,
+  natural,
+  real,
+  text,
+  json,
+  path,        ///< a path, or something that may be one
+  named_path,  ///< PATH or NAME=PATH
+  other,
+};
 
 [[nodiscard]] Kind kind_of(const CLI::Option& option);
 

@@ -11,6 +11,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <ostream>
@@ -34,10 +35,6 @@ namespace vcp {
 namespace {
 
 constexpr std::size_t kMaxFileBytes = 1 << 20;
-
-/// The type names of options whose value is a path, or may be one.
-constexpr std::array<std::string_view, 6> kPathTypes{"FILE",   "FOLDER", "DIR",
-                                                     "MODULE", "MODEL",  "KEYS"};
 
 using Texts = std::vector<std::string>;
 
@@ -106,15 +103,30 @@ std::string without_leading_zeros(std::string number) {
   return number;
 }
 
+/// Returns a conversion that applies expand_home() to a path, which may follow `NAME=` if
+/// `is_named`.
+CLI::Validator home_expansion(bool is_named) {
+  const auto expand = [is_named](std::string& value) {
+    std::error_code ignored;
+    const bool has_name =
+        is_named && value.contains('=') && !std::filesystem::exists(value, ignored);
+    const std::size_t start = has_name ? value.find('=') + 1 : 0;
+    const Result<std::string> path = expand_home(value.substr(start));
+    if (path) value = value.substr(0, start) + *path;
+    return path ? std::string() : path.error().message;
+  };
+  return {expand, ""};
+}
+
 /// Makes the options of the program and of its subcommands read integers as decimal, and find the
 /// home directory in paths.
 void add_conversions(CLI::App& app) {
   for (CLI::Option* option : app.get_options()) {
     if (is_integer(*option)) option->transform(without_leading_zeros);
-    const std::string type = type_of(*option);
-    const bool may_be_path = std::ranges::find(kPathTypes, type) != kPathTypes.end();
-    if (may_be_path || option->check_lname("config")) as_path(option);
-    if (type == "PATH") as_named_path(option);
+    const Kind kind = kind_of(*option);
+    if (kind == Kind::path || kind == Kind::named_path || option->check_lname("config")) {
+      option->transform(home_expansion(kind == Kind::named_path));
+    }
   }
   for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
     add_conversions(*command);

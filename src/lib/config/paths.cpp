@@ -39,14 +39,6 @@ Result<std::string> own_home() {
   return fail(Code::invalid, "HOME is not set, so write the path in full");
 }
 
-/// Expands the part of `value` from `start` on. Returns what is wrong, or "" on success.
-std::string expand_from(std::string& value, std::size_t start) {
-  const Result<std::string> path = expand_home(value.substr(start));
-  if (!path) return path.error().message;
-  value = value.substr(0, start) + *path;
-  return {};
-}
-
 bool has_mark(const fs::path& directory, Marks marks) {
   return std::ranges::any_of(
       marks, [&directory](std::string_view mark) { return path_exists(directory / mark); });
@@ -63,7 +55,6 @@ bool is_unprepared(const fs::path& directory, Marks marks) {
 
 /// Returns why nobody would want a directory of this name to be created, or "".
 std::string_view flaw_of_new_name(const std::string& path) {
-  if (path.empty()) return "is empty";
   if (trim<is_white_space>(path).size() != path.size()) return "begins or ends with white space";
   if (path.contains("://")) return "is a URL, not a path";
   if (path.starts_with('~')) return "begins with ~, but names no user of this machine";
@@ -99,36 +90,27 @@ Result<std::string> expand_home(const std::string& path) {
   return user == nullptr ? path : user->pw_dir + rest;
 }
 
-CLI::Option* as_path(CLI::Option* option) {
-  const auto expand = [](std::string& value) { return expand_from(value, 0); };
-  return option->transform(CLI::Validator(expand, ""));
-}
-
-CLI::Option* as_named_path(CLI::Option* option) {
-  const auto expand = [](std::string& value) {
-    const std::size_t equals = value.find('=');
-    const bool has_name = equals != std::string::npos && !path_exists(value);
-    return expand_from(value, has_name ? equals + 1 : 0);
-  };
-  return option->transform(CLI::Validator(expand, ""));
-}
-
 Result<DataDirChoice> choose_data_dir(const CLI::App& app, const std::string& given, Marks marks) {
   const std::string subject = "data_dir: '" + without_password(given) + "' ";
   const Result<std::string> expanded = expand_home(given);
   if (!expanded) return fail(Code::invalid, "data_dir: " + expanded.error().message);
   const std::string& path = *expanded;
+  if (path.empty()) return fail(Code::invalid, subject + "is empty");
   if (const std::string_view flaw = flaw_of_new_name(path); !flaw.empty() && !path_exists(path)) {
-    return fail(Code::invalid, subject + std::string(flaw));
+    // A URL names a database or a bucket, in which the data may be.
+    const auto risk = path.contains("://") ? DataDirRisk::data_elsewhere : DataDirRisk::odd_name;
+    return DataDirChoice{.path = path, .warning = subject + std::string(flaw), .risk = risk};
   }
   const std::string first = given.substr(0, given.find('/'));
   if (path != given) {
     if (!is_unprepared(path, marks)) return DataDirChoice{.path = path};
-    return fail(Code::invalid,
-                subject + "means " + path + ", which has no data yet. Up to 0.3.0, it meant a " +
-                    "folder named " + first + " in the working directory: if you have data in " +
-                    "one, set data_dir to its full path. To begin anew, set data_dir to " + path +
-                    ", or make that an empty directory");
+    return DataDirChoice{
+        .path = path,
+        .warning = subject + "means " + path + ", which has no data yet. Up to 0.3.0, it meant a " +
+                   "folder named " + first + " in the working directory: if you have data in " +
+                   "one, set data_dir to its full path. Otherwise, set data_dir to " + path +
+                   ", or make that an empty directory",
+        .risk = DataDirRisk::data_elsewhere};
   }
   if (first.starts_with('~') || first.starts_with('$')) {
     return DataDirChoice{.path = path,
@@ -143,8 +125,10 @@ Result<DataDirChoice> choose_data_dir(const CLI::App& app, const std::string& gi
   const std::string meaning = subject + "is relative to the working directory, so it means " +
                               in_full(path) + ", which has no data yet";
   if (!has_mark(folder / path, marks)) return DataDirChoice{.path = path, .warning = meaning};
-  return fail(Code::invalid, meaning + ". There is data in " + (folder / path).string() +
-                                 ": set data_dir to the full path of the one that you mean");
+  return DataDirChoice{.path = path,
+                       .warning = meaning + ". There is data in " + (folder / path).string() +
+                                  ": set data_dir to the full path of the one that you mean",
+                       .risk = DataDirRisk::data_elsewhere};
 }
 
 }  // namespace vcp

@@ -11,7 +11,9 @@
 #include <cstdlib>
 #include <fstream>
 #include <functional>
+#include <optional>
 #include <system_error>
+#include <utility>
 
 #include "machine_mark.hpp"
 #include "vcp/base/logging.hpp"
@@ -36,14 +38,28 @@ Result<fs::path> default_parent() {
   return fail(Code::invalid, "--data-dir: required when HOME is not set");
 }
 
-/// Returns the name of the host that last used the directory. Releases up to 0.3.0 did not record
-/// it, but named the directory after it.
-std::string host_of(const fs::path& directory) {
+/// Returns the name of the host that last used the directory, which releases up to 0.3.0 omitted.
+std::optional<std::string> recorded_host(const fs::path& directory) {
   std::ifstream file(directory / kMachineFile);
   std::string machine;
   std::string host;
-  return file >> machine >> host ? host : directory.filename().string();
+  return file >> machine >> host ? std::optional(host) : std::nullopt;
 }
+
+/// Falls back on the directory's name, which is that of the host that created it.
+std::string host_of(const fs::path& directory) {
+  return recorded_host(directory).value_or(directory.filename().string());
+}
+
+/// Returns false for what a start leaves behind if the node cannot register.
+bool has_identity(const fs::path& directory) {
+  std::error_code ignored;
+  return fs::exists(directory / "node.token", ignored) ||
+         fs::exists(directory / kMachineMarkFile, ignored);
+}
+
+/// Returns the name for this host's node if another host has adopted the one of its own name.
+std::string second_node_id() { return default_node_id().substr(0, 62) + "_2"; }
 
 /// Returns the candidate directories for this machine's node: first the ones that it used before,
 /// then the one named after the host.
@@ -60,10 +76,18 @@ std::vector<fs::path> machine_dirs(const fs::path& parent, bool can_join) {
     const bool is_own = has_joined_here || host_of(path) == host || !has_machine_id();
     (is_own ? found : of_other_hosts).push_back(path);
   }
-  // A renamed host can look exactly like a new one with the same image and home directory. It is
-  // taken for renamed only if it cannot be new, for lack of a join token, and if its network cards
-  // do not prove it to be another machine.
-  if (found.empty() && of_other_hosts.size() == 1 && !fs::exists(parent / host, ignored)) {
+  std::ranges::sort(found, {},
+                    [](const fs::path& path) { return std::pair(!has_identity(path), path); });
+  // A renamed host can look exactly like a new one with the same image and home directory. It
+  // adopts a directory of release 0.3.0, as that release did. Otherwise, it is taken for renamed
+  // only if it cannot be new, for lack of a join token, and if its network cards do not prove it to
+  // be another machine.
+  const bool has_own = std::ranges::any_of(found, has_identity);
+  const bool may_be_renamed =
+      of_other_hosts.size() == 1 && !has_own && !has_identity(parent / host);
+  if (may_be_renamed && !recorded_host(of_other_hosts.front())) {
+    found.insert(found.begin(), of_other_hosts.front());
+  } else if (may_be_renamed && found.empty() && !fs::exists(parent / host, ignored)) {
     const fs::path& other = of_other_hosts.front();
     if (can_join) {
       spdlog::warn("this host becomes a new node; if it is the renamed {}, use --data-dir {}",
@@ -72,8 +96,10 @@ std::vector<fs::path> machine_dirs(const fs::path& parent, bool can_join) {
       return of_other_hosts;
     }
   }
-  std::ranges::sort(found);
   if (std::ranges::find(found, parent / host) == found.end()) found.push_back(parent / host);
+  if (can_join && host_of(parent / host) != host && !has_own) {
+    found.push_back(parent / second_node_id());
+  }
   return found;
 }
 
@@ -104,6 +130,13 @@ std::string default_node_id() {
   id.resize(std::min<std::size_t>(id.size(), 64));
   std::ranges::replace_if(id, std::not_fn(is_id_character), '-');
   return id.empty() ? "node" : id;
+}
+
+std::string default_node_id(const fs::path& directory) {
+  std::error_code ignored;
+  const bool is_second =
+      directory.filename() == second_node_id() && fs::exists(directory / kMachineFile, ignored);
+  return is_second ? second_node_id() : default_node_id();
 }
 
 Result<fs::path> default_data_dir(const std::string& node_id) {

@@ -25,6 +25,9 @@ inline const std::initializer_list<std::string_view> kDataDirEntries{
 /// Returns the host name, replacing any characters that are not allowed in a node id.
 [[nodiscard]] std::string default_node_id();
 
+/// Returns the name under which a node in `directory` first registers, if it was given none.
+[[nodiscard]] std::string default_node_id(const std::filesystem::path& directory);
+
 /// Returns the per-user directory for a node's token and caches. It is named after `node_id`. If
 /// `node_id` is empty, it is the one that this machine used before, even under another host name.
 [[nodiscard]] Result<std::filesystem::path> default_data_dir(const std::string& node_id);
@@ -40,7 +43,8 @@ inline const std::initializer_list<std::string_view> kDataDirEntries{
 [[nodiscard]] bool is_locked(const std::filesystem::path& directory);
 
 /// Locks and returns the data directory for these settings, either of which may be empty. A node
-/// that `can_join` with a token never takes the directory of another host name.
+/// that `can_join` with a token takes the directory of another host name only if that records no
+/// host, and is the only one.
 [[nodiscard]] Result<std::filesystem::path> lock_node_dir(const std::string& data_dir,
                                                           const std::string& node_id,
                                                           bool can_join);

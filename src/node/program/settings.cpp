@@ -14,7 +14,6 @@
 #include "vcp/client/authority.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/config/duration.hpp"
-#include "vcp/config/paths.hpp"
 #include "vcp/wasm/invocation.hpp"
 
 namespace vcp::node {
@@ -55,7 +54,7 @@ void declare(CLI::App& app, Settings& s) {
     return field == T() ? added : added->capture_default_str();
   };
   const auto repeated = [&](const char* name, auto& field, const char* help) {
-    option(name, field, help)->allow_extra_args(false);
+    return option(name, field, help)->allow_extra_args(false);
   };
 
   auto is_url = [](const std::string& text) {
@@ -67,7 +66,8 @@ void declare(CLI::App& app, Settings& s) {
          Validator(is_url, "URL"))
       ->required();
   option("--token-file", s.token_file,
-         "file containing a join or admin token; needed only for the first registration");
+         "file containing a join or admin token; needed only for the first registration")
+      ->type_name("FILE");
   auto is_node_id = [](const std::string& text) -> std::string {
     bool is_good = !text.empty() && text.size() <= 64 && std::ranges::all_of(text, is_id_character);
     return is_good ? "" : "'" + text + "' is not 1 to 64 letters, digits, _ and -";
@@ -91,7 +91,8 @@ void declare(CLI::App& app, Settings& s) {
   option("--data-dir", s.data_dir, "directory for the node's token and caches");
   option("--shared-dir", s.shared_dir,
          "directory in which the nodes of one user share downloads and compiled code, also between "
-         "hosts; no other user may be able to write to it");
+         "hosts; no other user may be able to write to it")
+      ->type_name("DIR");
   app.add_flag("--ephemeral", s.ephemeral,
                "be a new node that leaves the mesh when it ends, with a temporary directory in "
                "--data-dir or $TMPDIR; needs a join token that was created with --ephemeral");
@@ -102,11 +103,13 @@ void declare(CLI::App& app, Settings& s) {
     option(name, field, help, Validator(positive_duration_problem, ""))->type_name("DURATION");
   };
   duration("--time-limit", s.time_limit,
-           "hand back all tasks and exit within this time, such as 3600 or 4h (default: the time "
+           "hand back all tasks and exit within this time, such as 3600, 4h or 04:00:00 (default: "
+           "the time "
            "that is left to the Slurm job, which also applies if it is shorter)");
   duration("--idle-exit", s.idle_exit, "exit after this time without work, such as 300 or 5m");
   option("--ca-file", s.ca_file,
-         "PEM file with certificate authorities to trust in addition to the system's");
+         "PEM file with certificate authorities to trust in addition to the system's")
+      ->type_name("FILE");
   option("--ca-fingerprint", s.ca_fingerprint,
          "trust only the mesh's own authority with this fingerprint (default: the one in the "
          "token, or the one that the node last registered with)",
@@ -141,7 +144,8 @@ void declare(CLI::App& app, Settings& s) {
            "hours such as 22:00-06:30; can be repeated");
   repeated("--fl-data", s.fl_data,
            "training data, as NAME=DIR; federated learning modules can read DIR at /data/NAME, and "
-           "also at /data if there is only one; can be repeated");
+           "also at /data if there is only one; can be repeated")
+      ->type_name("PATH");
   repeated("--fl-owner", s.fl_owners,
            "owner whose modules may read the training data; can be repeated (default: the owner "
            "named default)");
@@ -163,11 +167,13 @@ void declare(CLI::App& app, Settings& s) {
          Range(1, 1'000'000));
   option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error",
          IsMember({"debug", "info", "warn", "error"}));
+}
 
-  as_path(app.get_option("--token-file"));
-  as_path(app.get_option("--ca-file"));
-  as_path(app.get_option("--shared-dir"));
-  as_named_path(app.get_option("--fl-data"));
+void warn_of_memory_beyond_job(const Settings& settings) {
+  const auto allocated = slurm::read_share(std::getenv).memory_mb;
+  if (!allocated || settings.memory_mb <= *allocated) return;
+  spdlog::warn("memory_mb: {} is more than the job's {} MiB of memory, so Slurm may kill the job",
+               settings.memory_mb, *allocated);
 }
 
 Buckets allowed_buckets(const Settings& settings) {

@@ -70,4 +70,7 @@ void declare(CLI::App& app, Settings& settings);
 /// Returns the directories that federated learning modules may read, and the permitted owners.
 [[nodiscard]] Result<TrainingData> training_data(const Settings& settings);
 
+/// Warns if `memory_mb` is more than Slurm has allocated to this process.
+void warn_of_memory_beyond_job(const Settings& settings);
+
 }  // namespace vcp::node

@@ -92,6 +92,11 @@ def test_an_ephemeral_node_that_was_forgotten_registers_anew(
     tasks.completed(client, modules.echo())
 
 
+def forget_host(mark: Path) -> None:
+    """Gives the file `machine` the form of release 0.3.0."""
+    mark.write_text(mark.read_text().splitlines()[0] + "\n")
+
+
 def test_hosts_with_one_home_and_machine_id_keep_their_own_identities(
     programs: Programs, start_daemon: Callable[..., Daemon], tmp_path: Path
 ) -> None:
@@ -109,10 +114,37 @@ def test_hosts_with_one_home_and_machine_id_keep_their_own_identities(
 
     assert name_on("n1", token) == "n1"
     [mark] = computer.home.rglob("machine")
-    mark.write_text(mark.read_text().splitlines()[0] + "\n")  # as release 0.3.0 wrote it
     assert name_on("n2", token) == "n2"
     assert name_on("n1", "") == "n1"
     assert name_on("renamed", f"--data-dir '{mark.parent}'") == "n1"
+    forget_host(mark)
+    assert name_on("n2", token) == "n2"
+    assert name_on("n3", token) == "n3"
+
+
+def test_a_renamed_host_adopts_the_only_unlocked_folder_that_names_no_host(
+    programs: Programs, start_daemon: Callable[..., Daemon], tmp_path: Path
+) -> None:
+    daemon = start_daemon()
+    computer = Computer(programs, tmp_path, "")
+    line = f"{programs.path('vcp-node')} --coordinator {daemon.url} --idle-exit 1"
+    if daemon.ca_file:
+        line += f" --ca-file {daemon.ca_file}"
+    joining = f"{line} --token-file {daemon.token_file(daemon.token('join'))}"
+    computer.become("first", card=1)
+    computer.run(joining)
+    [mark] = computer.home.rglob("machine")
+    forget_host(mark)
+    while_in_use = f"/usr/bin/flock '{mark.parent}/lock'"
+
+    computer.become("renamed", card=1)
+    computer.run(f"{while_in_use} {line} --token-file absent", 1)
+    assert len(list(computer.home.rglob("machine"))) == 2  # The new folder has no identity.
+    assert "registered as first" in computer.run(joining)
+    assert "renamed" in mark.read_text()
+
+    computer.become("first", card=2)  # It was a second host after all.
+    assert "registered as first_2" in computer.run(f"{while_in_use} {joining}")
 
 
 def test_a_host_without_a_token_takes_the_only_folder_only_with_the_same_network_card(

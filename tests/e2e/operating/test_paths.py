@@ -3,6 +3,7 @@
 
 import os
 import pwd
+import re
 from pathlib import Path
 
 import pytest
@@ -31,7 +32,7 @@ def refusal(programs: Programs, name: str, *arguments: object) -> str:
 def test_a_data_directory_in_the_home_directory_must_be_prepared(programs: Programs, home: Path,
                                                                  start: str) -> None:
     flag = f"--data-dir={start}/mesh"
-    for command in (["vcpd"], ["vcpd", "--check-config"], ["vcp-node", "status"]):
+    for command in (["vcpd"], ["vcpd", "--check-config"]):
         assert f"folder named {start} " in refusal(programs, *command, flag)
     (home / "mesh").mkdir()
     assert programs.run("vcpd", flag, "--check-config").returncode == 0
@@ -95,17 +96,10 @@ def test_other_paths_find_the_home_directory(programs: Programs, home: Path) -> 
 
 @pytest.mark.parametrize(("flag", "cause"), [
     ("--data-dir=", "is empty"),
-    ("--data-dir= mesh", "white space"),
-    ("--data-dir=~no-such-user/mesh", "names no user"),
-    ("--data-dir=meshes/$USER", "contains a variable"),
     ("--data-dir=file:///mesh", "is a URL"),
-    ("--url=mesh.example.org:8443", "must begin with http"),
-    ("--url=https://mesh.example.org:84430", "the port"),
-    ("--url=https://mesh.example.org/?a=b", "unexpected character"),
-    ("--url=https://mesh.example.org/api/v1/", "leave out /api/v1"),
     ("--listen=mesh.example.org:8080", "an IP address"),
     ("--listen=::1", "an IP address"),
-    ("--cors-origins=https://mesh.example.org:84430", "is not SCHEME"),
+    ("--cors-origins=mesh.example.org", "is not SCHEME"),
 ])
 def test_the_check_and_a_start_refuse_the_same_settings(programs: Programs, home: Path, flag: str,
                                                         cause: str) -> None:
@@ -113,6 +107,50 @@ def test_the_check_and_a_start_refuse_the_same_settings(programs: Programs, home
     assert cause in said
     assert refusal(programs, "vcpd", flag) == said
     assert not os.listdir()
+
+
+@pytest.mark.parametrize(("data_dir", "flags", "cause"), [
+    (" mesh", [], "white space"),
+    ("~no-such-user/mesh", [], "names no user"),
+    ("meshes/$USER", [], "contains a variable"),
+    ("mesh", ["--url=mesh.example.org:8443"], "must begin with http"),
+    ("mesh", ["--url=https://mesh.example.org:84430"], "the port"),
+    ("mesh", ["--url=https://mesh.example.org/?a=b"], "unexpected character"),
+    ("mesh", ["--url=https://mesh.example.org/api/v1/"], "leave out /api/v1"),
+    ("mesh", ["--url=https://me:hunter2@mesh.example.org"], "must have the form"),
+    ("mesh", ["--cors-origins=https://mesh.example.org:84430"], "is not SCHEME"),
+])
+def test_a_start_only_warns_of_mistakes_that_earlier_releases_ran_with(
+        programs: Programs, home: Path, data_dir: str, flags: list[str], cause: str) -> None:
+    assert cause in refusal(programs, "vcpd", f"--data-dir={data_dir}", *flags, "--check-config")
+    daemon = Daemon(programs, home, data_dir=data_dir, args=flags).start()
+    assert cause in daemon.log()
+    assert "hunter2" not in daemon.log()
+    programs.end(daemon)
+
+
+def test_a_new_node_finds_the_home_directory_and_an_old_one_its_folder(programs: Programs,
+                                                                       home: Path) -> None:
+    Path("~/old").mkdir(parents=True)
+    for given, used in [("~/new", home / "new"), ("$HOME/other", home / "other"),
+                        ("~/old", Path("~/old")), ("nodes/$USER", Path("nodes/$USER"))]:
+        # The missing token ends the node as soon as it has its directory.
+        done = programs.run("vcp-node", "--coordinator=http://127.0.0.1:1", "--token-file=absent",
+                            f"--data-dir={given}")
+        assert (used / "lock").exists(), done.stderr
+    assert "a variable" in refusal(programs, "vcp-node", "check", "--data-dir=other/$USER")
+
+
+def test_each_type_name_is_known_to_be_a_path_or_not() -> None:
+    """A new name for paths must be added to `kind_of` too, or its options would not expand ~."""
+    paths = {"DIR", "FILE", "FOLDER", "KEYS", "MODEL", "MODULE", "PATH"}
+    others = {"AGE", "CIRCUIT", "CODE", "DATE", "DURATION", "FLOAT", "GAS", "INVITATION", "JOB",
+              "JSON", "K", "KEY", "NAME", "NODE", "REQUIREMENT", "SET", "TASK", "TASK_OR_RUN",
+              "TEXT", "TOKEN", "URL", "WEBHOOK"}
+    used = {name for source in (Path(__file__).parents[3] / "src").rglob("*.?pp")
+            for name in re.findall(r'type_name\("(\w+)"', source.read_text())}
+    assert "FILE" in used
+    assert not used - paths - others
 
 
 def test_the_check_finds_a_file_in_place_of_the_data_directory(programs: Programs,

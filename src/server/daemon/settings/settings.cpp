@@ -13,17 +13,17 @@
 #include "vcp/client/authority.hpp"
 #include "vcp/client/s3.hpp"
 #include "vcp/client/url.hpp"
-#include "vcp/config/paths.hpp"
 #include "vcp/log/note.hpp"
 
 namespace vcp::daemon {
 namespace {
 
-/// Trims the setting `url`. Returns why others could not use it, or "" if they can.
-std::string tidy_own_url(std::string& text) {
-  text = std::string(trim<is_white_space>(text));
+/// Returns why others could not use the setting `url`, or "" if they can.
+std::string own_url_problem(const std::string& text) {
   if (text.empty()) return {};
   const auto urls = client::parse_urls(text);
+  // The parser's message would repeat a password.
+  if (!urls && text.contains('@')) return "must have the form http[s]://HOST[:PORT][/PATH]";
   if (!urls) return urls.error().message;
   const bool names_api = std::ranges::any_of(
       *urls, [](const client::Url& url) { return url.path.ends_with("/api/v1"); });
@@ -41,12 +41,15 @@ bool is_origin(std::string_view text) {
          host.find_first_not_of(kAllowed) == std::string_view::npos;
 }
 
+std::string not_an_origin(const std::string& text) {
+  return "'" + text + "' is not SCHEME://HOST[:PORT]";
+}
+
 /// Removes a default port, with which no browser's origin would match. Returns what is wrong, or
 /// "".
 std::string tidy_origin(std::string& text) {
-  const auto url = client::parse_url(text);
-  if (!is_origin(text) || !url) return "'" + text + "' is not SCHEME://HOST[:PORT]";
-  text = url->origin();
+  if (!is_origin(text)) return not_an_origin(text);
+  if (const auto url = client::parse_url(text)) text = url->origin();
   return {};
 }
 
@@ -79,6 +82,17 @@ Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& li
                                    "host, such as 0.0.0.0:8080 or [::1]:8080");
   }
   return std::pair(std::move(host), port);
+}
+
+std::vector<std::string> tolerated_mistakes(const Settings& settings) {
+  std::vector<std::string> mistakes;
+  if (const std::string problem = own_url_problem(settings.url); !problem.empty()) {
+    mistakes.push_back("url: " + problem);
+  }
+  for (const std::string& origin : settings.cors_origins) {
+    if (!client::parse_url(origin)) mistakes.push_back("cors_origins: " + not_an_origin(origin));
+  }
+  return mistakes;
 }
 
 void declare(CLI::App& app, Settings& s) {
@@ -125,7 +139,7 @@ void declare(CLI::App& app, Settings& s) {
   option("--url", s.url,
          "URL of this coordinator, for invitations and for standbys to report while it is the "
          "leader (default: the listen address)")
-      ->transform(Validator(tidy_own_url, ""));
+      ->transform([](const std::string& url) { return std::string(trim<is_white_space>(url)); });
 
   option("--listen", s.listen, "address to listen on, as HOST:PORT; port 0 picks a free port")
       ->check([](const std::string& listen) {
@@ -151,8 +165,10 @@ void declare(CLI::App& app, Settings& s) {
          "start, clients that trust only it cannot connect",
          Validator(client::fingerprint_problem, "FINGERPRINT"));
   option("--tls-certificate", s.tls_certificate,
-         "PEM file with the TLS certificate chain; reloaded on SIGHUP");
-  option("--tls-key", s.tls_key, "PEM file with the TLS private key; reloaded on SIGHUP");
+         "PEM file with the TLS certificate chain; reloaded on SIGHUP")
+      ->type_name("FILE");
+  option("--tls-key", s.tls_key, "PEM file with the TLS private key; reloaded on SIGHUP")
+      ->type_name("FILE");
   app.add_flag("--behind-proxy", s.behind_proxy,
                "allow unencrypted connections on any address, because a reverse proxy handles TLS");
   app.add_flag(
@@ -285,7 +301,8 @@ void declare(CLI::App& app, Settings& s) {
          Range(100, 600'000));
   option("--ca-file", s.ca_file,
          "PEM file with additional certificate authorities to trust when connecting to witnesses "
-         "and webhooks");
+         "and webhooks")
+      ->type_name("FILE");
   option("--allow-withdrawn-receipts", s.allow_withdrawn_receipts,
          "withdrawn zkVM releases whose receipts are still accepted, such as 'risc0 2.0'");
 
@@ -305,6 +322,7 @@ void declare(CLI::App& app, Settings& s) {
       "--node-programs", s.node_programs,
       "folder with vcp-node-linux-amd64 and vcp-node-linux-arm64, which invited machines download; "
       "vcp-node stands in for this machine's architecture (default: the folder of vcpd)")
+      ->type_name("DIR")
       ->check([](const std::string& folder) {
         std::error_code ignored;
         const bool is_usable = folder.empty() || std::filesystem::is_directory(folder, ignored);
@@ -324,10 +342,6 @@ void declare(CLI::App& app, Settings& s) {
          IsMember({"text", "json"}));
   option("--log-level", s.log_level, "minimum level of log messages: debug, info, warn or error",
          IsMember({"debug", "info", "warn", "error"}));
-
-  for (const char* name : {"--tls-certificate", "--tls-key", "--ca-file", "--node-programs"}) {
-    as_path(app.get_option(name));
-  }
 }
 
 }  // namespace vcp::daemon

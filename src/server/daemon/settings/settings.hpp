@@ -117,4 +117,8 @@ void declare(CLI::App& app, Settings& settings);
 /// Parses HOST:PORT, where HOST is localhost or an IP address, which may be in brackets.
 [[nodiscard]] Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& listen);
 
+/// Describes the wrong settings with which a mesh can still be served. Earlier releases ran with
+/// them, so a start only warns of them, and --check-config refuses them.
+[[nodiscard]] std::vector<std::string> tolerated_mistakes(const Settings& settings);
+
 }  // namespace vcp::daemon
