@@ -42,7 +42,8 @@ vcp_fuzz(python_imports python_imports.cpp "${CMAKE_SOURCE_DIR}/src/cli/tasks/sc
          "${CMAKE_SOURCE_DIR}/src/cli/base/json/text.cpp" LINKS vcp_shared_files vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(model_outline cli/model_outline.cpp "${CMAKE_SOURCE_DIR}/src/cli/models/finding/outline.cpp" LINKS vcp::base)
 vcp_fuzz(frames cli/frames.cpp "${CMAKE_SOURCE_DIR}/src/cli/sets/frames.cpp" LINKS vcp::base)
-vcp_fuzz(squeue squeue.cpp "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_jobs.cpp" LINKS vcp::base)
+vcp_fuzz(squeue squeue.cpp "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_jobs.cpp"
+         "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_limits.cpp" LINKS vcp::base)
 vcp_fuzz(mesh_identity mesh_identity.cpp "${CMAKE_SOURCE_DIR}/src/server/daemon/identity/formats.cpp"
          LINKS vcp::log fmt::fmt)
 set(authority "${CMAKE_SOURCE_DIR}/src/server/daemon/authority")

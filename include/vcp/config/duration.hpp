@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "vcp/base/text/slurm_time.hpp"
 #include "vcp/base/time.hpp"
 
 namespace vcp {
@@ -24,8 +25,9 @@ namespace vcp {
   return std::stoi(std::string(text)) * unit->second;
 }
 
-/// Reads a number with a unit, or a plain number of seconds.
+/// Reads a number with a unit, a plain number of seconds, or a time such as 04:00:00.
 [[nodiscard]] inline std::optional<Duration> duration_of(const std::string& setting) {
+  if (const auto time = parse_slurm_time(setting)) return *time;
   const auto with_unit = parse_duration(setting);
   return with_unit ? with_unit : parse_duration(setting + "s");
 }
@@ -33,7 +35,8 @@ namespace vcp {
 /// Returns what is wrong with a setting for `duration_of`, or "" if it is valid and positive.
 [[nodiscard]] inline std::string positive_duration_problem(const std::string& setting) {
   if (duration_of(setting) > Duration::zero()) return "";
-  return "'" + setting + "' is not a positive number of seconds, or one followed by s, m, h or d";
+  return "'" + setting +
+         "' is not a positive number of seconds, one followed by s, m, h or d, or HH:MM:SS";
 }
 
 }  // namespace vcp

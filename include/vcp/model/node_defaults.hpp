@@ -10,6 +10,10 @@ namespace vcp::node_defaults {
 inline constexpr const char* kRegion = "default";
 inline constexpr std::uint32_t kBandwidthMbps = 100;
 
+/// The time that a node may take to start and ask for work. A task that began late on a node with a
+/// time limit allows a new one at least this much, and a launcher must not assume more.
+inline constexpr std::chrono::seconds kStartTime{5};
+
 /// The time that running tasks get to finish when the node stops.
 inline constexpr std::chrono::seconds kGrace{20};
 

@@ -31,10 +31,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::chrono::seconds kNodeStartTime{10};
-
-/// The part of a job in which its node starts and stops, and so can run no task.
-constexpr auto kJobOverhead = kNodeStartTime + node_defaults::kGrace + node_defaults::kHandOverTime;
+/// The part of a job in which its node can run no task. Tasks still run during the grace period.
+constexpr auto kJobOverhead = node_defaults::kStartTime + node_defaults::kHandOverTime;
 
 struct LaunchArguments {
   std::uint32_t max_jobs = 0;
@@ -155,9 +153,22 @@ Result<> check_files_of_nodes(const LaunchArguments& arguments, const fs::path& 
     print_warning("--node-program: " + arguments.node_program +
                   " is no program on this machine; the compute nodes must have it");
   }
-  if (arguments.node_config.empty() || !arguments.dry_run) return {};
+  return {};
+}
+
+/// Has vcp-node check its settings as it would in a job with these limits.
+Result<> check_settings_of_nodes(const LaunchArguments& arguments, const JobLimits& limits) {
+  const std::string job_memory = std::to_string(limits.memory_mb.value_or(0));
+  if (limits.memory_mb && arguments.memory_mb > *limits.memory_mb) {
+    print_warning("--memory-mb is more than a job's " + job_memory +
+                  " MiB of memory, so Slurm may kill the jobs; ask for more with -- --mem=SIZE");
+  }
+  if (arguments.node_config.empty()) return {};
+  // The flag overrides the file's memory, and 0 stands for no limit.
+  ::setenv("SLURM_MEM_PER_NODE", arguments.memory_mb > 0 ? "0" : job_memory.c_str(), 1);
   const Result<std::string> checked = output_of_program(
       {node_program_for_jobs(""), "--config", path_for_jobs(arguments.node_config), "check"});
+  ::unsetenv("SLURM_MEM_PER_NODE");
   if (checked) return {};
   if (checked.error().code != Code::not_found) {
     return fail(Code::invalid, "--node-config: vcp-node refuses " + arguments.node_config);
@@ -166,11 +177,15 @@ Result<> check_files_of_nodes(const LaunchArguments& arguments, const fs::path& 
   return {};
 }
 
-Result<Exit> show_launch(Session& session, const Slurm& slurm, Launcher::Settings settings) {
+Result<Exit> show_launch(Session& session, const Slurm& slurm, const LaunchArguments& arguments,
+                         const std::string& owner) {
+  const JobLimits limits = slurm.check_limits();
+  VCP_TRY(check_settings_of_nodes(arguments, limits));
   VCP_TRY(print(as_shell_line(slurm.submission()) + "\n"));
   VCP_TRY(slurm.try_submission());
-  VCP_TRY_ASSIGN(const std::string forecast,
-                 Launcher(session, slurm, std::move(settings)).forecast());
+  VCP_TRY_ASSIGN(
+      const std::string forecast,
+      Launcher(session, slurm, launcher_settings(arguments, owner)).forecast(limits.memory_mb));
   std::cerr << "vcp: Slurm accepts this job; " << forecast << '\n';
   return Exit::success;
 }
@@ -200,11 +215,10 @@ Result<Exit> launch_on_slurm(Session& session, const ConnectionSettings& given,
   if (!arguments.join_token_file.empty()) {
     VCP_TRY_ASSIGN(token, read_join_token(connection, arguments.join_token_file));
   }
+  warn_of_ignored_slurm_settings(arguments.sbatch_options);
   if (arguments.dry_run) keep_only_job_environment();
   VCP_TRY(check_files_of_nodes(arguments, shared_dir));
-  if (arguments.dry_run) {
-    return show_launch(session, slurm, launcher_settings(arguments, token.owner));
-  }
+  if (arguments.dry_run) return show_launch(session, slurm, arguments, token.owner);
   VCP_TRY_ASSIGN(const File lock, enter_launch_directory(directory));
   if (token.text.empty()) {
     VCP_TRY_ASSIGN(token, reuse_or_create_join_token(session, connection, token_file, job_name));
@@ -241,8 +255,9 @@ void declare_launched_jobs(CLI::App& verb, LaunchArguments& arguments) {
   verb.add_option("--max-jobs", arguments.max_jobs, "most jobs at a time, queued or running")
       ->check(CLI::Range(1, 100'000))
       ->required();
-  add_launch_duration(verb, "--time-limit", arguments.time_limit, "1m",
-                      "time limit of each job, such as 30m or 4h; a plain number is seconds")
+  add_launch_duration(
+      verb, "--time-limit", arguments.time_limit, "1m",
+      "time limit of each job, such as 30m, 4h or 04:00:00; a plain number is seconds")
       ->required();
   add_bounded(verb, "--backlog", arguments.backlog, 1, 100'000,
               "most jobs that wait in Slurm's queue");

@@ -95,11 +95,19 @@ Result<> Launcher::run() {
   return outcome;
 }
 
-Result<std::string> Launcher::forecast() {
+Result<std::string> Launcher::forecast(std::optional<std::uint64_t> job_memory_mb) {
   VCP_TRY(follow_jobs());
   VCP_TRY(follow_nodes());
   VCP_TRY_ASSIGN(const DemandInfo demand, ask_demand());
   if (const std::string unfit = describe_unfit_tasks(demand); !unfit.empty()) print_warning(unfit);
+  std::uint64_t largest = 0;
+  for (const DemandGroup& group : demand.groups) {
+    if (group.fits_pool) largest = std::max(largest, group.memory_mb);
+  }
+  if (job_memory_mb && largest > *job_memory_mb) {
+    print_warning("some tasks need " + std::to_string(largest) + " MiB of memory, but a job has " +
+                  std::to_string(*job_memory_mb));
+  }
   return "the demand is " + std::to_string(demand.threads) + " threads; " +
          std::to_string(jobs_.size()) + " jobs exist, and " +
          std::to_string(jobs_to_queue(demand)) + " would be queued now";
@@ -137,7 +145,7 @@ Result<> Launcher::follow_jobs() {
   std::map<std::uint64_t, Job> gone = std::exchange(jobs_, {});
   for (const SlurmJob& job : listed) {
     const auto known = gone.extract(job.id);
-    if (job.stage == SlurmJob::Stage::queued || job.stage == SlurmJob::Stage::running) {
+    if (!job.has_ended()) {
       jobs_[job.id] = {.listed = job, .has_joined = !known.empty() && known.mapped().has_joined};
       processors_ = std::max(processors_, job.processors);
     } else if (!known.empty()) {
@@ -220,19 +228,24 @@ std::uint64_t Launcher::jobs_to_queue(const DemandInfo& demand) const {
   const double for_waiting = for_all * real(demand.waiting_threads) /
                              real(std::max(demand.threads, demand.waiting_threads));
   // Tasks that run on other nodes need no job, and a job that is still starting will take some.
-  const std::uint64_t running = jobs_.size() - queued().size();
+  const std::uint64_t running = count_jobs(SlurmJob::Stage::running);
   const double useful = std::min({for_all, real(running) + for_waiting, real(settings_.max_jobs)});
   constexpr double kRoundingError = 1e-9;
-  const std::uint64_t total = std::min(
-      std::max(static_cast<std::uint64_t>(std::ceil(useful - kRoundingError)), demand.min_nodes),
-      settings_.max_jobs);
-  return std::min(total - std::min(total, running), settings_.backlog);
+  const std::uint64_t total =
+      std::max(static_cast<std::uint64_t>(std::ceil(useful - kRoundingError)), demand.min_nodes);
+  // Suspended and ending jobs take no tasks, but count against the limit.
+  const std::uint64_t started = jobs_.size() - queued().size();
+  const std::uint64_t room = settings_.max_jobs - std::min(settings_.max_jobs, started);
+  return std::min({total - std::min(total, running), room, settings_.backlog});
 }
 
 void Launcher::submit(std::uint64_t count) {
   if (count == 0 || std::chrono::steady_clock::now() < resume_at_) return;
   if (pause_ > Duration::zero()) {  // After a failure, one job at a time finds out if it is over.
-    if (!std::ranges::all_of(jobs_, [](const auto& job) { return job.second.has_joined; })) return;
+    const auto is_on_trial = [](const auto& job) {
+      return !job.second.has_joined && job.second.listed.stage != SlurmJob::Stage::suspended;
+    };
+    if (std::ranges::any_of(jobs_, is_on_trial)) return;
     count = 1;
   }
   for (; count > 0; --count) {
@@ -292,9 +305,12 @@ void Launcher::report(const DemandInfo& demand) {
     print_launch_event(unfit.empty() ? "no task is left that does not fit these jobs" : unfit);
   }
   const std::vector<std::uint64_t> ids = queued();
-  std::string text = std::to_string(jobs_.size() - ids.size()) + " jobs running, " +
+  std::string text = std::to_string(count_jobs(SlurmJob::Stage::running)) + " jobs running, " +
                      std::to_string(ids.size()) + " queued";
   if (!ids.empty()) text += " (" + jobs_.at(ids.front()).listed.reason + ")";
+  if (const std::uint64_t suspended = count_jobs(SlurmJob::Stage::suspended); suspended > 0) {
+    text += ", " + std::to_string(suspended) + " suspended";
+  }
   if (std::exchange(last_report_, text) == text) return;
   print_launch_event(text + "; the demand is " + std::to_string(demand.threads) + " threads");
 }
@@ -306,6 +322,11 @@ std::vector<std::uint64_t> Launcher::queued() const {
     if (job.listed.stage == SlurmJob::Stage::queued) ids.push_back(id);
   }
   return ids;
+}
+
+std::uint64_t Launcher::count_jobs(SlurmJob::Stage stage) const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+      jobs_, [stage](const auto& job) { return job.second.listed.stage == stage; }));
 }
 
 std::uint64_t Launcher::memory_mb() const {

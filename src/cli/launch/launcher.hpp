@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -40,8 +41,9 @@ class Launcher {
   /// then withdraws the queued ones.
   [[nodiscard]] Result<> run();
 
-  /// Says what `run` would do first, and changes nothing.
-  [[nodiscard]] Result<std::string> forecast();
+  /// Says what `run` would do first, and changes nothing. Warns of tasks that need more than
+  /// `job_memory_mb`.
+  [[nodiscard]] Result<std::string> forecast(std::optional<std::uint64_t> job_memory_mb);
 
  private:
   struct Job {
@@ -62,12 +64,13 @@ class Launcher {
   void report(const DemandInfo& demand);
 
   [[nodiscard]] std::vector<std::uint64_t> queued() const;
+  [[nodiscard]] std::uint64_t count_jobs(SlurmJob::Stage stage) const;
   [[nodiscard]] std::uint64_t memory_mb() const;
 
   Session& session_;
   const Slurm& slurm_;
   const Settings settings_;
-  std::map<std::uint64_t, Job> jobs_;  // The queued and running jobs, by id.
+  std::map<std::uint64_t, Job> jobs_;  // The jobs that have not ended, by id.
 
   // The size of the largest job so far, or 0. Its node knows better than Slurm.
   std::uint64_t processors_ = 0;

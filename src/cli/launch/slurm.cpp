@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/output/warning.hpp"
 #include "vcp/base/system/child_process.hpp"
 #include "vcp/base/try.hpp"
 
@@ -52,6 +53,20 @@ constexpr auto kJobVariables = std::to_array<std::string_view>({
     "SLURM_CONF", "SLURM_CONF_SERVER",
     "SBATCH_ACCOUNT", "SBATCH_CONSTRAINT", "SBATCH_PARTITION", "SBATCH_QOS", "SBATCH_RESERVATION"});
 // clang-format on
+
+/// Returns what to do in place of a variable that sbatch would obey but does not get, or else "".
+std::string_view advice_on_variable(std::string_view name) {
+  if (std::ranges::find(kJobVariables, name) != kJobVariables.end()) return {};
+  if (name == "SLURM_CLUSTERS" || name == "SBATCH_CLUSTERS") {
+    return "the jobs go to the local cluster; to use another, run the launcher there";
+  }
+  if (name == "SLURM_JWT" || name == "SLURM_UMASK" || name == "SBATCH_EXPORT")
+    return kKeepsSecretsOut;
+  if (name == "SBATCH_TIMELIMIT") return "--time-limit applies";
+  if (name == "SBATCH_MEM_PER_NODE") return "give sbatch's --mem after --";
+  return name.starts_with("SBATCH_") || name == "SLURM_HINT" ? "options for sbatch go after --"
+                                                             : "";
+}
 
 /// Runs one of Slurm's commands. They wait without end for a controller that asks them to retry.
 Result<std::string> run_slurm_command(std::vector<std::string> words) {
@@ -100,6 +115,27 @@ Result<> Slurm::try_submission() const {
   return {};
 }
 
+JobLimits Slurm::check_limits() const {
+  std::vector<std::string> given = options;
+  if (const char* const partition = std::getenv("SBATCH_PARTITION")) {
+    given.insert(given.begin(), {"--partition", partition});
+  }
+  const auto partitions =
+      run_slurm_command({"scontrol", "--all", "--oneliner", "show", "partition"});
+  if (!partitions) {
+    print_warning(partitions.error().message + ", so the partition is not checked");
+    return find_job_limits(given, "", "");
+  }
+  const std::string config = run_slurm_command({"scontrol", "show", "config"}).value_or("");
+  JobLimits limits = find_job_limits(given, *partitions, config);
+  if (limits.time && time_limit > *limits.time) {
+    print_warning("--time-limit is above the limit of the partition " + limits.partition + ", " +
+                  std::to_string(limits.time->count() / 60) +
+                  " minutes, so the jobs may never start");
+  }
+  return limits;
+}
+
 Result<std::vector<SlurmJob>> Slurm::list() const {
   std::vector<std::string> words{"squeue",
                                  "--noheader",
@@ -133,6 +169,20 @@ std::string sbatch_option_problem(const std::string& word) {
     }
   }
   return {};
+}
+
+void warn_of_ignored_slurm_settings(const std::vector<std::string>& options) {
+  for (const std::string& word : options) {
+    if (!word.starts_with("--ntasks-") && !word.starts_with("--tasks")) continue;
+    print_warning(word.substr(0, word.find('=')) +
+                  " is ignored: each job is one task; use --cpus-per-task for more processors");
+  }
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    const std::string name(variable.substr(0, variable.find('=')));
+    const std::string_view advice = advice_on_variable(name);
+    if (!advice.empty()) print_warning(name + " is ignored: " + std::string(advice));
+  }
 }
 
 void keep_only_job_environment() {

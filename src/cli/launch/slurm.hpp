@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "slurm_jobs.hpp"
+#include "slurm_limits.hpp"
 #include "vcp/base/result.hpp"
 
 namespace vcp::cli {
@@ -28,6 +29,10 @@ struct Slurm {
   /// Asks Slurm whether it would accept a job, and submits none.
   [[nodiscard]] Result<> try_submission() const;
 
+  /// Finds out what a job would be allowed, and warns if `time_limit` is more. Slurm accepts such a
+  /// job by default, and never starts it.
+  [[nodiscard]] JobLimits check_limits() const;
+
   /// Returns the active jobs, and those that ended in the last few minutes.
   [[nodiscard]] Result<std::vector<SlurmJob>> list() const;
 
@@ -39,6 +44,9 @@ struct Slurm {
 
 /// Returns why the launcher cannot pass this word on to sbatch, or "" if it can.
 [[nodiscard]] std::string sbatch_option_problem(const std::string& word);
+
+/// Warns of each of these options, and of each variable for sbatch, that will have no effect.
+void warn_of_ignored_slurm_settings(const std::vector<std::string>& options);
 
 /// Removes all but a few harmless variables from this process, because sbatch copies them into its
 /// jobs. Its option `--export` is no substitute: that makes a job read the user's login scripts.

@@ -35,6 +35,8 @@ SlurmJob::Stage stage_of_state(std::string_view state) {
     return std::ranges::find(names, state) != names.end();
   };
   if (state == "PENDING" || state.starts_with("REQUEUE") || state.ends_with("_HOLD")) return queued;
+  if (is_among({"SUSPENDED", "STOPPED", "SPECIAL_EXIT"})) return suspended;
+  if (is_among({"COMPLETING", "STAGE_OUT"})) return ending;
   if (is_among({"COMPLETED", "CANCELLED", "PREEMPTED", "REVOKED"})) return over;
   if (is_among({"FAILED", "OUT_OF_MEMORY", "NODE_FAIL", "BOOT_FAIL", "DEADLINE"})) return failed;
   return state == "TIMEOUT" ? timed_out : running;

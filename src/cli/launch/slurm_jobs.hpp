@@ -16,6 +16,8 @@ struct SlurmJob {
   enum class Stage : std::uint8_t {
     queued,
     running,
+    suspended,  ///< It runs nothing until Slurm resumes it, which may take hours.
+    ending,     ///< Its node has exited, and Slurm is cleaning up.
     over,       ///< It completed, or someone else ended it.
     timed_out,  ///< Slurm ended it at its time limit.
     failed,
@@ -26,6 +28,10 @@ struct SlurmJob {
   std::string state = {};  ///< Slurm's name for the stage, such as OUT_OF_MEMORY.
   std::uint64_t processors = 1;
   std::string reason = {};  ///< Why it is queued.
+
+  [[nodiscard]] bool has_ended() const {
+    return stage == Stage::over || stage == Stage::timed_out || stage == Stage::failed;
+  }
 };
 
 inline constexpr std::string_view kSqueueFormat = "%A|%T|%C|%r";

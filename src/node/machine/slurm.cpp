@@ -5,6 +5,7 @@
 
 #include "vcp/base/system/child_process.hpp"
 #include "vcp/base/text/number.hpp"
+#include "vcp/base/text/slurm_time.hpp"
 
 namespace vcp::node::slurm {
 
@@ -86,25 +87,8 @@ Result<std::optional<Duration>> time_left(const Environment& environment, Time n
   if (!printed) return fail(Code::unavailable, "squeue failed, or did not answer in 10 s");
   const std::string line = printed->substr(0, printed->find('\n'));
   if (line == "UNLIMITED" || line == "NOT_SET") return std::optional<Duration>();
-  if (const auto left = parse_time(line)) return std::optional<Duration>(*left);
+  if (const auto left = parse_slurm_time(line)) return std::optional<Duration>(*left);
   return fail(Code::malformed, "squeue printed '" + line + "', which is not a time");
-}
-
-std::optional<std::chrono::seconds> parse_time(std::string_view text) {
-  std::optional<std::uint32_t> days = 0;
-  if (text.contains('-')) {
-    days = take_number<std::uint32_t>(text);
-    if (!days || !take(text, "-")) return std::nullopt;
-  }
-  std::chrono::seconds time{0};
-  int fields = 0;
-  do {
-    const auto field = take_number<std::uint32_t>(text);
-    if (!field || ++fields > 3) return std::nullopt;
-    time = 60 * time + std::chrono::seconds(*field);
-  } while (take(text, ":"));
-  if (!text.empty() || fields < 2) return std::nullopt;
-  return time + std::chrono::days(days.value_or(0));
 }
 
 }  // namespace vcp::node::slurm

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "vcp/base/result.hpp"
@@ -33,8 +31,5 @@ struct Share {
 /// Returns the job's remaining time, or nullopt if it has no limit or there is no job. Asks squeue,
 /// for at most 10 seconds, unless Slurm has set SLURM_JOB_END_TIME, which it does since 23.02.
 [[nodiscard]] Result<std::optional<Duration>> time_left(const Environment& environment, Time now);
-
-/// Parses a time of squeue: `[[DAYS-]HOURS:]MINUTES:SECONDS`.
-[[nodiscard]] std::optional<std::chrono::seconds> parse_time(std::string_view text);
 
 }  // namespace vcp::node::slurm

@@ -11,6 +11,7 @@
 #include "stretches/progress.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/model/history.hpp"
+#include "vcp/model/node_defaults.hpp"
 #include "verification/rules/claims.hpp"
 #include "verification/rules/quorum.hpp"
 
@@ -51,7 +52,7 @@ Duration life_of(const Node& node) {
 
 /// Returns for how long a node counts as new, and for how long as ending.
 Duration margin_of(const Node& node) {
-  return std::max<Duration>(life_of(node) / 10, std::chrono::seconds(5));
+  return std::max<Duration>(life_of(node) / 10, node_defaults::kStartTime);
 }
 
 /// A time limit may be far above what the task takes, so asking for all of it at once would strand

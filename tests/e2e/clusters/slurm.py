@@ -35,6 +35,7 @@ NodeName=n[1-4] NodeHostname=localhost Port=[17001-17004] CPUs=2 RealMemory=4000
 PartitionName=low Nodes=ALL Default=YES PriorityTier=1
 PartitionName=high Nodes=ALL PriorityTier=2
 PartitionName=closed Nodes=ALL State=DOWN
+PartitionName=short Nodes=ALL MaxTime=30 DefMemPerNode=700
 """
 
 

@@ -67,6 +67,13 @@ def test_jobs_come_with_the_work_and_go_with_it(slurm, mesh, launcher):
     assert "submitting nothing" not in launcher.log()
 
 
+def test_a_dry_run_knows_the_limits_of_the_partition(launcher: Launcher) -> None:
+    launcher.start("--dry-run", "--memory-mb", 800, "--", "-p", "short", time_limit="04:00:00")
+    assert launcher.wait() == 0
+    assert "partition short, 30 minutes" in launcher.log()
+    assert "job's 700 MiB" in launcher.log()
+
+
 def test_a_job_gets_no_secret(slurm, mesh, launcher, tmp_path):
     task = submit_endless(mesh)
     launcher.start("--node-config", tmp_path / "node.toml")

@@ -2,8 +2,10 @@
 """`vcp nodes launch slurm` with stand-ins for Slurm's commands. slurm_suite.py has the real one."""
 
 import os
+import re
 import shlex
 import signal
+from pathlib import Path
 
 import pytest
 
@@ -11,6 +13,7 @@ from clusters.slurm import Launcher, submit_set
 from harness import tasks
 from harness.expect import ok
 from harness.node import FakeNode
+from harness.programs import Daemon
 from harness.wait import eventually
 
 # Each job is a file with its line of squeue. A file `refusal` makes sbatch fail.
@@ -21,6 +24,9 @@ STAND_INS = {
         echo >>count; id=$(wc -l <count)
         echo "$id|PENDING|4|Priority" >new; mv new "$id.job"; echo "$id;cluster" """,
     "squeue": "cat ./*.job 2>/dev/null; true",
+    "scontrol": """[ "$2" != config ] || exec echo 'DefMemPerCPU     = 300'
+        echo PartitionName=long Default=YES MaxTime=1-00:00:00 DefMemPerNode=UNLIMITED
+        echo PartitionName=short Default=NO MaxTime=00:30:00 DefMemPerNode=700""",
     "scancel": 'shift 2; for id; do sed -i s/PENDING/CANCELLED/ "$id.job"; done',
 }
 
@@ -133,6 +139,59 @@ def test_it_outlasts_the_coordinator_but_not_its_own_token(mesh, slurm, launcher
     mesh.admin.delete(f"tokens/{reader['token_id']}")
     assert launcher.wait() == 1
     assert slurm.jobs("CANCELLED") == [1]
+
+
+def test_a_suspended_job_is_replaced_within_the_limit(mesh: Daemon, slurm: StandIns,
+                                                      launcher: Launcher) -> None:
+    tasks.submit(mesh.admin)
+    launcher.start(max_jobs=2).says("submitted job 1")
+    slurm.move(1, "SUSPENDED")
+    launcher.says("submitted job 2")
+    slurm.move(2, "STOPPED")
+    launcher.says("0 jobs running, 0 queued, 2 suspended")
+    launcher.terminate()
+    assert slurm.jobs() == [1, 2]
+
+
+def test_a_task_that_began_late_in_a_short_job_gets_another(mesh: Daemon,
+                                                            launcher: Launcher) -> None:
+    # Such a task asks for up to 45 s, of the 50 s for which the node of a one-minute job works.
+    node = FakeNode(mesh, "ending", time_left_sec=5)
+    lease = node.leased(mesh.admin, requirements=tasks.requirements(max_execution_time_sec=45))
+    ok(node.result(lease, status="handed_back"))
+    [group] = eventually(lambda: ok(mesh.admin.get("cluster/demand"))["groups"], "it waits again")
+    assert group["constraints"] == "time_left_sec=45"
+    launcher.start(time_limit="1m").says("submitted job 1")
+
+
+def test_settings_that_sbatch_will_not_get_are_named(launcher: Launcher) -> None:
+    dropped = ["SLURM_CLUSTERS", "SBATCH_MEM_PER_NODE", "SBATCH_GRES"]
+    launcher.env |= dict.fromkeys([*dropped, "SBATCH_ACCOUNT", "SLURM_JOB_ID"], "secret-4")
+    launcher.start("--", "--ntasks-per-node=8").says("0 queued")
+    warned = re.findall(r"(\S+) is ignored", launcher.log())
+    assert sorted(warned) == sorted([*dropped, "SLURM_JWT", "--ntasks-per-node"])
+    assert "secret-" not in launcher.log()
+
+
+def test_a_dry_run_warns_of_more_time_or_memory_than_a_job_gets(mesh: Daemon, launcher: Launcher,
+                                                                tmp_path: Path) -> None:
+    del launcher.env["SLURM_JWT"]
+    tasks.submit(mesh.admin)
+    (tmp_path / "node.toml").write_text("memory_mb = 2000\n")
+    for time_limit, flags, warning in [
+            ("04:00:00", "-- -p short", "partition short, 30 minutes"),
+            ("1-1", "", "partition long, 1440 minutes"),
+            ("4h", "-- --partition=short,long", None),
+            ("30:00", "--memory-mb 2000 -- -pshort", "job's 700 MiB"),
+            ("1h", "--memory-mb 2000 -- -c2", "job's 600 MiB"),
+            ("1h", "--memory-mb 2000 -- --mem 1G", "job's 1024 MiB"),
+            ("1h", "--memory-mb 2000 -- --mem-per-cpu=1G --cpus-per-task=4", None),
+            ("1h", "--memory-mb 2000 -- --mem=0", None),
+            ("1h", f"--node-config {tmp_path}/node.toml", "job's 300 MiB"),
+            ("1h", "-- --mem=100", "some tasks need 256 MiB")]:
+        launcher.start("--dry-run", "--url", mesh.url, *flags.split(), time_limit=time_limit)
+        assert launcher.wait() == 0
+        assert warning in launcher.log() if warning else "warning" not in launcher.log()
 
 
 def test_a_dry_run_changes_nothing(mesh, slurm, launcher):

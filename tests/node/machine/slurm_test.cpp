@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "vcp/base/text/slurm_time.hpp"
+
 namespace vcp::node::slurm {
 namespace {
 
@@ -43,11 +45,13 @@ TEST(Slurm, AJobOfAnArrayIsNamedByItsIndex) {
             "7_3");
 }
 
-TEST(Slurm, TimesHaveTheFormsOfSqueue) {
-  EXPECT_EQ(parse_time("0:59"), std::chrono::seconds(59));
-  EXPECT_EQ(parse_time("2-01:00:08"), std::chrono::seconds(176'408));
-  for (const char* text : {"", "5", "INVALID", "1:2:3:4", "-1:00", "1:00 "}) {
-    EXPECT_FALSE(parse_time(text).has_value()) << text;
+TEST(Slurm, TimesHaveTheFormsOfSqueueAndSbatch) {
+  EXPECT_EQ(parse_slurm_time("04:00:00"), std::chrono::hours(4));
+  EXPECT_EQ(parse_slurm_time("1-2:30"), std::chrono::minutes(1590));
+  EXPECT_EQ(parse_slurm_time("0:59"), std::chrono::seconds(59));
+  EXPECT_EQ(parse_slurm_time("2-01:00:08"), std::chrono::seconds(176'408));
+  for (const char* text : {"", "5", "INVALID", "1:2:3:4", "-1:00", "1:2-3", "1-", "1:00 "}) {
+    EXPECT_FALSE(parse_slurm_time(text).has_value()) << text;
   }
 }
 
