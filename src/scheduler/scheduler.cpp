@@ -440,7 +440,8 @@ Counts Scheduler::counts() const {
 }
 
 Demand Scheduler::demand(const PoolOffer& pool) const {
-  return measure_demand(pool, parts_->queues, parts_->tasks, parts_->nodes, parts_->dependencies);
+  return measure_demand(pool, parts_->queues, parts_->tasks, parts_->nodes, parts_->leases,
+                        parts_->dependencies);
 }
 
 std::uint64_t Scheduler::nodes_joined_with(const TokenId& token) const {

@@ -2,6 +2,7 @@
 # A value that ends in "Secret" is the name of a Secret that you create. No secret passes through
 # Helm, which would store it with the release.
 
+fullnameOverride: "" # replaces RELEASE in all names, for example if a parent chart uses it too
 imagePullSecrets: [] # such as [{name: registry}]
 
 coordinator:
@@ -23,8 +24,11 @@ coordinator:
   awsSecret: "" # its keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION…
 
   autoTls: true # turn it off only if something else encrypts the traffic between pods
-  tlsNames: [] # further DNS names, for browsers outside the cluster
+  # Further DNS names, for browsers and other clients that use authority.pem. After adding one, give
+  # them and KEDA that file again.
+  tlsNames: []
   serviceType: ClusterIP
+  serviceAnnotations: {}
 
   storage: 20Gi
   storageClass: ""
@@ -32,6 +36,9 @@ coordinator:
   resources:
     requests: {cpu: "1", memory: 2Gi}
   scheduling: {} # nodeSelector, affinity, tolerations, priorityClassName…
+  podAnnotations: {}
+  extraVolumes: [] # such as [{name: ca, configMap: {name: site-ca}}]
+  extraVolumeMounts: [] # such as [{name: ca, mountPath: /ca, readOnly: true}]
 
 nodes:
   image: vcp-node:0.5.0 # built from deploy/containers/vcp-node.Dockerfile
@@ -51,6 +58,9 @@ nodes:
     requests: {cpu: "2", memory: 4Gi}
     limits: {memory: 4Gi}
   scheduling: {}
+  podAnnotations: {}
+  extraVolumes: [] # for settings such as ca_file, fl_data and shared_dir
+  extraVolumeMounts: []
 
 # Scales the nodes with the demand. KEDA must be installed.
 keda:
@@ -61,3 +71,7 @@ keda:
   # Has `token`, the member `token` of `vcp tokens create --role reader --json`, and, with autoTls,
   # `authority.pem` from /var/lib/vcpd. By default, RELEASE-keda.
   readerSecret: ""
+
+  # Has `tls.crt` and `tls.key` of any certificate. With autoTls, KEDA requires one, but never sends
+  # it. By default, the chart makes a new one each time that it is rendered.
+  clientSecret: ""

@@ -28,6 +28,8 @@ struct DemandPart {
   std::uint64_t running = 0;  ///< Leases, on any nodes.
   /// The fewest nodes with which the pool can serve any one of the waiting tasks.
   std::uint64_t min_nodes = 0;
+  /// The pool's nodes that take part in running gangs and quorums. Each counts in only one part.
+  std::uint64_t held_nodes = 0;
 };
 
 /// The parts are in no particular order, and several may have the same needs.

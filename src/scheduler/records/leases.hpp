@@ -69,6 +69,8 @@ class Leases {
   /// Returns the lease, or null if it has ended.
   [[nodiscard]] const LiveLease* find(Epoch epoch) const;
 
+  [[nodiscard]] const std::unordered_map<Epoch, LiveLease>& all() const { return live_; }
+
   /// Returns a lease that must be live.
   [[nodiscard]] const LiveLease& at(Epoch epoch) const;
 

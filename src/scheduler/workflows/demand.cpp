@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 
 #include "vcp/scheduler/constraints.hpp"
@@ -50,13 +51,36 @@ DemandPart demand_of_key(DemandPart part, const QueueKey& key, const PoolOffer& 
   return part;
 }
 
-/// Returns how many of the nodes that the key excludes belong to the pool, to judge by labels.
+/// Returns whether the node is online and belongs to the pool, to judge by its labels.
+bool is_in_pool(const Node* node, const PoolOffer& pool) {
+  return node != nullptr && !node->offline &&
+         std::ranges::includes(node->registration.labels, pool.node.labels);
+}
+
+/// Returns how many of the nodes that the key excludes belong to the pool.
 std::uint64_t excluded_from_pool(const QueueKey& key, const PoolOffer& pool, const Nodes& nodes) {
-  return static_cast<std::uint64_t>(std::ranges::count_if(key.excluded, [&](const NodeId& id) {
-    const Node* const node = nodes.find_record(id);
-    return node != nullptr && !node->offline &&
-           std::ranges::includes(node->registration.labels, pool.node.labels);
-  }));
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+      key.excluded, [&](const NodeId& id) { return is_in_pool(nodes.find_record(id), pool); }));
+}
+
+/// Counts the nodes of the tasks that run on several. A node that has answered counts too, because
+/// an autoscaler might remove one that is still working in its place.
+void count_held_nodes(std::unordered_map<const TaskClass*, DemandPart>& by_class,
+                      const PoolOffer& pool, const Nodes& nodes, const Leases& leases) {
+  std::unordered_set<const Node*> seen;
+  for (const auto& [epoch, lease] : leases.all()) {
+    const Task& task = *lease.task.record;
+    const auto needed_runs = std::ranges::count(task.leases, false, &Lease::spare);
+    if (needed_runs + std::ssize(task.node_results) < 2) continue;
+    DemandPart& part = by_class.at(&lease.task.ticket.task_class);
+    if (!part.fits_pool) continue;
+    const auto count = [&](const Node* node) {
+      if (seen.insert(node).second && is_in_pool(node, pool)) ++part.held_nodes;
+    };
+    count(&nodes[lease.node]);
+    if (epoch != task.leases.front().epoch) continue;  // The results count once for each task.
+    for (const NodeResult& result : task.node_results) count(nodes.find_record(result.lease.node));
+  }
 }
 
 /// Sets the runs that `count` of the tasks could start, and the most that one of them could.
@@ -77,7 +101,7 @@ void count_waiting_runs(WaitingTasks& waiting, std::uint64_t count, Tasks& tasks
 }  // namespace
 
 Demand measure_demand(const PoolOffer& pool, const Queues& queues, Tasks& tasks, const Nodes& nodes,
-                      const Dependencies& dependencies) {
+                      const Leases& leases, const Dependencies& dependencies) {
   const Node newcomer = newcomer_of(pool);
   std::unordered_map<const TaskClass*, DemandPart> by_class;
   for (const auto& [key, task_class] : queues.classes()) {
@@ -110,6 +134,8 @@ Demand measure_demand(const PoolOffer& pool, const Queues& queues, Tasks& tasks,
       demand.push_back(waiting.part);
     }
   }
+
+  count_held_nodes(by_class, pool, nodes, leases);
 
   // The pending tasks of a class that are in no queue wait in the line of a drawn node.
   for (auto& [task_class, part] : by_class) part.waiting = task_class->pending;

@@ -3,6 +3,7 @@
 
 #include "placement/dependencies.hpp"
 #include "queues/queues.hpp"
+#include "records/leases.hpp"
 #include "records/nodes.hpp"
 #include "records/tasks.hpp"
 #include "vcp/scheduler/demand.hpp"
@@ -12,6 +13,7 @@ namespace vcp::scheduler {
 /// See Scheduler::demand. It reads the queues themselves, so a task that waits for a predecessor or
 /// a back-off is left out, and a submission has nothing to count.
 [[nodiscard]] Demand measure_demand(const PoolOffer& pool, const Queues& queues, Tasks& tasks,
-                                    const Nodes& nodes, const Dependencies& dependencies);
+                                    const Nodes& nodes, const Leases& leases,
+                                    const Dependencies& dependencies);
 
 }  // namespace vcp::scheduler

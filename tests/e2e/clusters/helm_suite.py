@@ -2,11 +2,14 @@
 """The Helm chart on a real API server, with its pods run by a stand-in for the kubelet. The step
 `clusters` runs this."""
 
+import base64
 import json
 import os
 import re
 import shlex
+import shutil
 import signal
+import ssl
 import urllib.parse
 from pathlib import Path
 
@@ -126,6 +129,7 @@ def test_two_coordinators_on_postgresql(release, database):
     leader = start_until(release, first, "readinessProbe")
     release.create_secret("keys", {key: release.execute(first, "cat", f"/var/lib/vcpd/{key}")
                                    for key in ("log.key", "authority.key")})
+    authority = release.execute(first, "cat", "/var/lib/vcpd/authority.pem")
     notes = release.install({"coordinator": {**values, "keysSecret": "keys", "replicas": 2}})
     second = release.pods("coordinator", 2)[1]
     start_until(release, second, "startupProbe")
@@ -135,6 +139,7 @@ def test_two_coordinators_on_postgresql(release, database):
     assert stop(leader) == 0
     eventually(lambda: release.passes(second, "readinessProbe"), "the standby leads", 60, 0.2)
     assert runs_a_task(release, second)
+    release.check_certificate(second, authority)
 
 
 def test_content_in_a_bucket(release, minio):
@@ -164,12 +169,49 @@ def test_keda_asks_for_the_demand_of_these_nodes(release):
     for label in ("site=a b", "site=other"):
         release.execute(coordinator, "sh", "-c", script, modules.echo(), label)
     triggers = re.findall(r'url: "(.*)"\n.*\n *valueLocation: (\w+)', rendered.stdout)
-    assert len(triggers) == 2
+    assert [member for _, member in triggers] == ["held_nodes", "min_nodes", "threads"]
     for text, member in triggers:
         url = urllib.parse.urlsplit(text)
         status, body = release.request(coordinator, url.scheme, url.port, f"{url.path}?{url.query}",
                                        {"Authorization": f"Bearer {token}"})
-        assert (status, json.loads(body)[member]) == (200, 1)
+        assert (status, json.loads(body)[member]) == (200, 0 if member == "held_nodes" else 1)
+
+
+def test_keda_gets_all_that_it_needs_to_use_the_authority(plane: ControlPlane,
+                                                          tmp_path: Path) -> None:
+    """KEDA up to 2.17 reads one `authMode`. Later releases prefer `authModes`, use `ca` only with
+    the mode `tls`, and then require a certificate that matches its key."""
+    def render(more: str = "") -> str:
+        return str(plane.helm("template", "vcp", CHART, "--set", f"keda.enabled=true{more}").stdout)
+
+    rendered = render()
+    assert re.findall("authMode.*", rendered) == ["authMode: bearer", "authModes: bearer,tls"] * 3
+    assert re.findall(r"parameter: (\w+)", rendered) == ["token", "ca", "cert", "key"]
+    assert "unsafeSsl" not in rendered
+    for name, text in re.findall(r"(tls\.\w+): (\S+)", rendered):
+        (tmp_path / name).write_bytes(base64.b64decode(text))
+    ssl.create_default_context().load_cert_chain(tmp_path / "tls.crt", tmp_path / "tls.key")
+    assert re.findall("authMode.*", render(",coordinator.autoTls=false")) == [
+        "authMode: bearer"] * 3
+    own = render(",keda.clientSecret=own")
+    assert ("kind: Secret" in own, own.count('name: "own"')) == (False, 2)
+
+
+def test_as_a_subchart_with_extra_volumes_and_annotations(release: Release, tmp_path: Path) -> None:
+    parent = tmp_path / "parent"
+    shutil.copytree(CHART, parent / "charts/ambient-vcp")
+    (parent / "Chart.yaml").write_text(json.dumps({
+        "apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [
+            {"name": "ambient-vcp", "version": "*", "condition": "ambient-vcp.enabled"}]}))
+    extras = {"podAnnotations": {"a": "b"}, "extraVolumes": [{"name": "more", "emptyDir": {}}],
+              "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}]}
+    release.install({"ambient-vcp": {
+        "enabled": True, "fullnameOverride": "mesh", "nodes": extras,
+        "coordinator": {**extras, "serviceAnnotations": {"c": "d"}}}}, parent)
+    assert release.get("service", "mesh")["metadata"]["annotations"]["c"] == "d"
+    for pod in release.pods("coordinator", 1) + release.pods("node", 2):
+        assert pod["metadata"]["annotations"]["a"] == "b"
+        assert pod["spec"]["containers"][0]["volumeMounts"][-1]["mountPath"] == "/more"
 
 
 @pytest.mark.parametrize(("value", "complaint"), [

@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import re
+import socket
 import ssl
 from pathlib import Path
 
@@ -85,10 +86,10 @@ class Release:
     def kubectl(self, *arguments):
         return self.plane.kubectl("--namespace", self.namespace, *arguments)
 
-    def install(self, values):
+    def install(self, values, chart=CHART):
         """Installs or upgrades the chart, and returns its notes."""
         (self.directory / "values.json").write_text(json.dumps(values))
-        done = self.plane.helm("upgrade", "--install", "vcp", CHART, "--namespace", self.namespace,
+        done = self.plane.helm("upgrade", "--install", "vcp", chart, "--namespace", self.namespace,
                                "--values", self.directory / "values.json")
         assert (done.returncode, "PodSecurity" in done.stderr) == (0, False), done.stderr
         return done.stdout
@@ -138,6 +139,12 @@ class Release:
         link.request("GET", target, headers=headers or {})
         with link.getresponse() as answer:
             return answer.status, answer.read()
+
+    def check_certificate(self, pod: dict[str, object], authority: str) -> None:
+        """Connects under the Service's name, and trusts only that authority."""
+        context = ssl.create_default_context(cadata=authority)
+        with socket.create_connection((self._network(pod)[0], 8080), timeout=10) as link:
+            context.wrap_socket(link, server_hostname=f"vcp.{self.namespace}.svc").close()
 
     def _network(self, pod):
         name = pod["metadata"]["name"]

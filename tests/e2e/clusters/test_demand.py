@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The demand in the API and in /metrics."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from harness import modules, tasks
 from harness.expect import invalid_parameter, ok, problem
 from harness.node import FakeNode
+from harness.programs import Daemon
 from harness.wait import eventually
 
 
@@ -100,3 +103,24 @@ def test_the_demand_is_for_readers_with_a_valid_pool(server):
     problem(server.role("join").get("cluster/demand"), 403)
     invalid_parameter(server.admin.get("cluster/demand?label=site"), "label")
     invalid_parameter(server.admin.get("cluster/demand?memory_mb=0"), "memory_mb")
+
+
+def test_gangs_and_quorums_hold_their_nodes_until_they_end(mesh: Daemon) -> None:
+    def held(query: str = "") -> int:
+        return int(ok(mesh.admin.get(f"cluster/demand?{query}"))["held_nodes"])
+
+    FakeNode(mesh, "alone", slots=1).leased(mesh.admin)
+    gang = tasks.submit(mesh.admin, requirements=tasks.requirements(min_nodes=2))
+    assert held() == 0
+    with ThreadPoolExecutor(2) as pool:
+        list(pool.map(FakeNode.lease_one, [FakeNode(mesh, name, slots=1) for name in ("a", "b")]))
+    assert (held(), held("label=node=a"), demand(mesh)[2]) == (2, 1, 0)
+    tasks.submit(mesh.admin, verification={"mode": "quorum", "agree": 2, "adaptive": False})
+    voters = [FakeNode(mesh, name, slots=1) for name in ("c", "d")]
+    with ThreadPoolExecutor(2) as pool:
+        leases = list(pool.map(FakeNode.lease_one, voters))
+    ok(voters[0].result(leases[0]))
+    assert held() == 4
+    ok(voters[1].result(leases[1]))
+    ok(mesh.admin.post(f"tasks/{gang['task_id']}/cancel"))
+    assert held() == 0

@@ -2,8 +2,9 @@
 
 {{/* A pod's name must fit into a label together with the hash of its revision. */}}
 {{- define "vcp.name" -}}
-{{- if gt (len .Release.Name) 38 }}{{ fail "the release's name may have at most 38 characters" }}{{ end }}
-{{- .Release.Name }}
+{{- $name := .Values.fullnameOverride | default .Release.Name }}
+{{- if gt (len $name) 38 }}{{ fail "the release's name, or else fullnameOverride, may have at most 38 characters" }}{{ end }}
+{{- $name }}
 {{- end }}
 
 {{- define "vcp.scheme" }}{{ ternary "https" "http" .Values.coordinator.autoTls }}{{ end }}

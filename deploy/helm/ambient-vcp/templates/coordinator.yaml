@@ -14,7 +14,9 @@
 {{- $_ := set $own (ternary "auto_tls" "behind_proxy" $values.autoTls) "true" }}
 {{- if $values.autoTls }}
 {{- $names := concat (list (printf "%s.%s.svc" $name .Release.Namespace)) $values.tlsNames }}
-{{- $_ := set $own "tls_names" (concat $names (splitList " " (include "vcp.podHosts" .))) }}
+{{- /* A new name invalidates every copy of authority.pem, so further pods add none. Nodes need no
+       name, because they check the fingerprint in their token. */}}
+{{- $_ := set $own "tls_names" (append $names (first (splitList " " (include "vcp.podHosts" .)))) }}
 {{- end }}
 {{- if not $values.settings.url }}
 {{- $_ := set $own "url" (printf "%s://$(POD_NAME).%s-pods.%s.svc:8080" $scheme $name .Release.Namespace) }}
@@ -25,6 +27,9 @@ kind: Service
 metadata:
   name: {{ $name }}
   labels: {{- $labels | nindent 4 }}
+  {{- with $values.serviceAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   type: {{ $values.serviceType }}
   selector: {{- $labels | nindent 4 }}
@@ -58,6 +63,9 @@ spec:
   template:
     metadata:
       labels: {{- $labels | nindent 8 }}
+      {{- with $values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "vcp.pod" (list . $values) | nindent 6 }}
       terminationGracePeriodSeconds: {{ add 40 (div (int ($values.settings.drain_timeout_ms | default 20000)) 1000) }}
@@ -116,8 +124,14 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/vcpd}
             - {name: tmp, mountPath: /tmp}
+            {{- range $values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- range $values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
         {{- with $values.keysSecret }}
         - {name: keys, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
         {{- end }}

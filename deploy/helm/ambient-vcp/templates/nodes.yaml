@@ -22,6 +22,9 @@ spec:
   template:
     metadata:
       labels: {{- $labels | nindent 8 }}
+      {{- with $values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "vcp.pod" (list . $values) | nindent 6 }}
       terminationGracePeriodSeconds: {{ add 20 (int ($values.settings.grace_sec | default 20)) }}
@@ -43,6 +46,9 @@ spec:
             - {name: join, mountPath: /join, readOnly: true}
             - {name: data, mountPath: /var/lib/vcp-node}
             - {name: tmp, mountPath: /tmp}
+            {{- range $values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - name: join
           secret:
@@ -50,3 +56,6 @@ spec:
             defaultMode: 0440
         - {name: data, emptyDir: {}}
         - {name: tmp, emptyDir: {}}
+        {{- range $values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}

@@ -67,6 +67,7 @@ struct DemandResponse {
   std::uint64_t waiting = 0;
   std::uint64_t running = 0;
   std::uint64_t min_nodes = 0;
+  std::uint64_t held_nodes = 0;
   std::vector<DemandGroup> groups = {};
 };
 
@@ -80,6 +81,9 @@ void describe(Visitor& visit, const DemandResponse& r) {
   visit(r.min_nodes, {.name = "min_nodes",
                       .help = "The fewest nodes that the pool needs for the waiting tasks, however "
                               "many threads each has: gangs and quorums need different nodes."});
+  visit(r.held_nodes, {.name = "held_nodes",
+                       .help = "The nodes with the pool's labels that take part in running gangs "
+                               "and quorums. An autoscaler should keep at least as many."});
   visit(r.groups, {.name = "groups",
                    .help = "All demand, also that which does not fit the pool, by what the tasks "
                            "need. Only the 200 largest groups are listed, the largest first.",
@@ -126,6 +130,7 @@ DemandResponse summarize_demand(const scheduler::Demand& demand) {
     if (!part.fits_pool) continue;
     response.waiting += part.waiting;
     response.running += part.running;
+    response.held_nodes += part.held_nodes;
     response.min_nodes = std::max(response.min_nodes, part.min_nodes);
   }
   for (const auto& [needs, threads] : sums) {
