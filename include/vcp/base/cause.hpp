@@ -31,6 +31,7 @@ enum class FailureCause : std::uint8_t {
   memory_limit,
   scratch_limit,
   no_dev_null,
+  no_running_clock,
   native_stack_full,
   unusable_state,
   unsatisfied_circuit,

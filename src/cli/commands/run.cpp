@@ -40,6 +40,8 @@ struct RunArguments {
   std::uint64_t out_mb = kDefaultOutMb;  ///< the limit on their total size
   std::optional<std::uint64_t> scratch_mb;
   bool dev_null = false;
+  std::vector<std::uint32_t> success_codes;
+  bool running_clock = false;
   std::uint64_t seed = 0;
   std::uint64_t gas = UINT64_MAX;
   std::optional<std::uint64_t> memory_mb;
@@ -143,6 +145,9 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
   }
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
   VCP_TRY_ASSIGN(const auto loaded, load(engine, arguments, program));
+  if (!arguments.success_codes.empty() && loaded.module->info().abi != wasm::Abi::wasi_command) {
+    return fail(Code::invalid, "--success-codes needs a WASI command, not an exported function");
+  }
   VCP_TRY_ASSIGN(const auto input, read_input(arguments, loaded.module->info()));
   VCP_TRY_ASSIGN(const auto files, map_files(arguments.files));
   if (const Result<> fine = check_no_files_in_out(files); !fine) {
@@ -173,6 +178,8 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
                                    .bytes = arguments.out_mb << 20};
   }
   invocation.dev_null = arguments.dev_null;
+  invocation.success_codes = arguments.success_codes;
+  invocation.running_clock = arguments.running_clock;
   if (arguments.scratch_mb) {
     invocation.scratch = {.storage = fs::temp_directory_path(),
                           .bytes = *arguments.scratch_mb << 20};
@@ -221,6 +228,7 @@ void add_run(const Group& root, const wasm::CompilerProgram& compiler) {
            "file to use as the program's input, or - for standard input");
   add_count(*verb, "--seed", arguments->seed, "seed for the program's random numbers")
       ->capture_default_str();
+  declare_codes_and_clock(*verb, arguments->success_codes, arguments->running_clock);
   begin_options(*verb, "Files");
   declare_files(*verb, arguments->files);
   auto* out = verb->add_option("--out", arguments->out,

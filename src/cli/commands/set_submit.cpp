@@ -187,6 +187,7 @@ void add_set_submit(const Group& sets) {
   declare_packages(*verb, arguments->packages);
   begin_options(*verb, "Results");
   declare(*verb, arguments->target);
+  declare_exit_codes(*verb, arguments->target);
   verb->add_flag("--no-wait", arguments->no_wait, "print the set's id and exit");
   declare_options(*verb, arguments->pattern);
 }

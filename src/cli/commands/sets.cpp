@@ -73,6 +73,7 @@ void add_sets(const Group& root) {
       sets.add({"output", "Write the outputs of a set, in order", kId, "--csv results.csv"},
                arguments, write_outputs);
   declare(*verb, arguments->target);
+  declare_exit_codes(*verb, arguments->target);
   declare_npy(*verb, arguments->npy);
 
   verb = sets.add({"tasks", "List the tasks of a set, in order", kId | kList, "--status failed"},

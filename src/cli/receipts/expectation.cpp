@@ -13,6 +13,7 @@
 #include "expected_limits.hpp"
 #include "files.hpp"
 #include "folder.hpp"
+#include "tasks/submission.hpp"
 #include "tasks/task_files.hpp"
 #include "trust.hpp"
 #include "vcp/base/file_list.hpp"
@@ -126,6 +127,7 @@ void declare_expected_terms(CLI::App& verb, ExpectationArguments& asked) {
   add_count(verb, "--scratch-bytes", asked.scratch_bytes, "the task's scratch space in bytes")
       ->excludes("--scratch-mb");
   verb.add_flag("--dev-null", asked.dev_null, "the task had /dev/null");
+  declare_codes_and_clock(verb, asked.success_codes, asked.running_clock);
   add_count(verb, "--seed", asked.seed, "the task's seed");
   add_count(verb, "--nodes", asked.nodes, "how many nodes ran the task in parallel");
   add_count(verb, "--segments", asked.segments,
@@ -190,6 +192,19 @@ void write_expected_terms(json::Writer& writer, const ExpectationArguments& aske
   const bool has_checkpoints = asked.checkpoints || asked.checkpoint_gas;
   if (has_checkpoints || asked.exact) writer.member("checkpoints", has_checkpoints);
   if (asked.checkpoint_gas || asked.exact) writer.member("checkpoint_gas", asked.checkpoint_gas);
+}
+
+/// With `--exact`, an option that neither side has is left out, so that the report omits it too.
+void write_expected_options(json::Writer& writer, const ExpectationArguments& asked,
+                            const json::Value& receipt) {
+  if (asked.running_clock || (asked.exact && receipt.find("running_clock"))) {
+    writer.member("running_clock", asked.running_clock);
+  }
+  if (!asked.success_codes.empty() || (asked.exact && receipt.find("success_codes"))) {
+    writer.key("success_codes").begin_array();
+    for (const std::uint32_t code : asked.success_codes) writer.value(code);
+    writer.end_array();
+  }
 }
 
 Result<> write_expected_files(json::Writer& writer, const ExpectationArguments& asked) {
@@ -261,6 +276,7 @@ Result<log::Expectation> read_expectation(const ExpectationArguments& arguments,
   request.begin_object();
   write_expected_call(request, arguments);
   write_expected_terms(request, arguments);
+  write_expected_options(request, arguments, receipt);
   write_expected_limits(request, arguments, receipt);
   Result<> written = write_expected_files(request, arguments);
   request.end_object();

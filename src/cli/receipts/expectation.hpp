@@ -39,6 +39,8 @@ struct ExpectationArguments {
   std::optional<std::uint64_t> checkpoint_gas = {};
   std::optional<std::string> verify = {};
   std::optional<std::string> commitment = {};
+  std::vector<std::uint32_t> success_codes = {};
+  bool running_clock = false;
   bool dev_null = false;
   bool checkpoints = false;
   bool reuse = false;

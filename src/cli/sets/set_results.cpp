@@ -41,11 +41,19 @@ std::string with_final_newline(std::string output) {
   return output;
 }
 
+/// Returns the program's exit code, or "" if the task or item did not end with one.
+std::string exit_code_cell(const TaskInfo& task) {
+  if (!task.result) return {};
+  const bool has_failed_with_it = task.failure.reason == "exit_code" && task.result->exit_code != 0;
+  return is_completed(task) || has_failed_with_it ? std::to_string(task.result->exit_code) : "";
+}
+
 /// A CSV table with a row per task: its index, parameters, status, failure and one more column.
-/// The members of outputs in JSON follow.
+/// The exit code, if requested, and the members of outputs in JSON follow.
 class TaskTable {
  public:
-  TaskTable(std::string last, bool raw) : last_(std::move(last)), raw_(raw) {}
+  TaskTable(std::string last, const SetTarget& target)
+      : last_(std::move(last)), raw_(target.raw), has_exit_codes_(target.exit_codes) {}
 
   /// Adds a row. With `is_output`, the value is split into columns if it is a JSON object.
   void add(const TaskInfo& task, std::string value, bool is_output = false) {
@@ -53,6 +61,7 @@ class TaskTable {
     Row row{.head = {{0, std::to_string(task.set_index)}},
             .tail = {task.status, task.failure.reason, std::move(value)},
             .members = std::move(members)};
+    if (has_exit_codes_) row.tail.push_back(exit_code_cell(task));
     for (const auto& [name, text] : task.parameters) row.head.emplace_back(column_of(name), text);
     std::ranges::sort(row.head);
     filled_cells_ += row.head.size();
@@ -69,10 +78,11 @@ class TaskTable {
                       "cells; `vcp sets tasks` lists the parameters of each task");
     }
     Row heading{.head = {}, .tail = {"status", "failure", last_}, .members = {}};
+    if (has_exit_codes_) heading.tail.emplace_back("exit_code");
     for (const std::string& name : names_) {
       heading.head.emplace_back(heading.head.size(), name);
       // Every sweep over a folder has the parameter `file`, and cannot rename it.
-      if (name == "file" || (name != "status" && name != "failure" && name != last_)) continue;
+      if (name == "file" || std::ranges::count(heading.tail, name) == 0) continue;
       print_warning("the table of results has two columns called '" + name +
                     "': the first is the parameter");
     }
@@ -126,6 +136,7 @@ class TaskTable {
 
   std::string last_;
   bool raw_;
+  bool has_exit_codes_;
   std::vector<std::string> names_{"index"};
   std::unordered_map<std::string, std::size_t> columns_;  // each parameter's column
   JsonColumns json_;
@@ -179,7 +190,7 @@ using ReadItems = std::function<Result<std::uint64_t>(const VisitItem&)>;
 Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const SetTarget& target,
                                    const ReadItems& read_items) {
   ResultFolder folder(target.folder, target.inputs);
-  TaskTable table("file", target.raw);
+  TaskTable table("file", target);
   std::optional<TaskInfo> first_completed;
   bool has_results = false;
   const auto write = [&](const SetItem& item) -> Result<> {
@@ -211,7 +222,7 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
 }
 
 Result<std::uint64_t> write_table(const SetTarget& target, const ReadItems& read_items) {
-  TaskTable table("output", target.raw);
+  TaskTable table("output", target);
   const auto add = [&table](const SetItem& item) -> Result<> {
     const TaskInfo& task = item.task;
     std::string text(item.output);
@@ -253,6 +264,11 @@ void declare(CLI::App& app, SetTarget& target) {
                "do not put an apostrophe before cells that spreadsheets would treat as formulas");
 }
 
+void declare_exit_codes(CLI::App& app, SetTarget& target) {
+  app.add_flag("--exit-codes", target.exit_codes,
+               "add the column exit_code to the table of --csv or --out");
+}
+
 Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
   VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
   if (info.status == "completed") return {};
@@ -274,6 +290,7 @@ Result<std::uint64_t> collect(Session& session, const std::string& set, const Se
   // The state is read first, because a set that ends during the listing is not written in full.
   VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
   const bool prints = target.folder.empty() && target.csv.empty();
+  if (prints && target.exit_codes) print_warning("--exit-codes needs the table of --csv or --out");
   // The items of a failed batch may have completed singly.
   const std::string status = prints && info.failed == 0 ? "completed" : "";
   bool has_warned = false;

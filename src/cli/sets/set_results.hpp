@@ -21,11 +21,15 @@ inline constexpr const char* kIndexFile = "index.csv";
 struct SetTarget {
   std::string folder = {};
   std::string csv = {};
-  bool raw = false;  ///< leave table cells unchanged, even if they look like formulas
+  bool raw = false;         ///< leave table cells unchanged, even if they look like formulas
+  bool exit_codes = false;  ///< add the column `exit_code` to tables
   std::set<std::string> inputs = {};  ///< the set's input files, which are never removed
 };
 
 void declare(CLI::App& app, SetTarget& target);
+
+/// Declares `--exit-codes`, for the commands whose tasks may have several successful codes.
+void declare_exit_codes(CLI::App& app, SetTarget& target);
 
 /// Prints a warning with the counts of a set's tasks, unless all of them have completed.
 [[nodiscard]] Result<> warn_of_missing_outputs(Session& session, const std::string& set);

@@ -71,14 +71,18 @@ std::string advice_for(const TaskFailure& failure, std::string_view log, bool ha
     advice += ", with --checkpoints for more than an hour";
   }
   for (const std::string& cause : causes_of(failure)) {
-    if (advice.empty()) advice = listed_advice(cause);
+    if (advice.empty() || failure.reason == "timeout") advice += listed_advice(cause);
   }
   const bool has_run = failure.reason == "exit_code" || failure.reason == "trap";
   return advice.empty() && has_run ? advice_on_log(log) : advice;
 }
 
 std::string_view advice_on_refusal(std::string_view message) {
-  const bool is_old = predates_checkpoints(message);
+  if (predates_member(message, "success_codes") || predates_member(message, "running_clock")) {
+    return "; --success-codes and --running-clock need a coordinator of release 0.5.0 or later";
+  }
+  const bool is_old =
+      predates_member(message, "checkpoints") || predates_member(message, "checkpoint_gas");
   return is_old ? "; checkpoints need a coordinator of release 0.4.0 or later" : "";
 }
 

@@ -193,6 +193,18 @@ void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb, bo
   app.add_flag("--dev-null", dev_null, "give the program /dev/null");
 }
 
+void declare_codes_and_clock(CLI::App& app, std::vector<std::uint32_t>& success_codes,
+                             bool& running_clock) {
+  app.add_option("--success-codes", success_codes,
+                 "exit codes besides 0 that count as success, such as 10,20")
+      ->option_text("CODES")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(CLI::Range(0U, model::kMaxSuccessCode));
+  app.add_flag("--running-clock", running_clock,
+               "the program's clock advances as it computes, and its start depends on the seed");
+}
+
 void declare_options(CLI::App& app, Submission& task) {
   begin_options(app, "Program and input");
   auto* input = add_path(app, "--input", task.input,
@@ -209,6 +221,7 @@ void declare_options(CLI::App& app, Submission& task) {
       ->option_text("K=V");
   add_count(app, "--seed", task.seed,
             "seed for the program's random numbers (default: the task's id, or 0 with --reuse)");
+  declare_codes_and_clock(app, task.success_codes, task.running_clock);
   begin_options(app, "Verification");
   app.add_option("--verify", task.verify, "how the result is verified, as a mode or a JSON object")
       ->option_text("MODE")
@@ -338,6 +351,8 @@ std::string submission_body(const Submission& submission, const std::string& mod
   if (submission.keep_state) body["keep_state"] = true;
   if (submission.checkpoints) body["checkpoints"] = true;
   add_if_set(body, "checkpoint_gas", submission.checkpoint_gas);
+  if (!submission.success_codes.empty()) body["success_codes"] = submission.success_codes;
+  if (submission.running_clock) body["running_clock"] = true;
   add_if_set(body, "set_id", submission.set_id);
   add_if_set(body, "set_index", submission.set_index);
   add_if_set(body, "parameters",

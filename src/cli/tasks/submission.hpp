@@ -69,6 +69,8 @@ struct Submission {
   std::optional<std::uint64_t> out_mb = {};  ///< the size limit of /out; nullopt disables /out
   std::optional<std::uint64_t> scratch_mb = {};
   bool dev_null = false;
+  std::vector<std::uint32_t> success_codes = {};
+  bool running_clock = false;
 
   // Only for tasks in a set.
   std::string set_id = {};
@@ -85,6 +87,10 @@ void declare_options(CLI::App& app, Submission& submission);
 
 /// Declares `--scratch-mb` and `--dev-null`.
 void declare_scratch(CLI::App& app, std::optional<std::uint64_t>& scratch_mb, bool& dev_null);
+
+/// Declares `--success-codes` and `--running-clock`.
+void declare_codes_and_clock(CLI::App& app, std::vector<std::uint32_t>& success_codes,
+                             bool& running_clock);
 
 /// Validates the options that CLI11 cannot. Fails with `invalid`, naming the flag.
 [[nodiscard]] Result<> check(const Submission& submission);

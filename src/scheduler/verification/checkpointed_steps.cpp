@@ -130,7 +130,7 @@ NextStep Verifier::take(TaskEntry& entry, const step::Advance& to) {
   parts_.refusals.note_progress(task.id);
   parts_.draws.note_progress(task.id);
   parts_.backlog.back_off(entry, parts_.clock.now());  // The wait for its seats begins.
-  return checkpointed::after_advance(task);
+  return checkpointed::after_advance(task, to.timeout_hint);
 }
 
 NextStep Verifier::take(TaskEntry& entry, const step::AcceptEnding& ending) {

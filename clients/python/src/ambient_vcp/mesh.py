@@ -164,6 +164,10 @@ class AsyncMesh:
         With `checkpoints=True`, the program's state is saved about every ten minutes, so that it
         survives the loss of its node; `checkpoint_gas=N` saves it after every N gas instead.
         `time_limit` is then 30 days by default, and otherwise an hour.
+
+        `success_codes=[10, 20]` names the exit codes besides 0 that count as success. With
+        `running_clock=True`, the program's clock advances as it computes, and its start depends on
+        the seed.
         """
         task = await self.submit(
             program, *args, input=input, function=function, time_limit=time_limit, **options

@@ -19,6 +19,10 @@ inline constexpr std::string_view kFullStackDetail = "this machine's stack of ";
 /// The end of a detail with the cause `predecessor_incomplete`.
 inline constexpr std::string_view kPredecessorDetail = ", which it was to come after";
 
+/// The end of a detail with the cause `no_running_clock`.
+inline constexpr std::string_view kNoRunningClockDetail =
+    "it kept reading a clock that does not advance as it computes (running_clock)";
+
 /// Returns the causes of a failure, the likeliest first. Nodes' reports and stored tasks hold them
 /// only in the detail. Text that the detail quotes from the program is never taken for a cause.
 [[nodiscard]] std::vector<FailureCause> failure_causes(RunStatus status, std::string_view detail);
@@ -28,8 +32,8 @@ inline constexpr std::string_view kPredecessorDetail = ", which it was to come a
 /// Returns the cause of a problem from a coordinator before 0.5.0, if it is one that vcp reacts to.
 [[nodiscard]] std::optional<Cause> cause_of_older_problem(const Error& problem);
 
-/// Returns whether a coordinator refused a submission because it is too old for checkpoints.
-[[nodiscard]] bool predates_checkpoints(std::string_view message);
+/// Returns whether a coordinator refused a submission because it is too old for this member.
+[[nodiscard]] bool predates_member(std::string_view message, std::string_view member);
 
 // The following read the last line of a task's log. A program can write anything there, so these
 // are its own statements and never become causes.

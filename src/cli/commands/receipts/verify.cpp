@@ -158,6 +158,9 @@ Result<Exit> explain_failed_check(Error error, const ExpectationArguments& given
   if (failed_in(error, "argv") && second != given.argv.end()) {
     return usage_error("verify takes one receipt at a time, but " + *second + " is a second one");
   }
+  if (failed_in(error, "success_codes") && given.success_codes.empty()) {
+    error.message += "\nvcp: add --success-codes only if you submitted the task with these codes";
+  }
   if (failed_in(error, "output_files") && given.out) {
     error.message += "\nvcp: " + describe_folder_difference(*given.out, receipt);
   }

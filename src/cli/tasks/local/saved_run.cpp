@@ -95,6 +95,7 @@ Result<wasm::Outcome> run_stretches(SavedRun& run, wasm::Stretch& stretch, const
                                     const SignalHold& hold) {
   const std::chrono::milliseconds time_limit = run.invocation.limits.time;
   const RunClock::time_point deadline = RunClock::now() + time_limit;
+  bool needs_clock = false;
   while (true) {
     VCP_TRY_ASSIGN(stretch.from, saved.load());
     const RunClock::time_point now = RunClock::now();
@@ -110,11 +111,13 @@ Result<wasm::Outcome> run_stretches(SavedRun& run, wasm::Stretch& stretch, const
     if (outcome.state) {
       VCP_TRY(saved.save({.file = *outcome.state, .hash = outcome.checkpoints.back().hash}));
     }
+    needs_clock |= has_cause(RunStatus::timeout, outcome.detail, FailureCause::no_running_clock);
     const bool is_paused = outcome.status == RunStatus::paused;
     if (outcome.status == RunStatus::timeout ||
         (is_paused && !hold.signal_received() && RunClock::now() >= deadline)) {
       outcome.status = RunStatus::timeout;
       outcome.detail = "not finished after " + std::to_string(time_limit.count()) + " ms";
+      if (needs_clock) outcome.detail.append("; ").append(kNoRunningClockDetail);
       return outcome;
     }
     if (!is_paused || hold.signal_received()) return outcome;

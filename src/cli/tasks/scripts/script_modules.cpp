@@ -69,11 +69,17 @@ bool comes_from_a_task(const std::string& path, const Submission& task) {
 }
 
 /// Warns once for a command, although a sweep may examine a script for each task.
-void warn_of_clock(const LocalFile& file, std::span<const PythonImport> imports) {
+void warn_of_clock(const LocalFile& file, std::span<const PythonImport> imports,
+                   bool running_clock) {
   static std::atomic_flag has_warned;
   if (has_warned.test()) return;
   const std::string reading = python_clock_reading(file.content.bytes(), imports);
   if (reading.empty() || has_warned.test_and_set()) return;
+  if (running_clock) {
+    return print_warning(file.path + " uses " + reading +
+                         "; the running clock counts gas instead of real time, and all tasks have "
+                         "the same process id");
+  }
   print_warning(file.path + " uses " + reading +
                 ", but all tasks have the same simulated clock and process id. Seeds from them "
                 "give identical replicates, timings are wrong, and waiting for the clock runs "
@@ -110,7 +116,7 @@ Result<std::vector<std::string>> add_script_modules(const Submission& task,
       added.push_back(path);
     }
     const std::vector<PythonImport> imports = python_imports(file->content.bytes());
-    warn_of_clock(*file, imports);
+    warn_of_clock(*file, imports, task.running_clock);
     for (const PythonImport& import : imports) {
       // A script may well run without what it imports in a function or a `try`, such as passwords.
       if (!import.always_runs) continue;

@@ -2,6 +2,7 @@
 #include "vcp/base/text/released_words.hpp"
 
 #include <algorithm>
+#include <string>
 
 namespace vcp {
 namespace {
@@ -51,6 +52,9 @@ std::vector<FailureCause> failure_causes(RunStatus status, std::string_view deta
       if (detail.starts_with(kFullStackDetail)) return {native_stack_full};
       if (detail.starts_with("cannot continue from the state: it ")) return {unusable_state};
       return {};
+    case RunStatus::timeout:
+      if (detail.ends_with(kNoRunningClockDetail)) return {no_running_clock};
+      return {};
     case RunStatus::cancelled:
       if (detail.ends_with(kPredecessorDetail)) return {predecessor_incomplete};
       return {};
@@ -73,9 +77,8 @@ std::optional<Cause> cause_of_older_problem(const Error& problem) {
   return std::nullopt;
 }
 
-bool predates_checkpoints(std::string_view message) {
-  return message.contains("/checkpoints: unknown member") ||
-         message.contains("/checkpoint_gas: unknown member");
+bool predates_member(std::string_view message, std::string_view member) {
+  return message.contains(std::string("/").append(member).append(": unknown member"));
 }
 
 bool reports_unreadable_batch(std::string_view line) {

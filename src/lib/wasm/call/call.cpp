@@ -8,6 +8,7 @@
 
 #include "files/file_tree.hpp"
 #include "rewrite/counters.hpp"
+#include "vcp/base/text/released_words.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -74,7 +75,7 @@ std::string_view Call::timeout_hint() const {
   // Many programs read the clock a few times only to print how long they took.
   constexpr std::uint64_t kManyReads = 20;
   if (clock_reads_ < kManyReads || invocation.running_clock || is_segment(invocation)) return {};
-  return "it kept reading a clock that does not advance as it computes (running_clock)";
+  return kNoRunningClockDetail;
 }
 
 Outcome Call::finish() {

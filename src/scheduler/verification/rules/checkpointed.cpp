@@ -122,16 +122,18 @@ NextStep after_convictions(const Task& task, bool retries_exhausted) {
 NextStep accept(const Task& task, VerifiedRange range) {
   const NodeResult& best = best_result(task);
   VCP_CHECK(all_confirm(task, best));
-  if (best.outcome == RunStatus::paused) return step::Advance{best.result, std::move(range)};
+  if (best.outcome == RunStatus::paused) {
+    return step::Advance{best.result, std::move(range), best.detail};
+  }
   return step::AcceptEnding{std::move(range)};
 }
 
-NextStep after_advance(const Task& task) {
+NextStep after_advance(const Task& task, const std::string& timeout_hint) {
   if (!is_out_of_time(task) || has_open_claims(task)) return step::CountVotes{};
   return step::Fail{.reason = RunStatus::timeout,
                     .detail = "the program had not ended within its time limit of " +
                               std::to_string(task.spec->requirements.max_execution_time_sec) +
-                              " s"};
+                              (timeout_hint.empty() ? " s" : " s; ") + timeout_hint};
 }
 
 }  // namespace vcp::scheduler::checkpointed

@@ -35,6 +35,6 @@ namespace vcp::scheduler::checkpointed {
 [[nodiscard]] NextStep accept(const Task& task, VerifiedRange range);
 
 /// Decides after the verified state has advanced.
-[[nodiscard]] NextStep after_advance(const Task& task);
+[[nodiscard]] NextStep after_advance(const Task& task, const std::string& timeout_hint);
 
 }  // namespace vcp::scheduler::checkpointed

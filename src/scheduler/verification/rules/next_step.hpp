@@ -99,6 +99,7 @@ struct JudgeClaims {
 struct Advance {
   std::shared_ptr<const TaskResult> paused;
   VerifiedRange range;
+  std::string timeout_hint = {};  ///< the node's detail, which matters only if the time is up
 };
 
 /// Accepts the open claims, which agree on how the program ended.

@@ -158,10 +158,11 @@ void describe(Visitor& visit, const FailureResponse& r) {
   for (const FailureCause cause : failure_causes(*r.task->reason, r.task->detail)) {
     causes.emplace_back(to_string(cause));
   }
-  visit(causes, {.name = "causes",
-                 .help = "What led to `reason`, if known: `memory_limit`, `scratch_limit`, "
-                         "`no_dev_null`, `native_stack_full`, `unusable_state`, "
-                         "`unsatisfied_circuit` or `predecessor_incomplete`. More may be added."});
+  visit(causes,
+        {.name = "causes",
+         .help = "What led to `reason`, if known: `memory_limit`, `scratch_limit`, "
+                 "`no_dev_null`, `no_running_clock`, `native_stack_full`, `unusable_state`, "
+                 "`unsatisfied_circuit` or `predecessor_incomplete`. More may be added."});
   visit(r.task->failures, {.name = "attempts",
                            .help = "The leases that ended without a usable result.",
                            .schema = "TaskAttempt"});

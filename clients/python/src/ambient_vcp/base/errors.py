@@ -8,7 +8,7 @@ import logging
 import warnings
 from typing import Any
 
-from .released_words import predates_checkpoints, with_cause
+from .released_words import predates_members, with_cause
 
 CLOSED = "the mesh was closed"
 FORKED = "a mesh cannot be used after a fork: create one in the child process"
@@ -73,8 +73,10 @@ def _advice_on_limits(fields: dict[str, str]) -> str:
     return f"; use limits={{{members}}}" if members else ""
 
 
-def _advice_on_checkpoints(fields: dict[str, str], cause: str | None) -> str:
-    if predates_checkpoints(fields):
+def _advice_on_options(fields: dict[str, str], cause: str | None) -> str:
+    if predates_members(fields, "success_codes", "running_clock"):
+        return "; success_codes and running_clock need a coordinator of release 0.5.0 or later"
+    if predates_members(fields, "checkpoints", "checkpoint_gas"):
         return "; checkpoints need a coordinator of release 0.4.0 or later"
     return "; use checkpoints=True" if cause == "needs_checkpoints" else ""
 
@@ -94,7 +96,7 @@ class ApiError(MeshError):
         self.fields: dict[str, str] = {
             wrong.get("pointer", ""): wrong["detail"] for wrong in problem.get("errors", [])
         }
-        advice = _advice_on_limits(self.fields) + _advice_on_checkpoints(self.fields, self.cause)
+        advice = _advice_on_limits(self.fields) + _advice_on_options(self.fields, self.cause)
         super().__init__(problem["detail"] + advice)
 
     def __reduce__(self) -> tuple[Any, ...]:

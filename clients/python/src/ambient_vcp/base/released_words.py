@@ -53,9 +53,9 @@ def failure_causes(task: dict[str, Any]) -> list[str]:
     return [cause for cause, clause in found.groupdict().items() if clause] if found else []
 
 
-def predates_checkpoints(fields: dict[str, str]) -> bool:
-    """Returns whether a coordinator refused these fields because it is too old for checkpoints."""
-    return "unknown member" in (fields.get("/checkpoints"), fields.get("/checkpoint_gas"))
+def predates_members(fields: dict[str, str], *members: str) -> bool:
+    """Returns whether a coordinator refused these fields because it is too old for a member."""
+    return any(fields.get(f"/{member}") == "unknown member" for member in members)
 
 
 def reports_unreadable_batch(log: str) -> bool:

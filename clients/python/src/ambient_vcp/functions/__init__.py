@@ -56,6 +56,8 @@ class AsyncFunction(Generic[P, T]):
     ) -> None:
         if not callable(function):
             raise TypeError(f"mesh.function needs a function, not a {type(function).__name__}")
+        if options.get("success_codes"):
+            raise TypeError("success_codes= is for programs; a function returns its result")
         functools.update_wrapper(self, function)
         self._function = function
         self._time_limit = time_limit
@@ -78,7 +80,8 @@ class AsyncFunction(Generic[P, T]):
                 **limits,
             }
         has_scratch = bool(self._packages or limits.get("scratch_bytes"))
-        self._terms = Terms(has_scratch, out is not None, tuple(options.get("env") or ()))
+        env, clock = tuple(options.get("env") or ()), bool(options.get("running_clock"))
+        self._terms = Terms(has_scratch, out is not None, env, running_clock=clock)
         self._envs = envs
         self._work = envs.work
         if isinstance(function, FunctionType) and function not in _CHECKED:

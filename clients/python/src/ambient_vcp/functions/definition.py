@@ -185,8 +185,9 @@ class Definition:
         self._needs_scratch = habits.needs_scratch
         packages = {*imports, *layer.optional}
         configured = packages - {"sklearn"} if SKLEARN_CALL in habits.references else packages
+        has_packages = bool(packages - {"numpy", "pandas"})
         for message in (
-            *habits.warnings(self.name, env, has_packages=bool(packages - {"numpy", "pandas"})),
+            *habits.warnings(self.name, env, has_packages, self._context.terms.running_clock),
             *lost_settings(self.name, habits, configured, env),
         ):
             if message not in self._warned:

@@ -50,6 +50,7 @@ class Terms:
     keeps_files: bool = False  # the option `out`
     env: Collection[str] = ()  # the names of its environment variables
     stores_large_values: bool = False
+    running_clock: bool = False
 
 
 @dataclass

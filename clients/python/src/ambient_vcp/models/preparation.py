@@ -99,6 +99,8 @@ class Preparer:
     async def prepare(self, call: Call) -> PreparedModel:
         if "files" in call.options:
             raise TypeError("the task's files are those of model=, so files= cannot be given")
+        if call.options.get("success_codes"):
+            raise TypeError("success_codes= would pass off a model's failure as a result")
         # Look for the program first, because a download may take minutes.
         module, can_plan = await self.find_program(call.program)
         most = await self._max_blob_bytes()

@@ -13,9 +13,9 @@ from ..base.errors import warn
 from ..base.tables import Row
 from . import claims
 from .checks.basics import Json, described, require, step, summary
-from .checks.methods import NEXT_SEGMENT
 from .checks.check import EXPECTED, Claims, ReceiptCheck, check_receipt
 from .checks.evidence import LOG, Witnesses, read_keys
+from .checks.methods import NEXT_SEGMENT
 
 # Verifier keys, one per line, or a file with them, or a list of either.
 Keys: TypeAlias = str | os.PathLike[str] | Iterable[str | os.PathLike[str]]

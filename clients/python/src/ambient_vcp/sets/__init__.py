@@ -224,15 +224,16 @@ class AsyncSets:
         set. Maps the id of each stage to the id to follow, which for a set is the same."""
         return await retry_stages(self._api, f"/sets/{id}")
 
-    async def table(self, /, id: str) -> Rows:
+    async def table(self, /, id: str, *, exit_codes: bool = False) -> Rows:
         """Waits for a set, and returns a row for each task, as `pandas.DataFrame` accepts them: the
         index, the parameters as text, the status, the failure, the output and, if that is a JSON
-        object, its members. A model's batch has a row for each item."""
+        object, its members. A model's batch has a row for each item. With `exit_codes`, each row
+        also has the program's `exit_code`."""
         info = await self.wait(id)
         items = [item async for item in items_of_set(self._api, info.id)]
         warn_of_items((f"item {item.index}", item.details) for item in items)
         warn_of_discarded(item.task for item in items)
-        return result_rows([item.as_task() for item in items])
+        return result_rows([item.as_task() for item in items], exit_codes)
 
     async def delete(self, /, id: str) -> None:
         """Deletes an ended set with its tasks. Their input files occupy space until

@@ -14,7 +14,7 @@ from ..tasks.answers import TaskInfo
 FIXED = ("index", "status", "failure", "output")
 
 
-def result_rows(tasks: Sequence[TaskInfo]) -> list[dict[str, Any]]:
+def result_rows(tasks: Sequence[TaskInfo], exit_codes: bool = False) -> list[dict[str, Any]]:
     """Returns a row for each task. All rows have the same keys, in the order of `vcp --csv`."""
     outputs = [_output_of(task) for task in tasks]
     members = [_members_of(output) for output in outputs]
@@ -25,9 +25,10 @@ def result_rows(tasks: Sequence[TaskInfo]) -> list[dict[str, Any]]:
                 warn(f"the output of task {index} is not one JSON object, so it has no columns")
                 break
     given = [task.data.get("parameters", {}) for task in tasks]
-    parameter_keys = _keys((name for each in given for name in each), FIXED, "parameter.")
+    fixed = (*FIXED, "exit_code") if exit_codes else FIXED
+    parameter_keys = _keys((name for each in given for name in each), fixed, "parameter.")
     names = (name for found in members for name in found or ())
-    member_keys = _keys(names, (*FIXED, *parameter_keys.values()), "output.")
+    member_keys = _keys(names, (*fixed, *parameter_keys.values()), "output.")
     return [
         {
             "index": task.data["set_index"],
@@ -35,6 +36,7 @@ def result_rows(tasks: Sequence[TaskInfo]) -> list[dict[str, Any]]:
             "status": task.status,
             "failure": task.reason,
             "output": output,
+            **({"exit_code": _exit_code_of(task)} if exit_codes else {}),
             **{key: (found or {}).get(name) for name, key in member_keys.items()},
         }
         for task, parameters, output, found in zip(tasks, given, outputs, members, strict=True)
@@ -58,6 +60,11 @@ def _keys(names: Iterable[str], taken: Sequence[str], prefix: str) -> dict[str, 
             keys[name] = prefix + keys[name]
         used.add(keys[name])
     return keys
+
+
+def _exit_code_of(task: TaskInfo) -> int | None:
+    code: int = (task.data.get("result") or {}).get("exit_code", 0)
+    return code if task.status == "completed" or (task.reason == "exit_code" and code) else None
 
 
 def _output_of(task: TaskInfo) -> str | bytes | None:

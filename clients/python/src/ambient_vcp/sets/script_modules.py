@@ -18,7 +18,7 @@ MAX_SKIPPED_LINES = 100
 
 
 def modules_beside(
-    script: Path, replacement: Callable[[PurePosixPath], Input]
+    script: Path, replacement: Callable[[PurePosixPath], Input], running_clock: bool
 ) -> list[PurePosixPath]:
     """Returns the files that a script imports, directly or not, relative to its folder.
     `replacement` returns the content that the user sends under such a path, or None."""
@@ -31,7 +31,13 @@ def modules_beside(
     found = [PurePosixPath(script.name)]
     for importer in found:  # The list grows meanwhile.
         trees = [_parsed(read_input(version), importer) for version in versions_of(importer)]
-        if trees and (reading := next(_clock_readings(trees[0]), None)):
+        reading = next(_clock_readings(trees[0]), None) if trees else None
+        if reading and running_clock:
+            warn_of_difference(
+                f"{importer} uses {reading}; the running clock counts gas instead of real time, "
+                "and all tasks have the same process id"
+            )
+        elif reading:
             warn_of_difference(
                 f"{importer} uses {reading}, but all tasks have the same simulated clock and "
                 "process id. Seeds from them give identical replicates, timings are wrong, and "

@@ -50,6 +50,7 @@ class Sweep:
         self._shared_by_path = {_path_of(file): file for file in self.shared}
         self._args = list(args)
         self._input = read_input(input) if hasattr(input, "read") else input
+        self._running_clock = bool(options.get("running_clock"))
         self._env: Mapping[str, str] = options.get("env") or {}
         is_name = isinstance(program, str) and NAME.fullmatch(program) is not None
         self._sends_script = is_name and not os.path.isfile(program)
@@ -140,7 +141,7 @@ class Sweep:
             return file[1] if isinstance(file, tuple) else None
 
         if (self._is_python or source.suffix == ".py") and source not in self._modules:
-            self._modules[source] = modules_beside(source, replacement)
+            self._modules[source] = modules_beside(source, replacement, self._running_clock)
         modules = [(str(folder / it), source.parent / it) for it in self._modules.get(source, ())]
         files += [it for it in (script, *modules) if it[0] not in sent and it[0] not in given]
 

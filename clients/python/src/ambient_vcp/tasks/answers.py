@@ -221,6 +221,11 @@ class Answer(Row):
         return json.loads(self.bytes)
 
     @property
+    def exit_code(self) -> int:
+        """The program's exit code, which tells the task's `success_codes` apart."""
+        return int(self.task.data["result"]["exit_code"])
+
+    @property
     def log(self) -> str:
         """The program's standard error."""
         return self.task.log

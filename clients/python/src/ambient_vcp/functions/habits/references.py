@@ -109,10 +109,12 @@ class Habits:
             return True
         return (self.catches or "suppress" in self.names) and any(map(LOUD.fullmatch, self.names))
 
-    def warnings(self, name: str, env: Collection[str], has_packages: bool) -> Iterator[str]:
+    def warnings(
+        self, name: str, env: Collection[str], has_packages: bool, running_clock: bool
+    ) -> Iterator[str]:
         """`name` is the function's, and `env` has the variables that its calls get."""
         if self.constants:
-            yield from self._warnings_of_constants(name, has_packages)
+            yield from self._warnings_of_constants(name, has_packages, running_clock)
         if self.variables and self.refers_to(ENVIRONMENT):
             yield from lost_variables(name, self.variables.difference(env))
         names_a_zone = not self.names.isdisjoint(("UTC", "ZoneInfo", "timezone", "utc"))
@@ -121,7 +123,9 @@ class Habits:
         if "sys.maxsize" in self.references:
             yield f"{name} uses sys.maxsize, which is 2**31 - 1 on nodes; write the number instead"
 
-    def _warnings_of_constants(self, name: str, has_packages: bool) -> Iterator[str]:
+    def _warnings_of_constants(
+        self, name: str, has_packages: bool, running_clock: bool
+    ) -> Iterator[str]:
         # A class travels with all its methods. A package or getattr could call any of them.
         calls_any = has_packages or not self.names.isdisjoint(("getattr", "methodcaller"))
         used = sorted(
@@ -129,7 +133,7 @@ class Habits:
             for reference, method in self.constants
             if calls_any or method in self.names or method[:2] in ("", "__") or method == name
         )
-        if clock := next(filter(CLOCK.fullmatch, used), None):
+        if not running_clock and (clock := next(filter(CLOCK.fullmatch, used), None)):
             yield (
                 f"{name} reads the clock with {clock.partition('(')[0]}, but on a node every call "
                 "starts at the same time, and the clock advances by only a microsecond for each "
