@@ -156,6 +156,20 @@ def test_a_long_task_needs_checkpoints_and_shows_its_saved_work(page, client, wa
     ok(client.post(f"tasks/{client.items('tasks')[0]['task_id']}/cancel"))
 
 
+def test_a_solver_completes_with_its_exit_code_and_a_running_clock(page, wat) -> None:
+    page.open("submit")
+    page.fill("Files", wat(modules.solver()))
+    page.sees("Environment")
+    page.find("//summary", "the limits").click()
+    page.fill("Successful exit codes", "20, 10")
+    page.field("A running clock").click()
+    page.click("Run it")
+    for text in ["Exit code\n10", "0, 10, 20", "Running clock\nyes"]:
+        page.sees(text)
+    page.click("Verify it in this browser")
+    page.sees("Weakest link: unchecked")
+
+
 def test_a_long_log_shows_the_end_that_is_saved(page, client):
     task = stretches.submit(client, stretches.program(10**6, logged=40_000), 1)
     stretches.reached(client, task, 2)
