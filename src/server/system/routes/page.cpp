@@ -24,11 +24,11 @@ constexpr std::string_view kPolicy =
     "require-trusted-types-for 'script'; trusted-types 'none'";
 
 /// The page at / also runs one inline script, which adds a missing final slash to its address.
-constexpr std::string_view kFrontPagePolicy =
-    "default-src 'none'; script-src 'self' 'sha256-Y0XQXim+tYaQcAlmS1dYZNrXaA35dbh2JJjuetb29NM='; "
-    "style-src 'self'; img-src 'self'; connect-src 'self'; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-    "require-trusted-types-for 'script'; trusted-types 'none'";
+std::string front_page_policy() {
+  constexpr std::size_t kEndOfScripts = kPolicy.find(';', kPolicy.find("script-src"));
+  return std::string(kPolicy).insert(kEndOfScripts,
+                                     " 'sha256-Y0XQXim+tYaQcAlmS1dYZNrXaA35dbh2JJjuetb29NM='");
+}
 
 /// The page at /join also starts workers and passes compiled modules between them. The bucket's
 /// origin is appended to the last directive.
@@ -109,7 +109,7 @@ std::vector<http::Route> page_routes(std::string_view bucket_origin) {
   routes.push_back(redirect_route("/web/index.html", "../"));
   routes.push_back(redirect_route("/web/docs.html", "../docs"));
   http::Route& front = routes.emplace_back(
-      file_route("/", find_file(web_files(), "/web/index.html"), kFrontPagePolicy));
+      file_route("/", find_file(web_files(), "/web/index.html"), front_page_policy()));
   front.for_browsers = true;
   add_tab_routes(routes, bucket_origin);
   return routes;
