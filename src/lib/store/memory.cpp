@@ -9,7 +9,8 @@ namespace vcp::store {
 Result<> MemoryBackend::commit(const Batch& batch) {
   const MutexLock lock(mutex_);
   if (failure_) return std::unexpected(*failure_);
-  batch.for_each([&tables = tables_](const Batch::Write& write) {
+  auto& tables = tables_;  // Clang cannot see that the lambda runs under the lock.
+  batch.for_each([&tables](const Batch::Write& write) {
     Records& records = tables.at(std::to_underlying(write.table));
     if (write.erase) {
       records.erase(std::string(write.key));
