@@ -164,6 +164,10 @@ impl<'a> Recording<'a> {
     }
 
     fn next_of_track(&mut self) -> Result<Option<Packet>> {
+        // The resampler asks again after the end, and the reader would seek far beyond the file.
+        if self.ends_abruptly {
+            return Ok(None);
+        }
         loop {
             self.packets_left =
                 self.packets_left.checked_sub(1).context("the audio's index is damaged")?;

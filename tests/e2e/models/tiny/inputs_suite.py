@@ -94,6 +94,14 @@ def test_no_mutation_of_a_recording_ends_the_task(hear: Hear, kind: str) -> None
     assert intact.json()["seconds"] > 0 and any("error" in it.header for it in outcomes)
 
 
+@pytest.mark.parametrize(("table", "first_entry"), [(b"stco", 12), (b"stsz", 16)])
+def test_an_index_beyond_the_file_is_an_error(hear: Hear, table: bytes, first_entry: int) -> None:
+    file = bytearray(encoded("ipod/aac"))
+    file[file.rindex(table) + first_entry] = 0xF0
+    [outcome] = hear(bytes(file))
+    assert "audio" in outcome.header["error"]
+
+
 def test_silence_is_reported_with_its_times(hear: Hear) -> None:
     zeros = np.zeros(3 * 16000, "<i2")
     recordings = [SAMPLES, zeros, np.concatenate([SAMPLES, zeros, SAMPLES])]
