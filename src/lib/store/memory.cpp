@@ -9,9 +9,8 @@ namespace vcp::store {
 Result<> MemoryBackend::commit(const Batch& batch) {
   const MutexLock lock(mutex_);
   if (failure_) return std::unexpected(*failure_);
-  auto& tables = tables_;  // Clang cannot see that the lambda runs under the lock.
-  batch.for_each([&tables](const Batch::Write& write) {
-    Records& records = tables.at(std::to_underlying(write.table));
+  batch.for_each([tables = tables_.data()](const Batch::Write& write) {
+    Records& records = tables[std::to_underlying(write.table)];
     if (write.erase) {
       records.erase(std::string(write.key));
     } else {
