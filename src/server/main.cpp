@@ -16,6 +16,7 @@
 #include "daemon/local_node.hpp"
 #include "daemon/migrate.hpp"
 #include "daemon/new_log.hpp"
+#include "daemon/settings/addresses.hpp"
 #include "daemon/settings/options.hpp"
 #include "daemon/standby.hpp"
 #include "daemon/supervisor.hpp"

@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "addresses.hpp"
 #include "daemon/content/mesh_bucket.hpp"
 #include "daemon/json_log.hpp"
 #include "daemon/lifecycle.hpp"

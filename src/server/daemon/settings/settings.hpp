@@ -3,10 +3,7 @@
 
 #include <cstdint>
 #include <string>
-#include <utility>
 #include <vector>
-
-#include "vcp/base/result.hpp"
 
 namespace CLI {
 class App;
@@ -113,12 +110,5 @@ void declare(CLI::App& app, Settings& settings);
 [[nodiscard]] inline bool is_shared(const Settings& settings) {
   return settings.store != "rocksdb";
 }
-
-/// Parses HOST:PORT, where HOST is localhost or an IP address, which may be in brackets.
-[[nodiscard]] Result<std::pair<std::string, std::uint16_t>> parse_listen(const std::string& listen);
-
-/// Describes the wrong settings with which a mesh can still be served. Earlier releases ran with
-/// them, so a start only warns of them, and --check-config refuses them.
-[[nodiscard]] std::vector<std::string> tolerated_mistakes(const Settings& settings);
 
 }  // namespace vcp::daemon
