@@ -9,10 +9,10 @@
 
 {{- define "vcp.scheme" }}{{ ternary "https" "http" .Values.coordinator.autoTls }}{{ end }}
 
-{{/* Takes the root and a component. */}}
+{{/* Takes the root and a component. The instance tells two meshes of one parent chart apart. */}}
 {{- define "vcp.labels" -}}
 app.kubernetes.io/name: ambient-vcp
-app.kubernetes.io/instance: {{ (index . 0).Release.Name | quote }}
+app.kubernetes.io/instance: {{ include "vcp.name" (index . 0) | quote }}
 app.kubernetes.io/component: {{ index . 1 }}
 {{- end }}
 
