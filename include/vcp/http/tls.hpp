@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -17,6 +18,8 @@ class TlsContext;
 struct TlsPem {
   std::string chain;
   std::string key;
+  /// Other chains of the same key, for clients that ask for these lower-case names (SNI).
+  std::map<std::string, std::string> chains_by_name = {};
 };
 
 /// A certificate chain and its key, as last loaded successfully. It can outlive a server and be

@@ -287,6 +287,8 @@ def test_a_name_below_another_is_warned_of(
     [
         (["--auto-tls", "--tls-key", "key.pem"], "either this, or tls_certificate"),
         (["--tls-names", "example.org"], "only works with auto_tls"),
+        (["--tls-separate-names", "example.org"], "only works with auto_tls"),
+        (["--auto-tls", "--tls-separate-names", "203.0.113.7"], "not a DNS name"),
         (["--auto-tls", "--tls-names", "https://example.org"], "neither a DNS name nor"),
         (["--auto-tls", "--tls-names", "192.168.1.300"], "neither a DNS name nor"),
         (["--replace-authority", "sha256:abc"], "64 hexadecimal digits"),

@@ -139,7 +139,9 @@ def test_two_coordinators_on_postgresql(release, database):
     assert stop(leader) == 0
     eventually(lambda: release.passes(second, "readinessProbe"), "the standby leads", 60, 0.2)
     assert runs_a_task(release, second)
-    release.check_certificate(second, authority)
+    release.check_certificate(second, authority, "vcp")
+    release.check_certificate(second, release.execute(second, "cat", "/var/lib/vcpd/authority.pem"),
+                              "vcp-coordinator-1.vcp-pods")
 
 
 def test_content_in_a_bucket(release, minio):
@@ -209,6 +211,8 @@ def test_as_a_subchart_with_extra_volumes_and_annotations(release: Release, tmp_
         "enabled": True, "fullnameOverride": "mesh", "nodes": extras,
         "coordinator": {**extras, "serviceAnnotations": {"c": "d"}}}}, parent)
     assert release.get("service", "mesh")["metadata"]["annotations"]["c"] == "d"
+    selector = release.get("service", "mesh")["spec"]["selector"]
+    assert selector["app.kubernetes.io/instance"] == "mesh"  # The parent may have a second mesh.
     for pod in release.pods("coordinator", 1) + release.pods("node", 2):
         assert pod["metadata"]["annotations"]["a"] == "b"
         assert pod["spec"]["containers"][0]["volumeMounts"][-1]["mountPath"] == "/more"

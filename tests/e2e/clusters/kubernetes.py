@@ -140,11 +140,11 @@ class Release:
         with link.getresponse() as answer:
             return answer.status, answer.read()
 
-    def check_certificate(self, pod: dict[str, object], authority: str) -> None:
-        """Connects under the Service's name, and trusts only that authority."""
+    def check_certificate(self, pod: dict[str, object], authority: str, host: str) -> None:
+        """Connects under a name in the namespace, and trusts only that authority."""
         context = ssl.create_default_context(cadata=authority)
         with socket.create_connection((self._network(pod)[0], 8080), timeout=10) as link:
-            context.wrap_socket(link, server_hostname=f"vcp.{self.namespace}.svc").close()
+            context.wrap_socket(link, server_hostname=f"{host}.{self.namespace}.svc").close()
 
     def _network(self, pod):
         name = pod["metadata"]["name"]

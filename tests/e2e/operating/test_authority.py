@@ -4,6 +4,8 @@
 import io
 import shutil
 import signal
+import socket
+import ssl
 import tarfile
 from collections.abc import Callable
 from pathlib import Path
@@ -94,6 +96,34 @@ def test_other_names_need_a_new_certificate(daemon: Daemon) -> None:
         daemon.args = ["--auto-tls", *names]
         chains.append(served_chain(daemon.restart())[0])
     assert len(set(chains)) == 3
+
+
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
+def test_a_separate_name_keeps_copies_of_the_authority_valid(
+    daemon: Daemon, version: ssl.TLSVersion
+) -> None:
+    def certificate(name: str, authority: str) -> bytes | None:
+        context = ssl.create_default_context(cadata=authority)
+        context.maximum_version = version
+        with (
+            socket.create_connection(("127.0.0.1", daemon.port), timeout=10) as link,
+            context.wrap_socket(link, server_hostname=name) as secure,
+        ):
+            return secure.getpeercert(binary_form=True)
+
+    daemon.args = ["--auto-tls", "--tls-names", "mesh.test", "one.test"]
+    copy = daemon.restart().ca_file.read_text()
+    daemon.args += ["two.test", "--tls-separate-names", "one.test", "Two.test"]
+    fresh = daemon.restart().ca_file.read_text()
+    assert all(certificate(name, copy) for name in ("mesh.test", "ONE.test", "127.0.0.1"))
+    with pytest.raises(ssl.SSLCertVerificationError, match="subtree"):
+        certificate("two.test", copy)
+    before = certificate("two.test", fresh)
+    daemon.restart()
+    assert certificate("two.test", fresh) == before
+    change(daemon, "--replace-authority", fingerprint_of(daemon))
+    rotated = daemon.restart().ca_file.read_text()
+    assert certificate("one.test", copy) == certificate("one.test", rotated)
 
 
 def test_a_missing_key_stops_the_server_until_it_is_back(daemon: Daemon, tmp_path: Path) -> None:

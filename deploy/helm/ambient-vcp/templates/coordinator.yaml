@@ -14,9 +14,11 @@
 {{- $_ := set $own (ternary "auto_tls" "behind_proxy" $values.autoTls) "true" }}
 {{- if $values.autoTls }}
 {{- $names := concat (list (printf "%s.%s.svc" $name .Release.Namespace)) $values.tlsNames }}
-{{- /* A new name invalidates every copy of authority.pem, so further pods add none. Nodes need no
-       name, because they check the fingerprint in their token. */}}
-{{- $_ := set $own "tls_names" (append $names (first (splitList " " (include "vcp.podHosts" .)))) }}
+{{- $pods := splitList " " (include "vcp.podHosts" .) }}
+{{- /* Separate names keep copies of authority.pem valid when a pod is added. They are in tls_names
+       too, for an image of 0.4.0, which ignores that setting. */}}
+{{- $_ := set $own "tls_names" (concat $names $pods) }}
+{{- $_ := set $own "tls_separate_names" (rest $pods) }}
 {{- end }}
 {{- if not $values.settings.url }}
 {{- $_ := set $own "url" (printf "%s://$(POD_NAME).%s-pods.%s.svc:8080" $scheme $name .Release.Namespace) }}

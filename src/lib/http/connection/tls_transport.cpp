@@ -7,6 +7,7 @@
 #include <boost/asio/strand.hpp>
 
 #include "transport.hpp"
+#include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/http/tls.hpp"
@@ -17,6 +18,7 @@ class TlsContext {
  public:
   TlsContext() : context(asio::ssl::context::tls_server) {}
   asio::ssl::context context;
+  std::map<std::string, std::shared_ptr<TlsContext>> by_name;
 };
 
 namespace {
@@ -130,6 +132,16 @@ Result<std::shared_ptr<TlsContext>> load_tls(const TlsPem& pem, const TlsFiles& 
   return loaded;
 }
 
+/// Switches a handshake to the certificate for the name that the client asks for, if there is one.
+int select_certificate(SSL* connection, void* context) {
+  const char* const name = ::SSL_get_servername(connection, TLSEXT_NAMETYPE_host_name);
+  if (name == nullptr) return 1;
+  const auto& by_name = static_cast<const TlsContext*>(context)->by_name;
+  const auto found = by_name.find(lower_case(name));
+  if (found == by_name.end()) return 1;
+  return ::SSL_set_SSL_CTX(connection, found->second->context.native_handle()) != nullptr ? 1 : 0;
+}
+
 }  // namespace
 
 Certificate::Certificate(TlsFiles names, std::function<Result<TlsPem>()> source)
@@ -151,6 +163,11 @@ Result<> Certificate::reload() {
   const MutexLock reloading(reloading_);
   VCP_TRY_ASSIGN(const TlsPem pem, source_());
   VCP_TRY_ASSIGN(std::shared_ptr<TlsContext> loaded, load_tls(pem, names_));
+  for (const auto& [name, chain] : pem.chains_by_name) {
+    const TlsPem other{.chain = chain, .key = pem.key};
+    VCP_TRY_ASSIGN(loaded->by_name[name], load_tls(other, names_));
+  }
+  ::SSL_CTX_set_cert_cb(loaded->context.native_handle(), select_certificate, loaded.get());
   const MutexLock lock(mutex_);
   context_ = std::move(loaded);
   return {};

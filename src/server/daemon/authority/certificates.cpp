@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <ctime>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -21,8 +20,9 @@ namespace {
 
 using X509Certificate = Owned<X509, X509_free>;
 
-/// The server's certificate comes first and the authority's last. During a rotation, the current
-/// key's certificate from the retiring key, and that key's own, are between them.
+/// The server's certificate comes first, then one for each separate name, and the authority's
+/// last. During a rotation, the current key's certificate from the retiring key, and that key's
+/// own, come before the last.
 using X509Certificates = std::vector<X509Certificate>;
 
 /// The authority's dates do not depend on the clock, which may be wrong. RFC 5280, section 4.1.2.5,
@@ -42,9 +42,12 @@ struct CertificateFields {
   std::vector<std::pair<int, std::string>> extensions;  ///< in the syntax of x509v3_config(5)
 };
 
-std::string alternative_names(const ServerNames& names) {
+/// Leaves out the separate names other than `asked`.
+std::string alternative_names(const ServerNames& names, std::string_view asked) {
   std::string text;
-  for (const std::string& host : names.hosts) text += ",DNS:" + host;
+  for (const std::string& host : names.hosts) {
+    if (host == asked || !names.separate.contains(host)) text += ",DNS:" + host;
+  }
   for (const std::string& address : names.addresses) text += ",IP:" + address;
   return text.substr(1);
 }
@@ -72,14 +75,15 @@ CertificateFields authority_fields(const TlsKey& key, const ServerNames& names) 
                          {NID_name_constraints, name_constraints(names)}}};
 }
 
-CertificateFields server_fields(const TlsKey& key, const ServerNames& names, Time now) {
+CertificateFields server_fields(const TlsKey& key, const ServerNames& names, Time now,
+                                std::string_view asked = {}) {
   return {.key = key,
           .name = std::string(client::kCoordinatorName),
           .valid_from = now - kCertificateBackdating,
           .valid_until = now + kCertificateLifetime,
           .extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
                          {NID_key_usage, "critical,digitalSignature"},
-                         {NID_subject_alt_name, alternative_names(names)}}};
+                         {NID_subject_alt_name, alternative_names(names, asked)}}};
 }
 
 bool set_date(ASN1_TIME* date, Time time) {
@@ -140,6 +144,11 @@ Result<X509Certificates> sign_certificates(const AuthorityKeys& authority, Serve
   VCP_TRY_ASSIGN(auto server, sign_certificate(server_fields(key, names, now), signer, root.get()));
   X509Certificates all;
   all.push_back(std::move(server));
+  for (const std::string& host : names.separate) {
+    VCP_TRY_ASSIGN(auto own,
+                   sign_certificate(server_fields(key, names, now, host), signer, root.get()));
+    all.push_back(std::move(own));
+  }
   if (authority.keys.size() > 1) {
     const TlsKey& retiring = authority.keys.front();
     VCP_TRY_ASSIGN(auto old_root,
@@ -153,19 +162,26 @@ Result<X509Certificates> sign_certificates(const AuthorityKeys& authority, Serve
   return all;
 }
 
-Result<IssuedCertificates> in_pem(const TlsKey& key, const X509Certificates& all, Time issued_at) {
-  std::string others;
-  for (const X509Certificate& certificate : std::span(all).first(all.size() - 1)) {
-    VCP_TRY_ASSIGN(const std::string pem, pem_of(certificate));
-    others += pem;
+Result<IssuedCertificates> in_pem(const TlsKey& key, const ServerNames& names,
+                                  const X509Certificates& all, Time issued_at) {
+  std::string text = key.pem;
+  std::vector<std::string> pems;
+  for (const X509Certificate& certificate : all) {
+    VCP_TRY_ASSIGN(std::string pem, pem_of(certificate));
+    text += pem;
+    pems.push_back(std::move(pem));
   }
-  VCP_TRY_ASSIGN(const std::string root, pem_of(all.back()));
-  const bool is_rotating = all.size() > 2;
-  return IssuedCertificates{
-      .server = {.chain = is_rotating ? others : others + root, .key = key.pem},
-      .authority = root,
-      .text = key.pem + others + root,
-      .issued_at = issued_at};
+  const std::size_t servers = 1 + names.separate.size();
+  const bool is_rotating = pems.size() > servers + 1;
+  const std::string issuers = is_rotating ? pems[servers] + pems[servers + 1] : pems.back();
+  http::TlsPem server{.chain = pems.front() + issuers, .key = key.pem};
+  for (std::size_t at = 1; const std::string& host : names.separate) {
+    server.chains_by_name[host] = pems[at++] + issuers;
+  }
+  return IssuedCertificates{.server = std::move(server),
+                            .authority = pems.back(),
+                            .text = std::move(text),
+                            .issued_at = issued_at};
 }
 
 /// Returns the certificates in `text`, up to the first that is damaged.
@@ -215,7 +231,7 @@ Result<IssuedCertificates> issue_certificates(const AuthorityKeys& authority,
                                               const ServerNames& names, Time now) {
   VCP_TRY_ASSIGN(const TlsKey key, TlsKey::generate());
   VCP_TRY_ASSIGN(const auto all, sign_certificates(authority, names, key, now));
-  return in_pem(key, all, now);
+  return in_pem(key, names, all, now);
 }
 
 Result<IssuedCertificates> read_certificates(std::string_view text, const AuthorityKeys& authority,
@@ -232,7 +248,7 @@ Result<IssuedCertificates> read_certificates(std::string_view text, const Author
   if (!std::ranges::equal(kept, fresh, fits)) {
     return fail(Code::conflict, "it does not fit the present names and authorities");
   }
-  return in_pem(key, kept, issued_at);
+  return in_pem(key, names, kept, issued_at);
 }
 
 }  // namespace vcp::daemon

@@ -58,6 +58,12 @@ bool ServerNames::add(std::string_view name) {
   return true;
 }
 
+bool ServerNames::add_separate(std::string_view name) {
+  if (!is_dns_name(name)) return false;
+  separate.insert(lower_case(name));
+  return add(name);
+}
+
 std::optional<std::string> ServerNames::find_below(const std::string& host) const {
   const std::string suffix = '.' + host;
   for (const std::string& other : hosts) {

@@ -12,11 +12,17 @@ namespace vcp::daemon {
 struct ServerNames {
   std::set<std::string> hosts = {};  ///< DNS names in lower case
   std::set<std::string> addresses = {};
+  /// Those of `hosts` that each get a certificate of their own. A client rejects a certificate with
+  /// any name that its copy of the authority's certificate does not permit.
+  std::set<std::string> separate = {};
 
   friend bool operator==(const ServerNames&, const ServerNames&) = default;
 
   /// Adds a DNS name or an IP address. Returns false, and adds nothing, if it is neither.
   bool add(std::string_view name);
+
+  /// Adds a separate DNS name. Returns false, and adds nothing, if it is no DNS name.
+  bool add_separate(std::string_view name);
 
   /// Returns one of the hosts that is in the domain `host`, such as a.example.org for example.org.
   [[nodiscard]] std::optional<std::string> find_below(const std::string& host) const;

@@ -106,6 +106,9 @@ Result<> check_auto_tls(const Settings& settings) {
   if (!settings.auto_tls && !settings.tls_names.empty()) {
     return fail(Code::invalid, "tls_names: only works with auto_tls");
   }
+  if (!settings.auto_tls && !settings.tls_separate_names.empty()) {
+    return fail(Code::invalid, "tls_separate_names: only works with auto_tls");
+  }
   const bool replaces = !settings.replace_authority.empty();
   const bool retires = !settings.retire_authority.empty();
   const bool has_other_command = (replaces && retires) || settings.new_log ||
@@ -283,6 +286,7 @@ AutoTlsOptions auto_tls_options(const Settings& settings) {
   AutoTlsOptions options{
       .data_dir = settings.data_dir, .names = {}, .adds_host_name = !is_shared(settings)};
   for (const std::string& name : settings.tls_names) options.names.add(name);
+  for (const std::string& name : settings.tls_separate_names) options.names.add_separate(name);
   if (const auto urls = client::parse_urls(settings.url); urls && options.adds_host_name) {
     for (const client::Url& url : *urls) options.names.add(url.host);
   }

@@ -74,6 +74,13 @@ void declare(CLI::App& app, Settings& s) {
         return ServerNames().add(name) ? std::string()
                                        : "'" + name + "' is neither a DNS name nor an IP address";
       });
+  option("--tls-separate-names", s.tls_separate_names,
+         "DNS names that auto_tls shows only to clients that ask for them, so that adding one "
+         "keeps copies of authority.pem valid for all other names")
+      ->check([](const std::string& name) {
+        return ServerNames().add_separate(name) ? std::string()
+                                                : "'" + name + "' is not a DNS name";
+      });
   option("--replace-authority", s.replace_authority,
          "add a key that succeeds the authority with this fingerprint, print the new fingerprint, "
          "then exit; the key is used from the next start",

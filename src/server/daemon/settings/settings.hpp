@@ -29,6 +29,7 @@ struct Settings {
   std::string listen = "127.0.0.1:8080";
   bool auto_tls = false;
   std::vector<std::string> tls_names;
+  std::vector<std::string> tls_separate_names;
   std::string replace_authority;
   std::string retire_authority;
   std::string tls_certificate;
