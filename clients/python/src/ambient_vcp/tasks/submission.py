@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import os
 from base64 import b64encode
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Union
 
@@ -109,6 +109,10 @@ def _members(options: Mapping[str, Any]) -> dict[str, Any]:
         members["verification"] = VERIFY[mode]
     if type(members.get("salt")) is int:
         members["salt"] = str(members["salt"])
+    if (codes := members.get("success_codes")) is not None:
+        if isinstance(codes, (str, bytes)) or not isinstance(codes, Collection):
+            raise TypeError(f"success_codes is a list of numbers such as [10, 20], not {codes!r}")
+        members["success_codes"] = list(codes)
     for name in ("argv", "args"):
         if isinstance(members.get(name), (str, bytes)):
             raise TypeError(f"{name} is a list of arguments, not a string; put it into a list")
