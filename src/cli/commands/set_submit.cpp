@@ -5,6 +5,7 @@
 
 #include "base/csv/csv.hpp"
 #include "base/csv/csv_values.hpp"
+#include "base/files/file_kinds.hpp"
 #include "base/files/files.hpp"
 #include "base/files/output_file.hpp"
 #include "base/output/warning.hpp"
@@ -128,8 +129,16 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
 }
 
 Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
-  SweepPaths paths(app, arguments.file);
-  auto parameters = read_settings_file(app, arguments.file, "parameters");
+  const bool is_module = is_module_file(arguments.file);
+  SweepPaths paths(app, is_module ? std::string() : arguments.file);
+  Result<FreeTable> parameters;
+  if (!is_module) {
+    parameters = read_settings_file(app, arguments.file, "parameters");
+  } else if (arguments.pattern.module.empty()) {
+    arguments.pattern.module = arguments.file;
+  } else {
+    return usage_error(arguments.file + " is a program, so --program cannot name another");
+  }
   if (!parameters) return usage_error(parameters.error().message);
   if (arguments.pattern.module.empty()) return usage_error(arguments.file + ": program is missing");
   if (!arguments.packages.empty() && !starts_python_program(arguments.pattern.argv)) {
@@ -158,12 +167,14 @@ void add_set_submit(const Group& sets) {
                });
   // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
   add_path(*verb, "sweep", arguments->file,
-           "TOML file that describes the sweep; it can also set any of these options")
+           "TOML file that describes the sweep and can set any of these options, or just the "
+           "program as a binary WebAssembly file")
       ->required();
   begin_options(*verb, "Program and input");
   add_path(*verb, "--program", arguments->pattern.module,
            "WebAssembly file, binary or text, or a module's name or id");
-  add_repeated(*verb, "--argv", arguments->pattern.argv, "the program's arguments")
+  add_repeated(*verb, "--argv", arguments->pattern.argv,
+               "one argument for the program; can be repeated")
       ->option_text("ARG")
       ->check(check_utf8);
   begin_options(*verb, "Sweep");

@@ -79,9 +79,10 @@ bool is_result_table(const std::string& path) {
   std::ifstream(path, std::ios::binary)
       .read(start.data(), static_cast<std::streamsize>(start.size()));
   const std::string_view heading = std::string_view(start).substr(0, start.find('\n'));
-  return heading.starts_with("index,") &&
-         (heading.ends_with(",status,failure,output") ||
-          heading.contains(",status,failure,output,") || heading.ends_with(",status,failure,file"));
+  return heading.starts_with("index,") && (heading.ends_with(",status,failure,output") ||
+                                           heading.contains(",status,failure,output,") ||
+                                           heading.ends_with(",status,failure,file") ||
+                                           heading.ends_with(",status,failure,file,exit_code"));
 }
 
 bool is_verification_mode(std::string_view value) {

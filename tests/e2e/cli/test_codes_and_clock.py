@@ -107,6 +107,42 @@ def test_tables_show_the_code_on_request(
     assert mesh.sets.table(made.id, exit_codes=True) == [{**usual, "exit_code": 20}]
 
 
+def test_a_sweep_can_name_its_module_instead_of_a_file(vcp: Any, tmp_path: Path) -> None:
+    for folder in ("build", "formulas"):
+        (tmp_path / folder).mkdir()
+    (tmp_path / "build/solver").write_bytes(modules.binary())
+    (tmp_path / "formulas/rows.csv").write_text("n\n1\n2\n")
+    command = ["sets", "submit", "build/solver", "--parameters-file=formulas/rows.csv"]
+    run = vcp(*command, "--function=add", "--args=[{n},5]", cwd=tmp_path)
+    assert (run.returncode, run.stdout.split()) == (0, [b"[6]", b"[7]"]), run
+    run = vcp(*command, "--program=other", cwd=tmp_path)
+    assert run.returncode == 2 and b"--program cannot name another" in run.stderr, run
+
+
+def test_an_index_with_codes_is_recognised_as_a_result(vcp: Any, wat: Wat, tmp_path: Path) -> None:
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data/a").write_text("a")
+    (tmp_path / "sweep.toml").write_text(f'program = "{wat(exiting(0))}"\nfile = ["data"]\n')
+    for _ in range(2):
+        run = vcp("sets", "submit", "sweep.toml", "--out=data/out", "--exit-codes", cwd=tmp_path)
+        assert run.returncode == 0, run
+
+
+def test_python_takes_any_collection_of_codes(mesh: ambient_vcp.Mesh) -> None:
+    program = exiting(10).encode()
+    for codes in ({10, 20}, range(256)):
+        answer = mesh.run(program, success_codes=codes)
+        assert answer.exit_code == 10
+        assert "success_codes" not in answer.receipt.check().not_compared
+    for wrong in (10, "10,20", b"10", iter([10])):
+        with pytest.raises(TypeError, match="a list of numbers"):
+            mesh.run(program, success_codes=wrong)
+
+
+def test_a_native_program_is_referred_to_vcp_build(vcp: Any) -> None:
+    assert b"with vcp-build in a clean source tree" in vcp("run", "/bin/true").stderr
+
+
 # --- The clock
 
 

@@ -146,6 +146,12 @@ bool is_regular_argument(const std::string& path) {
   return path != "-" && fs::is_regular_file(path, ignored);
 }
 
+bool is_module_file(const std::string& path) {
+  if (!is_regular_argument(path)) return false;
+  const auto file = MappedFile::open(path);
+  return file && file->bytes().starts_with(kind_info(FileKind::wasm).magic);
+}
+
 std::string_view trim_whitespace(std::string_view text) {
   constexpr std::string_view kBlanks = " \t\r\n";
   text = text.substr(0, text.find_last_not_of(kBlanks) + 1);

@@ -36,6 +36,9 @@ enum class FileKind : std::uint8_t {
 /// Returns whether the argument names a regular file, rather than "-", a pipe or a device.
 [[nodiscard]] bool is_regular_argument(const std::string& path);
 
+/// Returns whether the argument names a regular file with binary WebAssembly.
+[[nodiscard]] bool is_module_file(const std::string& path);
+
 /// Returns the text without leading and trailing white space.
 [[nodiscard]] std::string_view trim_whitespace(std::string_view text);
 

@@ -16,7 +16,8 @@ struct Format {
 
 constexpr std::string_view kCompressed = "the file is compressed: unpack it first";
 constexpr std::string_view kNative =
-    "this is a native executable, not WebAssembly: compile the program for wasm32-wasip1";
+    "this is a native executable, not WebAssembly: compile the program for wasm32-wasip1, or "
+    "build C and C++ with vcp-build in a clean source tree";
 constexpr std::string_view kScript =
     "this is a script, not WebAssembly: submit its interpreter, compiled for wasm32-wasip1, with "
     "the script as a file, as in `vcp submit python fit.py`";
