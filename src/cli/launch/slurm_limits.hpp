@@ -10,9 +10,9 @@
 
 namespace vcp::cli {
 
-/// What a job would be allowed. Anything that is unlimited or unknown has no value.
+/// The limits that a job would have. Anything that is unlimited or unknown has no value.
 struct JobLimits {
-  std::string partition = {};  ///< Of several, the one that allows the most time.
+  std::string partition = {};  ///< the one that allows the most time, if there are several
   std::optional<std::chrono::seconds> time = {};
   std::optional<std::uint64_t> memory_mb = {};
 };

@@ -467,6 +467,19 @@ def test_an_object_that_cannot_be_read_stops_nothing_else(
     assert serves_blob(restored.start(), other)
 
 
+def test_a_backup_fails_if_no_content_may_be_read(mesh: Mesh, relay: Relay) -> None:
+    daemon = mesh.start()
+    upload(daemon)
+    upload(daemon)
+    for copy in mesh.cached():
+        copy.unlink()
+    relay.answer_some(b"/content/", s3_error(403, "AccessDenied"))
+    done = mesh.programs.run("vcp", "--server", daemon.url, "--token-file", daemon.token_file(),
+                             "backup", "-")
+    assert done.returncode != 0
+    assert "bucket for content cannot be used" in daemon.log()
+
+
 def test_keys_that_may_read_nothing_are_no_loss_to_accept(mesh: Mesh, relay: Relay) -> None:
     daemon = mesh.start()
     upload(daemon)

@@ -284,7 +284,7 @@ Result<Csv> read_csv(std::string_view bytes, CsvCells kind, std::optional<char> 
       while (cells.back().empty()) cells.pop_back();
       csv.has_row_names = cells.front().empty();
       if (csv.has_row_names) cells.front() = kRowName;
-      if (!has_texts) VCP_TRY(check_names(cells, rows.line()));  // Of texts, one column is used.
+      if (!has_texts) VCP_TRY(check_names(cells, rows.line()));  // Texts use only one column.
       csv.names = std::move(cells);
       continue;
     }

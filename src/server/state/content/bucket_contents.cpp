@@ -18,12 +18,33 @@ std::unexpected<Error> bucket_problem(const std::string& cause, Code code = Code
   return fail(code, "the bucket for content cannot be used: " + cause);
 }
 
-/// Returns whether a failed read says nothing about the rest of the bucket. An object can have
-/// rights or an encryption key of its own, so a refusal is compared with a read of the mesh's mark.
-bool concerns_one_object(const Error& error, Bucket& bucket, const std::string& mesh) {
+/// Reads no more than the first part of the object.
+bool is_readable(Bucket& bucket, const std::string& key) {
+  bool has_begun = false;
+  const Result<> read = bucket.get(key, [&has_begun](std::string_view) -> Result<> {
+    has_begun = true;
+    return fail(Code::invalid, "the rest is not needed");
+  });
+  return read || has_begun;
+}
+
+/// Returns whether a failed read of `key` says nothing about the rest of the bucket. An object can
+/// have rights or an encryption key of its own, so a refusal is compared with reads of other
+/// content. Otherwise, a mistaken policy would lead to backups without any content.
+bool concerns_one_object(const Error& error, const std::string& key, Bucket& bucket,
+                         const std::string& mesh) {
   if (error.code != Code::forbidden) return error.code == Code::corrupt;
-  return bucket.get(BucketClaim::mark_of(mesh), [](std::string_view) { return Result<>(); })
-      .has_value();
+  constexpr std::size_t kSamples = 20;
+  std::vector<std::string> others;
+  const Result<> listed =
+      bucket.list(ContentObject::keys_of(mesh), [&](const Bucket::Object& object) -> Result<> {
+        if (others.size() == kSamples) return fail(Code::invalid, "the rest is not needed");
+        if (object.key != key) others.push_back(object.key);
+        return {};
+      });
+  if (listed && others.empty()) others.push_back(BucketClaim::mark_of(mesh));
+  return std::ranges::any_of(others,
+                             [&](const std::string& other) { return is_readable(bucket, other); });
 }
 
 }  // namespace
@@ -101,7 +122,7 @@ Result<> BucketContents::get(const Digest& digest, const Sink& sink) {
     spdlog::error("{} has lost the object {}", name(), object->key(mesh_));
     return got;
   }
-  if (concerns_one_object(got.error(), bucket_, mesh_)) {
+  if (concerns_one_object(got.error(), object->key(mesh_), bucket_, mesh_)) {
     return fail(Code::corrupt, got.error().message);
   }
   note_check(got);
