@@ -167,7 +167,8 @@ void add_set_submit(const Group& sets) {
                });
   // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
   add_path(*verb, "sweep", arguments->file,
-           "TOML file that describes the sweep and can set any of these options, or just the "
+           "TOML file with any of these options, such as argv = [\"{rate}\"], and then "
+           "[parameters] with a list for each placeholder, such as rate = [1, 2]; or just the "
            "program as a binary WebAssembly file")
       ->required();
   begin_options(*verb, "Program and input");

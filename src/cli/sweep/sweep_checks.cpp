@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cmath>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -90,6 +91,13 @@ bool is_verification_mode(std::string_view value) {
   return std::ranges::find(kModes, value) != kModes.end();
 }
 
+/// Matches numbers such as 1e+05, which is how R writes 100000, and how TOML's 100000.0 arrives.
+bool is_count_with_exponent(const std::string& text) {
+  if (!text.contains("e+") || !is_plain_number(text)) return false;
+  const double number = std::strtod(text.c_str(), nullptr);
+  return number >= 1e5 && number < 1e15 && number == std::trunc(number);
+}
+
 }  // namespace
 
 Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
@@ -173,10 +181,18 @@ RoundingCheck::RoundingCheck(const Submission& pattern, const Parameters& parame
     const Placeholders found = find_placeholders(text, parameters);
     for (const auto& [name, placeholder] : found.formatted)
       by_placeholder_[placeholder].name = name;
+    for (const std::string& name : found.names) {
+      if (text.contains("{" + name + "}")) unformatted_.insert(name);
+    }
   }
 }
 
 void RoundingCheck::add(const Parameters& parameters, std::uint32_t index) {
+  for (const auto& [name, value] : parameters) {
+    if (!is_count_with_exponent(value) || unformatted_.erase(name) == 0) continue;
+    print_warning(name + " is passed on as " + value +
+                  "; if the program expects an integer, write {" + name + ":d}");
+  }
   for (auto& [placeholder, format] : by_placeholder_) {
     if (format.warned) continue;
     const Result<std::string> value = fill_in("{" + format.name + "}", parameters, index);

@@ -41,7 +41,8 @@ void warn_about_odd_numbers(const std::string& name, const std::vector<std::stri
 /// Does the same for the tables of a target, whose folder must exist.
 [[nodiscard]] Result<> check_target(const SetTarget& target, const std::set<std::string>& inputs);
 
-/// Warns, once per placeholder, if its format rounds different values to the same text.
+/// Warns, once per placeholder, if its format rounds different values to the same text, or if it
+/// has no format and passes on a whole number with an exponent.
 class RoundingCheck {
  public:
   RoundingCheck(const Submission& pattern, const Parameters& parameters);
@@ -56,6 +57,7 @@ class RoundingCheck {
   };
 
   std::map<std::string, Format> by_placeholder_;
+  std::set<std::string> unformatted_;  ///< the names that appear without a format
 };
 
 /// Looks for tasks that are given the same data and the same random numbers.

@@ -85,8 +85,10 @@ def test_requests_get_the_results_of_the_plain_commands(models, mesh, downloaded
 def test_arrays_go_in_and_out(models, mesh, tmp_path):
     own = write(tmp_path, {"own.onnx": relu_graph(), "x.jsonl": '{"x": [[-1, 0, 2]]}'}) / "own.onnx"
     x = np.arange(-3, 3, dtype=np.float32).reshape(3, 2).T
-    for outputs in mesh.models.run_many([x, {"x": x}], model=own):
+    for outputs in mesh.models.run_many([x, x.astype(">f4"), {"x": x}], model=own):
         assert outputs["y"].dtype == np.float32 and (outputs["y"] == np.maximum(x, 0)).all()
+    with pytest.warns(ambient_vcp.MeshWarning, match="mask"):
+        mesh.models.run(np.ma.masked_equal(x, 2), model=own)
     assert json.loads(models("run", tmp_path / "x.jsonl", "--model", own)[0]) == {"y": [[0, 0, 2]]}
 
 

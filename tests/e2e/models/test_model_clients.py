@@ -128,6 +128,7 @@ def test_a_given_memory_limit_replaces_the_estimate(vcp, mesh, model):
 @pytest.mark.parametrize(("memory", "folder", "code", "message"), [
     ([], "model=model", 0, "was not compared"), ([], "model", 0, "was not compared"),
     (["--memory-mb", 100], "model", 1, "ran with --memory-mb 100"),
+    (["--seed", 0], "model", 1, "add --seed 0"),
     (["--gas", 10**9], "model", 1, "ran with --gas"), ([], ".", 1, "ran with --memory-mb 326")])
 def test_an_exact_check_allows_the_memory_of_a_named_model(vcp, mesh, server, tmp_path, memory,
                                                            folder, code, message):

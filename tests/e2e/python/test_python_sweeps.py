@@ -51,9 +51,10 @@ def test_a_sweep_sends_its_script_and_the_files_of_each_task(
     assert len(mesh.sets.list()) == 1
 
 
-def test_a_missing_value_gets_a_warning(mesh: Mesh) -> None:
+@pytest.mark.parametrize("missing", [float("nan"), None])
+def test_a_missing_value_gets_a_warning(mesh: Mesh, missing: object) -> None:
     with pytest.warns(ambient_vcp.MeshWarning, match="alpha is missing in task 1"):
-        mesh.sets.sweep(ECHO, "{alpha}", parameters={"alpha": [1, float("nan")]})
+        mesh.sets.sweep(ECHO, "{alpha}", parameters={"alpha": [1, missing]})
 
 
 def test_a_set_reads_the_states_of_a_set_in_segments(mesh: Mesh) -> None:

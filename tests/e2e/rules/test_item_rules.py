@@ -45,6 +45,9 @@ TABLES = [
     ("csv", b"text\n\xe9\x80\n", {"encoding": "Latin-1"}, [4], ""),
     ("csv", b"text\n\x81\n", WINDOWS, REFUSED, "is not windows-1252"),
     ("csv", "\ufefftext\né\n", WINDOWS, [2], ""),
+    ("csv", "text\né\n", WINDOWS, [4], "looks like UTF-8"),
+    ("csv", "text\ne\n", WINDOWS, [1], ""),
+    ("csv", "text\né\n", {"encoding": "utf-8-sig"}, [2], ""),
     ("tsv", "text\nHello, world\nx\n", {}, [12, 1], ""),
     ("tsv", 'id\ttext\n1\t"Best" ever\n2\t"a\n3\t5"\n', TEXT, [11, 2, 2], "kept as text"),
     ("tsv", 'id\ttext\n1\t"a\n2\t5"\n3\tb\n', TEXT, [5, 1], "line 2: quotes join several lines"),
@@ -156,5 +159,6 @@ def test_a_bad_item_of_a_list_keeps_its_place(mesh: Mesh, model: Path, bad: obje
                                               error: type[Exception]) -> None:
     found = mesh.models.embed(["a", bad, "trap", "abc"], model=model, return_exceptions=True)
     assert isinstance(found[1], error) and found[2].reason == "trap" and found[3].vector[0] == 3
+    assert ("is missing" in str(found[1])) == (error is TypeError)
     with pytest.raises(error, match="item 1"):
         mesh.models.embed(["a", bad], model=model)

@@ -16,6 +16,7 @@
 
 #include "base/output/warning.hpp"
 #include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 
@@ -82,7 +83,8 @@ Result<std::string> read_table_file(const std::string& path, std::size_t max_byt
   constexpr std::u32string_view kWindows = U"€ ‚ƒ„…†‡ˆ‰Š‹Œ Ž  ‘’“”•–—˜™š›œ žŸ";
   std::string name = lower_case(encoding);
   std::erase_if(name, [](char c) { return c == '-' || c == '_'; });
-  if (name.empty() || name == "utf8" || name == "utf16") return read_json_file(path, max_bytes);
+  if (name.empty() || name == "utf8" || name == "utf8sig" || name == "utf16")
+    return read_json_file(path, max_bytes);
   const bool is_windows = name == "windows1252" || name == "cp1252";
   if (!is_windows && name != "latin1" && name != "iso88591") {
     return fail(Code::invalid,
@@ -99,6 +101,9 @@ Result<std::string> read_table_file(const std::string& path, std::size_t max_byt
       if (character == U' ') return fail(Code::invalid, path + " is not " + encoding);
     }
     boost::locale::utf::utf_traits<char>::encode(character, std::back_inserter(text));
+  }
+  if (text != bytes && is_utf8(bytes)) {
+    print_warning(path + " looks like UTF-8, which " + encoding + " garbles; leave out --encoding");
   }
   return text;
 }

@@ -161,6 +161,9 @@ Result<Exit> explain_failed_check(Error error, const ExpectationArguments& given
   if (failed_in(error, "success_codes") && given.success_codes.empty()) {
     error.message += "\nvcp: add --success-codes only if you submitted the task with these codes";
   }
+  if (failed_in(error, "seed") && !given.seed && text_at(receipt, "seed") == "0") {
+    error.message += "\nvcp: add --seed 0 if you submitted that, or if `vcp models` chose it";
+  }
   if (failed_in(error, "output_files") && given.out) {
     error.message += "\nvcp: " + describe_folder_difference(*given.out, receipt);
   }

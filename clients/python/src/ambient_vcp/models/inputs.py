@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from ..base.errors import warn
-from ..tasks.arguments import names_a_file
+from ..tasks.arguments import is_missing, names_a_file
 from ..tasks.files import LocalPath
 from ..tasks.result_folder import kept_name
 from ..tasks.submission import Input, read_input
@@ -91,8 +91,9 @@ def convert(items: list[Item], change: Callable[[Item], Any], keeps_errors: bool
             if not item.error and item.source is None and keeps_errors:
                 raise TypeError("it is None")
             item.source = None if item.error else change(item)
-        except TypeError as error:  # pandas has NaN, NA or None for an empty cell.
-            item.error = TypeError(f"{item.label(index)}: {error}")
+        except TypeError as error:
+            cause = f"its value is missing ({item.source})" if is_missing(item.source) else error
+            item.error = TypeError(f"{item.label(index)}: {cause}")
         except (OSError, ValueError) as error:
             item.error = error
         if item.error and not keeps_errors:

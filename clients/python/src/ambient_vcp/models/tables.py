@@ -8,6 +8,7 @@ import io
 import json
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +27,7 @@ def json_lines(path: LocalPath, encoding: str | None = None) -> Iterator[tuple[i
     data = Path(path).read_bytes()
     if not data.strip():
         raise ValueError(f"{path}: it has no lines")
-    if (encoding := _encoding_of(data, encoding)) != "utf-8-sig":
+    if (encoding := _encoding_of(path, data, encoding)) != "utf-8-sig":
         data = data.decode(encoding).encode()
 
     def members(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
@@ -49,7 +50,7 @@ def column_cells(path: Path, column: str | None, encoding: str | None) -> Iterat
     """Yields the line on which each row begins, and its cell or a ValueError."""
     data = path.read_bytes()
     try:
-        text = data.decode(_encoding_of(data, encoding))
+        text = data.decode(_encoding_of(path, data, encoding))
         rows = _rows_of_tsv(text, path) if path.suffix.lower() == ".tsv" else _rows(text)
     except UnicodeError:
         raise ValueError(f"{path} is not {encoding or 'UTF-8'}; {ENCODING_ADVICE}") from None
@@ -81,10 +82,15 @@ def _index_of(column: str | None, names: list[str], path: Path) -> int:
     return names.index(column)
 
 
-def _encoding_of(data: bytes, given: str | None) -> str:
+def _encoding_of(path: LocalPath, data: bytes, given: str | None) -> str:
     """A byte-order mark overrides the given encoding. UTF-16 without one shows by a zero byte."""
     evident = json.detect_encoding(data)
-    return (given or "utf-8-sig") if evident == "utf-8" else evident
+    if evident != "utf-8":
+        return evident
+    with suppress(UnicodeError):
+        if given and not data.isascii() and data.decode() != data.decode(given):
+            warn(f"{path} looks like UTF-8, which {given} garbles; leave out encoding=")
+    return given or "utf-8-sig"
 
 
 def _rows(text: str, separator: str = "", has_quoting: bool = True) -> dict[int, list[str]]:

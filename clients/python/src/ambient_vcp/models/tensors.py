@@ -28,17 +28,23 @@ def encode_arrays(given: Any) -> Any:
         return given
     import numpy  # noqa: PLC0415
 
+    def as_array(value: Any) -> Any:
+        if isinstance(value, numpy.ma.MaskedArray) and value.mask.any():
+            warn("the model gets the values beneath an array's mask; use array.filled(numpy.nan)")
+        array = numpy.asarray(value, order="C")
+        return array.astype(array.dtype.newbyteorder("<"), copy=False)
+
     if not isinstance(given, Mapping):
         file = io.BytesIO()
-        numpy.save(file, numpy.asarray(given, order="C"), allow_pickle=False)
+        numpy.save(file, as_array(given), allow_pickle=False)
         return file.getvalue()
     header, data = {}, bytearray()
     for name, value in given.items():
-        array = numpy.asarray(value)
+        array = as_array(value)
         if (dtype := TYPES.get(array.dtype.str[1:])) is None:
             raise ValueError(f"the input {name} has the type {array.dtype}, but must hold numbers")
         start = len(data)
-        data += array.astype(array.dtype.newbyteorder("<"), copy=False).tobytes()
+        data += array.tobytes()
         header[name] = {"dtype": dtype, "shape": array.shape, "data_offsets": [start, len(data)]}
     text = json.dumps(header).encode()
     text += b" " * (-len(text) % 8)

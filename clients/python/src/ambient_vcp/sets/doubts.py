@@ -8,6 +8,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
+from ..tasks.arguments import is_missing
 from .parameters import NUMBER, PLACEHOLDER, formatted
 
 Rows = Sequence[Mapping[str, Any]]
@@ -46,10 +47,13 @@ def _about_placeholder(found: re.Match[str], values: list[Any]) -> str | None:
     value_by_result: dict[str, str] = {}
     for index, value in enumerate(values):
         text = str(value)
-        if text in ("nan", "<NA>", "NaT") and not isinstance(value, str):
+        if is_missing(value):
             return f"{name} is missing in task {index}, and is passed on as {text}"
         if _has_typographic_minus(text):
             return f"{name}: {_about_minus(text)}"
+        if not form and _is_count_with_exponent(text):
+            advice = f"if the program expects an integer, write {{{name}:d}}"
+            return f"{name} is passed on as {text}; {advice}"
         if not form or not NUMBER.fullmatch(text):
             continue
         result = formatted(value, form)
@@ -87,6 +91,12 @@ def about_fixed_options(options: Mapping[str, Any], names: Collection[str]) -> I
     for option, value in options.items():
         if found := _placeholders(str(value), names):
             yield f"{option}: {found[0][0]} is not replaced: this option is the same for all tasks"
+
+
+def _is_count_with_exponent(text: str) -> bool:
+    """Matches numbers such as 1e+05, which is how R writes 100000."""
+    number = float(text) if "e+" in text and NUMBER.fullmatch(text) else 0.0
+    return 1e5 <= number < 1e15 and number.is_integer()
 
 
 def _has_typographic_minus(text: str) -> bool:

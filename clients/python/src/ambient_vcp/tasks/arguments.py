@@ -101,6 +101,11 @@ def word(argument: Any) -> str:
     return str(argument)
 
 
+def is_missing(value: object) -> bool:
+    """Returns whether a value is one of those that pandas has for an empty cell."""
+    return not isinstance(value, TEXTS) and str(value) in ("None", "nan", "<NA>", "NaT")
+
+
 def names_a_file(text: object) -> bool:
     """Returns whether text passed as content is probably meant as a file name."""
     return isinstance(text, str) and len(text) < 4096 and os.path.isfile(text)
