@@ -20,7 +20,8 @@ adapt_stdio() {
   edit 's/^int vfprintf/int __vfprintf_long/; /printf_core\(0, /,+2s/return -1/return -2/
     s/else return 0;/else continue;/
     s/p = MAX\(p, 2\*sizeof\(void\*\)\);/if (!arg.p) { a = "(nil)"; z = a + (p = 5); break; }/' src/stdio/vfprintf.c
-  edit "s/case SIZE_ll:/case SIZE_L: &/; s/case 'L':/case 'q': &/" src/stdio/vfscanf.c
+  edit "s/case SIZE_ll:/case SIZE_L: &/; s/case 'L':/case 'q': &/
+    s/shcnt\(f\) != width/!shcnt(f)/" src/stdio/vfscanf.c
   edit 's/ __floatscan\(/ __floatscan_long(/' src/internal/floatscan.c
   # glibc's scanf reads "1e" as 1.
   edit '/e10 == LLONG_MIN/,+6{/shlim|return 0/d}' src/internal/floatscan.c
@@ -38,6 +39,30 @@ adapt_positions() {
     src/stdio/__towrite.c
   edit 's/f = __fdopen/if (flags \& O_APPEND \&\& flags \& O_WRONLY) __syscall(SYS_lseek, fd, 0, SEEK_END); &/' \
     src/stdio/fopen.c
+}
+
+# glibc returns the bit of the class, and programs add or store that.
+adapt_character_classes() {
+  local pair name
+  cp "$musl/include/ctype.h" .
+  for pair in cntrl:1 punct:2 alnum:3 upper:8 lower:9 alpha:10 digit:11 xdigit:12 space:13 print:14 graph:15; do
+    name=is${pair%:*}
+    copy "ctype/$name.c"
+    edit "0,/return/s/return (.*);/return (\1) << ${pair#*:};/" "src/ctype/$name.c"
+    sed -i -E "s/^(#define $name\(a\)) (.*)/\1 (\2 << ${pair#*:})/" ctype.h
+  done
+}
+
+adapt_times() {
+  copy time/{strftime.c,strptime.c,gmtime_r.c,__tz.c,time_impl.h}
+  edit "s/case 'H':/case 'k': def_pad = '_'; &/; s/case 'I':/case 'l': def_pad = '_'; &/
+    s/case 'p':/case 'P': fmt = tm->tm_hour < 12 ? \"am\" : \"pm\"; goto string; &/
+    s/fmt = __tm_to_tzname\(tm\)/fmt = tm->__tm_zone ?: __utc/
+    s/if \(!t\) break;/if (!t) TRAP(\"strftime does not support %\", f);/" src/time/strftime.c
+  edit 's/default:/& TRAP("strptime does not support %", f - 1);/' src/time/strptime.c
+  edit 's/__utc/"GMT"/' src/time/gmtime_r.c
+  edit 's/if \(!map\) s = __utc;/if (!map \&\& getenv("TZ") \&\& !strstr(s, "UTC")) TRAP("there is no file for the time zone ", s); &/' \
+    src/time/__tz.c
 }
 
 adapt_messages() {
@@ -66,9 +91,14 @@ build_additions() {
   mkdir -p src
   adapt_stdio
   adapt_positions
+  adapt_character_classes
+  adapt_times
   adapt_messages
+  copy regex/{regcomp.c,tre.h}
+  edit 's/^regcomp\(/__musl_&/' src/regex/regcomp.c
   adapt_mathematics "${flags[@]}"
-  compile objects "${flags[@]}" -include errno.h -- src/*/*.c "$musl/src/setjmp/wasm32/rt.c"
+  compile objects "${flags[@]}" -include errno.h -include "$toolchain/linux/trap.h" -- \
+    src/*/*.c "$musl/src/setjmp/wasm32/rt.c"
 
   flags+=(-std=gnu2x -D_GNU_SOURCE -iquote . -iquote "$sources/wasi-libc/dlmalloc/src" -isystem "$builtin_headers")
   sed -nE 's/^#define SYS_(\w+).*/[SYS_\1] = "\1",/p' "$musl/include/bits/syscall.h" >system_call_names.inc

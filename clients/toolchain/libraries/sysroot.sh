@@ -23,7 +23,7 @@ archive_libraries() {
   # ../glibc and ../linux define these.
   llvm-ar-22 dD lib/libc.a prng-{rand,rand_r,random}.o stdlib-qsort{,_nr}.o misc-getopt{,_long}.o \
     stdio-{vsprintf,popen}.o string-mem{cpy,move,set,cmp}.o process-{system,fork,posix_spawn}.o \
-    ldso-dlopen.o unistd-alarm.o math-{log10,log10f,sqrt,sqrtf,floor,rint}.o
+    stdlib-ato{i,l,ll}.o ldso-dlopen.o unistd-alarm.o math-{log10,log10f,sqrt,sqrtf,floor,rint}.o
   llvm-ar-22 qcD lib/libstdc++.a "$cxx"/objects/{,*/}*.o
   llvm-ar-22 qcD lib/libz.a "$zlib"/objects/*.o
   for name in m dl rt pthread util atomic gomp gcc stdc++fs; do llvm-ar-22 qcD "lib/lib$name.a"; done
@@ -35,6 +35,7 @@ build_sysroot() {
   cp -r "$musl/include" include
   cp -r "$cxx/include" include/c++
   cp -r "$toolchain/include" include/additions
+  cp "$additions/ctype.h" include
   cp "$zlib"/{zlib,zconf}.h include
   cp "$zlib/zlib.pc" lib/pkgconfig
   cp "${lowering[@]}" python

@@ -187,8 +187,8 @@ static void keep(const void* node, VISIT visit, int depth) {
   Path kept = {"/out"};
   strcat(kept.text, path.text);
   make_parents(kept);
-  const long error = rename_path(path, kept);
-  if (error != 0) TRAP("cannot keep ", path.text, ": ", strerror(-error));
+  const long error = check_exists(kept) == 0 ? -EEXIST : rename_path(path, kept);
+  if (error != 0) TRAP("cannot keep ", path.text, " as ", kept.text, ": ", strerror(-error));
 }
 
 static void keep_written_files(void) {

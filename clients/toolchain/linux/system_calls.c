@@ -62,6 +62,7 @@ static long process_call(long number, long a, long b, long c, long d) {
     case SYS_umask:           return 022;
     case SYS_prlimit64:       return use_limit(b, P(c), P(d));
     case SYS_getrandom:       return from_wasi(wasi_random_get(a, b)) ?: b;
+    case SYS_brk:             return __builtin_wasm_memory_size(0) << 16;  // musl only asks.
     case SYS_wait4:           return -ECHILD;
 
     case SYS_rt_sigaction:    return set_action(a, P(b), P(c));

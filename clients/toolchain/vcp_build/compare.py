@@ -78,6 +78,8 @@ def copy_inputs(paths: list[Path], folder: Path) -> None:
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         if path.is_dir():
             shutil.copytree(path, folder / path, dirs_exist_ok=True)
+            if not any(path.iterdir()):
+                (folder / path / ".keep").touch()  # Only files reach the sandbox.
         else:
             shutil.copyfile(path, folder / path)
 
@@ -123,6 +125,13 @@ def run_both(options: argparse.Namespace, native: Path, scratch: Path) -> tuple[
         None,
         out / "work",
     )
+    for one in out.rglob("*"):
+        path = one.relative_to(out)
+        if one.is_file() and path.parts[0] not in ("work", ".vcp-results"):
+            raise BuildError(
+                f"the program left {path.name} outside its working directory, where it "
+                "cannot be compared; give it a relative path"
+            )
     variables = dict(one.split("=", 1) for one in options.env)
     return run(["task", *options.arguments], native, variables, folder), boxed
 
@@ -177,7 +186,8 @@ def main(words: list[str]) -> int:
         differences["standard error"] = in_log
     for what, text in differences.items():
         print(f"{what}: {text or (f'same ({native.code})' if what == 'exit code' else 'same')}")
-    if differences["exit code"] or (native.code != 0 and not native.output and not native.files):
+    did_nothing = native.code != 0 and not native.output and not native.files
+    if boxed.log and (differences["exit code"] or did_nothing):
         sys.stdout.write(
             f"The sandbox's log ends with:\n{boxed.log[-1000:].decode(errors='replace')}"
         )

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The compiler that build systems call as cc, gcc, c++ or g++. It takes GCC's options."""
 
+import os
 import re
 import shlex
 import subprocess
@@ -36,16 +37,11 @@ IGNORED = re.compile(
          |(I|L|isystem)/usr(/local)?/(include|lib|lib64)(/\w+-linux-gnu)?/?)""",
     re.VERBOSE,
 )
-FAST_MATH = "arithmetic follows IEEE 754, as in a native build without that option"
-IGNORED_ALOUD = {
-    "-ffast-math": FAST_MATH,
-    "-Ofast": FAST_MATH,
-    "-funsafe-math-optimizations": FAST_MATH,
-    "-march=native": "results are those of a native build without that option",
-    "-mfma": "results are those of a native build without that option",
-    "-m32": "long and pointers have 64 bits",
-    "-fopenmp": "the program runs as if it were built without OpenMP",
-}
+# These can change results, so the user hears about them.
+IGNORED_ALOUD = re.compile(
+    r"-(Ofast|ffast-math|funsafe-math-optimizations|fopenmp.*"
+    r"|fsingle-precision-constant|m32|mfma|mfpmath=387|march=(?!x86-64$).*)"
+)
 VECTOR_LEVELS = ["sse", "sse2", "sse3", "ssse3", "sse4.1", "sse4.2", "avx", "avx2"]
 LIKE_GCC = [
     # clang would exploit undefined behaviour in other places than GCC does.
@@ -71,7 +67,6 @@ LIKE_GCC = [
             "reserved-user-defined-literal",
             "missing-template-arg-list-after-template-kw",
             "unknown-warning-option",
-            "ignored-optimization-argument",
         )
     ),
 ]
@@ -92,8 +87,8 @@ def parse(sysroot: Path, arguments: list[str], is_cxx: bool) -> Command:
     for word in words:
         group = [word, next(words, "")] if TAKES_A_VALUE.fullmatch(word) else [word]
         joined, suffix = "".join(group), Path(word).suffix
-        if word in IGNORED_ALOUD:
-            say(f"warning: ignoring {word}: {IGNORED_ALOUD[word]}")
+        if IGNORED_ALOUD.fullmatch(word):
+            say(f"warning: ignoring {word}; results are those of a native build without it")
             command.options += ["-O3"] if word == "-Ofast" else []
         elif IGNORED.fullmatch(word) or IGNORED.fullmatch(joined):
             continue
@@ -155,6 +150,8 @@ def expand(arguments: list[str]) -> list[str]:
 
 
 def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
+    if marker := os.environ.get("VCP_BUILD_MARKER"):
+        Path(marker).touch()
     arguments = expand(arguments)
     command = parse(sysroot, arguments, is_cxx)
     options = [*LIKE_GCC, *vector_macros(arguments), *command.options]

@@ -8,7 +8,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import clang, say
+from . import BuildError, clang, say, signatures
 
 LINKER = "wasm-ld-22"
 LAYOUT = [
@@ -20,15 +20,17 @@ BUILTINS = "/usr/lib/llvm-22/lib/clang/22/lib/wasi/libclang_rt.builtins-wasm64.a
 ONLY_FOR_ELF = re.compile(
     r""",(-(z|R|h|-?rpath(-link)?|-?soname|-version-script|-hash-style|-exclude-libs)[,=][^,]*
          |-R/[^,]*|-B\w[^,]*|-[sE()]|--strip-all|--?export-dynamic|--(no-)?as-needed|--(start|end)-group
-         |--no-undefined|--\w+-new-dtags|--(sort|warn)-common)(?=,|$)""",
+         |--?stats|--no-undefined|--\w+-new-dtags|--(sort|warn)-common)(?=,|$)""",
     re.VERBOSE,
 )
 # The tests compare the other mathematical functions with glibc's, bit for bit.
 INEXACT = re.compile(
     r"""(a?(sin|cos|tan)h?|sincos|atan2|cbrt|erfc?|exp10|expm1|hypot|log1p|[lt]gamma|[jy][01n])[fl]?(_r)?
-        |(exp2?|log(2|10)?|pow)l|c(abs|arg|exp|log|pow|sqrt|a?(sin|cos|tan)h?)[fl]?""",
+        |(exp2?|log(2|10)?|pow)l|c(abs|arg|exp|log|pow|sqrt|a?(sin|cos|tan)h?)[fl]?|__div[sdt]c3""",
     re.VERBOSE,
 )
+READS_TIME = re.compile(r"\t(time|gettimeofday)$", re.M)
+DRAWS_NUMBERS = re.compile(r"\ts?rand(om|48)?$", re.M)
 MULTIPLY_ADDS = rb"\xfd [\x85-\x88] \x02"
 
 
@@ -58,9 +60,8 @@ def link_library(_sysroot: Path, inputs: list[str], output: Path) -> None:
         joined.unlink()
 
 
-def lower(sysroot: Path, module: bytes) -> bytes:
+def lower(module: bytes) -> bytes:
     """Gives the module a 32-bit memory, with the program that does so for numpy."""
-    sys.path.insert(0, str(sysroot / "python"))
     program = vars(importlib.import_module("lower"))
     # numpy has no fused multiply-add, so that program does not know the instruction.
     step = program["STEP"]
@@ -76,24 +77,54 @@ def warn_about_mathematics(sysroot: Path, output: Path, extractions: str) -> Non
         {
             name
             for _, member, name in rows
-            if member.startswith(str(sysroot)) and INEXACT.fullmatch(name)
+            if member.startswith((str(sysroot), BUILTINS)) and INEXACT.fullmatch(name)
         }
     )
     if names:
+        listed = re.sub(r"__div.c3", "complex division", ", ".join(names))
         say(
-            f"warning: {output} uses {', '.join(names)}, whose last bits can differ from glibc's. "
+            f"warning: {output} uses {listed}, whose last bits can differ from glibc's. "
             "Check with `vcp-build compare` whether that changes its results."
         )
 
 
+def warn_about_seeds(output: Path, extractions: str) -> None:
+    if READS_TIME.search(extractions) and DRAWS_NUMBERS.search(extractions):
+        say(
+            f"warning: {output} reads the time and draws random numbers. If it seeds from the "
+            "time, all tasks draw the same numbers unless they have --running-clock."
+        )
+
+
+def link_and_repair(command: list[str], output: Path) -> bytes:
+    """Links again until no function is lost because only stubs refer to it."""
+    exports: set[str] = set()
+    while True:
+        ran = subprocess.run([*command, *sorted(exports)], stderr=subprocess.PIPE, check=False)
+        if not exports or ran.returncode != 0:
+            sys.stderr.buffer.write(ran.stderr)
+        if ran.returncode != 0 and re.search(b"unknown file type|neither Wasm", ran.stderr):
+            raise BuildError("that file was built for this machine; start from a clean source tree")
+        ran.check_returncode()
+        module = output.read_bytes()
+        wanted = {
+            f"--export-if-defined={one.decode()}" for one in signatures.stubs_in(module).values()
+        }
+        if wanted <= exports:
+            return signatures.repair(module) if exports else module
+        exports |= wanted
+
+
 def link_program(sysroot: Path, inputs: list[str], output: Path) -> None:
+    sys.path.insert(0, str(sysroot / "python"))
     libraries = [f"-L{sysroot}/lib", "-lstdc++", "-lc", BUILTINS]
     with tempfile.TemporaryDirectory() as folder:
         wide, reasons = Path(folder, "program"), Path(folder, "reasons")
         outputs = ["-o", str(wide), f"--why-extract={reasons}"]
-        subprocess.run([LINKER, *LAYOUT, *translate(inputs), *libraries, *outputs], check=True)
-        output.write_bytes(lower(sysroot, wide.read_bytes()))
+        command = [LINKER, *LAYOUT, *translate(inputs), *libraries, *outputs]
+        output.write_bytes(lower(link_and_repair(command, wide)))
         if output.is_file():
             output.chmod(wide.stat().st_mode)
         if not output.name.startswith(("conftest", "cmTC_")):
             warn_about_mathematics(sysroot, output, reasons.read_text())
+            warn_about_seeds(output, reasons.read_text())

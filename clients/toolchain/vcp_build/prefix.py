@@ -14,6 +14,7 @@ from pathlib import Path
 from . import HOME, BuildError, clang, linker, sandbox, say
 
 PACKAGES = "clang-22 lld-22 llvm-22 libclang-rt-22-dev-wasm64"
+BUILDS = re.compile(r"(make|cmake|ninja)\b(?!.*(clean|install|test|check))")
 # These would lead the compiler to the machine's own headers and libraries.
 REMOVED_VARIABLES = ("CPATH", "C_INCLUDE_PATH", "CPLUS_INCLUDE_PATH", "LIBRARY_PATH")
 
@@ -119,12 +120,15 @@ def run(command: list[str]) -> int:
         sandbox.find_vcp()
     sysroot = find_sysroot()
     variables = environment(sysroot, install_tools(sysroot))
-    with tempfile.NamedTemporaryFile("r") as failures:
+    with tempfile.TemporaryDirectory() as folder:
+        failures, marker = Path(folder, "failures"), Path(folder, "compiled")
+        failures.touch()
+        variables |= {"VCP_BUILD_FAILURES": str(failures), "VCP_BUILD_MARKER": str(marker)}
         # env finds the command with the new PATH. Open descriptors may belong to an outer make.
-        code = subprocess.call(
-            ["env", f"VCP_BUILD_FAILURES={failures.name}", *command], env=variables, close_fds=False
-        )
-        doubts = failures.read().splitlines() + (guesses_of_autoconf() if configures else [])
+        code = subprocess.call(["env", *command], env=variables, close_fds=False)
+        doubts = failures.read_text().splitlines() + (guesses_of_autoconf() if configures else [])
+        if code == 0 and BUILDS.match(" ".join(command)) and not marker.exists():
+            say("nothing was compiled for the sandbox; if this tree has a native build, clean it")
     if doubts:
         say(
             "\n  ".join(

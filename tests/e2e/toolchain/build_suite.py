@@ -100,10 +100,31 @@ def test_random_nested_calls_run_in_gccs_order(suffix: str) -> None:
     compare()
 
 
+def test_undeclared_functions_are_called() -> None:
+    written("b.c", 'void show(long n) { printf("%ld\\n", n); srand48(n); }')
+    build_both(written("a.c", 'main() { show(5, 6); printf("%d", lrand48()); }'), "b.c")
+    compare()
+
+
+def test_a_kept_file_never_replaces_another() -> None:
+    succeed(VCP_BUILD, "cc", written("a.c", 'main() { creat("a", 0); creat("out/a", 0); }'))
+    ran = run(
+        "vcp", "run", "a.out", "--input=a.c", "--scratch-mb=1", "--out=o", "--env=VCP_KEEP_FILES=1"
+    )
+    assert ran.returncode != 0 and "cannot keep /a as /out/a" in ran.stderr
+
+
+def test_a_native_build_in_the_tree_is_noticed() -> None:
+    written("a.c", "int main() {}")
+    succeed("make", "a.o")
+    assert "nothing was compiled" in run(VCP_BUILD, "make", "a.o").stderr
+    assert "clean source tree" in run(VCP_BUILD, "make", "a").stderr
+
+
 def test_what_may_change_results_is_named() -> None:
-    source = written("a.c", "#include <math.h>\nint main(int n, char** v) { return erf(n); }")
+    source = written("a.c", "#include <math.h>\nmain() { srand(time(0)); return erf(rand()); }")
     warnings = build_both(source, "-ffast-math", "-fopenmp")
-    for expected in "ignoring -ffast-math", "ignoring -fopenmp", "uses erf":
+    for expected in "ignoring -ffast-math", "ignoring -fopenmp", "uses erf", "--running-clock":
         assert expected in warnings
 
 
@@ -149,6 +170,8 @@ def test_compare_finds_each_kind_of_difference() -> None:
             "--stderr", f"--input={written(kind, kind)}", "--", "data", status=1
         )
     compare("--input=o", "--ignore=^time", "--", "data")
+    outside = run(VCP_BUILD, "compare", "native", "module", "--", "../result")
+    assert "left result outside its working directory" in outside.stderr
     assert data.read_text() == "kept"
     assert "a native program first" in run(VCP_BUILD, "compare", "module", "native").stderr
 

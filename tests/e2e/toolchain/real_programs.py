@@ -15,7 +15,8 @@ from pathlib import Path
 
 from harness.tools.packages import CACHE, locked, succeed
 
-TOOLCHAIN = Path(__file__).resolve().parents[3] / "clients/toolchain"
+ROOT = Path(__file__).resolve().parents[3]
+TOOLCHAIN = ROOT / "clients/toolchain"
 VCP_BUILD = TOOLCHAIN / "vcp-build"
 PLACE = CACHE / "real-programs"
 CMAKE = "cmake -B out -DCMAKE_BUILD_TYPE=Release; cmake --build out --target"
@@ -42,7 +43,8 @@ class Program:
 
 NAMED = [
     Program("minimap2", "make sse2only=1", "minimap2", "-t1 -c genome.fa reads.fa"),
-    Program("prodigal", "make", "prodigal", "-q -i genome.fa -f gff"),
+    # GCC would take many minutes to optimise training.c, which is 25 MB of tables.
+    Program("prodigal", "make training.o CFLAGS=-O0; make", "prodigal", "-q -i genome.fa -f gff"),
     Program("fasttree", "cc -O3 -o fasttree fasttree.c -lm", "fasttree", "-nt -gtr family.fa"),
     Program(
         "minisat2",
@@ -83,7 +85,7 @@ FURTHER = [
         "make openmp=no cd-hit-est",
         "cd-hit-est",
         "-i family.fa -c 0.85 -n 6 -o clusters",
-        "Started|CPU time|Command|^ +-|^ +clusters",
+        "Program|Started|CPU time|Command|^ +-|^ +clusters",
     ),
     Program("lz4", "make -C programs lz4", "programs/lz4", "-12 -c words.txt"),
 ]
@@ -92,19 +94,18 @@ FURTHER = [
 def unpack(program: Program, folder: Path) -> None:
     downloads = PLACE / "downloads"
     if not list(downloads.glob(f"{program.package}_*.dsc")):
-        for name in "lists", "archives":
-            (downloads / name / "partial").mkdir(parents=True, exist_ok=True)
-        (downloads / "sources.list").write_text(
-            "deb-src http://deb.debian.org/debian bookworm main\n"
-        )
+        # source_of prepares apt's lists, but keeps neither the archive nor Debian's patches.
+        downloads.mkdir(exist_ok=True)
+        script = '. "$0" && source_of bookworm "$1" "$1" && rm -r "$1"'
+        succeed("bash", "-c", script, ROOT / "scripts/wasi.sh", program.package, cwd=downloads)
+        lists = downloads / "apt/bookworm"
         settings = {
-            "Etc::sourcelist": downloads / "sources.list",
+            "Etc::sourcelist": lists / "sources.list",
             "Etc::sourceparts": "/dev/null",
-            "State::lists": downloads / "lists",
-            "Cache": downloads,
+            "State::lists": lists / "lists",
+            "Cache": lists / "cache",
         }
         apt = ["apt-get", *(f"-oDir::{name}={value}" for name, value in settings.items())]
-        succeed(*apt, "update")
         succeed(*apt, "source", "--download-only", program.package, cwd=downloads)
     [description] = downloads.glob(f"{program.package}_*.dsc")
     patches = [] if program.patched else ["--skip-debianization"]

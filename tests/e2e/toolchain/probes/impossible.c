@@ -2,6 +2,7 @@
 // Does the impossible thing that its argument names, ignores any error, and succeeds.
 #include <fenv.h>
 #include <pthread.h>
+#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +33,10 @@ int main(int count, char** arguments) {
   ON("alarm") alarm(5);
   ON("setrlimit") setrlimit(RLIMIT_CPU, &(struct rlimit){5, 5});
   ON("fesetround") fesetround(FE_UPWARD);
+  ON("regcomp") regcomp(&(regex_t){0}, "(a)\\1", REG_EXTENDED);
+  ON("strftime") strftime((char[9]){0}, 9, "%^a", &(struct tm){0});
+  ON("strptime") strptime("+0100", "%z", &(struct tm){0});
+  ON("time zone") setenv("TZ", "Europe/Berlin", 1), tzset();
   ON("rewind") getchar(), rewind(stdin);
   ON("cannot write /result") fopen("result", "w");
   ON("out of memory") pointer = malloc(1L << 31);

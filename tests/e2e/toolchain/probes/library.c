@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Prints results that differ between C libraries.
 #define _GNU_SOURCE
+#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -107,7 +108,20 @@ static void formats(void) {
     const int count = sscanf(odd[i], "%lf%s", &scanned, strcpy(text, ""));
     printf("%s: %g '%s' %d %g '%s'\n", odd[i], value, end, count, scanned, text);
   }
-  printf("%s", ctime(&(time_t){1L << 32}));
+}
+
+static void texts(void) {
+  char text[100] = "";
+  const time_t moment = 1L << 32;
+  printf("%d %s\n", sscanf("abc", "%63c", text), text);
+  strftime(text, sizeof text, "%c %l %k %P %Z", gmtime(&moment));
+  printf("%s %s", text, ctime(&moment));
+  puts(strerror_r(ENOENT, text, sizeof text));
+  printf("%d %ld\n", atoi("99999999999999999999"), atol("99999999999999999999"));
+  for (int c = -1; c < 256; ++c) {
+    printf("%d %d %d %d %d %d\n", isalpha(c), (isalpha)(c), isdigit(c), isspace(c), ispunct(c),
+           isalnum(c));
+  }
 }
 
 static void memory(void) {
@@ -136,5 +150,6 @@ int main(void) {
   sorting();
   options();
   formats();
+  texts();
   memory();
 }
