@@ -62,10 +62,9 @@ NAMED = [
         "Time used",
     ),
     Program("cliquer", "make cl", "cl", "-q -q graph.txt"),
-    # mawk would choose arc4random, which ignores seeds.
     Program(
         "mawk",
-        "cf_cv_srand_func=srandom/random ./configure; make",
+        "./configure; make",
         "mawk",
         "-f count.awk words.txt",
     ),
@@ -120,7 +119,7 @@ def _build(program: Program, kind: str, prefix: list[str], version: str) -> Path
             shutil.rmtree(folder, ignore_errors=True)
             unpack(program, folder)
             for step in program.steps.split(";"):
-                succeed(*prefix, "env", *shlex.split(step), cwd=folder, timeout=3600)
+                succeed(*prefix, *shlex.split(step), cwd=folder, timeout=3600)
             stamp.write_text(wanted)
     return folder / program.path
 
@@ -191,8 +190,7 @@ def inputs() -> Path:
         | _problems(chance)
         | {
             "words.txt": "".join(" ".join(chance.choices(words, k=10)) + "\n" for _ in range(5000)),
-            "count.awk": "BEGIN { srand(7) }\n"
-            "{ for (j = 0; j < 30; ++j) for (i = 1; i <= NF; ++i) sum[$i] += log(1 + rand()) }\n"
+            "count.awk": "{ for (j = 0; j < 30; ++j) for (i = 1; i <= NF; ++i) sum[$i] += log(j + NR) }\n"
             'END { for (word in sum) printf "%s %.17g\\n", word, sum[word] }\n',
             "pi.bc": "scale = 1000; 4 * a(1)\nquit\n",
         }
