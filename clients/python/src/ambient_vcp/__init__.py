@@ -19,6 +19,7 @@ from .models import (
     TextEntities,
     Transcript,
 )
+from .parallel.pool import Pool
 from .receipts import Receipt
 from .receipts.checks.check import ReceiptCheck
 from .sets import AsyncSets, SetInfo
@@ -49,6 +50,7 @@ __all__ = [
     "MeshWarning",
     "Models",
     "NodeInfo",
+    "Pool",
     "Receipt",
     "ReceiptCheck",
     "ReceiptError",

@@ -11,6 +11,7 @@ import dataclasses
 import functools
 import types
 import typing
+from collections.abc import Callable
 from pathlib import Path, PureWindowsPath
 from typing import Any
 
@@ -26,6 +27,14 @@ class Result:
     """The object that a node gets by following a recipe."""
 
     recipe: Recipe
+
+
+@dataclasses.dataclass(frozen=True)
+class Extended:
+    """A value that travels as usual. `extend` gets the layer once it has the value and its code."""
+
+    value: Any
+    extend: Callable[[Any], None]
 
 
 def has_own_recipe(kind: type) -> bool:

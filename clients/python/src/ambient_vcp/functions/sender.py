@@ -17,7 +17,7 @@ from . import sending_classes, sending_functions, sending_science
 from .habits.references import ENVIRONMENT, GLOBS, dotted_name, is_notable
 from .layer import Layer
 from .origins import Origin, is_ours, top_level
-from .reducing import Result, has_own_recipe, reduced
+from .reducing import Extended, Result, has_own_recipe, reduced
 from .riders import science, watch
 from .riding import is_rider, run_first, send_rider
 from .sent_paths import SentPath
@@ -46,6 +46,10 @@ class Sender(Layer):
             return _float_tree(value)
         if kind in PLAIN or kind is int:
             return super().encode(value)
+        if kind is Extended:
+            tree = self.encode(value.value)
+            self.at_last(lambda: value.extend(self))
+            return tree
         if kind is Result:
             return self.reduce(*value.recipe)
         if kind is SentPath:

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The objects through which a pool returns results later."""
+
+from __future__ import annotations
+
+import multiprocessing
+import threading
+from collections import deque
+from collections.abc import Iterable
+from concurrent.futures import CancelledError
+from typing import Any
+
+from ..blocking.waits import slices
+from .batches import Future
+
+
+class AsyncResult:
+    """The result of `apply_async`, `map_async` or `starmap_async`."""
+
+    def __init__(self, future: Future, is_single: bool = False) -> None:
+        self._future = future
+        self._is_single = is_single
+        self._ready = threading.Event()  # The pool sets it after the callback.
+
+    def ready(self) -> bool:
+        return self._ready.is_set()
+
+    def successful(self) -> bool:
+        if not self.ready():
+            raise ValueError(f"{self!r} not ready")
+        return self._future.exception() is None
+
+    def wait(self, timeout: float | None = None) -> None:
+        any(map(self._ready.wait, slices(timeout)))
+
+    def get(self, timeout: float | None = None) -> Any:
+        """Returns the result, or raises the call's exception or `multiprocessing.TimeoutError`."""
+        self.wait(timeout)
+        if not self.ready():
+            raise multiprocessing.TimeoutError
+        return self._value()
+
+    def _value(self) -> Any:
+        results = _results_of(self._future)
+        return results[0] if self._is_single else results
+
+
+class Results:
+    """The iterator of `imap` or `imap_unordered`. It can continue after a call's exception."""
+
+    def __init__(self, is_ordered: bool) -> None:
+        self._is_ordered = is_ordered
+        self._changed = threading.Condition()
+        self._parts: deque[Future] = deque()
+        self._values: deque[Any] = deque()
+        self._running = 1  # the unfinished parts, and `_fill`
+        self._finished = Future()
+
+    def __iter__(self) -> Results:
+        return self
+
+    def next(self, timeout: float | None = None) -> Any:
+        with self._changed:
+            if not any(self._changed.wait_for(self._is_ready, it) for it in slices(timeout)):
+                raise multiprocessing.TimeoutError
+            if not self._values:
+                if not self._parts:
+                    raise StopIteration
+                self._values += _results_of(self._parts.popleft())
+            return self._values.popleft()
+
+    __next__ = next
+
+    def _is_ready(self) -> bool:
+        return bool(self._values) or (self._parts[0].done() if self._parts else not self._running)
+
+    def _fill(self, parts: Iterable[Future]) -> None:
+        for part in parts:
+            with self._changed:
+                self._running += 1
+                if self._is_ordered:
+                    self._parts.append(part)
+            part.add_done_callback(self._end)
+        self._end(None)
+
+    def _end(self, part: Future | None) -> None:
+        with self._changed:
+            if part is not None and not self._is_ordered:
+                self._parts.append(part)
+            self._running -= 1
+            if not self._running:
+                self._finished.set_result([])
+            self._changed.notify_all()
+
+
+def _results_of(future: Future) -> list[Any]:
+    if isinstance(future.exception(), CancelledError):
+        raise CancelledError("the call was cancelled; read results before the pool's `with` ends")
+    return future.result()

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Shows what batches printed, warned of and observed. All of it comes from untrusted nodes."""
+
+from __future__ import annotations
+
+import re
+import sys
+import warnings
+from typing import Any
+
+from ..base.errors import warn_of_difference
+from ..calls.decoding import expect
+from ..functions.riders import batch
+from ..tasks.answers import TaskInfo
+from .exceptions import recreate_warning
+
+OUR_LINES = re.compile(r"ambient_vcp: .*\n")
+MAX_STATES = 100  # With more checksums, two could be equal by chance.
+MAX_WARNING_CHARACTERS = 4096
+
+
+class Reports:
+    """The reports on the batches of one `Parallel` loop or one pool."""
+
+    def __init__(self) -> None:
+        self._shown: set[object] = set()
+        self._states: set[int] = set()  # those of generators, before a task's first draw
+
+    def show(self, task: TaskInfo, described: list[Any], sent_classes: list[Any]) -> None:
+        """Shows printed text, and each warning that passed a node's filters once."""
+        text = OUR_LINES.sub("", task.shown_log)
+        for each in described[: batch.WARNINGS]:
+            warning = recreate_warning(each, sent_classes, task.id)
+            text = _without_warning(text, each[1][:MAX_WARNING_CHARACTERS])
+            if self._is_new((type(warning), str(warning))):
+                warnings.showwarning(warning, type(warning), f"task {task.id}", 0, line="")
+        if text:
+            escaped = (it if it.isprintable() or it in "\n\t" else ascii(it)[1:-1] for it in text)
+            print("".join(escaped), end="", file=sys.stderr, flush=True)
+
+    def warn(self, name: str, notes: dict[str, Any]) -> None:
+        """Warns of what the rider `worker` observed in the calls of the function `name`."""
+        if notes.get("changed") and self._is_new(("changed", name)):
+            warn_of_difference(
+                f"{name} changed its argument or a variable that it uses, but only the copy on a "
+                "node, since even n_jobs=1 runs there; return the new value, or use "
+                'backend="sequential"'
+            )
+        states = {expect(int, it) for it in expect(list, notes.get("drawn", []))[:MAX_STATES]}
+        if states & self._states and self._is_new(("drawn", name)):
+            warn_of_difference(
+                f"calls of {name} draw the same random numbers, because the initializer runs again "
+                "for each task and sets the same seed; pass each call its own seed, or leave the "
+                "generator unseeded"
+            )
+        if len(self._states) < MAX_STATES:
+            self._states |= states
+
+    def _is_new(self, key: object) -> bool:
+        is_new = key not in self._shown
+        self._shown.add(key)
+        return is_new
+
+
+def _without_warning(log: str, message: str) -> str:
+    """Removes a warning from a log. Only a library's file, whose path is absolute, is quoted."""
+    place = r"^(/)?.{1,300}:\d{1,9}: \w{1,100}: "
+    return re.sub(rf"{place}{re.escape(message)}\n(?(1)(  \S.*\n)?)", "", log, flags=re.MULTILINE)
