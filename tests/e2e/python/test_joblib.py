@@ -5,11 +5,14 @@ import errno
 import importlib
 import json
 import os
+import shutil
 import sys
 import time
 import warnings
+from hashlib import sha256
 from pathlib import Path
 
+import httpx
 import pytest
 
 import ambient_vcp
@@ -22,6 +25,7 @@ from harness.wait import eventually
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 
 JOBLIB = ["joblib==1.6.0", "cloudpickle==3.1.3"]
+TOGETHER = {"batch_size": 6, "n_jobs": 2, "pre_dispatch": "all"}
 
 
 @pytest.fixture(scope="module")
@@ -52,6 +56,13 @@ def run(joblib, mesh):
     return run
 
 
+@pytest.fixture
+def environment(server, real_node, site):
+    return {"PYTHONPATH": os.pathsep.join([str(site), str(Path(ambient_vcp.__file__).parents[1])]),
+            "VCP_SERVER": server.url, "VCP_TOKEN": server.token("submitter"),
+            "VCP_PYTHON": str(python_interpreter())}
+
+
 def where(n):
     return n, {n: sys.platform}
 
@@ -63,14 +74,11 @@ def test_results_come_from_nodes_in_order_and_unchanged(run, parallel):
 
 
 @pytest.mark.parametrize("imports", ["joblib, ambient_vcp", "ambient_vcp, joblib"])
-def test_importing_the_package_is_enough(server, real_node, site, tmp_path, imports):
+def test_importing_the_package_is_enough(environment, tmp_path, imports):
     (tmp_path / "main.py").write_text(f"""import sys, {imports}
 with joblib.parallel_config(backend="vcp"):
     print(joblib.Parallel()([joblib.delayed(lambda: sys.platform)()]))""")
-    env = {"PYTHONPATH": os.pathsep.join([str(site), str(Path(ambient_vcp.__file__).parents[1])]),
-           "VCP_SERVER": server.url, "VCP_TOKEN": server.token("submitter"),
-           "VCP_PYTHON": str(python_interpreter())}
-    assert succeed(sys.executable, "-B", "main.py", cwd=tmp_path, env=env) == "['wasi']\n"
+    assert succeed(sys.executable, "-B", "main.py", cwd=tmp_path, env=environment) == "['wasi']\n"
 
 
 def test_short_calls_share_tasks(run, mesh):
@@ -162,6 +170,123 @@ def test_a_function_that_imports_scipy_selects_its_interpreter(joblib, server, m
           joblib.parallel_config(backend="vcp", mesh=mesh),
           pytest.raises(ambient_vcp.MeshError, match="build --scipy")):
         joblib.Parallel()([joblib.delayed(fit)(1)])
+
+
+def double(values):
+    values[0] *= 2
+    return values[0]
+
+
+@pytest.mark.parametrize("length", [1, 40_000])
+def test_calls_do_not_see_each_others_changes(run, length):
+    values = [1.0] * length
+    assert run(double, [values] * 12, TOGETHER) == [2] * 12
+    found = run(lambda n: double(values) if n == 2 else values[0], range(12), TOGETHER)
+    assert found == [1, 1, 2] + [1] * 9
+    assert run(lambda n: values.clear() if n == 2 else values[0], range(12), TOGETHER)[3] == 1
+
+
+def test_calls_that_only_read_a_value_share_a_task(run, mesh):
+    value = [Diverged(1), double, lambda: 0, sys.stderr, Path("a"), {1}]
+    assert run(len, [value] * 12, TOGETHER, name="reading") == [6] * 12
+    assert len(mesh.tasks(name="reading")) == 2
+
+
+def test_one_job_warns_of_a_lost_change(run):
+    values = [1]
+    assert run(sum, [values] * 2, n_jobs=1) == [1, 1]
+    for function in (double, values.append, lambda _: double(values)):
+        with pytest.warns(ambient_vcp.MeshWarning, match="changed its argument"):
+            run(function, [[1]], n_jobs=1)
+
+
+def test_loops_keep_their_own_options_and_failures(joblib, mesh):
+    def start(value):
+        loop = joblib.Parallel(2, return_as="generator", env={"TRIAL": value})
+        return loop(joblib.delayed(lambda: int(os.environ["TRIAL"]))() for _ in range(12))
+
+    with joblib.parallel_config(backend="vcp", mesh=mesh):
+        first, second = start("1"), start("2")
+        with pytest.raises(ValueError, match="invalid literal"):
+            list(start("x"))
+        assert list(zip(first, second, strict=True)) == [(1, 2)] * 12
+
+
+def test_limits_apply_to_each_call(run):
+    def hoard(megabytes):
+        sys.argv.append(bytearray(megabytes << 20))
+
+    sizes = [0] * 60 + [3000] * 20
+    limits = {"output_bytes": 5000, "memory_mb": 128}
+    assert run(bytes, sizes, n_jobs=2, limits=limits) == list(map(bytes, sizes))
+    assert run(hoard, [50] * 8, TOGETHER, limits=limits) == [None] * 8
+    with pytest.raises(ambient_vcp.TaskFailed, match="output_bytes"):
+        run(bytes, [1] * 7 + [6000], TOGETHER, limits=limits)
+
+
+def test_loops_can_be_nested(run, joblib):
+    def total(count):
+        return sum(joblib.Parallel(n_jobs=2)(joblib.delayed(abs)(-n) for n in range(count)))
+
+    assert run(total, [3, 4]) == [3, 6]
+    with pytest.raises(TypeError, match="needs joblib"):
+        run(lambda it: joblib.hash(it), [1])
+
+
+def set_offset(value):
+    global offset
+    offset = value
+
+
+def test_the_initializer_runs_before_the_calls(run):
+    options = {"initializer": set_offset, "initargs": (5,)}
+    assert run(lambda n: n + offset, [1, 2], options) == [6, 7]
+    assert run(lambda n: n + offset, [1, 2], **options) == [6, 7]
+
+
+def test_printed_text_reaches_standard_error_escaped(run, capsys):
+    def chat(text):
+        warnings.warn("once", RuntimeWarning, stacklevel=1)
+        print(text, os.path.exists("absent"))
+        raise KeyError
+
+    run(print, ["a\tb"])
+    with pytest.warns(RuntimeWarning), pytest.raises(KeyError):
+        run(chat, ["  é\x1b[2J\r"])
+    assert capsys.readouterr() == ("", "a\tb\n  é\\x1b[2J\\r False\n")
+
+
+@pytest.mark.parametrize("parallel, items, digest", [
+    ({}, [[0] * 3000], "a8726f297075"),
+    ({"n_jobs": 1}, ["ab"], "f2d9e75f3fd4"),
+    (TOGETHER, [[n] for n in range(12)], "423c6e610881"),
+])
+def test_plain_loops_submit_the_tasks_of_release_0_4_0(run, monkeypatch, parallel, items, digest):
+    """The digests were recorded with that release. If one differs, `reuse` misses its results."""
+    bodies, send = [], httpx.AsyncClient.send
+
+    def recording(self, request, **options):
+        if request.method == "POST" and "/tasks" in request.url.path and b"argv" in request.content:
+            bodies.append(json.loads(request.content))
+        return send(self, request, **options)
+
+    run(len, items, parallel)  # This uploads the files.
+    monkeypatch.setattr(httpx.AsyncClient, "send", recording)
+    run(len, items, parallel, reuse=True, seed=1)
+    module = sha256(python_interpreter().read_bytes()).hexdigest()
+    submitted = json.dumps(bodies[-1], sort_keys=True).replace(module, "")
+    assert sha256(submitted.encode()).hexdigest()[:12] == digest
+
+
+def test_joblibs_own_tests_pass(environment, site, tmp_path):
+    # Outside the package, the tests' functions travel as a user's do. Some tests write scripts.
+    source = (site / "joblib/test/test_parallel.py").read_text()
+    source = source.replace("\nfrom joblib import ", "\nimport ambient_vcp\nfrom joblib import ")
+    (tmp_path / "test_parallel.py").write_text(source)
+    shutil.copy(Path(__file__).with_name("joblib_plugin.py"), tmp_path / "conftest.py")
+    report = succeed(sys.executable, "-B", "-m", "pytest", "-q", "--tb=short", "--disable-warnings",
+                     cwd=tmp_path, env=environment)
+    assert "\n81 passed" in report
 
 
 def test_a_forged_exception_runs_no_code():

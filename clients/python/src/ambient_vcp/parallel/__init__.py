@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Makes the mesh known to joblib as the backend "vcp".
+"""The mesh in place of local worker processes. This file gives joblib the backend "vcp".
 
 joblib has no plug-ins, and importing it here would slow down every program that does not use it.
 So the backend is registered when both packages have been imported, in either order.

@@ -53,14 +53,15 @@ class Batches:
     `initargs`."""
 
     def __init__(self, mesh: Mesh, options: Mapping[str, Any], reports: Reports) -> None:
-        own = {name: it.copy() if type(it) is dict else it for name, it in options.items()}
+        own = {**options, "exact": True}
+        own.update((name, it.copy()) for name, it in options.items() if type(it) is dict)
         self._initializer = own.pop("initializer", None)
         self._initargs = tuple(own.pop("initargs", None) or ())
         if self._initializer is not None and not callable(self._initializer):
             raise TypeError("initializer must be a callable")
         if own.get("reuse") and own.get("seed") is None:
             warn(SAME_NUMBERS)
-        self._executor = mesh.executor(**{**own, "exact": True})
+        self._executor = mesh.executor(**own)
         self._reports = reports
         self._functions: dict[str, tuple[Function[Any, Any], Calls]] = {}
         self._generators = mesh._async._environments.generators

@@ -124,11 +124,11 @@ class Pool:
 
         def feed() -> None:
             parts: list[Future] = []
-            errors: list[Future] = []
+            has_failed = threading.Event()
             for part in self._submit(batches, func, iter(rows), chunksize, len(rows)):
                 parts.append(part)
-                part.add_done_callback(lambda it: it.exception() and errors.append(it))
-                if errors:
+                part.add_done_callback(lambda it: has_failed.set() if it.exception() else None)
+                if has_failed.is_set():
                     break
             gather(parts, whole)
 
