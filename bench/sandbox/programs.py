@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures real programs from vcp-build, beside their native builds and stock Wasmtime.
 
-Each figure is the least processor time of several runs. The sandbox's covers the whole `vcp run`
-with its machine code cached; Wasmtime's leaves out loading the code. The first run builds the
-programs, which takes a few minutes.
+Each figure is the least processor time of several runs, with the machine code cached. The ratio to
+native covers the whole `vcp run`. The ratio to Wasmtime leaves out loading, on both sides. The
+first run builds the programs, which takes a few minutes.
 """
 
 import argparse
@@ -50,6 +50,7 @@ def measure(program: real.Program, stock: StockWasmtime | None, runs: int) -> li
     options = ["--success-codes=10", "--memory-mb=512", *(f"--file={one}" for one in program.files)]
     ways: list[Callable[[], float]] = [
         lambda: seconds(["vcp", "run", module, *options, "--", *program.arguments], 0),
+        lambda: seconds(["vcp", "run", module, *options, "--gas=1"], 1),
         lambda: seconds([native, *program.arguments], program.code),
     ]
     if stock:
@@ -61,13 +62,11 @@ def measure(program: real.Program, stock: StockWasmtime | None, runs: int) -> li
             )
         )
     rounds = [[way() for way in ways] for _ in range(runs)]
-    own, *others = map(min, zip(*rounds, strict=True))
-    print(
-        f"{program.package:14}{own:8.3f} s",
-        *(f"{one:9.3f} s {own / one:5.2f}" for one in others),
-        flush=True,
-    )
-    return [own / one for one in others]
+    own, loading, *others = map(min, zip(*rounds, strict=True))
+    ratios = [a / b for a, b in zip((own, own - loading), others, strict=False)]
+    cells = (f"{time:9.3f} s {ratio:5.2f}" for time, ratio in zip(others, ratios, strict=True))
+    print(f"{program.package:14}{own:8.3f} s{loading:8.3f} s", *cells, flush=True)
+    return ratios
 
 
 def main() -> None:
@@ -79,12 +78,12 @@ def main() -> None:
     os.environ["PATH"] = f"{options.bin_dir.resolve()}:{os.environ['PATH']}"
     stock = StockWasmtime() if options.wasmtime else None
     print(
-        f"{'sandbox':>24}",
+        f"{'sandbox':>24}{'loading':>10}",
         *(f"{name:>11} ratio" for name in ["native", "Wasmtime"][: 1 + bool(stock)]),
     )
     ratios = [measure(one, stock, options.runs) for one in real.NAMED]
     print(
-        f"{'geometric mean':24}",
+        f"{'geometric mean':34}",
         *(f"{geometric_mean(one):17.2f}" for one in zip(*ratios, strict=True)),
     )
     measure(SORT, stock, options.runs)

@@ -38,7 +38,7 @@ class Program:
 
     @property
     def files(self) -> list[str]:
-        return [one for one in self.arguments if (inputs() / one).is_file()]
+        return [one for one in self.arguments if inputs() / one in inputs().iterdir()]
 
 
 NAMED = [
@@ -125,7 +125,7 @@ def _build(program: Program, kind: str, prefix: list[str], version: str) -> Path
 
 
 def native(program: Program) -> Path:
-    return _build(program, "native", [], "")
+    return _build(program, "native", ["env"], "")
 
 
 def module(program: Program) -> Path:
@@ -167,7 +167,7 @@ def _problems(chance: random.Random) -> dict[str, str]:
     def weighted() -> str:
         return "\n".join(f" + {chance.randint(10, 99)} x{one}" for one in range(70))
 
-    edges = [f"e {a} {b}\n" for a in range(1, 301) for b in range(1, a) if chance.random() < 0.66]
+    edges = [f"e {a} {b}\n" for a in range(1, 301) for b in range(1, a) if chance.random() < 0.52]
     return {
         "formula.cnf": "p cnf 250 1040\n" + "".join(f"{clause()} 0\n" for _ in range(1040)),
         "knapsack.lp": f"Maximize\n{weighted()}\nSubject To\n"
@@ -190,7 +190,8 @@ def inputs() -> Path:
         | _problems(chance)
         | {
             "words.txt": "".join(" ".join(chance.choices(words, k=10)) + "\n" for _ in range(5000)),
-            "count.awk": "{ for (j = 0; j < 30; ++j) for (i = 1; i <= NF; ++i) sum[$i] += log(j + NR) }\n"
+            "count.awk": "{ for (j = 0; j < 30; ++j)"
+            " for (i = 1; i <= NF; ++i) sum[$i] += log(j + NR) }\n"
             'END { for (word in sum) printf "%s %.17g\\n", word, sum[word] }\n',
             "pi.bc": "scale = 1000; 4 * a(1)\nquit\n",
         }
