@@ -23,6 +23,7 @@ typedef struct {
 // The second reference keeps them open, so that a trap can always write its message.
 static File streams[] = {{0, O_RDONLY, 2}, {1, O_WRONLY, 2}, {2, O_WRONLY, 2}};
 static File* descriptors[MAX_DESCRIPTORS] = {streams, streams + 1, streams + 2};
+static bool was_input_measured;
 
 static File* file_of(unsigned descriptor) {
   return descriptor < MAX_DESCRIPTORS ? descriptors[descriptor] : NULL;
@@ -82,12 +83,29 @@ static long transfer(File* file, bool writes, const struct iovec* parts, int cou
   WasiBuffer buffers[count + 1];
   for (int i = 0; i < count; ++i)
     buffers[i] = (WasiBuffer){AT(parts[i].iov_base), parts[i].iov_len};
-  file->was_read |= !writes;
+  long end;
+  if (writes && offset && (file->flags & O_APPEND)) {  // Linux ignores the offset then.
+    WasiStatus status;
+    if (wasi_fd_filestat_get(file->host, AT(&status)) != 0) return -ESPIPE;
+    end = status.size;
+    offset = &end;
+  }
   const int error =
       offset ? (writes ? wasi_fd_pwrite : wasi_fd_pread)(file->host, AT(buffers), count, *offset,
                                                          AT(&done))
              : (writes ? wasi_fd_write : wasi_fd_read)(file->host, AT(buffers), count, AT(&done));
+  file->was_read |= !writes && done > 0;
   return from_wasi(error) ?: done;
+}
+
+/// Standard input is a pipe, so a program that goes by its size takes it for empty.
+static void check_that_input_was_seen(void) {
+  if (!was_input_measured || streams->was_read) return;
+  char byte;
+  if (transfer(streams, false, &(struct iovec){&byte, 1}, 1, NULL) > 0) {
+    TRAP("the program asked for the size of standard input, which is a pipe, ",
+         "and read none of it; pass the input with --file");
+  }
 }
 
 static long seek(File* file, long offset, int whence) {
@@ -96,6 +114,7 @@ static long seek(File* file, long offset, int whence) {
   if (file == streams && file->was_read && whence == SEEK_SET) {
     TRAP("the program called rewind or fseek on standard input; pass the input with --file");
   }
+  was_input_measured |= file == streams && whence == SEEK_END;
   if (!file->path) return -ESPIPE;
   if (file->flags & O_DIRECTORY) return file->next_entry = offset;
   long position;
@@ -128,6 +147,7 @@ static long file_status(const File* file, struct stat* result) {
   if (file->path)
     return from_wasi(wasi_fd_filestat_get(file->host, AT(&status)))
                ?: convert_status(&status, result);
+  was_input_measured |= file == streams;
   *result = (struct stat){.st_ino = file->host,
                           .st_nlink = 1,
                           .st_mode = (file->host < 0 ? S_IFCHR : S_IFIFO) | 0666,

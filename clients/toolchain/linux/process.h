@@ -45,6 +45,7 @@ static _Noreturn void end_process(int code) {
   for (volatile uintptr_t address = 0; address < 1024; address += sizeof(long)) {
     if (*(const long*)address != 0) TRAP("the program wrote through a null pointer");
   }
+  check_that_input_was_seen();
   keep_written_files();
   wasi_proc_exit(code & 0xFF);
 }

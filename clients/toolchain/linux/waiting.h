@@ -11,12 +11,16 @@
 
 enum { MAIN_THREAD = 1 };
 
+/// The sandbox counts sleep as processor time, but Linux does not.
+static uint64_t nanoseconds_asleep;
+
 static uint64_t now(int clock) {
+  if (clock < 0) clock = CLOCK_PROCESS_CPUTIME_ID;
   if (clock == CLOCK_REALTIME_COARSE) clock = CLOCK_REALTIME;
   if (clock > CLOCK_THREAD_CPUTIME_ID) clock = CLOCK_MONOTONIC;
   uint64_t time;
-  wasi_clock_time_get(clock < 0 ? CLOCK_PROCESS_CPUTIME_ID : clock, 1, AT(&time));
-  return time;
+  wasi_clock_time_get(clock, 1, AT(&time));
+  return clock >= CLOCK_PROCESS_CPUTIME_ID ? time - nanoseconds_asleep : time;
 }
 
 static long get_usage(int who, struct rusage* usage) {
@@ -50,7 +54,10 @@ static long sleep_for(int clock, int flags, const struct timespec* time) {
                                .flags = flags & TIMER_ABSTIME};
   uint64_t event[4];
   uint32_t count;
-  return from_wasi(wasi_poll_oneoff(AT(&timeout), AT(event), 1, AT(&count)));
+  const uint64_t before = now(CLOCK_MONOTONIC);
+  const int error = wasi_poll_oneoff(AT(&timeout), AT(event), 1, AT(&count));
+  nanoseconds_asleep += now(CLOCK_MONOTONIC) - before;
+  return from_wasi(error);
 }
 
 static long futex(const int* word, int operation, int expected, const struct timespec* timeout) {

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define ON(name) if (strcmp(arguments[1], name) == 0)
@@ -38,6 +39,7 @@ int main(int count, char** arguments) {
   ON("strptime") strptime("+0100", "%z", &(struct tm){0});
   ON("time zone") setenv("TZ", "Europe/Berlin", 1), tzset();
   ON("rewind") getchar(), rewind(stdin);
+  ON("size of standard input") fstat(0, &(struct stat){0});
   ON("cannot write /result") fopen("result", "w");
   ON("out of memory") pointer = malloc(1L << 31);
   ON("null pointer") memset(pointer, 1, 4);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #define SHOW(call)                                                    \
@@ -51,7 +52,11 @@ static void files(void) {
   SHOW(putc(getc(both), both));
   SHOW(ftell(fopen("moved/second", "a")));
   SHOW((errno = 0, strtol("x", NULL, 10), strtod("x", NULL), errno));
-  SHOW(usleep(10));
+  SHOW(pwrite(open("appended", O_WRONLY | O_CREAT, 0644), "start", 5, 0));
+  SHOW(pwrite(open("appended", O_WRONLY | O_APPEND), "end", 3, 0));
+  const clock_t before = clock();
+  SHOW(usleep(500000));
+  SHOW(clock() - before < CLOCKS_PER_SEC / 2);
 }
 
 static __thread long own = 5;
