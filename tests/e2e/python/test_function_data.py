@@ -5,11 +5,13 @@ import datetime
 import importlib
 import json
 import math
+import os
 import random
 import struct
 import sys
 import warnings
 import zoneinfo
+from pathlib import Path
 
 import pytest
 
@@ -19,6 +21,7 @@ from ambient_vcp.functions.layer import Terms
 from ambient_vcp.functions.results import decode_result
 from ambient_vcp.functions.riders.stored import read_array, read_value
 from harness.calls.frames import assert_same, example_frames, native_packages
+from harness.calls.modules import users_folder
 from harness.calls.native import call_natively
 from harness.calls.values import decode_damaged, encode
 
@@ -254,3 +257,42 @@ def test_a_memory_map_that_can_be_written_gets_a_warning(np, tmp_path):
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         definition.call([np.memmap(tmp_path / "cells", float, "r")])
+
+
+MODEL = """from __future__ import annotations
+import math
+def rate(x):
+    def inner(y: int): return math.floor(y) + 1
+    return inner(x)
+class Base:
+    def get(self): return 0
+class Cell(Base):
+    def get(self): return super().get() + 1
+    @property
+    def size(self): return 0 + 1
+def total(x): return [rate(x), Cell().get(), Cell().size]
+"""
+
+
+def test_functions_travel_as_autoreload_has_patched_them(shell, call, tmp_path):
+    with users_folder(tmp_path) as load:
+        model = load(MODEL)
+        shell.run_cell("%load_ext autoreload\n%autoreload 2").raise_error()
+        edited = "\n\n" + MODEL.replace("+ 1", "+ added()") + "def added(): return math.isqrt(9)\n"
+        Path(model.__file__).write_text(edited)
+        os.utime(model.__file__, (2**32, 2**32))
+        shell.run_cell("pass").raise_error()
+        assert model.rate.__code__.co_firstlineno == 1  # The module was not simply run again.
+        assert call(model.total, 1) == model.total(1) == [4, 3, 3]
+
+
+@pytest.mark.parametrize("before, after", [
+    ("return dict(a=1)", "return dict(b=1)"),
+    ("x()\n try: y()\n except E: pass", "try: x(); y()\n except E: pass"),
+])
+def test_a_small_edit_without_a_reload_is_refused(call, tmp_path, before, after):
+    with users_folder(tmp_path) as load:
+        model = load(f"def f():\n {before}\n")
+        Path(model.__file__).write_text(f"\ndef f():\n {after}\n")
+        with pytest.raises(TypeError, match="has changed since it was loaded"):
+            call(model.f)

@@ -9,7 +9,9 @@ import contextlib
 import dis
 import functools
 import inspect
+import io
 import itertools
+import linecache
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -19,6 +21,9 @@ from types import CodeType, FunctionType
 LAZY_ANNOTATIONS = __future__.annotations.compiler_flag
 DEFAULT_PYTHON, NEWEST_PYTHON = (3, 11), (3, 13)  # on nodes
 FILLERS = {"EXTENDED_ARG", "NOP", "PUSH_NULL"}
+SIGNIFICANT_FLAGS = (
+    inspect.CO_VARARGS | inspect.CO_VARKEYWORDS | inspect.CO_GENERATOR | inspect.CO_COROUTINE
+)
 TIMED_CELL = "<timed exec>"  # the file name of code that IPython runs under %%time
 
 Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
@@ -44,8 +49,16 @@ class Source:
         """Reads a function's source. Raises TypeError if it is unknown, or nodes cannot run it."""
         code, loader = function.__code__, function.__globals__.get("__loader__")
         # Other loaders, such as pytest's, rewrite the code, so it cannot be compared with the file.
-        is_comparable = type(loader) is SourceFileLoader and loader.path == code.co_filename
-        return _source(code, code.co_filename, is_comparable)
+        file = loader.path if type(loader) is SourceFileLoader else None
+        try:
+            source = _source(code, code.co_filename, file == code.co_filename)
+        except TypeError:
+            if file is None or (found := _reloaded(code, file, _current_text(file))) is None:
+                raise
+            source = found
+        if source.new_syntax and (reason := source.syntax_error(NEWEST_PYTHON)):
+            raise TypeError(f"nodes run Python 3.13 at most: {reason}")
+        return source
 
     @functools.cached_property
     def code(self) -> CodeType:
@@ -95,12 +108,35 @@ def _source(code: CodeType, file: str, is_comparable: bool) -> Source:
         whole = "".join(lines)
         if is_comparable and code not in _compiled(whole, file):
             raise TypeError(f"{file} has changed since it was loaded")
-        source = next(_candidates(code, lines))
+        return next(_candidates(code, lines))
     except (OSError, SyntaxError, StopIteration) as error:
         raise TypeError("its source cannot be read") from error
-    if source.new_syntax and (reason := source.syntax_error(NEWEST_PYTHON)):
-        raise TypeError(f"nodes run Python 3.13 at most: {reason}")
-    return source
+
+
+def _current_text(file: str) -> str:
+    linecache.checkcache(file)
+    return "".join(linecache.getlines(file))
+
+
+@functools.lru_cache(maxsize=256)
+def _reloaded(code: CodeType, file: str, whole: str) -> Source | None:
+    """Finds a definition in an edited file that does exactly what the code does. IPython's
+    %autoreload compiles changed functions one by one, so no function's line number is reliable."""
+    meaning = _meaning(code)
+    with contextlib.suppress(SyntaxError):
+        for text in (whole, _as_autoreload_compiles(whole)):
+            for other in _compiled(text, file):
+                if other.co_name == code.co_name and _meaning(other) == meaning:
+                    return next(_candidates(other, io.StringIO(text).readlines()), None)
+    return None
+
+
+@functools.lru_cache(maxsize=32)
+def _as_autoreload_compiles(whole: str) -> str:
+    """Removes a file's layout and its future statements, both of which can affect bytecode."""
+    tree = ast.parse(whole)
+    tree.body = [it for it in tree.body if getattr(it, "module", None) != "__future__"]
+    return ast.unparse(tree)
 
 
 def _timed_cell(code: CodeType) -> list[str]:
@@ -140,19 +176,28 @@ def _candidates(code: CodeType, lines: list[str]) -> Iterator[Source]:
 
 def _meaning(code: CodeType) -> list[object]:
     """Describes what code does, without the details that depend on the code around it."""
-    stars = code.co_flags & (inspect.CO_VARARGS | inspect.CO_VARKEYWORDS)
+    flags = code.co_flags & SIGNIFICANT_FLAGS
     counts = code.co_argcount, code.co_posonlyargcount, code.co_kwonlyargcount
     steps = [step for step in dis.get_instructions(code) if step.opname not in FILLERS]
-    meaning: list[object] = [code.co_varnames, counts, stars]
+
+    def place(offset: int) -> int:
+        return sum(step.offset < offset for step in steps)
+
+    meaning: list[object] = [code.co_varnames, counts, flags]
+    for entry in getattr(dis.Bytecode(code), "exception_entries", ()):  # since Python 3.11
+        meaning.append([place(entry.start), place(entry.end), place(entry.target)])
     for step, following in itertools.pairwise([*steps, steps[0]]):
         if isinstance(step.argval, CodeType):
             operand: object = _meaning(step.argval)
         elif following.opname == "MAKE_FUNCTION":  # Python 3.10 loads a qualified name here.
             operand = None
         elif step.opcode in dis.hasjrel or step.opcode in dis.hasjabs:
-            operand = sum(other.offset < step.argval for other in steps)
+            operand = place(step.argval)
+        elif step.opname == "KW_NAMES":  # The `dis` of Python 3.11 does not look these up.
+            operand = code.co_consts[step.arg or 0]
         else:
-            operand = step.argval if isinstance(step.argval, frozenset) else repr(step.argval)
+            is_set = isinstance(step.argval, frozenset)
+            operand = sorted(map(repr, step.argval)) if is_set else repr(step.argval)
         meaning.append((step.opname.replace("LOAD_METHOD", "LOAD_ATTR"), operand))
     return meaning
 
