@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # vcp prepares Python packages with the Python client's code, and works without that being installed.
-set(bundler __init__.py archive.py bundle.py command.py loader.py resolver.py run_pip.py)
+set(bundler __init__.py archive.py bundle.py command.py loader.py repairs.py resolver.py run_pip.py)
 list(TRANSFORM bundler PREPEND packages/)
 list(APPEND bundler interpreter.py base/errors.py base/released_words.py base/shared_lists.json
      base/shared_lists.py)

@@ -60,7 +60,8 @@ def test_native_code_is_named_and_no_older_version_is_taken(index):
     make_wheel(index, "fast", "1.0")
     make_wheel(index, "fast", "2.0", tag=NATIVE)
     with pytest.raises(PackageError, match=r"fast 2\.0 \(needed by top\) has native code"):
-        prepare(["top"])
+        prepare(["top", "fast"])
+    assert prepare(["top"]).versions["fast"] == "2.0"
 
 
 def test_the_pure_wheel_of_the_same_version_replaces_a_native_one(index):

@@ -15,7 +15,7 @@ from harness.tools.packages import CACHE, installed
 from harness.tools.wheels import make_wheel, use_only_wheels_in
 from manual.reader import Reader
 
-WHEELS = ["sympy==1.14.0", "mpmath==1.3.0", "networkx==3.6.1", "pytz==2025.2", "jinja2==3.1.6",
+WHEELS = ["sympy==1.14.0", "mpmath==1.3.0", "networkx==3.6.1", "pytz==2025.2", "dill==0.4.1",
           "markupsafe==3.0.3"]
 UV = "uv==0.13.8"
 
@@ -85,3 +85,13 @@ def test_the_extras_of_pandas_bring_their_pure_packages(tmp_path, monkeypatch):
     make_wheel(tmp_path, "pandas", LINKED["pandas"], metadata=["Provides-Extra: zones", *added])
     monkeypatch.setenv("PIP_FIND_LINKS", f"{os.environ['PIP_FIND_LINKS']} {tmp_path}")
     assert prepare(["pandas[zones]"]).versions.keys() == {"pandas", "pytz"}
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_dill_copies_a_closure(mesh):
+    @mesh.function(packages=["dill"])
+    def copied(n):
+        import dill
+        return dill.loads(dill.dumps(lambda x: x + n))(1)
+
+    assert copied(2) == 3

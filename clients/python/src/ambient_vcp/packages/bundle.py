@@ -17,6 +17,7 @@ from urllib.request import url2pathname
 
 from ..interpreter import DEFAULT_VERSION
 from . import archive
+from .repairs import PATCHED, patched
 from .resolver import (
     LINKED,
     WITH_PANDAS,
@@ -128,13 +129,15 @@ def _hash(file: Path) -> str:
 
 
 def _load(folder: Path) -> Bundle | None:
-    """Returns the bundle in a folder, unless it is missing or differs from its hashes."""
+    """Returns the bundle in a folder, unless it is missing, outdated or differs from its hashes."""
     try:
         lock = json.loads((folder / "lock.json").read_bytes())
         if any(_hash(folder / name) != pinned for name, pinned in lock["sha256"].items()):
             return None
         modules, is_compiled = frozenset(lock["modules"]), "bytecode" in lock["sha256"]
         python, versions = lock["python"], lock["versions"]
+        if PATCHED.intersection(versions).difference(lock.get("patched", ())):
+            return None  # An earlier release made it.
         return Bundle(folder, python, versions, modules, lock["unpacked_mb"], is_compiled)
     except (OSError, ValueError, KeyError):
         return None
@@ -157,7 +160,7 @@ def _store(distributions: Sequence[Distribution], python: str, folder: Path) -> 
 
 
 def _write(distributions: Sequence[Distribution], python: str, folder: Path) -> None:
-    files = {path: content for each in distributions for path, content in each.files.items()}
+    files = patched({path: it for each in distributions for path, it in each.files.items()})
     size = (folder / "sources").write_bytes(archive.pack(files))
     for name, script in SCRIPTS.items():
         shutil.copyfile(script, folder / name)
@@ -169,6 +172,7 @@ def _write(distributions: Sequence[Distribution], python: str, folder: Path) -> 
         "python": python,
         "versions": {each.name: each.version for each in distributions},
         "modules": _top_level_modules(files),
+        "patched": sorted(PATCHED),
         "unpacked_mb": 16 + (8 * size >> 20),  # Bytecode can be several times its source.
         "sha256": {file.name: _hash(file) for file in sorted(folder.iterdir())},
     }

@@ -12,13 +12,14 @@ import subprocess
 import sys
 import tempfile
 import zipfile
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from email.parser import BytesHeaderParser
 from importlib.util import find_spec
 from pathlib import Path
 
 from ..interpreter import DEFAULT_VERSION, NEWEST_VERSION, RELEASES
+from .repairs import placeholders
 
 # The projects on PyPI whose native code is part of an interpreter, and those that need the newest.
 LINKED = {"numpy": "2.4.6", "pandas": "3.1.2", "scipy": "1.18.1", "scikit-learn": "1.10.0"}
@@ -79,7 +80,8 @@ def check_requirement(requirement: str) -> None:
 
 def resolve(requirements: Sequence[str], python: str) -> list[Distribution]:
     """Returns the required packages and their dependencies for a version of Python, sorted by name.
-    Those that an interpreter contains have only their metadata."""
+    Those that an interpreter contains have only their metadata. A dependency with native code has
+    placeholders, because many packages import theirs only for some purposes."""
     optional = (it for it in _extras_of_linked(requirements, python) if _can_run(it, python))
     bare = (EXTRAS.sub("", it) if _name_in(it) in LINKED else it for it in requirements)
     requirements = [*bare, *optional]
@@ -87,7 +89,11 @@ def resolve(requirements: Sequence[str], python: str) -> list[Distribution]:
     names = {each.name for each in found}
     if names & {"pandas", "scikit-learn"} and names & WITH_PANDAS[python].keys():
         found = _solve(requirements, LINKED | WITH_PANDAS[python], python)
-    return [each if each.is_pure else _pure_variant(each, found, python) for each in found]
+    asked = set(map(_project_of, requirements))
+    return [
+        each if each.is_pure else _pure_variant(each, python) or _left_out(each, found, asked)
+        for each in found
+    ]
 
 
 def without_extras(requirement: str) -> str:
@@ -116,9 +122,12 @@ def _can_run(optional: str, python: str) -> bool:
     """Returns whether a package is pure, and leaves the version of Python as it is. pandas names
     one that it misses when it needs it."""
     try:
-        names = {each.name for each in resolve([optional], python)}
+        found = resolve([optional], python)
     except PackageError:
         return False
+    if not all(each.is_pure for each in found):
+        return False
+    names = {each.name for each in found}
     return bool(names) and (python == NEWEST_VERSION or not names & PROJECTS_WITH_SCIPY)
 
 
@@ -154,22 +163,30 @@ def _unresolved(
     return "\n".join(filter(None, lines))
 
 
-def _pure_variant(
-    native: Distribution, others: Sequence[Distribution], python: str
-) -> Distribution:
+def _pure_variant(native: Distribution, python: str) -> Distribution | None:
     """Returns the same version without native code, which some packages offer as well."""
     try:
         [variant] = _fetch(["--no-deps", f"{native.name}=={native.version}"], python, pure=True)
-        if variant.is_pure:
-            return variant
     except subprocess.CalledProcessError:
-        pass
+        return None
+    return variant if variant.is_pure else None
+
+
+def _left_out(
+    native: Distribution, others: Sequence[Distribution], asked: Collection[str]
+) -> Distribution:
+    """Replaces a package's modules by placeholders. Raises PackageError if it was asked for."""
     users = [other.name for other in others if native.name in other.requires]
-    raise PackageError(
+    message = (
         f"{native.name} {native.version}{f' (needed by {users[0]})' if users else ''} has native "
         "code, which cannot run on the mesh; only pure-Python packages can, and those of the "
         f"interpreters: {', '.join(LINKED)}"
     )
+    if native.name in asked:
+        raise PackageError(message)
+    files = placeholders(native.files, f"{native.name} {native.version}", message)
+    taken = {path for other in others if other.is_pure for path in other.files}
+    return replace(native, files={path: files[path] for path in files.keys() - taken})
 
 
 def _stand_in(name: str, version: str, folder: Path) -> Path:
@@ -275,6 +292,12 @@ def _is_needed_binary(path: str, files: dict[str, bytes]) -> bool:
     """Returns whether a file is a native library with no module beside it to fall back on."""
     found = re.fullmatch(r"((?:.*/)?[^./]+)[^/]*\.(so|pyd)", path)
     return found is not None and f"{found[1]}.py" not in files
+
+
+def _project_of(requirement: str) -> str:
+    """Returns the normalised name of the project in a requirement, or in the name of a wheel."""
+    is_wheel = WHEEL.fullmatch(requirement)
+    return _name_in(Path(requirement).name.partition("-")[0] if is_wheel else requirement)
 
 
 def _name_in(requirement: str) -> str:
