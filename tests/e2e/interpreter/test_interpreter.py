@@ -56,7 +56,7 @@ def test_a_checkout_builds_an_interpreter_when_it_is_first_needed(checkout, monk
     MODULE.file.write_bytes(b"from an earlier version")
     assert MODULE.read() == MODULE.read() == b"module"
     assert (package / "runs").read_text() == "--test\n"
-    assert "takes minutes" in capsys.readouterr().err
+    assert "takes eight minutes" in capsys.readouterr().err
 
 
 def test_an_installation_builds_in_the_checkout_that_it_came_from(checkout, installed):

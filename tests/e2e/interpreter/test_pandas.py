@@ -170,7 +170,7 @@ def test_without_the_interpreter_the_error_says_what_to_run(start_daemon, pd, tm
     monkeypatch.setattr(interpreter, "PACKAGE", tmp_path / "site/ambient_vcp")
     daemon = start_daemon()
     with ambient_vcp.Mesh(daemon.url, daemon.token("submitter"), ca_file=daemon.ca_file) as mesh:
-        with pytest.raises(ambient_vcp.MeshError, match="build --pandas.*--name python-pandas"):
+        with pytest.raises(ambient_vcp.MeshError, match="publish python-pandas"):
             mesh.function(lambda rows: len(rows))(pd.Series([1]))
 
 

@@ -225,11 +225,26 @@ def test_an_interpreter_that_is_nowhere_is_not_built(connect, start_daemon, load
                                                      monkeypatch):
     monkeypatch.setattr(interpreter, "_checkouts", lambda: iter([tmp_path]))
     monkeypatch.delattr(interpreter.Interpreter, "_build")
-    mesh, advice = connect(start_daemon()), "build --scipy.*modules publish .* --name python-scipy"
+    mesh, advice = connect(start_daemon()), r"ambient_vcp\.publish python-scipy"
     with pytest.raises(MeshError, match=advice):
         mesh.function(load("def f(): import scipy"))()
     with pytest.raises(FileNotFoundError, match=advice):
         mesh.submit("python-scipy")
+
+
+def test_a_larger_interpreter_serves_when_the_usual_one_is_nowhere(connect, start_daemon, load,
+                                                                   tmp_path):
+    mesh = connect(start_daemon())
+    id = mesh.request("POST", "/modules?name=python-sklearn", content=modules.echo(),
+                      headers={"Content-Type": "text/wat"}).json()["module_id"]
+    make_wheel(tmp_path, "lab", metadata=["Requires-Dist: pandas"])
+    fit, table = load("def fit(): import scipy\ndef table(): import pandas\nf = fit, table")
+    for function, packages in ((fit, []), (table, []), (lambda: None, ["lab"])):
+        task = mesh.function(packages=packages)(function).submit()
+        assert task.info().data["module_id"] == id
+        assert settings(mesh, task.id)["limits"]["memory_mb"] == 512
+    with pytest.raises(MeshError, match="publish python-pandas"):
+        mesh.function(python_version="3.11")(table).submit()
 
 
 def test_an_interpreter_is_uploaded_once(start_daemon, load, tmp_path, monkeypatch):

@@ -168,7 +168,7 @@ def test_a_function_that_imports_scipy_selects_its_interpreter(joblib, server, m
     monkeypatch.setattr(interpreter.Interpreter, "read", unbuilt)
     with (ambient_vcp.Mesh(server.url, server.token("submitter"), ca_file=server.ca_file) as mesh,
           joblib.parallel_config(backend="vcp", mesh=mesh),
-          pytest.raises(ambient_vcp.MeshError, match="build --scipy")):
+          pytest.raises(ambient_vcp.MeshError, match="publish python-scipy")):
         joblib.Parallel()([joblib.delayed(fit)(1)])
 
 

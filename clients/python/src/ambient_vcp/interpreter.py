@@ -24,6 +24,7 @@ PACKAGE = Path(__file__).parent
 OTHER_HASH = 3  # The build script's exit status if other tools than Debian 12's built the module.
 RELEASES = {"3.11": "3.11.2", "3.13": "3.13.5"}  # of the interpreters, by version of Python
 DEFAULT_VERSION, NEWEST_VERSION = RELEASES
+PUBLISH = "python3 -m ambient_vcp.publish"
 
 # The top-level modules with native code. They select an interpreter, and are never sent.
 LINKED_MODULES = frozenset({"numpy", "pandas", "scipy", "sklearn"})
@@ -56,12 +57,14 @@ class Interpreter:
     @property
     def advice(self) -> str:
         """Says how to get the module."""
-        build = " ".join(["clients/python/interpreter/build", *self.build_options])
-        return (
-            f"To build it, run `{build}` in a checkout. To give it to everyone on the mesh, an "
-            "administrator then runs `vcp modules publish "
-            f"clients/python/src/ambient_vcp/{self.file.name} --name {self.name}`"
-        )
+        return publishing_advice(self.name)
+
+    @property
+    def build_time(self) -> str:
+        """Says how much processor time the first build takes."""
+        if "scipy" in self.provides:
+            return "hours"
+        return "over half an hour" if self.provides else "eight minutes or more"
 
     def copies(self) -> list[Path]:
         """Returns the files that have the module's name, in the package and in its checkout."""
@@ -104,7 +107,7 @@ class Interpreter:
 
     def _build(self, checkout: Path) -> None:
         command = [str(checkout / "interpreter" / "build"), *self.build_options]
-        duration = "can take half an hour or more" if self.provides else "takes minutes"
+        duration = f"takes {self.build_time}"
         notice = f"ambient_vcp: running {' '.join(command)}; the first build {duration}"
         print(notice, file=sys.stderr, flush=True)
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
@@ -164,6 +167,19 @@ def checked_version(given: object) -> str | None:
     if given is not None and str(given) not in RELEASES:
         raise ValueError(f"python_version is {' or '.join(RELEASES)}, not {given!r}")
     return None if given is None else str(given)
+
+
+def publishing_advice(name: str) -> str:
+    """Says how a mesh gets an interpreter or the inference program."""
+    return (
+        f"To publish it, run `{PUBLISH} {name} --from FOLDER` with the folder of a release, or "
+        "with a checkout to build it in"
+    )
+
+
+def checkout_root() -> Path | None:
+    """Returns the checkout that this package is in or was installed from, if there is one."""
+    return next((folder.parent.parent for folder in _checkouts()), None)
 
 
 def _checkouts() -> Iterator[Path]:

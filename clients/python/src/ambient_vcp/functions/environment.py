@@ -10,12 +10,14 @@ from typing import Any
 
 from ..base.errors import MeshError, warn
 from ..interpreter import (
+    ALL,
     DEFAULT_VERSION,
     MODULES_WITH_SCIPY,
     NUMPY,
     PANDAS,
     PLAIN,
     Interpreter,
+    Unavailable,
     checked_version,
     choose,
 )
@@ -63,6 +65,7 @@ class Environments:
         self._packages = Packages(work)
         self._python = python
         self._version = checked_version(version)
+        self._substitutes: dict[tuple[Interpreter, str | None], Interpreter] = {}
 
     async def prepare(
         self,
@@ -78,21 +81,20 @@ class Environments:
         known = self.work.modules.interpreters.get(named or "")
         version = version or self._version
 
-        def select(imports: frozenset[str]) -> Interpreter:
-            return _select(imports, version, known)
+        async def obtain(imports: frozenset[str]) -> tuple[Interpreter, str]:
+            wanted = _select(imports, version, known)
+            return (wanted, named) if named else await self._available(wanted, version)
 
-        interpreter = select(imports)
         if not packages:
-            module = named or await self._module(interpreter)
+            interpreter, module = await obtain(imports)
             return Environment(module, interpreter.version, provides=interpreter.provides)
-        bundle = await self._packages.resolve(packages, interpreter.version)
-        interpreter = select(imports | bundle.linked)
+        bundle = await self._packages.resolve(packages, _select(imports, version, known).version)
+        interpreter, module = await obtain(imports | bundle.linked)
         # The interpreter's own pure packages will be imported, so the others must accept those.
         clashes = bundle.versions.keys() & WITH_PANDAS[interpreter.version].keys()
         more = ["pandas"] if "pandas" in interpreter.provides and clashes else []
         if more or bundle.python != interpreter.version:
             bundle = await self._packages.resolve(packages, interpreter.version, *more)
-        module = named or await self._module(interpreter)
         files = await self._packages.files(bundle, module, requirements)
         return Environment(
             module,
@@ -103,6 +105,20 @@ class Environments:
             installers=[INSTALLER],
             scratch_bytes=bundle.unpacked_mb << 20,
         )
+
+    async def _available(self, wanted: Interpreter, version: str | None) -> tuple[Interpreter, str]:
+        """Returns an interpreter and its module. A larger one on the mesh serves only if the wanted
+        one cannot be had, so that other calls keep their tasks and results."""
+        chosen = self._substitutes.get((wanted, version), wanted)
+        try:
+            return chosen, await self._module(chosen)
+        except Unavailable:
+            for other in ALL[ALL.index(wanted) + 1 :]:
+                fits = wanted.provides <= other.provides and version in (None, other.version)
+                if fits and await self.work.modules.is_on_mesh(other):
+                    self._substitutes[wanted, version] = other
+                    return other, await self.work.modules.interpreter(other)
+            raise
 
     async def _module(self, wanted: Interpreter) -> str:
         if wanted in (NUMPY, PANDAS) and await self.delivery.has_only_old_nodes():

@@ -57,7 +57,7 @@ class AsyncModels:
 
     `model` is NAME or NAME@REVISION on huggingface.co, a folder or an .onnx file. `weights` chooses
     one of its files, and `ignore_settings` names settings that the program need not know. `program`
-    is the inference program, which `clients/inference/publish` puts on the mesh. A receipt vouches
+    is the inference program, which `ambient_vcp.publish` puts on the mesh. A receipt vouches
     for it only if it is given by its id or as a file, because the server decides what a name stands
     for. Other `options` are as for `Mesh.run`, such as `verify` and `seed`.
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from ..base.errors import ApiError, MeshError, warn
+from ..interpreter import publishing_advice
 from ..tasks.answers import Answer
 from ..tasks.files import LocalPath
 from ..tasks.submission import Program
@@ -89,8 +90,7 @@ class Preparer:
         try:
             module = await self._work.upload(program)
         except FileNotFoundError as error:
-            advice = "build and publish it with clients/inference/publish"
-            raise FileNotFoundError(f"{error}; {advice}") from None
+            raise FileNotFoundError(f"{error}. {publishing_advice('infer')}") from None
         if module not in self._can_plan:
             found = (await self._work.api.request("GET", f"/modules/{module}")).json()
             self._can_plan[module] = LAYOUT.planning_export in found.get("exports", ())

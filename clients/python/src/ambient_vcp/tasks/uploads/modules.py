@@ -13,7 +13,7 @@ from typing import Any
 from urllib.parse import quote
 
 from ... import interpreter
-from ...base.errors import ApiError, MeshError
+from ...base.errors import ApiError
 from ...interpreter import Interpreter, Unavailable
 from ...net.transport import Api
 from ..submission import Program, read_program
@@ -73,11 +73,14 @@ class Modules:
                 return await self._upload(content or await asyncio.to_thread(wanted.read), wanted)
             except Unavailable as error:
                 missing = f"The mesh has no module called {wanted.name} either."
-                raise MeshError(f"{error}\n{missing} {wanted.advice}") from None
+                raise Unavailable(f"{error}\n{missing} {wanted.advice}") from None
 
         id = await self._once(wanted.name.encode(), obtain)
         self.interpreters[id] = wanted
         return id
+
+    async def is_on_mesh(self, wanted: Interpreter) -> bool:
+        return await self._has(wanted.id) or await self._find(wanted.name) is not None
 
     def with_memory(self, body: dict[str, Any]) -> dict[str, Any]:
         """Gives a submission the memory that its interpreter needs, unless it has a limit."""
