@@ -96,7 +96,7 @@ def test_continuing_a_file_that_exists_only_here_gets_a_warning(mesh, load, sour
 
 
 @pytest.mark.parametrize("source, advice", [
-    ("def f(): return Path('a')", r"Return str\(path\)"),
+    ("def f(): os.makedirs('/tmp/cache/joblib')", "scratch_bytes"),
     ("def f(): open('/tmp/work', 'w')", "/tmp only if it uses tempfile"),
     ("def f(): from itertools import newer", r'python_version="3\.13"'),
 ])

@@ -155,5 +155,29 @@ def test_an_installation_without_an_interpreter_uses_the_published_one(server, s
         assert (task.result(), task.info().data["module_id"]) == (42, published)
     empty = start_daemon()
     with (ambient_vcp.Mesh(empty.url, empty.token("submitter")) as mesh,
-          pytest.raises(ambient_vcp.MeshError, match=r"vcp modules publish .* --name python")):
+          pytest.raises(ambient_vcp.MeshError, match=r"ambient_vcp\.publish python ")):
         mesh.function(answer)()
+
+
+@pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
+def test_a_native_dependency_fails_only_when_it_is_imported(mesh, index):
+    make_wheel(index, "plots", files={"space/plots/__init__.py": "", "space/plots/c.abi3.so": ""})
+    make_wheel(index, "study", metadata=["Requires-Dist: plots"], files={"space/study.py": """
+def plain(): return 1
+def plot(): import space.plots.c
+def either():
+    print("before" * 50_000)
+    try: plot()
+    except ImportError: print("after" * 50_000)
+"""})
+
+    @mesh.function(packages=["study"])
+    def call(name):
+        import space.study
+        return getattr(space.study, name)()
+
+    assert call("plain") == 1
+    with pytest.raises(ambient_vcp.TaskFailed, match=r"plots 1\.0 \(needed by study\) has native"):
+        call("plot")
+    with pytest.warns(ambient_vcp.MeshWarning, match=r"went on without plots 1\.0"):
+        call("either")

@@ -272,7 +272,8 @@ class AsyncMesh:
     ) -> Any:
         """A decorator that runs a function on nodes. `time_limit` and `options` are as for
         `run`. With `exact=True`, results keep their tuples and dictionary keys.
-        `python_version` is as for the mesh.
+        `python_version` is as for the mesh. `returns_paths=True` spares a call that returns a
+        `Path` a second run.
 
         An argument that is marked with `ambient_vcp.send(path)` brings its file or folder along.
         With `out=FOLDER`, the files that a call writes are in that folder when it returns."""
@@ -288,9 +289,7 @@ class AsyncMesh:
 
     async def task(self, /, task_id: str) -> AsyncTask[Answer]:
         """Returns an existing task by its id, or by a unique prefix of at least 8 characters."""
-        if 8 <= len(task_id) < 36:
-            task_id = (await self.request("GET", f"/tasks/{task_id}")).json()["task_id"]
-        return self._work.waiting.add(task_id, self._answer)
+        return await self._work.waiting.find(task_id, self._answer)
 
     async def timeline(self, /, task_id: str) -> dict[str, Any]:
         """Returns a task's timeline. Each of its "attempts" has a node, times, an outcome, a

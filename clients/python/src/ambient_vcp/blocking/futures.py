@@ -41,6 +41,7 @@ class Task(concurrent.futures.Future[T]):
 
     def _ended(self, task: asyncio.Future[T]) -> None:
         """Chooses the thread that settles this future, and thereby runs its callbacks."""
+        self.id = self._task._first_id  # Another task may have replaced a failed one.
         if task.cancelled() and self._cancellers:
             return  # As with any future, the callbacks have run when `cancel` returns.
         if self._has_callbacks:
@@ -155,6 +156,11 @@ class Function(Generic[P, T]):
     def submit(self, *args: P.args, **options: P.kwargs) -> Task[T]:
         """Calls the function without waiting for its result."""
         return submit_one(self._loop, lambda: self._function.submit(*args, **options))
+
+    def task(self, task_id: str, /, *args: Any, **options: Any) -> Task[T]:
+        """Returns an earlier call of this function by its task's id, also in another process.
+        If its result has classes that only its arguments brought, pass such arguments too."""
+        return submit_one(self._loop, lambda: self._function.task(task_id, *args, **options))
 
     def _start_calls(self) -> Calls:
         calls = Calls(self._function, {}, is_shared=True)

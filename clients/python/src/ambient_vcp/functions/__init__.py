@@ -14,12 +14,13 @@ from types import CodeType, FunctionType
 from typing import Any, Generic, ParamSpec, TypeVar
 
 from .. import guest
-from ..base.errors import warn
+from ..base.errors import logger, warn, warn_of_difference
 from ..base.released_words import reports_changed_type
 from ..calls.runtime import arguments, preamble
 from ..interpreter import DEFAULT_VERSION, checked_version
 from ..many.copies import with_copy_group
 from ..many.maps import Map, Plan, Prepare, take_return_exceptions
+from ..packages.repairs import FAILED_IMPORT
 from ..tasks.answers import Answer, TaskInfo
 from ..tasks.arguments import side_by_side, warn_of_replicates
 from ..tasks.files import repeatable
@@ -30,6 +31,7 @@ from ..tasks.scratch import preferred
 from ..tasks.submission import Prepared, submission
 from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
+from . import returning_paths
 from .definition import Call, Definition
 from .environment import Environment, Environments
 from .habits.file_reports import FileReports
@@ -63,6 +65,7 @@ class AsyncFunction(Generic[P, T]):
         self._time_limit = time_limit
         self._options = {**options}
         self._exact = bool(self._options.pop("exact", False))
+        self._returns_paths = bool(self._options.pop("returns_paths", False))
         self._packages = self._options.pop("packages", None) or ()
         self._version = checked_version(self._options.pop("python_version", None))
         files = options.get("files")
@@ -98,6 +101,13 @@ class AsyncFunction(Generic[P, T]):
         [task] = await calls.submit([calls.prepare(args)])
         return task
 
+    async def task(self, task_id: str, /, *args: Any, **options: Any) -> AsyncTask[T]:
+        """Returns an earlier call of this function by its task's id, also in another process.
+        If its result has classes that only its arguments brought, pass such arguments too."""
+        calls = Calls(self, options, is_shared=False)
+        calls._definition.call(args)  # This finds the classes that the result may have.
+        return await self._work.waiting.find(task_id, calls.result)
+
     def map(
         self, *each: Iterable[Any] | AsyncIterable[Any], progress: bool | None = None, **same: Any
     ) -> Map[T]:
@@ -118,7 +128,8 @@ class AsyncFunction(Generic[P, T]):
             await calls.start()
             return calls.prepare
 
-        plan = Plan(each, rows, preparer, calls.result, progress, return_exceptions, calls.finish)
+        hooks = calls.finish, calls.repair
+        plan = Plan(each, rows, preparer, calls.result, progress, return_exceptions, *hooks)
         return Map(self._work, plan)
 
     def _define(self) -> Definition:
@@ -176,7 +187,8 @@ class Calls:
         prepared: list[Prepared] = []
         with_files: list[tuple[int, Call]] = []
         for call, content in list(batch):
-            if (needs := (call.imports, call.needs_scratch)) not in self._submissions:
+            needs = call.imports, call.needs_scratch, self._function._returns_paths
+            if needs not in self._submissions:
                 self._submissions[needs] = await self._submission(call)
             found, body = self._submissions[needs]
             self._definition.check(call, found.provides, found.version)
@@ -196,7 +208,20 @@ class Calls:
 
     async def submit(self, batch: Iterable[tuple[Call, bytes]]) -> list[AsyncTask[Any]]:
         """Submits prepared calls together."""
-        return await self._function._work.submit(await self.finish(batch), self.result)
+        return await self._function._work.submit(await self.finish(batch), self.result, self.repair)
+
+    def repair(self, failed: TaskInfo, body: dict[str, Any]) -> dict[str, Any] | None:
+        """Returns the submission that replaces a call which could not return a path."""
+        if not returning_paths.needs_rider(failed, body):
+            return None
+        if not self._function._returns_paths:
+            self._function._returns_paths = True
+            logger.warning(
+                "calls of %s that returned a Path run again, and unseeded random numbers will "
+                "differ; returns_paths=True avoids the second run",
+                self._definition.name,
+            )
+        return returning_paths.with_rider(body)
 
     async def _submission(self, call: Call) -> tuple[Environment, dict[str, Any]]:
         function = self._function
@@ -219,15 +244,21 @@ class Calls:
         if self._definition.sent_files:
             terms["files"] = _distinct(terms["files"])
         argv = arguments(found.path, found.installers, has_preamble=bool(self._preamble))
-        return found, submission(found.module, None, argv, function._time_limit, terms)
+        body = submission(found.module, None, argv, function._time_limit, terms)
+        return found, returning_paths.with_rider(body) if function._returns_paths else body
 
     def result(self, task: TaskInfo) -> Any:
         """Returns a call's result, or an asyncio task that saves its files and then returns it."""
         log = task.shown_log
         self._reports.read(log)
+        if self._function._packages and (native := sorted(set(FAILED_IMPORT.findall(log)))):
+            warn_of_difference(
+                f"{self._definition.name} went on without {', '.join(native[:10])}, whose native "
+                "code cannot be imported on nodes, so its results may differ"
+            )
         # Programs written for the default version may turn new warnings into errors.
-        versions = (found.version for found, _ in self._submissions.values())
-        if self.repeats_warnings and any(it != DEFAULT_VERSION for it in versions):
+        versions = {found.version for found, _ in self._submissions.values()}
+        if self.repeats_warnings and versions != {DEFAULT_VERSION}:
             self._warnings.read(log)
         if changes := CHANGES.search(log):
             would_help = not self._function._exact and reports_changed_type(changes[1])

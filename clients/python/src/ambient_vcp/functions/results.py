@@ -10,6 +10,7 @@ from typing import Any
 
 from ..calls.decoding import Decoder, expect
 from ..science import building, catalog
+from .riders import paths
 
 # Everything but hashing and comparing is linear in the size of a result. Those two have a budget,
 # in units of about one visited value.
@@ -68,6 +69,11 @@ class _BoundedDecoder(Decoder):
         if tag == catalog.TAG and tag in self.sent:
             return self._scientific(*expect(list, content))
         match tag, content:
+            # An estimator would read or write at a path that the node chose.
+            case paths.TAG, [str(kind), str(text)] if not self._depth:
+                return paths.KINDS[kind](text)
+            case "__instances__", [str(key), *_] if key not in self.sent:
+                raise ValueError(f"neither the function nor its arguments have the class {key}")
             case "__instances__", [_, _, dict(state)] if any(map(is_array_hook, state)):
                 raise ValueError("an instance poses as an array")
         return super()._tagged(tag, content, index)

@@ -14,7 +14,7 @@ from ..base.progress import Progress, length
 from ..tasks.answers import TaskInfo
 from ..tasks.submission import Input
 from ..tasks.uploads.content import Content
-from ..tasks.work import Stream, Work
+from ..tasks.work import Repair, Stream, Work
 from .items import Prefetched, name_item, shown
 from .window import Finish, Window
 
@@ -40,10 +40,11 @@ class Plan(Generic[T]):
     return_exceptions: bool
     # Turns a batch of what `Prepare` returned into submissions, if that needs the event loop.
     finish: Finish | None = None
+    repair: Repair | None = None
 
     def window(self, work: Work) -> Window[T]:
         progress = Progress(length(self.columns), self.progress)
-        return Window(work, self.finish, self.read, progress, self.return_exceptions)
+        return Window(work, self.finish, self.read, progress, self.return_exceptions, self.repair)
 
 
 class Map(Stream[T]):

@@ -14,7 +14,7 @@ from ..tasks.answers import TaskFailed, TaskInfo
 from ..tasks.submission import Input
 from ..tasks.uploads.content import Content
 from ..tasks.waiting import AsyncTask
-from ..tasks.work import BATCH, Submitted, Work
+from ..tasks.work import BATCH, Repair, Submitted, Work
 from .copies import CopyCounts
 from .items import name_item
 
@@ -41,10 +41,12 @@ class Window(Generic[T]):
         read: Callable[[TaskInfo], T],
         progress: Progress,
         return_exceptions: bool,
+        repair: Repair | None,
     ) -> None:
         self._work = work
         self._finish = finish
         self._read = read
+        self._repair = repair
         self._progress = progress
         self._return_exceptions = return_exceptions
         self._unsent: deque[Item] = deque()
@@ -132,7 +134,7 @@ class Window(Generic[T]):
             while self._unsent and self._error is None and not self._is_cancelled:
                 batch = [self._unsent.popleft() for _ in range(min(len(self._unsent), BATCH))]
                 finished = batch if self._finish is None else await self._finish(batch)
-                tasks = await self._work.submit(finished, self._count_and_read)
+                tasks = await self._work.submit(finished, self._count_and_read, self._repair)
                 self._tasks += tasks
                 for task in tasks:
                     task.add_done_callback(self._progress.count)

@@ -14,7 +14,7 @@ from ..functions.origins import Origins, top_level
 from ..tasks.files import repeatable
 from .batches import Batches, Future, attempt, count_threads, default_mesh, failed
 from .reports import Reports
-from .sklearn_calls import portable, stays_here
+from .sklearn_calls import add_advice, portable, stays_here
 
 # The options of joblib's own backends that concern processes and their shared memory.
 JOBLIBS_OPTIONS = {
@@ -101,7 +101,7 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
     apply_async = submit  # the name before joblib 1.5
 
     def retrieve_result_callback(self, out: Future) -> list[Any]:
-        return out.result()
+        return list(map(add_advice, out.result()))
 
     def abort_everything(self, ensure_ready: bool = True) -> None:
         self._batches.cancel()

@@ -11,6 +11,7 @@ from ..functions.habits.references import SKLEARN_CALL
 from ..functions.origins import THIS_PACKAGE, Origins, top_level
 from ..functions.reducing import Result
 from ..functions.riders import batch
+from ..tasks.answers import advice_on_traceback
 
 # A search's last fit and its predictions happen in the caller, and reach joblib through these. They
 # move more data than they compute, and may involve transformers that cannot be returned.
@@ -37,6 +38,15 @@ def portable(call: Any, origins: Origins) -> tuple[Any, Any, Any]:
         # These have the time and a random id, so no two runs would submit the same task.
         keywords = {**keywords, "callback_ctx": None, "caller": None}
     return wrapper, args, keywords
+
+
+def add_advice(result: Any) -> Any:
+    """Adds our advice to the traceback of a failed fit. scikit-learn catches that error on the
+    node, and quotes the text in an error or a warning of its own."""
+    match result:
+        case {"fit_error": str(text), "fit_time": _, "test_scores": _}:
+            result["fit_error"] += "".join(f"{line}\n" for line in advice_on_traceback(text))
+    return result
 
 
 def _named(filters: Any, origins: Origins) -> list[tuple[Any, ...]]:

@@ -50,10 +50,10 @@ ADVICE = {
         'If the import does not select its interpreter, give the function packages=["scipy"] or '
         'packages=["scikit-learn"]. A script runs in python-scipy or python-sklearn.'
     ),
-    r"ModuleNotFoundError: (?!.*'(scipy|sklearn)')": (
+    r"ModuleNotFoundError: (?!.*'(scipy|sklearn)'|.* has native code)": (
         "A function gets pure-Python packages with packages=[...]."
     ),
-    r"TypeError: .*pathlib\.[\w.]*Path cannot be returned": "Return str(path) instead.",
+    r"TypeError: .*pathlib\.[\w.]*Path cannot be returned": "Use returns_paths=True.",
     # Python 3.12 and 3.13 added names to these modules.
     r"(AttributeError: module|ImportError: cannot import name \S+ from) "
     r"'(base64|calendar|copy|glob|itertools|math|random|statistics|typing|warnings)'": (
@@ -157,7 +157,7 @@ class TaskFailed(MeshError):
     `reason` is one word, such as "trap". `nodes` are the nodes that ran the task, `log` is the
     program's standard error, and `task` is the task's final state. The message includes the log,
     and shows where a long log was cut. After a call of `mesh.models` for many items, `results` has
-    the result or the error of each.
+    the result or the error of each. `causes` lists what led to the failure, such as "memory_limit".
     """
 
     results: list[Any] | None = None
@@ -165,6 +165,7 @@ class TaskFailed(MeshError):
     def __init__(self, task: TaskInfo) -> None:
         self.task = task
         self.reason = task.reason
+        self.causes = tuple(failure_causes(task.data))
         tried = (task.data.get("failure") or {}).get("attempts") or []
         self.nodes = task.nodes or tuple(dict.fromkeys(attempt["node_id"] for attempt in tried))
         self.log: str = (task.data.get("result") or {}).get("log") or ""
@@ -184,7 +185,7 @@ class TaskFailed(MeshError):
         return f"task {task.id} {task.status}{where}{why}{item}{said}{self._advice()}"
 
     def _advice(self) -> str:
-        causes = (self.reason, *failure_causes(self.task.data))
+        causes = (self.reason, *self.causes)
         advice = [text for cause, text in ADVICE_ON_CAUSES.items() if cause in causes]
         advice += advice_on_traceback(self.log)
         return "".join(f"\n{text}" for text in dict.fromkeys(advice))

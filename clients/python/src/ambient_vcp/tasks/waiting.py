@@ -49,6 +49,8 @@ class AsyncTask(asyncio.Future[T]):
         self._first_id = id
         self._request: Request | None = None
         self._completed: TaskInfo | None = None
+        # Gets the failed task, and returns whether another takes its place.
+        self._repeat: Callable[[AsyncTask[T], TaskInfo], bool] | None = None
         self._stops = 0  # the number of calls of `stop` in progress
 
     async def info(self) -> TaskInfo:
@@ -80,7 +82,9 @@ class AsyncTask(asyncio.Future[T]):
         if info.status == "cancelled" and self._stops:  # The event overtook the response.
             super().cancel()
         elif info.status != "completed":
-            self.fail(TaskFailed(info))
+            may_repeat = info.status == "failed" and not self.done() and not self._stops
+            if not (may_repeat and self._repeat and self._repeat(self, info)):
+                self.fail(TaskFailed(info))
         elif not self.done() and self._completed is None:
             self._completed = replace(info, _request=self._request, _first_id=self._first_id)
             try:
@@ -159,6 +163,23 @@ class Waiting:
             self._read_soon(id)
         self._start()
         return task
+
+    async def find(self, id: str, read: Callable[[TaskInfo], T]) -> AsyncTask[T]:
+        """Starts waiting for an existing task, given its id or a prefix of that."""
+        if 8 <= len(id) < 36:
+            id = (await self.api.request("GET", f"/tasks/{id}")).json()["task_id"]
+        return self.add(id, read)
+
+    def redirect(self, task: AsyncTask[Any], id: str, request: Request) -> None:
+        """Lets a future wait for the task that replaces its failed one."""
+        if task.done():  # It was cancelled in the meantime.
+            self.cancel(id)
+            return
+        task.id = task._first_id = id
+        task._request = request
+        self._tasks.setdefault(id, []).append(task)
+        self._read_soon(id)
+        self._start()
 
     def cancel(self, id: str) -> None:
         """Requests the cancellation of a task. `cancelled` waits until the coordinator has
@@ -261,6 +282,8 @@ class Waiting:
         error = None if work.cancelled() else work.exception()
         if isinstance(error, Exception):
             self._fail_all(error)
+        elif self._tasks and not work.cancelled():  # A task came while an idle connection closed.
+            self._start()
 
     def _fail_all(self, error: Exception) -> None:
         tasks, self._tasks = self._tasks, {}

@@ -17,6 +17,7 @@ from collections.abc import (
     Sequence,
 )
 from copy import deepcopy
+from functools import partial
 from typing import Any, Generic, TypeVar
 
 from ..base.errors import ApiError, MeshError, warn
@@ -24,7 +25,7 @@ from ..net.transport import BUSY, LATER, SOON, Api, once
 from ..receipts.checks.basics import Json
 from ..receipts.claims import Request
 from . import scratch, waiting
-from .answers import TaskInfo
+from .answers import TaskFailed, TaskInfo
 from .arguments import names_a_file
 from .files import listed
 from .submission import INLINE_BYTES, Input, batches, encoded, with_input
@@ -35,6 +36,7 @@ from .uploads.uploader import Uploader, for_each
 from .waiting import AsyncTask, Waiting
 
 BATCH = 1000  # tasks that are submitted together
+REPEATS = 8  # failed tasks that are being submitted again at the same time
 INLINE_FILE_BYTES = 4096  # per file; a submission may contain thousands
 INLINE_FILES_BYTES = 8 << 20  # of all files of a submission, whose size the server limits
 FILE_BLOB = re.compile(r"/files/\d+/blob_id")  # a JSON pointer
@@ -43,6 +45,8 @@ T = TypeVar("T")
 
 Submitted = tuple[dict[str, Any], Input | Content]  # like Prepared; the input may have been read
 Ready = tuple[dict[str, Any], Request]  # the body to send, and the client's record of it
+# Gets a failed task and its submission, and may return a submission to run in its place.
+Repair = Callable[[TaskInfo, Json], Json | None]
 
 
 class Stream(AsyncIterator[T], Generic[T]):
@@ -73,6 +77,8 @@ class Work:
         self._shared_files = SharedFiles(self.uploader)
         self.modules = Modules(api, self.uploader)
         self.upload = self.modules.upload
+        self._repeating: set[asyncio.Future[None]] = set()
+        self._repeat_slots = asyncio.Semaphore(REPEATS)
 
     async def with_files(self, options: dict[str, Any]) -> dict[str, Any]:
         """Returns the submission options with `files` in the API's form. Large files are uploaded
@@ -100,12 +106,42 @@ class Work:
         return {**options, "files": await for_each(list(listed(options["files"])), ready)}
 
     async def submit(
-        self, batch: Sequence[Submitted], read: Callable[[TaskInfo], T]
+        self,
+        batch: Sequence[Submitted],
+        read: Callable[[TaskInfo], T],
+        repair: Repair | None = None,
     ) -> list[AsyncTask[T]]:
         """Submits tasks in a batch. If one is refused, cancels the others and raises an ApiError
         whose `index` is its position in the batch."""
         ready = await self.with_inputs(batch)
-        return await self._finish(self._create(ready, read)) if ready else []
+        return await self._finish(self._create(ready, read, repair)) if ready else []
+
+    def _repeat(self, repair: Repair, task: AsyncTask[Any], failed: TaskInfo) -> bool:
+        """Starts to submit a failed task again, if it can be repaired."""
+        if task._request is None or (body := repair(failed, task._request.body)) is None:
+            return False
+        repeating = asyncio.ensure_future(self._submit_again(task, failed, body))
+        self._repeating.add(repeating)  # The event loop holds it only weakly.
+        repeating.add_done_callback(self._repeating.discard)
+        return True
+
+    async def _submit_again(self, task: AsyncTask[Any], failed: TaskInfo, body: Json) -> None:
+        try:
+            async with self._repeat_slots:
+                if task.done():
+                    return
+                # Keeping the inputs of all pending tasks would take too much memory.
+                input = (await self.api.request("GET", f"/tasks/{failed.id}/input")).content
+                [(ready, request)] = await self.with_inputs([(body, input)])
+                if task._request is None or request.input != task._request.input:
+                    raise MeshError(f"the coordinator has another input for task {failed.id}")
+                outcomes = await self.post([ready])
+            _raise_if_refused(outcomes, 0)
+            self.waiting.redirect(task, outcomes[0]["task_id"], request)
+        except Exception as cause:  # Only the future can report it.
+            error = TaskFailed(failed)
+            error.__cause__ = cause
+            task.fail(error)
 
     async def with_inputs(self, batch: Sequence[Submitted]) -> list[Ready]:
         """Adds inputs to submissions. Large inputs are uploaded, equal ones only once."""
@@ -137,9 +173,10 @@ class Work:
         return Request(body, input.described() if input and input.size else None, knows_module)
 
     async def _create(
-        self, ready: list[Ready], read: Callable[[TaskInfo], T]
+        self, ready: list[Ready], read: Callable[[TaskInfo], T], repair: Repair | None
     ) -> list[AsyncTask[T]]:
         tasks: list[AsyncTask[T]] = []
+        repeat = partial(self._repeat, repair) if repair else None
         try:
             with self.waiting.making() as connection:
                 async for outcomes in self._post([body for body, _ in ready]):
@@ -147,7 +184,7 @@ class Work:
                     for index, outcome in enumerate(outcomes, first):
                         if "task_id" in outcome:
                             tasks.append(self.waiting.add(outcome["task_id"], read, connection))
-                            tasks[-1]._request = ready[index][1]
+                            tasks[-1]._request, tasks[-1]._repeat = ready[index][1], repeat
                     _raise_if_refused(outcomes, first)
         except Exception:
             await self.cancel(tasks)
