@@ -13,8 +13,8 @@ QUICK = ["SECURITY.md", "examples/README.md",
               "checkpoints command-line many-tasks receipts rest verification web-page"),
          *_in("docs/operating", "browsers clusters installing security witnesses"),
          *_in("docs/reference",
-              """errors limits proof-formats python-interpreter receipts rest round-receipts
-                 sandbox segments""")]
+              """errors limits proof-formats python-interpreter python-pools receipts rest
+                 round-receipts sandbox segments""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",

@@ -45,6 +45,9 @@ ADVICE = {
         'A program writes them below /out, with limits={"files_bytes": ...}. '
         'For temporary files, use limits={"scratch_bytes": ...}.'
     ),
+    r"AttributeError: module 'socket' has no attribute 'AF_UNIX'": (
+        "A task has no sockets, so it cannot use a multiprocessing.Manager. Return values instead."
+    ),
     r"RecursionError: ": "Nodes lack your settings. Call sys.setrecursionlimit in the function.",
     r"ModuleNotFoundError: No module named '(scipy|sklearn)'": (
         'If the import does not select its interpreter, give the function packages=["scipy"] or '
