@@ -205,3 +205,68 @@ def test_the_configuration_of_scikit_learn_gets_a_warning(load, tmp_path):
     with pytest.warns(MeshWarning, match="transform_output"):
         define(module.f, stores_large_values=True)
     define(module.passes_it_on)
+
+
+TIMED = """
+import contextlib, io, logging, os, random, sys, time
+from datetime import datetime
+from os import getpid
+from time import perf_counter as tick
+log, RNG = logging.getLogger("study"), random.Random(1)
+def say(text): print(text, flush=True)
+def seed_all(seed): random.seed(seed); RNG.seed(seed)
+def seed_some(seed):
+ if not seed: return
+ RNG.seed(seed)
+def draw(): return RNG.random()
+def f(x):
+ """
+
+
+@pytest.mark.parametrize("body", [
+    "print(datetime.now(), os.getpid())",
+    "print(f'{datetime.now():%H} {getpid()}', datetime.now().isoformat(), file=sys.stderr)",
+    "start = time.time(); y = x * 2; took = time.time() - start; log.info('%f', took); return y",
+    "start = tick(); say('{} s'.format(round(tick() - start, 2)))",
+    "import time as t; own = logging.getLogger(); own.debug(t.strftime('%H'))",
+    "total = 0\n for _ in x: at = tick(); total += tick() - at\n logging.info(total)",
+    "os.environ['STUDY'] = '1'; return os.environ['STUDY']",
+    "for name in ('STUDY', 'OTHER'): os.environ[name] = '1'",
+    "os.environ.update({'STUDY': '1'})",
+    "'Draws.'; print(x); y = int(x) + 1; RNG.seed(y); return draw()",
+    "seed_all(x); return RNG.random()",
+])
+def test_a_habit_that_cannot_affect_the_result_gets_no_warning(load, body):
+    assert define(load(TIMED + body).f).call([1]).input
+
+
+@pytest.mark.parametrize("body, why", [
+    ("start = tick(); took = tick() - start; print(took); return took", "clock"),
+    ("print(tick()); return tick()", "clock"),
+    ("print(tick()); return x(tick)", "clock"),
+    ("print(tick()); import study; return study.tick()", "clock"),
+    ("print(at := time.time()); return at", "clock"),
+    ("print(random.seed(time.time()))", "clock"),
+    ("print(x.append(time.time()))", "clock"),
+    ("print(time.time(), file=x)", "clock"),
+    ("print = x; print(time.time())", "clock"),
+    ("x.info(time.time())", "clock"),
+    ("x += time.time()", "clock"),
+    ("x.at = time.time()", "clock"),
+    ("at = time.time(); return locals()", "clock"),
+    ("at = time.time(); return lambda: at", "clock"),
+    ("with contextlib.redirect_stdout(x): say(time.time())", "clock"),
+    ("sys.stdout = x; print(time.time())", "clock"),
+    ("logging.basicConfig(filename=x); log.error(time.time())", "clock"),
+    ("print(getpid()); random.seed(getpid())", "process id"),
+    ("os.environ['OTHER'] = os.environ['STUDY']", "variable STUDY"),
+    ("first = draw(); RNG.seed(x); return first", "same numbers"),
+    ("first = list(map(RNG.randrange, x)); RNG.seed(1); return first", "same numbers"),
+    ("if x: RNG.seed(x)\n return draw()", "same numbers"),
+    ("seed_some(x); return draw()", "same numbers"),
+    ("RNG.seed(RNG.random()); return draw()", "same numbers"),
+    ("random.seed(x); return draw()", "same numbers"),
+])
+def test_a_habit_that_only_looks_harmless_gets_a_warning(load, body, why):
+    with pytest.warns(MeshWarning, match=why):
+        define(load(TIMED + body).f)

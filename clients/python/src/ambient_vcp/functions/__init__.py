@@ -8,7 +8,7 @@ import functools
 import os
 import re
 import weakref
-from collections.abc import AsyncIterable, Callable, Iterable, Iterator, Mapping
+from collections.abc import AsyncIterable, Callable, Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 from types import CodeType, FunctionType
 from typing import Any, Generic, ParamSpec, TypeVar
@@ -157,7 +157,7 @@ class Calls:
         self._definition = function._define()
         self._definition.bind(keywords, is_shared=is_shared)
         self._submissions: dict[object, tuple[Environment, dict[str, Any]]] = {}
-        self._reports = FileReports(self._definition.name)
+        self._reports = FileReports(self._definition.name, self._definition.hidden_folders)
         self._warnings = NodeWarnings(self._definition.name)
         self.repeats_warnings = True  # False if the results bring their warnings along
 
@@ -177,7 +177,7 @@ class Calls:
         )
         self._files, self._preamble = (files, b"") if uses_files else ({}, preamble(files))
 
-    def prepare(self, args: tuple[Any, ...], called: Iterable[Any] = ()) -> tuple[Call, bytes]:
+    def prepare(self, args: tuple[Any, ...], called: Collection[Any] = ()) -> tuple[Call, bytes]:
         """Encodes a call. `called` are those of its arguments that the function always calls."""
         call = self._definition.call(args, called)
         return call, self._preamble + call.input
@@ -250,7 +250,8 @@ class Calls:
     def result(self, task: TaskInfo) -> Any:
         """Returns a call's result, or an asyncio task that saves its files and then returns it."""
         log = task.shown_log
-        self._reports.read(log)
+        answer = Answer.read(task)
+        continued = self._reports.read(log, answer.bytes)
         if self._function._packages and (native := sorted(set(FAILED_IMPORT.findall(log)))):
             warn_of_difference(
                 f"{self._definition.name} went on without {', '.join(native[:10])}, whose native "
@@ -264,7 +265,6 @@ class Calls:
             would_help = not self._function._exact and reports_changed_type(changes[1])
             hint = "; @mesh.function(exact=True) keeps tuples and keys" if would_help else ""
             warn(f"the result of {self._definition.name} contains {changes[1]}{hint}")
-        answer = Answer.read(task)
         result = self._definition.result(answer.bytes)
         if (out := self._function._out) is None or not answer.listed_files:
             return result
@@ -272,7 +272,8 @@ class Calls:
         async def save() -> Any:
             async with self._function._envs.downloads:
                 api = self._function._work.api
-                await save_files(api, answer, ResultFolder.at(out), keeps_others=True)
+                folder = ResultFolder.at(out)
+                await save_files(api, answer, folder, keeps_others=True, continued=continued)
             return result
 
         return asyncio.create_task(save())

@@ -19,7 +19,8 @@ from ..interpreter import DEFAULT_VERSION, LINKED_MODULES, MODULES_WITH_SCIPY
 from ..tasks.answers import NEWER_SYNTAX
 from ..tasks.uploads.content import Content
 from .certain_imports import certain_imports
-from .habits.random_generators import SentGenerators
+from .habits.hidden_folders import HiddenFolders
+from .habits.random_generators import SentGenerators, reseeds_first
 from .habits.references import SKLEARN_CALL, Habits
 from .habits.settings import lost_settings
 from .layer import Context, Layer, Terms, Unsendable, describe
@@ -91,6 +92,7 @@ class Definition:
         self._warn(self._layer, "a variable", is_shared=True)
         self.sent_files: dict[str, Content] = {}  # the marked files that all calls share
         self._shared_paths = self._layer.files.copy()
+        self.hidden_folders = HiddenFolders()
         self._warned: set[str] = set()
         self._examined: tuple[Habits | None, frozenset[str]] = None, frozenset()
         self._needs_scratch = False
@@ -110,6 +112,7 @@ class Definition:
                     large[name] = value
                 elif type(value) not in (str, bytes):
                     small[name] = value
+        self.hidden_folders.add(self._shared_paths, {})
         for place, source in self._shared_paths.items():
             self.sent_files.update(contents_of(place, source))
         self._keywords = {name: None if name in large else it for name, it in keywords.items()}
@@ -120,7 +123,7 @@ class Definition:
         elif small:
             self._snapshot = _Snapshot(small, *self._arguments(small))
 
-    def call(self, args: Sequence[Any], called: Iterable[Any] = ()) -> Call:
+    def call(self, args: Sequence[Any], called: Collection[Any] = ()) -> Call:
         """Encodes a call. Small keyword arguments are encoded with the positional ones, because
         they may refer to the same objects. Once they have changed, their snapshot replaces them.
         `called` are the arguments that the function always calls."""
@@ -132,8 +135,12 @@ class Definition:
             [[*args], keywords], below=below, keywords=self._has_keywords(), captured=captured
         )
         self._warn(layer, "an argument", is_shared=False)
+        self.hidden_folders.add(layer.files, layer.habits.functions)
         self._warn_of_repeats(
-            it for it, _ in layer.random_generators if id(it) not in self._bound_generators
+            it
+            for it, _ in layer.random_generators
+            if id(it) not in self._bound_generators
+            and not (called and all(reseeds_first(function, it) for function in called))
         )
         imports = frozenset({*layer.required, *layer.wanted})
         self._examine(layer, imports)
@@ -220,7 +227,9 @@ class Definition:
             warn_of_difference(message)
         for change in layer.changes:
             warn(f"{holder} of {self.name} contains {change}")
-        for _, trail in layer.random_generators if is_shared else ():
+        for generator, trail in layer.random_generators if is_shared else ():
+            if reseeds_first(self._context.function, generator):
+                continue
             warn_of_difference(
                 f"every call of {self.name} gets a copy of the random generator in "
                 f"{trail[-1] if trail else holder}, and draws the same numbers; "

@@ -107,7 +107,7 @@ class Layer(Encoder):
             while self._pending or self._last:
                 self.trail, work = (self._pending or self._last).popleft()
                 work()
-            self.add_riders()
+            self.add_riders([tree, self._steps, self.shared])
             parts = {**self._steps, "shared": self.shared, **more}
             document = {"value": tree, **{name: part for name, part in parts.items() if part}}
             text = json.dumps(document, default=expand, separators=(",", ":"), check_circular=False)
@@ -123,8 +123,8 @@ class Layer(Encoder):
             self.habits, self._has_own_habits = self.habits.copy(), True
         return self.habits
 
-    def add_riders(self) -> None:
-        """Adds the steps that the complete code and values of the layer call for."""
+    def add_riders(self, trees: Any) -> None:
+        """Adds the steps that the layer's complete code and values, its `trees`, call for."""
 
     def step(self, stage: str, *parts: Any) -> None:
         self._steps[stage].append(parts)

@@ -14,14 +14,15 @@ from typing import Any
 
 from ..calls.encoding import PLAIN, type_name
 from . import sending_classes, sending_functions, sending_science
-from .habits.references import ENVIRONMENT, GLOBS, dotted_name, is_notable
+from .habits.references import dotted_name, is_notable
 from .layer import Layer
 from .origins import Origin, is_ours, top_level
 from .reducing import Extended, Result, has_own_recipe, reduced
-from .riders import science, watch
-from .riding import is_rider, run_first, send_rider
+from .riders import science
+from .riding import is_rider, send_rider
 from .sent_paths import SentPath
 from .storing import stored
+from .watching import may_lose_results, watch_code, watch_paths
 
 STREAMS = ("stdin", "stdout", "stderr")
 EXTENSION_PACKAGES = {"__arrays__": ("numpy",), "__frames__": ("numpy", "pandas")}
@@ -71,21 +72,12 @@ class Sender(Layer):
             return [_float_tree(tree) if type(tree) is float else tree for tree in trees]
         return trees
 
-    def add_riders(self) -> None:
+    def add_riders(self, trees: Any) -> None:
+        may_lose = may_lose_results(self, trees)  # This must not see the text of riders.
         sending_science.provide_for_results(self)
-        if not self._has_own_habits:
-            return
-        terms, habits = self.context.terms, self.habits
-        reads_variables = habits.refers_to(ENVIRONMENT)
-        has_scratch = terms.has_scratch or habits.needs_scratch
-        if has_scratch or habits.may_overlook_files or reads_variables:
-            run_first(self, watch.install, terms.keeps_files)
-            if reads_variables:
-                run_first(self, watch.watch_variables)
-            if not GLOBS.isdisjoint(habits.names):
-                run_first(self, watch.watch_globs)
-            if terms.keeps_files and habits.refers_to(r"_?sqlite3\b.*"):
-                run_first(self, watch.watch_databases)
+        if self._has_own_habits:
+            watch_code(self)
+        watch_paths(self, may_lose)
 
     def _content(self, value: Any) -> Any:
         if type(value).__name__ == "memmap" and getattr(value, "mode", None) in ("r+", "w+"):
@@ -131,6 +123,8 @@ class Sender(Layer):
         return {"__import__": path}
 
     def _refer_to(self, name: str) -> None:
+        if self.trail and (self.trail[-1], name) in self.habits.aliases:
+            return  # Each use of this variable has been judged.
         if name not in self.habits.references and is_notable(name):
             self.own_habits().add_reference(name)
 

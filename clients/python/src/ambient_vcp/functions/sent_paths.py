@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
@@ -38,8 +39,7 @@ class SentPath(os.PathLike[str]):
         place = self._source.relative_to(here) if inside else None
         if place is None or place.as_posix().partition("/")[0] in RESERVED:
             # Nodes do not learn the caller's folders, and equal names from two of them stay apart.
-            folder = sha256(os.fsencode(self._source.parent)).hexdigest()[:12]
-            place = Path("sent", folder, self._source.name)
+            place = Path("sent", _hash_of(self._source.parent), self._source.name)
         self._place = place.as_posix()  # where the function finds it
 
     def __fspath__(self) -> str:
@@ -57,6 +57,19 @@ class SentPath(os.PathLike[str]):
         if name.startswith("_"):
             raise AttributeError(name)
         return getattr(self._path, name)
+
+
+def _hash_of(folder: Path) -> str:
+    return sha256(os.fsencode(folder)).hexdigest()[:12]
+
+
+def hidden_folders(files: Mapping[str, Path | bytes]) -> dict[str, Path]:
+    """Returns the folders that hashes stand for in the places of these files, by hash."""
+    return {
+        hashed: source.parent
+        for place, source in files.items()
+        if isinstance(source, Path) and (hashed := _hash_of(source.parent)) in place
+    }
 
 
 def contents_of(place: str, source: Path | bytes) -> dict[str, Content]:

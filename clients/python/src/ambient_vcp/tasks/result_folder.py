@@ -8,6 +8,7 @@ import json
 import os
 import stat
 import uuid
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from hashlib import sha256
@@ -15,7 +16,7 @@ from itertools import accumulate, count
 from pathlib import Path
 from typing import IO
 
-from ..base.errors import warn
+from ..base.errors import warn, warn_of_difference
 
 RECORD = ".vcp-results"  # a line of JSON for each file that was written: `path` and `sha256`
 MAX_LINE_BYTES = 16 * 1024
@@ -30,6 +31,7 @@ class ResultFolder:
         self._root = root
         self._recorded: dict[str, set[str]] = {}  # the hashes written to each path
         self._written: set[str] = set()  # by this process
+        self._continued: Counter[str] = Counter()  # how many calls added to each file
         self._is_cleaned = False
         self._has_warned = False
         self._has_stale_lines = False  # The record still lists removed files.
@@ -54,9 +56,12 @@ class ResultFolder:
             self._write_record()
 
     @contextmanager
-    def writing(self, path: str, digest: str, keeps_others: bool = False) -> Iterator[IO[bytes]]:
+    def writing(
+        self, path: str, digest: str, keeps_others: bool = False, is_continued: bool = False
+    ) -> Iterator[IO[bytes]]:
         """Opens a file, which appears at its path only if the block ends without an error. With
-        `keeps_others`, it replaces nothing but the result of an earlier process."""
+        `keeps_others`, it replaces nothing but the result of an earlier process. If a call has
+        continued the file, as by appending, it does not replace that either."""
         place = self._make_parents(path)
         unfinished = place.with_name(f".vcp-part-{uuid.uuid4().hex}")
         try:
@@ -65,11 +70,19 @@ class ResultFolder:
                     with suppress(OSError):  # Some file systems have no modes.
                         unfinished.chmod(place.stat().st_mode & 0o777)
                 yield out
-            self._make_room(place, path, digest, keeps_others)
+            self._make_room(place, path, digest, keeps_others, is_continued)
             self._record(path, digest)
             unfinished.replace(place)
         finally:
             unfinished.unlink(missing_ok=True)
+        if is_continued:
+            self._continued[path] += 1
+            if self._continued[path] == 2:
+                warn_of_difference(
+                    f"several calls appended to {path} or changed it, each in its own copy. The "
+                    f"copies are not merged, and {place} is the last one. Return the values, or "
+                    "give each call its own file"
+                )
 
     def finish(self, saved: Collection[str], remove_earlier: bool) -> None:
         """With `remove_earlier`, removes the unchanged results of earlier runs. Then warns once
@@ -98,7 +111,9 @@ class ResultFolder:
             folder.mkdir(parents=True, exist_ok=True)
         return self._root.joinpath(*names)
 
-    def _make_room(self, place: Path, path: str, digest: str, keeps_others: bool) -> None:
+    def _make_room(
+        self, place: Path, path: str, digest: str, keeps_others: bool, is_continued: bool
+    ) -> None:
         if place.is_symlink():
             _set_aside(place, "is a link")
         elif place.is_dir():
@@ -115,7 +130,7 @@ class ResultFolder:
         elif place.exists() and (found := _digest_of(place)) != digest:
             if keeps_others and path not in self._recorded:
                 _set_aside(place, "is in the way of a result")
-            elif keeps_others and path in self._written:
+            elif keeps_others and (is_continued or path in self._written):
                 _set_aside(place, "is also the result of an earlier call")
             elif path not in self._recorded:
                 warn(f"{place} is replaced, although no earlier run recorded writing it")

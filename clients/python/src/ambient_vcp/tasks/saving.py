@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from contextlib import aclosing, suppress
 from hashlib import sha256
 from typing import IO, Any
@@ -39,13 +39,19 @@ async def warn_of_lost_files(api: Api, answer: Answer) -> None:
 
 
 async def save_files(
-    api: Api, answer: Answer, results: ResultFolder, *, keeps_others: bool = False
+    api: Api,
+    answer: Answer,
+    results: ResultFolder,
+    *,
+    keeps_others: bool = False,
+    continued: Collection[str] = (),
 ) -> list[str]:
     """Saves all files of an answer, and returns their paths in the folder. With `keeps_others`, a
-    file that is in the way is renamed unless it is an earlier run's result."""
+    file that is in the way is renamed unless it is an earlier run's result. Even that is kept
+    for the paths that the task `continued`, as by appending."""
     paths = [saved_path(file["path"]) for file in answer.listed_files]
     for file, path in zip(answer.listed_files, paths, strict=True):
-        with results.writing(path, file["sha256"], keeps_others) as out:
+        with results.writing(path, file["sha256"], keeps_others, path in continued) as out:
             answer._check_file(file, await _download(api, answer, file, out))
     return paths
 

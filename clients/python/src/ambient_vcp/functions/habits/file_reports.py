@@ -1,20 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Turns a node's report on a call's files and variables into warnings. The report is untrusted: it
-can make this machine look whether a few paths exist, and the node never learns the answer."""
+"""Turns the reports of the riders that watched a call into warnings. They are untrusted: they can
+make this machine look whether a few paths exist, and the node never learns the answer."""
 
 from __future__ import annotations
 
 import glob
 import json
 import os
+import posixpath
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import islice
 
 from ...base.errors import warn_of_difference
+from ...tasks.answers import ADVICE_ON_CAUSES
 from ..riders.watch import REPORT, REPORTED
+from .hidden_folders import HiddenFolders
 from .references import lost_variables
 
+MAX_REPORTS = 4  # one from each rider
 MAX_WILDCARDS = 3  # A pattern with more could search the whole disk.
 MAX_FOLDERS = 2000  # that ** stands for
 MAX_PATTERNS = 20  # that are searched for all the calls together
@@ -27,17 +31,41 @@ IGNORED = re.compile(r"/(etc|proc|sys|dev)(/|$)|/(tmp|out)?/?$|.*\bzoneinfo\b|[/
 class FileReports:
     """The reports on the calls of one `submit` or `map`. Each kind of warning is given once."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, hidden: HiddenFolders | None = None) -> None:
         self._name = name
-        self._has_missed = self._has_lost = False
+        self._hidden = hidden or HiddenFolders()
+        self._has_missed = self._has_lost = self._has_read_hash = False
         self._searched: set[str] = set()
         self._warned: set[str] = set()
 
-    def read(self, log: str) -> None:
-        if REPORT not in log:
-            return
-        report = _parsed(log.rpartition(REPORT)[2].partition("\n")[0])
-        for message in {*lost_variables(self._name, report.get("unset", ()))} - self._warned:
+    def read(self, log: str, output: bytes = b"") -> set[str]:
+        """Gives the warnings for a call. Returns the paths of the files that it may have continued,
+        because it changed them or looked for them."""
+        report: dict[str, list[str]] = {}
+        for text in log.rsplit(REPORT, MAX_REPORTS)[1:]:
+            for kind, entries in _parsed(text.partition("\n")[0]).items():
+                report.setdefault(kind, []).extend(entries)
+        if not self._has_read_hash and self._hidden.were_read(report, output):
+            self._has_read_hash = True
+            warn_of_difference(
+                f"{self._name} uses the name of a sent file's folder, or its whole path as text, "
+                "but on nodes a folder outside the working directory is named sent/HASH. Pass the "
+                "name as another argument, or work in a folder above the files"
+            )
+        if report:
+            self._warn(report)
+        paths = (*report.get("missing", ()), *report.get("changed", ()))
+        return {posixpath.normpath(it).lstrip("/").removeprefix("out/") for it in paths}
+
+    def _warn(self, report: dict[str, list[str]]) -> None:
+        messages = {*lost_variables(self._name, report.get("unset", ()))}
+        if "refused" in report:
+            messages.add(
+                f"{self._name} was refused memory on a node and caught the error, so its result "
+                f"may differ from a local one. {ADVICE_ON_CAUSES['memory_limit']} No single object "
+                "can have 2 GiB or more"
+            )
+        for message in messages - self._warned:
             self._warned.add(message)
             warn_of_difference(message)
         if not self._has_missed and (missed := list(self._missed(report))):
@@ -57,13 +85,20 @@ class FileReports:
 
     def _missed(self, report: dict[str, list[str]]) -> Iterator[str]:
         for path in report.get("missing", ()):
-            if any(map(os.path.exists, _meanings(path))):
+            if any(map(os.path.exists, self._meanings(path, str))):
                 yield path
         for listing in filter(None, map(LISTING.fullmatch, report.get("listed", ()))):
             if listing[0] not in self._searched and len(self._searched) < MAX_PATTERNS:
                 self._searched.add(listing[0])
-                if _has_more(listing[2], found=int(listing[1])):
+                if _has_more(listing[2], self._meanings(listing[2], glob.escape), int(listing[1])):
                     yield listing[2]
+
+    def _meanings(self, path: str, escape: Callable[[str], str]) -> set[str]:
+        """Returns what a path may stand for here. A node's working directory is its root."""
+        if IGNORED.match(path):
+            return set()
+        beside_sent = self._hidden.local_paths(path, escape)
+        return {os.path.expanduser(path), path.removeprefix("/"), *beside_sent}
 
 
 def _parsed(text: str) -> dict[str, list[str]]:
@@ -76,18 +111,12 @@ def _parsed(text: str) -> dict[str, list[str]]:
         return {}
 
 
-def _meanings(path: str) -> set[str]:
-    """Returns what a path may stand for here. A node's working directory is its root."""
-    meanings = {os.path.expanduser(path), path.removeprefix("/")}
-    return set() if IGNORED.match(path) else meanings
-
-
-def _has_more(pattern: str, found: int) -> bool:
+def _has_more(pattern: str, meanings: set[str], found: int) -> bool:
     """Returns whether a pattern matches more here than the `found` paths of the node."""
     wildcards = [part for part in re.split(r"[/\\]", pattern) if glob.escape(part) != part]
     if len(wildcards) > MAX_WILDCARDS or ".." in pattern.lstrip("./"):
         return False
-    for matches in map(_matches, _meanings(pattern)):
+    for matches in map(_matches, meanings):
         # Empty folders do not travel, so only files are compared once something was found.
         counted = filter(os.path.isfile, matches) if found else matches
         if next(islice(counted, found, None), None):

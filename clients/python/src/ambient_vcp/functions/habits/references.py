@@ -18,9 +18,12 @@ from ...base.clocks import CLOCK, PROCESS, PROCESS_ID, arguments_of, is_reading
 from ...base.mentions import Mention, mentions_in
 from ..function_names import usage_of
 from ..function_source import Source
+from .flows import Flow
+from .scopes import Scope
 
 # These match references, as CLOCK does.
 ENVIRONMENT = r"os\.(environ|getenv)\b.*|[\w.]*path\.expandvars\b.*"
+ACCESSORS = ("environ", "getenv")
 LOCAL_TIME = r"(time\.(localtime|mktime|ctime)|datetime\.(\w+\.)*fromtimestamp)\(1\)"
 # scikit-learn gives joblib its calls in this wrapper, which takes its settings along.
 SKLEARN_CALL = "sklearn.utils.parallel._FuncWrapper"
@@ -35,6 +38,9 @@ LOUD = re.compile(
     r"open|l?stat|get(size|mtime)|(read|write|save|copy)(_\w+|txt|z|file|2)?|load(txt)?|to_\w+"
     r"|genfromtxt|(from|to)file|\w+File|parse|input"
 )
+# With these names, printed or logged text may end up in a result or a file.
+CAPTURES = {"redirect_stdout", "redirect_stderr", "addHandler", "dictConfig", "fileConfig"}
+CAPTURES |= {"FileHandler", "StreamHandler", "addFilter", "getvalue"}
 
 _compiled = functools.cache(re.compile)  # It is quicker than the cache of `re`.
 
@@ -49,6 +55,10 @@ class Habits:
     variables: set[str] = field(default_factory=set)  # texts that may name environment variables
     # The references to clocks and process ids, each with the method in which it is, or "".
     constants: set[tuple[str, str]] = field(default_factory=set)
+    logged: set[tuple[str, str]] = field(default_factory=set)  # those that only reach the log
+    # The variables that hold such functions, as after `from time import time`, with their names.
+    aliases: set[tuple[str, str]] = field(default_factory=set)
+    functions: dict[Source, FunctionType] = field(default_factory=dict)
     modules: dict[str, str] = field(default_factory=dict)  # the files of the caller's modules
     catches: bool = False  # whether it handles exceptions
     imports_files: bool = False  # whether it imports a module that is sent as a file
@@ -57,11 +67,11 @@ class Habits:
     def copy(self) -> Habits:
         return Habits(**{name: copy.copy(value) for name, value in vars(self).items()})
 
-    def add_reference(self, reference: str, method: str = "") -> None:
+    def add_reference(self, reference: str, method: str = "", is_logged: bool = False) -> None:
         self.references.add(reference)
         self.names.add(reference.partition("(")[0].rpartition(".")[2])
         if is_reading(reference):
-            self.constants.add((reference, method))
+            (self.logged if is_logged else self.constants).add((reference, method))
 
     def add_function(
         self,
@@ -74,7 +84,8 @@ class Habits:
         usage, syntax = usage_of(source), _syntax_of(source)
         scope = function.__qualname__.rpartition(".")[0]
         method = function.__name__ if scope and not scope.endswith("<locals>") else ""
-        for mention, call in syntax.mentions:
+        self.functions[source] = function
+        for mention, call, uses in syntax.mentions:
             if mention.is_imported:
                 name = ".".join((mention.root, *mention.attributes))
             elif mention.root in syntax.imported:
@@ -87,8 +98,13 @@ class Habits:
                 continue
             if mention.is_changed or mention.call:
                 self.changed.add(mention.last)
+            is_logged = is_reading(name + call) and all(
+                it is not None and Flow().is_harmless(Scope(function, source), it) for it in uses
+            )
+            if is_logged and not mention.attributes:
+                self.aliases.add((mention.root, name))
             if name:
-                self.add_reference(name + call, method)
+                self.add_reference(name + call, method, is_logged)
         self.names |= usage.mentioned | syntax.names
         self.variables |= syntax.texts
         self.catches |= syntax.catches
@@ -113,7 +129,7 @@ class Habits:
         self, name: str, env: Collection[str], has_packages: bool, running_clock: bool
     ) -> Iterator[str]:
         """`name` is the function's, and `env` has the variables that its calls get."""
-        if self.constants:
+        if self.constants or self.logged:
             yield from self._warnings_of_constants(name, has_packages, running_clock)
         if self.variables and self.refers_to(ENVIRONMENT):
             yield from lost_variables(name, self.variables.difference(env))
@@ -123,6 +139,16 @@ class Habits:
         if "sys.maxsize" in self.references:
             yield f"{name} uses sys.maxsize, which is 2**31 - 1 on nodes; write the number instead"
 
+    def _logged_in_doubt(self) -> set[tuple[str, str]]:
+        """Returns the logged readings if other code could get at the log or at an alias."""
+        captures = self.names & CAPTURES or self.changed & {"stdout", "stderr", "print"}
+        shares_alias = any(
+            self.refers_to(rf"{re.escape(module)}\.{alias}\b.*")
+            for module in self.modules
+            for alias, _ in self.aliases
+        )
+        return self.logged if captures or shares_alias else set()
+
     def _warnings_of_constants(
         self, name: str, has_packages: bool, running_clock: bool
     ) -> Iterator[str]:
@@ -130,7 +156,7 @@ class Habits:
         calls_any = has_packages or not self.names.isdisjoint(("getattr", "methodcaller"))
         used = sorted(
             reference
-            for reference, method in self.constants
+            for reference, method in self.constants | self._logged_in_doubt()
             if calls_any or method in self.names or method[:2] in ("", "__") or method == name
         )
         if not running_clock and (clock := next(filter(CLOCK.fullmatch, used), None)):
@@ -198,7 +224,8 @@ def is_notable(reference: str) -> bool:
 class _Syntax:
     """The facts about a function that follow from its source alone."""
 
-    mentions: list[tuple[Mention, str]]  # each with the end of its reference
+    # Each has the end of its reference, and the call or None for each time that it occurs.
+    mentions: list[tuple[Mention, str, list[ast.Call | None]]]
     imported: dict[str, str]  # the dotted names of the variables that it imports
     names: set[str]
     texts: set[str]
@@ -214,19 +241,36 @@ def _syntax_of(source: Source) -> _Syntax:
         package = it.module.partition(".")[0]
         whole = f"{it.module}.{it.member}" if it.member else it.module if it.alias else package
         imported[it.alias or it.member or package] = whole
-    mentions = {
-        (it.root, it.attributes, it.is_changed, end): (it, end)
-        for it in mentions_in(top)
-        for end in [arguments_of(it.call)]
-    }
+    mentions: dict[object, tuple[Mention, str, list[ast.Call | None]]] = {}
+    for each in mentions_in(top):
+        end = arguments_of(each.call)
+        key = each.root, each.attributes, each.is_changed, end
+        mentions.setdefault(key, (each, end, []))[2].append(each.call)
     nodes = list(ast.walk(top))
     kinds = set(map(type, nodes))
-    reads_variables = not usage_of(source).mentioned.isdisjoint(("environ", "getenv"))
-    constants = [it.value for it in nodes if reads_variables and isinstance(it, ast.Constant)]
+    names = {"format"} if ast.JoinedStr in kinds else set()
+    keywords = {node.arg for node in nodes if isinstance(node, ast.keyword)}
+    if "basicConfig" in usage_of(source).mentioned and keywords & {"filename", "stream", None}:
+        names.add("addHandler")
     return _Syntax(
         list(mentions.values()),
         imported,
-        names={"format"} if ast.JoinedStr in kinds else set(),
-        texts={it for it in constants if isinstance(it, str) and it.isidentifier()},
+        names=names,
+        texts=_variables_read(nodes),
         catches=ast.ExceptHandler in kinds,
     )
+
+
+def _variables_read(nodes: list[ast.AST]) -> set[str]:
+    """Returns the texts that may name environment variables that a function reads but does not
+    set. If it reads one before it sets it, the rider `watch` reports that."""
+    uses = {it for it in nodes if getattr(it, "attr", getattr(it, "id", "")) in ACCESSORS}
+    texts = {it.value for it in nodes if isinstance(it, ast.Constant)}
+    for node in nodes:
+        match node:
+            case ast.Subscript(owner, key, ast.Store()) if owner in uses:
+                uses.remove(owner)
+                texts.discard(getattr(key, "value", None))
+            case ast.Attribute(owner, "update"):
+                uses.discard(owner)
+    return {it for it in texts if uses and isinstance(it, str) and it.isidentifier()}

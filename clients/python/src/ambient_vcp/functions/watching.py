@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Chooses the riders that observe a call. Each one changes the task, and so what `reuse` finds."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from types import FunctionType
+from typing import Any
+
+from ..calls.encoding import expand
+from .function_source import Source
+from .habits.handlers import with_watched_handlers
+from .habits.references import ENVIRONMENT, GLOBS
+from .layer import Layer
+from .riders import folder_names, memory, watch, written_files
+from .riding import run_first
+from .sent_paths import hidden_folders
+
+SQLITE = r"_?sqlite3\b.*"
+# Matches JSON in which a text or a string literal has such a folder, other than below the root.
+SPECIAL_FOLDER = re.compile(r"""(["']|[^"']/)(tmp|state|dev)[/"'\\]""")
+
+
+def watched_text(layer: Layer, function: FunctionType, source: Source) -> str:
+    """Returns the text that nodes compile for a function, and adds the rider that it calls."""
+    if (text := with_watched_handlers(function, source)) != source.text:
+        run_first(layer, memory.install, watch.REPORT)
+    return text
+
+
+def watch_code(layer: Layer) -> None:
+    terms, habits = layer.context.terms, layer.habits
+    reads_variables = habits.refers_to(ENVIRONMENT)
+    if terms.has_scratch or habits.needs_scratch or habits.may_overlook_files or reads_variables:
+        run_first(layer, watch.install, terms.keeps_files)
+        if reads_variables:
+            run_first(layer, watch.watch_variables)
+        if not GLOBS.isdisjoint(habits.names):
+            run_first(layer, watch.watch_globs)
+        if terms.keeps_files and habits.refers_to(SQLITE):
+            run_first(layer, watch.watch_databases)
+    if "suppress" in habits.names and habits.names & {"BaseException", "Exception", "MemoryError"}:
+        run_first(layer, memory.install, watch.REPORT)
+        run_first(layer, memory.watch_suppress)
+
+
+def watch_paths(layer: Layer, may_lose: bool) -> None:
+    if may_lose:
+        keeps_files = layer.context.terms.keeps_files
+        run_first(layer, written_files.install, watch.REPORT, watch.install, keeps_files)
+    if hidden_folders(layer.files):
+        run_first(layer, folder_names.install, watch.REPORT)
+
+
+def may_lose_results(layer: Layer, trees: Any) -> bool:
+    """Returns whether `watch` alone could overlook a result of the code and values in `trees`."""
+    context, habits, terms = layer.context, layer.habits, layer.context.terms
+    has_inputs = bool(context.files) or any(isinstance(it, Path) for it in layer.files.values())
+    if terms.keeps_files:
+        if has_inputs or context.has_packages or terms.env:  # Any of these may supply a path.
+            return True
+        return bool(SPECIAL_FOLDER.search(json.dumps(trees, default=expand)))
+    # Packages bring scratch space whether or not the call means to write.
+    return has_inputs and (
+        habits.needs_scratch
+        or (terms.has_scratch and (not context.has_packages or habits.refers_to(SQLITE)))
+    )
