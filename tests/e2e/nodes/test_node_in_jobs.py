@@ -224,7 +224,7 @@ def test_a_node_that_never_reached_its_coordinator_fails(server: Daemon, job: Jo
     assert "never registered" in node.log()
 
 
-@pytest.mark.parametrize("time_limit", ["0", "1.5h", "1:00:00"])
+@pytest.mark.parametrize("time_limit", ["0", "1.5h", "1:00:00:00"])
 def test_a_time_that_is_unclear_is_refused(job: Job, time_limit: str) -> None:
     node = job("--time-limit", time_limit)
     assert node.wait() == 2
