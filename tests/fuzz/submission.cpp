@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "tasks/short_ids.hpp"
+#include "vcp/base/cause.hpp"
 
 namespace {
 
@@ -50,7 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   } else {
     const Error& error = submission.error();
     require(error.code == Code::invalid && !error.fields.empty());
-    require(std::ranges::all_of(error.fields, is_pointer));
+    require(std::ranges::all_of(vcp::without_cause(error).fields, is_pointer));
   }
   return 0;
 }

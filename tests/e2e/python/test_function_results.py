@@ -134,7 +134,7 @@ REFUSED = {
     "tag __evaluate__ is unknown": {"__evaluate__": [None, "1"]},
     "tag __sent__ is unknown": {"__sent__": "Watched"},
     "KeyError: 'Popen'": {"__standard__": ["Popen", "true"]},
-    "KeyError: 'Path'": {"__instances__": ["Path", None, {}]},
+    "nor its arguments have the class Path": {"__instances__": ["Path", None, {}]},
     "Finalised cannot be created safely": {"__instances__": ["Finalised", None, {}]},
     "wrong number of fields": {"__instances__": ["Pair", {"__tuple__": [1]}, {}]},
     "time zone has an invalid name": {"__standard__": ["ZoneInfo", "../zone"]},

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "vcp/base/cause.hpp"
+
 namespace vcp::rest {
 namespace {
 
@@ -40,7 +42,8 @@ std::vector<std::string> wrong(const std::string& text) {
   if (parsed) return {};
   EXPECT_EQ(parsed.error().code, Code::invalid);
   std::vector<std::string> pointers;
-  for (const FieldError& field : parsed.error().fields) pointers.push_back(field.pointer);
+  const Error error = without_cause(parsed.error());
+  for (const FieldError& field : error.fields) pointers.push_back(field.pointer);
   return pointers;
 }
 
