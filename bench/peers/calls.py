@@ -11,17 +11,16 @@ where all of its processes end with the measurement.
 """
 
 import argparse
-import json
 import os
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+
+import isolation
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "clients/python/src"), str(ROOT / "tests/e2e")]
@@ -29,8 +28,6 @@ sys.path[:0] = [str(ROOT / "clients/python/src"), str(ROOT / "tests/e2e")]
 WORKERS = 2
 SLOTS = 1024  # a node's default
 WARM_UP_CALLS = 20
-ENGINE_SECONDS = 900
-ISOLATED = "unshare --map-root-user --net --pid --fork --kill-child --mount-proc".split()
 
 Map = Callable[[range], list[int]]
 
@@ -47,7 +44,10 @@ def mesh_engine(work: Path, options: argparse.Namespace) -> Iterator[Map]:
     programs = Programs(options.bin_dir)
     try:
         daemon = Daemon(programs, work / "vcpd").start()
-        NodeAgent(programs, work / "node", daemon, threads=WORKERS, slots=SLOTS).start()
+        sharing = ["--shared-dir", options.shared_dir] if options.shared_dir else []
+        NodeAgent(
+            programs, work / "node", daemon, threads=WORKERS, slots=SLOTS, args=sharing
+        ).start()
         with Mesh(daemon.url, daemon.admin_token, python=options.python) as mesh:
             remote = mesh.function(square)
             yield lambda numbers: list(remote.map(numbers, progress=False))
@@ -106,8 +106,7 @@ def processor_ticks() -> Counter[str]:
 
 
 def measure(options: argparse.Namespace) -> None:
-    """Runs one engine, inside its namespaces, and writes the figures of each round to a file."""
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    """Runs one engine, inside its namespaces, and reports the figures of each round."""
     numbers, rounds = range(options.calls), []
     with ENGINES[options.inside](Path.home(), options) as run:
         run(range(WARM_UP_CALLS))
@@ -119,20 +118,12 @@ def measure(options: argparse.Namespace) -> None:
                 sys.exit(f"{options.inside} returned wrong results")
             parts = {name: count / os.sysconf("SC_CLK_TCK") for name, count in ticks.items()}
             rounds.append({"wall": wall, "processor": sum(parts.values()), "parts": parts})
-    (Path.home() / "rounds.json").write_text(json.dumps(rounds))
+    isolation.report(rounds)
 
 
 def run_isolated(engine: str, calls: int) -> tuple[float, float]:
     """Prints an engine's figures, and returns its median wall time and processor time."""
-    with tempfile.TemporaryDirectory() as home:
-        command = [*ISOLATED, sys.executable, __file__, *sys.argv[1:], "--inside", engine]
-        environment = {"HOME": home, "TMPDIR": home, "PATH": f"{os.environ['PATH']}:/usr/sbin"}
-        done = subprocess.run(
-            command, env=environment, capture_output=True, text=True, timeout=ENGINE_SECONDS
-        )
-        if done.returncode != 0:
-            sys.exit(f"{engine} did not run as expected:\n{done.stdout}{done.stderr}")
-        rounds = json.loads(Path(home, "rounds.json").read_text())
+    rounds = isolation.run(engine)
     wall = statistics.median(each["wall"] for each in rounds)
     middle = sorted(rounds, key=lambda each: each["processor"])[len(rounds) // 2]
     parts = ", ".join(f"{name} {seconds:.2f}" for name, seconds in middle["parts"].items())
@@ -145,6 +136,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--bin-dir", type=Path, default=ROOT / "build/release/bin")
     parser.add_argument("--python", type=Path, help="an interpreter other than the package's")
+    parser.add_argument("--shared-dir", type=Path, help="keeps the compiled interpreter")
     parser.add_argument("--calls", type=int, default=1000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", nargs="+", choices=ENGINES, default=list(ENGINES))
