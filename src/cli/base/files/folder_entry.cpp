@@ -117,9 +117,10 @@ ReplacingFile::~ReplacingFile() {
 
 bool ReplacingFile::create() {
   temporary_ = ".vcp-part-" + std::to_string(SystemRandom().next());
+  // A signal can arrive as soon as the file exists.
+  cleanup_.emplace([this] { ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0); });
   file_ = open_entry(entry_.folder, temporary_, O_WRONLY | O_CREAT | O_EXCL);
   if (!file_) return false;
-  cleanup_.emplace([this] { ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0); });
   const auto old = entry_.status();
   if (!old || !S_ISREG(old->st_mode)) return true;
   // Ignore failures: only root may change the owner, and some file systems have no modes.

@@ -50,11 +50,11 @@ Result<> OutputFile::open() {
     std::error_code ignored;
     const std::string target = std::filesystem::weakly_canonical(path_, ignored).string();
     target_ = target.empty() ? path_ : target;
-    std::string unfinished = target_ + ".XXXXXX";
-    descriptor_ = ::mkostemp(unfinished.data(), O_CLOEXEC);
+    unfinished_ = target_ + ".XXXXXX";
+    // A signal can arrive as soon as the file exists.
+    cleanup_.emplace([this] { ::unlink(unfinished_.c_str()); });
+    descriptor_ = ::mkostemp(unfinished_.data(), O_CLOEXEC);
     if (descriptor_ >= 0) {
-      unfinished_ = std::move(unfinished);
-      cleanup_.emplace([path = unfinished_] { ::unlink(path.c_str()); });
       if (exists)
         mode_ = old.st_mode & 07777;
       else
@@ -63,6 +63,8 @@ Result<> OutputFile::open() {
       if (exists && ::fchown(descriptor_, old.st_uid, old.st_gid) != 0) errno = 0;
       return {};
     }
+    cleanup_.reset();
+    unfinished_.clear();
     if (!exists) return failed();
   }
   // Write directly to a device, or to a file in a directory where files cannot be created.
