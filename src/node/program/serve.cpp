@@ -86,6 +86,17 @@ Async<void> watch_lifetime(const Agent& agent, const Lifetime& lifetime,
   }
 }
 
+/// Keeps requests to stop from killing a node that is already cleaning up, which would leave its
+/// files behind and make its job count as failed. Asio restores a signal's default action when the
+/// last listener is destroyed, so this listener never is.
+void ignore_requests_to_stop() {
+  struct Listener {
+    asio::io_context io;
+    asio::basic_signal_set<Executor> signals{io.get_executor(), SIGTERM, SIGUSR1, SIGHUP};
+  };
+  [[gnu::used]] static const auto* const kListener = new Listener;
+}
+
 }  // namespace
 
 Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder, OnHangup on_hangup,
@@ -131,6 +142,7 @@ Result<> serve(asio::io_context& io, Agent& agent, Recorder& recorder, OnHangup 
     io.stop();
   });
   io.run();
+  ignore_requests_to_stop();
   if (!result) systemd::notify("STATUS=has stopped; " + recorder.set_failure(result.error()));
   return result;
 }

@@ -37,6 +37,10 @@ def job(server: Daemon, tmp_path: Path) -> Iterator[Job]:
         if node.running():
             node.terminate()
         server.programs.end(node)
+    # An endless task that a failed test has left would occupy the next test's node.
+    for task in server.admin.items("tasks"):
+        if task["status"] in ("pending", "running"):
+            server.admin.post(f"tasks/{task['task_id']}/cancel")
 
 
 def in_slurm(folder: Path, squeue: str, **variables: str) -> dict[str, str]:
@@ -203,7 +207,17 @@ def test_a_warning_and_the_sigterm_after_it_leave_time_to_hand_back(
     node.signal(signal.SIGUSR1)
     assert node.terminate() == 0
     assert ok(client.get(f"tasks/{task}"))["status"] == "pending"
-    ok(client.post(f"tasks/{task}/cancel"))
+
+
+def test_warnings_do_not_kill_a_node_that_is_cleaning_up(job: Job) -> None:
+    node = job()
+    eventually(lambda: "registered as" in node.log(), "the node has registered")
+    assert node.process is not None
+    deadline = time.monotonic() + 60
+    while node.running() and time.monotonic() < deadline:
+        node.process.send_signal(signal.SIGUSR1)
+        time.sleep(0.0005)
+    assert node.wait() == 0
 
 
 @pytest.mark.clock
