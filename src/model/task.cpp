@@ -55,6 +55,21 @@ std::uint64_t TaskFiles::size() const {
   return bytes;
 }
 
+void TaskFiles::drop_unused_contents() {
+  constexpr std::uint32_t kUnused = UINT32_MAX;
+  std::vector<std::uint32_t> new_indexes(contents.size(), kUnused);
+  std::vector<Payload> used;
+  for (TaskFile& file : list) {
+    std::uint32_t& index = new_indexes[file.content];
+    if (index == kUnused) {
+      index = static_cast<std::uint32_t>(used.size());
+      used.push_back(std::move(contents[file.content]));
+    }
+    file.content = index;
+  }
+  contents = std::move(used);
+}
+
 const TaskFile* TaskFiles::find(std::string_view path) const {
   const auto found = std::ranges::lower_bound(list, path, {}, &TaskFile::path);
   return found == list.end() || found->path != path ? nullptr : &*found;

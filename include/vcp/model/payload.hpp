@@ -62,6 +62,9 @@ struct TaskFiles {
   /// Returns the file at `path`, or null.
   [[nodiscard]] const TaskFile* find(std::string_view path) const;
 
+  /// Removes the contents that no file in `list` uses.
+  void drop_unused_contents();
+
   friend bool operator==(const TaskFiles&, const TaskFiles&) = default;
 };
 

@@ -82,6 +82,8 @@ struct Set {
   std::uint32_t ended_before_busy = 0;  ///< Tasks that had ended at `busy_since`.
   std::uint32_t copies_started = 0;
   std::uint32_t copies_won = 0;  ///< Tasks whose result was decided by their copies.
+  /// Tasks that were still missing when the set was stopped. No retry can complete such a set.
+  std::uint32_t never_submitted = 0;
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

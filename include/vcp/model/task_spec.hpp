@@ -153,6 +153,9 @@ struct Lineage {
   std::optional<Link> previous = {};  ///< The previous segment.
   std::vector<Link> sources = {};     ///< The tasks whose files this task reads, sorted by id.
   std::uint64_t sources_omitted = 0;  ///< The number of sources beyond the list's size limit.
+  /// The files as they were requested. Kept only if a source had not completed, so that a retry can
+  /// take them from that source's next attempt.
+  std::vector<BorrowedFiles> borrowed = {};
 
   friend bool operator==(const Lineage&, const Lineage&) = default;
 };
@@ -160,6 +163,7 @@ struct Lineage {
 template <class Visitor>
 void describe(Visitor& visit, Is<Lineage> auto& r) {
   visit(r.previous, r.sources, r.sources_omitted);
+  visit(r.borrowed, {.since = 7});
 }
 
 /// A task's predecessors: the tasks and sets that must end before it can run.

@@ -152,6 +152,7 @@ void describe(Visitor& visit, Is<model::Set> auto& r) {
         r.cancelled, r.busy_since, r.ended_before_busy);
   visit(r.copies_started, {.since = 5});
   visit(r.copies_won, {.since = 5});
+  visit(r.never_submitted, {.since = 7});
 }
 
 template <class Visitor>

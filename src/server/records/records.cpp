@@ -50,7 +50,8 @@ bool is_consistent(const model::Set& set) {
 }  // namespace
 
 [[gnu::flatten, gnu::noinline]] void append_task(std::string& out, const model::Task& task) {
-  if (task.spec && (task.spec->running_clock || !task.spec->success_codes.is_default())) {
+  if (task.spec && (task.spec->running_clock || !task.spec->lineage->borrowed.empty() ||
+                    !task.spec->success_codes.is_default())) {
     return append_newest_task(out, task);
   }
   append_record(out, task);
@@ -63,7 +64,9 @@ std::string encode(const model::Task& task) {
 }
 
 std::string encode(const model::Node& node) { return encode_record(node); }
-std::string encode(const model::Set& set) { return encode_record(set); }
+std::string encode(const model::Set& set) {
+  return set.never_submitted > 0 ? encode_record<kRecordVersion>(set) : encode_record(set);
+}
 std::string encode(const Token& token) { return encode_record(token); }
 std::string encode(const Module& module) { return encode_record(module); }
 std::string encode(const Blob& blob) { return encode_record(blob); }

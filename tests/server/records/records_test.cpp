@@ -39,7 +39,7 @@ bool equal(const model::Task& a, const model::Task& b) {
 bool equal(const model::Set& a, const model::Set& b) {
   const auto durable = [](const model::Set& s) {
     return std::tie(s.id, s.spec, s.created_at, s.updated_at, s.given_up, s.submitted, s.completed,
-                    s.failed, s.cancelled, s.busy_since, s.ended_before_busy);
+                    s.failed, s.cancelled, s.busy_since, s.ended_before_busy, s.never_submitted);
   };
   return durable(a) == durable(b);
 }
