@@ -48,6 +48,12 @@ class CheckState {
   [[nodiscard]] bool is_referee_called() const { return referee_called_; }
   void call_referee() { referee_called_ = true; }
 
+  // --- The choice of the quorum's nodes
+
+  /// Returns whether a replica went to a node that was ready, instead of one that was drawn.
+  [[nodiscard]] bool has_skipped_draw() const { return skipped_draw_; }
+  void skip_draw() { skipped_draw_ = true; }
+
   // --- The audit, which moves only in the order undecided, coordinator, node, nobody
 
   [[nodiscard]] Audit audit() const { return audit_; }
@@ -68,7 +74,7 @@ class CheckState {
   /// task's record. Loading bypasses the transitions, so it accepts every stored combination.
   [[nodiscard]] static auto stored_members(auto& state) {
     return std::tie(state.rerun_due_, state.confirmed_by_rerun_, state.gas_from_rerun_,
-                    state.audit_, state.referee_called_);
+                    state.audit_, state.referee_called_, state.skipped_draw_);
   }
 
   friend bool operator==(const CheckState&, const CheckState&) = default;
@@ -79,6 +85,7 @@ class CheckState {
   bool gas_from_rerun_ = false;
   Audit audit_ = Audit::undecided;
   bool referee_called_ = false;
+  bool skipped_draw_ = false;
 };
 
 }  // namespace vcp::model

@@ -112,6 +112,9 @@ struct Node {
   Time caught_at = {};                ///< When a result was last contradicted; zero if unknown.
   /// Raises its share of quorums for recent confirmed work, or lowers it for dropped work.
   std::int32_t credit = 0;
+  /// Its stretches that the coordinator has confirmed since `caught_at`. They shorten its
+  /// probation, and earn no other trust.
+  std::uint32_t confirmed_stretches = 0;
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

@@ -63,14 +63,27 @@ void describe(Visitor& visit, Is<StretchClaim> auto& r) {
 /// A node that has held a lease of the task.
 struct Seat {
   NodeId node;
-  /// Tells the node from others of its name: when it got its first lease for a voucher, and
-  /// otherwise when it registered.
-  Time held_at;
+  Time held_at;  ///< When it registered, which tells it from other nodes of its name.
 };
 
 template <class Visitor>
 void describe(Visitor& visit, Is<Seat> auto& r) {
   visit(r.node, r.held_at);
+}
+
+/// A node whose word was needed for a part of the task that the coordinator did not run.
+struct Voucher {
+  NodeId node;
+  Time held_at;  ///< When it got its first lease, which tells it from other nodes of its name.
+  std::optional<TokenId> joined_with = {};  ///< Set if the node is ephemeral.
+  bool on_probation = false;                ///< Its word was taken while it was on probation.
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<Voucher> auto& r) {
+  visit(r.node, r.held_at);
+  visit(r.joined_with, {.since = 7});
+  visit(r.on_probation, {.since = 7});
 }
 
 /// The part of a run that has passed the task's verification.
@@ -82,8 +95,8 @@ struct VerifiedPart {
   std::uint64_t leased_ms = 0;     ///< The same, with downloads and waits on the nodes.
   Time at = {};                    ///< When it last grew, or zero.
   KeptLog log = {};                ///< Moves to the task's result or `aborted_run` at the end.
-  /// The latest nodes whose word was needed for a part that the coordinator did not run.
-  std::vector<Seat> vouchers = {};
+
+  std::vector<Voucher> vouchers = {};  ///< At most kMaxVouchers, oldest first.
 
   [[nodiscard]] std::uint64_t gas() const { return state ? state->checkpoint.gas : 0; }
 };

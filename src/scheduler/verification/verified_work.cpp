@@ -18,10 +18,23 @@ namespace {
 /// A task keeps the logs of this many failed attempts from before its verified state.
 constexpr std::size_t kMaxEarlierLogs = 32;
 
-void add_voucher(std::vector<Seat>& vouchers, const Lease& lease) {
-  if (std::ranges::count(vouchers, lease.node, &Seat::node) > 0) return;
-  if (vouchers.size() == kMaxVouchers) vouchers.erase(vouchers.begin());
-  vouchers.push_back({.node = lease.node, .held_at = lease.granted_at});
+/// Adds the node of a claim. Its time of registration tells it from earlier nodes of its name.
+void add_voucher(std::vector<model::Voucher>& vouchers, const NodeResult& claim,
+                 Time registered_at) {
+  const Lease& lease = claim.lease;
+  const auto known = std::ranges::find_if(vouchers, [&](const model::Voucher& each) {
+    return each.node == lease.node && each.held_at >= registered_at;
+  });
+  if (known != vouchers.end()) {
+    known->on_probation = known->on_probation || claim.on_probation;
+    return;
+  }
+  if (vouchers.size() == kMaxVouchers) {  // Nodes on probation are the last to be forgotten.
+    vouchers.erase(std::ranges::min_element(vouchers, {}, &model::Voucher::on_probation));
+  }
+  vouchers.push_back(
+      {.node = lease.node, .held_at = lease.granted_at, .on_probation = claim.on_probation});
+  if (lease.holder) vouchers.back().joined_with = lease.holder->joined_with;
 }
 
 /// Returns the nodes that keep the task when it has reached `gas`. Without verification, that only
@@ -115,7 +128,7 @@ Stretches VerifiedWork::with_range(const Task& task, std::span<const Checkpoint>
     if (claim.on_probation && policy.votes() && rests_on_nodes) continue;
     const NodePtr node = nodes_.holder_of(claim.lease);
     checks.note_node(claim.lease.node, node ? node->registration.owner : "");
-    if (rests_on_nodes) add_voucher(verified.vouchers, claim.lease);
+    if (rests_on_nodes) add_voucher(verified.vouchers, claim, node ? node->registered_at : Time());
     ++votes;
   }
   if (rests_on_nodes) checks.note_votes(votes);

@@ -207,7 +207,7 @@ model::Registration to_registration(protocol::Registration given, std::string ow
 
 model::Node without_track_record(model::Node node) {
   node.completed = node.failed = node.disputed = node.doubted = 0;
-  node.valid_in_a_row = 0;
+  node.valid_in_a_row = node.confirmed_stretches = 0;
   node.shared_offences = 0;
   node.caught_at = {};
   node.credit = 0;

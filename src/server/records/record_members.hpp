@@ -40,6 +40,7 @@ void describe(Visitor& visit, Is<model::Node> auto& r) {
   visit(r.caught_at, {.since = 6});
   visit(r.credit, {.since = 6});
   visit(r.ends_at, {.since = 6});
+  visit(r.confirmed_stretches, {.since = 7});
 }
 
 template <class Visitor>
@@ -124,7 +125,7 @@ void describe(Visitor& visit, Is<model::Reused> auto& r) {
 
 template <class Visitor>
 void describe(Visitor& visit, Is<model::Task> auto& r) {
-  auto [rerun_due, confirmed_by_rerun, gas_from_rerun, audit, referee_called] =
+  auto [rerun_due, confirmed_by_rerun, gas_from_rerun, audit, referee_called, skipped_draw] =
       model::CheckState::stored_members(r.checks);
   visit(r.id, r.spec, r.status, r.created_at, r.updated_at, r.not_before, r.started, r.leases,
         r.node_results, r.failures, r.plan, rerun_due, confirmed_by_rerun, r.assembled, r.reason,
@@ -144,6 +145,7 @@ void describe(Visitor& visit, Is<model::Task> auto& r) {
   visit(r.excused_losses, {.since = 6});
   visit(r.time_need, {.since = 6});
   visit(r.stretches, {.since = 6});
+  visit(skipped_draw, {.since = 7});
 }
 
 template <class Visitor>

@@ -54,6 +54,7 @@ bool is_consistent(const model::Set& set) {
                     !task.spec->success_codes.is_default())) {
     return append_newest_task(out, task);
   }
+  if (task.stretches || task.checks.has_skipped_draw()) return append_newest_task(out, task);
   append_record(out, task);
 }
 
@@ -63,9 +64,11 @@ std::string encode(const model::Task& task) {
   return bytes;
 }
 
-std::string encode(const model::Node& node) { return encode_record(node); }
 std::string encode(const model::Set& set) {
   return set.never_submitted > 0 ? encode_record<kRecordVersion>(set) : encode_record(set);
+}
+std::string encode(const model::Node& node) {
+  return node.confirmed_stretches > 0 ? encode_record<kRecordVersion>(node) : encode_record(node);
 }
 std::string encode(const Token& token) { return encode_record(token); }
 std::string encode(const Module& module) { return encode_record(module); }

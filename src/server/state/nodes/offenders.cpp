@@ -39,13 +39,9 @@ bool Offenders::is_suspect(const model::Task& task) const {
   const model::Replication policy = model::replication_of(task);
   // Nobody could repeat a training run, and an anonymous one must not reveal its nodes.
   if (policy.pools()) return false;
+  if (task.stretches && rests_on_caught_node(task.stretches->verified)) return true;
 
   const SharedLock lock(mutex_);
-  if (task.stretches) {
-    for (const auto& [node, held_at] : task.stretches->verified.vouchers) {
-      if (was_caught_after({.node = node, .granted_at = held_at, .screened = true})) return true;
-    }
-  }
   const auto is_accepted = [](const model::NodeResult& answer) {
     return answer.judgement == model::Judgement::accepted;
   };
@@ -64,6 +60,15 @@ bool Offenders::is_suspect(const model::Task& task) const {
            was_needed(answer.lease.rank);
   };
   return std::ranges::any_of(task.node_results, is_doubtful);
+}
+
+bool Offenders::rests_on_caught_node(const model::VerifiedPart& verified) const {
+  const SharedLock lock(mutex_);
+  const auto was_caught = [this](const model::Voucher& each) VCP_REQUIRES_SHARED(mutex_) {
+    return (each.on_probation && caught_.contains(each.node)) ||
+           was_caught_after({.node = each.node, .granted_at = each.held_at, .screened = true});
+  };
+  return std::ranges::any_of(verified.vouchers, was_caught);
 }
 
 /// Returns whether the holder of the lease was caught later.

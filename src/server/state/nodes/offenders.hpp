@@ -30,6 +30,10 @@ class Offenders {
   /// answers of nodes that were caught later. A task that is suspect stays so.
   [[nodiscard]] bool is_suspect(const model::Task& task) const;
 
+  /// Returns whether the verified part of a task with checkpoints needs the word of a node that was
+  /// caught later, or was on probation for a wrong result of its own.
+  [[nodiscard]] bool rests_on_caught_node(const model::VerifiedPart& verified) const;
+
  private:
   [[nodiscard]] bool was_caught_after(const model::Lease& lease) const VCP_REQUIRES_SHARED(mutex_);
 

@@ -147,12 +147,15 @@ bool ran_where_allowed(const model::Task& task, const TaskSpec& wanted, const Ta
 /// node counts as well, because its track record is lost and dishonest nodes tend to be removed.
 /// An ephemeral one leaves as a matter of course, so its token answers for it.
 bool relies_on_suspect_node(const model::Task& task, const scheduler::Scheduler& scheduler) {
-  const auto is_suspect = [&scheduler](const model::Seat& voucher) {
+  const auto is_suspect = [&scheduler](const model::Voucher& voucher) {
     const model::NodePtr node = scheduler.find_node(voucher.node);
-    return !node || node->registered_at > voucher.held_at || node->contradicted() > 0;
+    if (node && node->registered_at <= voucher.held_at) return node->contradicted() > 0;
+    return !voucher.joined_with || scheduler.had_offender(*voucher.joined_with);
   };
-  if (task.stretches && std::ranges::any_of(task.stretches->verified.vouchers, is_suspect)) {
-    return true;
+  if (task.stretches) {
+    const std::vector<model::Voucher>& vouchers = task.stretches->verified.vouchers;
+    const bool may_lack_some = vouchers.size() >= model::kMaxVouchers;
+    if (may_lack_some || std::ranges::any_of(vouchers, is_suspect)) return true;
   }
   return !task.checks.is_confirmed_by_rerun() &&
          std::ranges::any_of(task.node_results, [&](const model::NodeResult& node_result) {

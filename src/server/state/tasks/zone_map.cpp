@@ -31,7 +31,7 @@ void TaskSummary::add(const model::Task& task) {
   add_key(spec.module.view());
   for (const model::NodeResult& result : task.node_results) add_key(result.lease.node.value);
   if (!task.stretches) return;
-  for (const model::Seat& voucher : task.stretches->verified.vouchers) add_key(voucher.node.value);
+  for (const auto& voucher : task.stretches->verified.vouchers) add_key(voucher.node.value);
 }
 
 void TaskSummary::add(const TaskSummary& other) {
