@@ -51,14 +51,16 @@ StretchToRun leased_stretch(const Task& task) {
   const bool supplies = stretches.rerun && stretches.rerun->needs_state();
   return {.from = address_of(stretches.verified.state),
           .until_gas = supplies ? stretches.rerun->skipped.back().gas : stretches.until_gas,
-          .time_limit_sec = stretch_time_limit_sec(task)};
+          .time_limit_sec = stretch_time_limit_sec(task),
+          .first_task = stretches.first_task};
 }
 
 StretchToRun stretch_to_rerun(const Task& task) {
   const StretchRerun& rerun = task.stretches->rerun.value();
   return {.from = address_of(rerun.from ? rerun.from : task.stretches->verified.state),
           .until_gas = rerun.until_gas,
-          .time_limit_sec = stretch_time_limit_sec(task)};
+          .time_limit_sec = stretch_time_limit_sec(task),
+          .first_task = task.stretches->first_task};
 }
 
 std::vector<const Payload*> kept_states(const Task& task) {

@@ -170,8 +170,9 @@ void require_features(TaskSpec& spec) {
   if (proof && proof->call) features.emplace_back(kProvedCallsFeature);
   if (features.empty()) return;
   Constraints wanted = *spec.requirements.constraints;
-  // The module's features were set at submission, and cannot be derived from the task.
-  for (const std::string_view feature : {kMatrixProductFeature, kLargeModulesFeature}) {
+  // These features were set at submission, and cannot be derived from the task.
+  for (const std::string_view feature :
+       {kMatrixProductFeature, kLargeModulesFeature, kResumeFeature}) {
     if (std::ranges::count(wanted.features, feature) > 0) features.emplace_back(feature);
   }
   wanted.features = std::move(features);

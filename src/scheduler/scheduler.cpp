@@ -5,6 +5,7 @@
 
 #include "stretches/held_contents.hpp"
 #include "stretches/progress.hpp"
+#include "stretches/resumption.hpp"
 #include "vcp/base/try.hpp"
 #include "verification/verifier.hpp"
 #include "workflows/copies.hpp"
@@ -244,6 +245,15 @@ Result<TaskPtr> Scheduler::submit(Time now, TaskSpec&& spec, std::optional<TaskS
   } else {
     parts.dependencies.wait(entry);
   }
+  return entry.record.share();
+}
+
+TaskPtr Scheduler::resume(Time now, const TaskId& id, const Task& ended, Stretches progress) {
+  Parts& parts = at(now);
+  TaskEntry& entry = parts.tasks.at(id);
+  continue_run_of(parts.tasks.edit(entry), ended, std::move(progress));
+  if (entry.queue) parts.backlog.requeue(entry);
+  if (Refusals::needs_watching(*entry.record)) parts.refusals.watch(id);
   return entry.record.share();
 }
 

@@ -2,6 +2,7 @@
 // Reads what the receipt of a task with checkpoints says about the intervals of its run.
 
 const kVersionWithCheckpoints = 6;
+const kVersionWithResumed = 8;
 const kIntervalGasPerMb = 1024n << 20n;
 const kCounts = "audits count disputes nodes outvoted owners plans rerun_omitted".split(" ");
 
@@ -25,11 +26,28 @@ function countRerun(checks) {
 }
 
 /**
+ * Returns whether `resumed` is in exactly the receipts of its version, and is well-formed.
+ * @param {Check.Json} receipt
+ */
+function isResumptionConsistent(receipt) {
+  const { resumed, checkpoints } = receipt;
+  if (receipt.version !== kVersionWithResumed) return resumed === undefined;
+  if (typeof resumed?.task_id !== "string" || !Array.isArray(resumed.intervals)) return false;
+  let reached = 0;
+  for (const { gas, last } of resumed.intervals) {
+    if (!isCount(gas) || !isCount(last) || gas < 1 || last <= reached) return false;
+    reached = last;
+  }
+  return reached <= checkpoints?.count && !("reused" in receipt);
+}
+
+/**
  * Returns whether `checkpoints` is in the receipts that need it and in no others, is well-formed,
  * and lists every interval as rerun if the receipt claims to be rechecked.
  * @type {(receipt: Check.Json, isRechecked: boolean) => boolean}
  */
 export function areIntervalsConsistent(receipt, isRechecked) {
+  if (!isResumptionConsistent(receipt)) return false;
   const isExpected =
     receipt.version > kVersionWithCheckpoints
       ? "checkpoints" in receipt

@@ -9,7 +9,7 @@ export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked
 /** The exit code with which a segment asks for the next one. */
 export const kNextSegment = 75;
 
-const kVersions = [1, 2, 3, 4, 5, 6, 7];
+const kVersions = [1, 2, 3, 4, 5, 6, 7, 8];
 const kVersionWithOptions = 7;
 const kDefaults = { agree: 2, probability: 1, max_wrong: 1e-4 };
 const kProofSettings = ["circuit_id", "bind", "constraints_sha256", "proving_key_sha256"];
@@ -45,14 +45,17 @@ export function successCodes(list) {
 }
 
 /**
- * Returns whether the options of version 7 occur in exactly that version, and where they may.
+ * Returns whether the options of version 7 occur in that version and in no earlier one, and only
+ * where they may.
  * @param {Check.Json} receipt
  */
 function areOptionsConsistent(receipt) {
   const hasCodes = "success_codes" in receipt;
   const hasClock = "running_clock" in receipt;
   const isSegment = "clock_ns" in receipt;
-  if ((hasCodes || hasClock) !== (receipt.version === kVersionWithOptions)) return false;
+  const { version } = receipt;
+  const hasOptions = hasCodes || hasClock;
+  if (hasOptions ? version < kVersionWithOptions : version === kVersionWithOptions) return false;
   if (hasClock && (receipt.running_clock !== true || isSegment)) return false;
   if (!hasCodes) return true;
   const listed = successCodes(receipt.success_codes);

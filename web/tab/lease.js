@@ -41,6 +41,7 @@ export function refusalOf(lease) {
  */
 export async function invocationOf(lease, load, loadState, roomBytes) {
   const { limits, clock_ns, stretch } = lease;
+  const seedSource = lease.seed ?? stretch?.first_task_id ?? lease.task_id;
   /** @type {(id: string | undefined, base64: string | undefined) => Promise<Bytes>} */
   const bytesOf = async (id, base64) => (id ? load(id) : decode(base64 ?? ""));
   const [input, ...contents] = await Promise.all([
@@ -58,7 +59,7 @@ export async function invocationOf(lease, load, loadState, roomBytes) {
       path,
       bytes: contents[content].subarray(offset, offset + size),
     })),
-    seed: await sha256(encode(`${lease.seed ?? lease.task_id}/${lease.rank}`)),
+    seed: await sha256(encode(`${seedSource}/${lease.rank}`)),
     clockNs: BigInt(clock_ns ?? 0),
     devNull: Boolean(limits.dev_null),
     successCodes: lease.success_codes,

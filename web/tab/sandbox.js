@@ -17,6 +17,7 @@ const FEATURES = [
   "checkpoints",
   "success_codes",
   "running_clock",
+  "resume",
 ];
 
 /** Prepared modules are forgotten once their binaries are larger than this together. */

@@ -211,7 +211,7 @@ interface Lease extends LeaseRef {
   clock_ns?: number;
   success_codes?: number[];
   running_clock?: boolean;
-  stretch?: { until_gas: string; from?: LeasedState };
+  stretch?: { until_gas: string; from?: LeasedState; first_task_id?: string };
 }
 
 interface LeasedState {

@@ -34,12 +34,13 @@ inline constexpr std::string_view kProvedCallsFeature = "proved_calls";
 inline constexpr std::string_view kMatrixProductFeature = "matrix_product";
 inline constexpr std::string_view kCheckpointsFeature = "checkpoints";
 inline constexpr std::string_view kLargeModulesFeature = "large_modules";
+inline constexpr std::string_view kResumeFeature = "resume";
 
 /// The features that nodes of this release declare. Nodes of release 0.1.0 declare none.
 inline constexpr auto kFeatures = std::to_array<std::string_view>(
     {kFilesFeature, "output_files", "seed", kProvedCallsFeature, "segments", kMatrixProductFeature,
      "scratch", "dev_null", kCheckpointsFeature, kLargeModulesFeature, "success_codes",
-     "running_clock"});
+     "running_clock", kResumeFeature});
 
 /// How an input enters the reuse key.
 enum class InKey : std::uint8_t {

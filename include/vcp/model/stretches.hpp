@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -86,6 +87,17 @@ void describe(Visitor& visit, Is<Voucher> auto& r) {
   visit(r.on_probation, {.since = 7});
 }
 
+/// The distance between checkpoints that a run had before it was resumed with another.
+struct EarlierInterval {
+  std::uint64_t gas = 0;
+  std::uint64_t last = 0;  ///< The number of the last checkpoint to which it applies.
+};
+
+template <class Visitor>
+void describe(Visitor& visit, Is<EarlierInterval> auto& r) {
+  visit(r.gas, r.last);
+}
+
 /// The part of a run that has passed the task's verification.
 struct VerifiedPart {
   std::optional<SavedState> state = {};  ///< Unset at the beginning.
@@ -96,7 +108,8 @@ struct VerifiedPart {
   Time at = {};                    ///< When it last grew, or zero.
   KeptLog log = {};                ///< Moves to the task's result or `aborted_run` at the end.
 
-  std::vector<Voucher> vouchers = {};  ///< At most kMaxVouchers, oldest first.
+  std::vector<Voucher> vouchers = {};                   ///< At most kMaxVouchers, oldest first.
+  std::vector<EarlierInterval> earlier_intervals = {};  ///< In the order of the run.
 
   [[nodiscard]] std::uint64_t gas() const { return state ? state->checkpoint.gas : 0; }
 };
@@ -104,6 +117,7 @@ struct VerifiedPart {
 template <class Visitor>
 void describe(Visitor& visit, Is<VerifiedPart> auto& r) {
   visit(r.state, r.checks, r.stretches, r.time_used_ms, r.leased_ms, r.at, r.log, r.vouchers);
+  visit(r.earlier_intervals, {.since = 7});
 }
 
 /// The reason why the coordinator runs a task itself, which decides how hard it tries.
@@ -148,12 +162,19 @@ struct Stretches {
   std::optional<VerifiedPart> rollback_point = {};
   std::uint32_t planned_teams = 0;  ///< For `automatic`: how many teams the task has had.
   double wrong = 0;                 ///< For `automatic`: the sum of their plans' risks.
+
+  /// Set if the task was resumed: the task that began the run, and gave it its random numbers.
+  std::optional<TaskId> first_task = {};
+  /// The progress from which a retry can continue. It is set only in the cycle in which the task
+  /// ends, for the coordinator to take. Not durable.
+  std::shared_ptr<const Stretches> resumable = {};
 };
 
 template <class Visitor>
 void describe(Visitor& visit, Is<Stretches> auto& r) {
   visit(r.verified, r.until_gas, r.interval_ms, r.started_before, r.seats, r.rerun, r.team,
         r.rollback_point, r.planned_teams, r.wrong);
+  visit(r.first_task, {.since = 7});
 }
 
 struct Task;
@@ -163,6 +184,7 @@ struct StretchToRun {
   const SavedState* from = nullptr;  ///< Points into the task's record. Null for the beginning.
   std::uint64_t until_gas = 0;
   std::uint32_t time_limit_sec = 0;  ///< May exceed an hour, because an interval may.
+  std::optional<TaskId> first_task = {};
 };
 
 /// Returns the stretch of a task's live leases. The task must have checkpoints.

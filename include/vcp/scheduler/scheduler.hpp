@@ -108,6 +108,10 @@ class Scheduler {
   /// Lists an active task among the next durable changes, so that the caller can add to its record.
   void touch(Time now, const TaskId& id);
 
+  /// Makes a task that has just been submitted continue the run of `ended`. `progress` is what that
+  /// task had in Stretches::resumable, and its states must fit the new task.
+  TaskPtr resume(Time now, const TaskId& id, const Task& ended, Stretches progress);
+
   /// Cancels a task and stores `why` as its detail.
   [[nodiscard]] Result<TaskPtr> cancel(Time now, const TaskId& id,
                                        std::string why = "cancelled by the submitter");

@@ -13,9 +13,11 @@
 #include <vector>
 
 #include "base/files/output_file.hpp"
+#include "base/json/exact.hpp"
 #include "base/output/progress.hpp"
 #include "checkpoint_list.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/stretches.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
@@ -38,14 +40,26 @@ Result<> copy_state_to(OutputFile& out, const ByteSource& state) {
   return out.finish();
 }
 
+std::vector<model::EarlierInterval> read_earlier_intervals(const json::Value& receipt) {
+  std::vector<model::EarlierInterval> earlier;
+  const std::optional<json::Value> resumed = receipt.find("resumed");
+  if (const auto listed = resumed ? resumed->find("intervals") : std::nullopt) {
+    for (const auto& [name, each] : *listed) {
+      earlier.push_back({.gas = integer_at(each, "gas"), .last = integer_at(each, "last")});
+    }
+  }
+  return earlier;
+}
+
 /// One replay of consecutive intervals.
 class IntervalReplay {
  public:
-  /// `list` may be empty although `claimed` counts checkpoints, if all intervals are replayed.
-  IntervalReplay(const PausableTask& task, const model::CheckpointHash& claimed,
+  /// `list` may be empty although the receipt counts checkpoints, if all intervals are replayed.
+  IntervalReplay(const PausableTask& task, const json::Value& receipt,
                  std::span<const Checkpoint> list, ListedState start, std::uint64_t goal)
       : task_(task),
-        claimed_(claimed),
+        claimed_(read_checkpoint_hash(receipt)),
+        earlier_(read_earlier_intervals(receipt)),
         list_(list),
         first_(start.number + 1),
         goal_(goal),
@@ -74,6 +88,16 @@ class IntervalReplay {
                                      goal_ <= list_.size() ? list_[goal_ - 1].gas : UINT64_MAX};
     if (reached_.number > 0) {
       order.from = {.gas = reached_.checkpoint.gas, .hash = reached_.checkpoint.hash};
+    }
+    const auto earlier =
+        std::ranges::upper_bound(earlier_, reached_.number, {}, &model::EarlierInterval::last);
+    if (earlier != earlier_.end()) {
+      // The run must pause where its interval changed. Without the list, it pauses at every
+      // checkpoint until then.
+      lease.limits.checkpoint_interval = earlier->gas;
+      const std::uint64_t pause = earlier->last <= list_.size() ? list_[earlier->last - 1].gas
+                                                                : reached_.checkpoint.gas + 1;
+      order.until_gas = std::min(order.until_gas, pause);
     }
     lease.stretch = order;
     Progress progress;
@@ -155,6 +179,7 @@ class IntervalReplay {
 
   const PausableTask& task_;
   model::CheckpointHash claimed_;
+  std::vector<model::EarlierInterval> earlier_;
   std::span<const Checkpoint> list_;
   std::uint64_t first_;
   std::uint64_t goal_;
@@ -173,7 +198,7 @@ Result<Rerun> replay_all_intervals(Session& session, const json::Value& receipt,
     list = std::vector<Checkpoint>();
   }
   VCP_TRY(list);
-  return IntervalReplay(task, claimed, *list, {}, claimed.count + 1).run();
+  return IntervalReplay(task, receipt, *list, {}, claimed.count + 1).run();
 }
 
 /// Returns the latest available state at one of the `earlier` checkpoints.
@@ -224,7 +249,7 @@ Result<Rerun> replay_intervals(Session& session, const json::Value& receipt,
               << " is not available, so it is computed, beginning with interval "
               << start.number + 1 << '\n';
   }
-  IntervalReplay replay(task, claimed, list, std::move(start), goal);
+  IntervalReplay replay(task, receipt, list, std::move(start), goal);
   Result<Rerun> rerun = replay.run();
   if (rerun && rerun->is_same && saved) VCP_TRY(copy_state_to(*saved, replay.state()));
   return rerun;

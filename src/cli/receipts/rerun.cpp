@@ -70,6 +70,7 @@ Result<Replay> read_replay(json::Value receipt) {
   static_cast<model::RunParameters&>(replay.lease) = replay.recorded.inputs;
   // A reused result got its random numbers from the task that actually ran.
   replay.lease.task_id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id");
+  if (receipt.find("resumed")) replay.lease.task_id = text_at(receipt, "resumed.task_id");
   replay.lease.max_execution_time = replay.lease.limits.checkpoint_interval
                                         ? std::chrono::seconds(model::kMaxRunSeconds)
                                         : std::chrono::seconds(std::chrono::hours(1));

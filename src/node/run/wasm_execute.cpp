@@ -34,6 +34,12 @@ bool has_impossible_stretch(const Lease& lease) {
          (lease.limits.checkpoint_interval.value_or(0) == 0 || lease.training || lease.proof);
 }
 
+std::string seed_source_of(const Lease& lease) {
+  if (lease.seed) return std::to_string(*lease.seed);
+  const bool is_resumed = lease.stretch && lease.stretch->first_task_id;
+  return is_resumed ? lease.stretch->first_task_id->to_string() : lease.task_id;
+}
+
 wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& storage) {
   const Lease& lease = job.lease;
   wasm::Invocation invocation{
@@ -44,7 +50,7 @@ wasm::Invocation invocation_of(const Job& job, const std::filesystem::path& stor
       .directories = {job.directories.begin(), job.directories.end()},
       .files = job.files,
       .input = job.input,
-      .seed = program_seed(lease.seed ? std::to_string(*lease.seed) : lease.task_id, lease.rank),
+      .seed = program_seed(seed_source_of(lease), lease.rank),
       .limits = {.gas = lease.limits.gas,
                  .memory_bytes = std::uint64_t{lease.limits.memory_mb} << 20,
                  .output_bytes = lease.limits.output_bytes,

@@ -8,6 +8,7 @@
 #include "rules/claims.hpp"
 #include "stretches/logs.hpp"
 #include "stretches/progress.hpp"
+#include "stretches/resumption.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/model/history.hpp"
 #include "vcp/model/protocol/log_cut.hpp"
@@ -161,6 +162,8 @@ void VerifiedWork::advance(Task& task, const TaskResult& paused, const VerifiedR
 void VerifiedWork::add_ending(Task& task, const VerifiedRange& range) {
   const std::vector<NodeResult> endings = open_claims(task);
   VCP_CHECK(!endings.empty());
+  // A retry with a higher limit runs these intervals again, because none has left a state.
+  if (endings.front().outcome != RunStatus::ok) note_resumable(task, nodes_);
   const std::size_t intervals = intervals_of(endings.front());
   Stretches stretches = with_range(task, checkpoints_of(endings.front()), intervals, range);
   const KeptLog earlier_log = std::exchange(stretches.verified.log, {});

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "stretches/progress.hpp"
+#include "stretches/resumption.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/model/history.hpp"
 #include "vcp/model/node_defaults.hpp"
@@ -99,6 +100,7 @@ void Lifecycle::complete_reused(TaskEntry& entry, const Task& equal, Reused reus
   task.assembled = equal.assembled;
   task.plan = equal.plan;
   if (equal.checks.is_confirmed_by_rerun()) task.checks.confirm_by_rerun();
+  if (equal.checks.has_skipped_draw()) task.checks.skip_draw();
   task.stretches = equal.stretches;
   task.reused = std::move(reused);
   complete(entry);
@@ -133,6 +135,7 @@ void Lifecycle::cancel(TaskEntry& entry, std::string why) {
 void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
   Task& task = parts_.tasks.edit(entry);
   parts_.backlog.dequeue(entry);
+  if (task.stretches && status != TaskStatus::completed) note_resumable(task, parts_.nodes);
   const bool is_cancelled = status == TaskStatus::cancelled;
   parts_.leases.end_all(entry, is_cancelled ? std::string_view(task.detail) : "the task had ended");
   parts_.draws.forget(entry);

@@ -35,7 +35,7 @@ void add_leased_files(const model::TaskFiles& files, protocol::Lease& lease) {
 }  // namespace
 
 void set_stretch(protocol::Lease& lease, const model::StretchToRun& stretch) {
-  protocol::StretchOrder order{.until_gas = stretch.until_gas};
+  protocol::StretchOrder order{.until_gas = stretch.until_gas, .first_task_id = stretch.first_task};
   // A task that ends in the cycle that leased it has given up its state.
   if (const model::SavedState* const from = stretch.from; from != nullptr && from->file.content) {
     order.from = protocol::LeasedState{.gas = from->checkpoint.gas,

@@ -112,6 +112,7 @@ void describe(Visitor& visit, Is<LeasedState> auto& r) {
 struct StretchOrder {
   std::uint64_t until_gas = 0;
   std::optional<LeasedState> from = {};  ///< If unset, the program starts.
+  BoxedOptional<TaskId> first_task_id = {};
 };
 
 template <class Visitor>
@@ -120,6 +121,10 @@ void describe(Visitor& visit, Is<StretchOrder> auto& r) {
                       .help = "Pause at the first checkpoint whose gas count reaches this.",
                       .required = true});
   visit(r.from, {.name = "from", .help = "The state to continue from. Absent at the start."});
+  visit(r.first_task_id,
+        {.name = "first_task_id",
+         .help = "Only for a resumed task: the id to use for random numbers, if there is no "
+                 "`seed`. The node must then have the feature `resume`."});
 }
 
 /// A task, or one rank of it, that is assigned to a node until the deadline. It holds the

@@ -11,6 +11,7 @@ namespace vcp::log {
 namespace {
 
 constexpr std::int64_t kVersionWithCheckpoints = 6;
+constexpr std::int64_t kVersionWithResumed = 8;
 constexpr std::int64_t kIntervalGasPerMb = std::int64_t{1'024} << 20;
 constexpr std::int64_t kLargestMemoryMb = 4'096;
 constexpr std::array<std::string_view, 8> kCountsOfChecks = {
@@ -34,11 +35,28 @@ std::int64_t count_rerun(Member checks) {
   return count;
 }
 
+/// Returns whether `resumed` is in exactly the receipts of its version, and is well-formed.
+bool is_resumption_consistent(Member receipt) {
+  const Member resumed = receipt["resumed"];
+  if (resumed.exists() != (receipt["version"].integer() == kVersionWithResumed)) return false;
+  if (!resumed.exists()) return true;
+  std::int64_t reached = 0;
+  for (const Member& each : resumed["intervals"].elements()) {
+    const std::int64_t last = each["last"].integer().value_or(0);
+    if (last <= reached || each["gas"].integer().value_or(0) < 1) return false;
+    reached = last;
+  }
+  return has_checkpoints(receipt) && !receipt["reused"].exists() &&
+         resumed["task_id"].is(json::Kind::string) && resumed["intervals"].is(json::Kind::array) &&
+         reached < last_interval(receipt["checkpoints"]);
+}
+
 }  // namespace
 
 bool has_checkpoints(Member receipt) { return receipt["checkpoints"].exists(); }
 
 bool are_intervals_consistent(Member receipt, bool is_rechecked) {
+  if (!is_resumption_consistent(receipt)) return false;
   const std::int64_t version = receipt["version"].integer().value_or(0);
   const bool is_expected = version > kVersionWithCheckpoints ? has_checkpoints(receipt)
                                                              : version == kVersionWithCheckpoints;

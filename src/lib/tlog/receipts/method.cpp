@@ -15,7 +15,7 @@ namespace vcp::log {
 namespace {
 
 constexpr std::int64_t kVersionWithOptions = 7;
-constexpr std::int64_t kNewestReceiptVersion = 7;
+constexpr std::int64_t kNewestReceiptVersion = 8;
 
 // The defaults of a submission, which are part of the API and so never change.
 constexpr std::int64_t kDefaultAgree = 2;
@@ -53,13 +53,15 @@ bool answers_support_result(Member receipt) {
   return true;
 }
 
-/// Returns whether the options of version 7 occur in exactly that version, and where they may.
+/// Returns whether the options of version 7 occur in that version and in no earlier one, and only
+/// where they may.
 bool are_options_consistent(Member receipt) {
   const Member codes = receipt["success_codes"];
   const Member clock = receipt["running_clock"];
   const bool is_segment = receipt["clock_ns"].exists();
-  if ((codes.exists() || clock.exists()) != (receipt["version"].integer() == kVersionWithOptions))
-    return false;
+  const std::int64_t version = receipt["version"].integer().value_or(0);
+  const bool has_options = codes.exists() || clock.exists();
+  if (has_options ? version < kVersionWithOptions : version == kVersionWithOptions) return false;
   if (clock.exists() && (!clock.is_true() || is_segment)) return false;
   if (!codes.exists()) return true;
   const auto listed = read_success_codes(codes);

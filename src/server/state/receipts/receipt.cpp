@@ -32,6 +32,9 @@ struct Answers {
 struct RequestedVerification {
   const Task& task;
 };
+struct ResumedRun {
+  const model::Stretches* progress;
+};
 
 /// The ways in which the members of one receipt are written differently from those of others.
 struct ReceiptStyle {
@@ -51,6 +54,7 @@ struct Receipt {
   std::string_view commitment;
   std::optional<const model::Link*> previous;  ///< Null for the first segment of a run.
   std::optional<std::uint64_t> sources_omitted;
+  std::optional<ResumedRun> resumed = {};
   std::uint8_t version = 1;
 
   static constexpr void for_each_member(auto&& visit, auto&... r) {
@@ -72,12 +76,13 @@ struct Receipt {
     visit({.name = "sources_omitted", .version = 2}, r.sources_omitted...);
     visit({.name = "commitment", .version = 3}, r.commitment...);
     visit({.name = "checkpoints", .version = 6}, r.task.stretches...);
+    visit({.name = "resumed", .version = 8}, r.resumed...);
   }
 };
 
 /// Returns the lowest version that can express the receipt, so that older readers can read as many
 /// receipts as possible. Version 2 adds members; version 3 omits some that version 1 requires;
-/// versions 4, 5 and 7 have an input without which an older reader would replay another run;
+/// versions 4, 5, 7 and 8 have an input without which an older reader would replay another run;
 /// version 6 has `answers` for only the end of a run, which an older reader would overrate.
 std::uint8_t version_of(const Receipt& receipt) {
   const auto& proof = receipt.task.spec->verification.proof;
@@ -137,6 +142,15 @@ void write_part(json::Writer& writer, const BoxedOptional<model::Stretches>& str
       .member("rerun_omitted", checks.rerun_omitted)
       .member("sha256", checks.verified.sha256.text())
       .end_object();
+}
+
+void write_part(json::Writer& writer, const std::optional<ResumedRun>& resumed) {
+  const model::Stretches& progress = *resumed.value().progress;
+  writer.begin_object().key("intervals").begin_array();
+  for (const model::EarlierInterval& each : progress.verified.earlier_intervals) {
+    writer.begin_object().member("gas", each.gas).member("last", each.last).end_object();
+  }
+  writer.end_array().member("task_id", progress.first_task.value().text()).end_object();
 }
 
 /// Returns whether the coordinator ran the whole task itself.
@@ -349,6 +363,9 @@ std::string render_receipt(const Task& task, std::string_view engine, std::strin
   if (task.reused) receipt.inputs.seed = task.reused->seed;
   if (spec.is_private()) receipt.commitment = spec.verification.proof->call->commitment;
   if (spec.lineage->sources_omitted > 0) receipt.sources_omitted = spec.lineage->sources_omitted;
+  if (task.stretches && task.stretches->first_task && !task.reused) {
+    receipt.resumed = ResumedRun{&*task.stretches};
+  }
   receipt.version = version_of(receipt);
 
   std::string out;

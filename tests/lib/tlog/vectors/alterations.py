@@ -578,6 +578,28 @@ def task_options() -> Iterator[Json]:
         yield signed(f"with {name} {value}", case, expected, [["/version", 7], [f"/{name}", value]])
 
 
+def resumptions() -> Iterator[Json]:
+    first, earlier = "/resumed/task_id", "/resumed/intervals"
+    rows: list[tuple[str, Expected, Patch]] = [
+        ("at one interval", PASSES, []),
+        ("at three", PASSES, [[earlier, [{"gas": 5, "last": 2}, {"gas": 7, "last": 9}]]]),
+        ("with a running clock", {"not_compared": ["running_clock"]}, [["/running_clock", True]]),
+        ("in version 6", "receipt", [["/version", 6]]),
+        ("in version 9", "receipt", [["/version", 9]]),
+        ("without saying so", "receipt", [["/resumed"]]),
+        ("from no task", "receipt", [[first, None]]),
+        ("and reused", "receipt", [["/reused", {"task_id": task_id(2)}]]),
+        ("without checkpoints", "receipt", [["/checkpoints"], ["/limits/checkpoint_interval"]]),
+        ("with no list of intervals", "receipt", [[earlier, {}]]),
+        ("with an empty interval", "receipt", [[earlier, [{"gas": 0, "last": 2}]]]),
+        ("with intervals out of order", "receipt", [[earlier, [{"gas": 5, "last": 2}] * 2]]),
+        ("after its end", "receipt", [[earlier, [{"gas": 5, "last": 10}]]]),
+    ]
+    for name, expected, patch in rows:
+        resumed: Patch = [["/version", 8], ["/resumed", {"task_id": task_id(1), "intervals": []}]]
+        yield signed(f"resumed {name}", "checkpoints", expected, [*resumed, *patch])
+
+
 def all_vectors() -> Iterator[Json]:
     for base in BASES:
         yield vector("unaltered", base, PASSES, [])
@@ -585,5 +607,5 @@ def all_vectors() -> Iterator[Json]:
         yield from group()
     for group in (asked_and_received, requests, omissions, results, chains):
         yield from group()
-    for group in (checks_of_intervals, requests_for_checkpoints, task_options):
+    for group in (checks_of_intervals, requests_for_checkpoints, task_options, resumptions):
         yield from group()

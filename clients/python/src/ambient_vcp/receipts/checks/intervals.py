@@ -6,6 +6,7 @@ from __future__ import annotations
 from .basics import Json, as_count, integer, require, same
 
 VERSION_WITH_CHECKPOINTS = 6
+VERSION_WITH_RESUMED = 8
 INTERVAL_GAS_PER_MB = 1024 << 20
 COUNTS = ("audits", "count", "disputes", "nodes", "outvoted", "owners", "plans", "rerun_omitted")
 
@@ -13,6 +14,7 @@ COUNTS = ("audits", "count", "disputes", "nodes", "outvoted", "owners", "plans",
 def check_intervals(receipt: Json) -> None:
     """Checks that `checkpoints` is in the receipts that need it and in no others, and is
     well-formed."""
+    _check_resumption(receipt)
     is_expected = receipt["version"] == VERSION_WITH_CHECKPOINTS
     if receipt["version"] > VERSION_WITH_CHECKPOINTS:
         is_expected = "checkpoints" in receipt
@@ -35,6 +37,24 @@ def check_intervals(receipt: Json) -> None:
     for each in checks["rerun"]:
         in_order = reached < integer(each["first"]) <= integer(each["last"]) <= counts["count"] + 1
         require(in_order, "the rerun intervals are out of order, or not in the run")
+        reached = each["last"]
+
+
+def _check_resumption(receipt: Json) -> None:
+    """Checks that `resumed` is in exactly the receipts of its version, and is well-formed."""
+    is_expected = receipt["version"] == VERSION_WITH_RESUMED
+    require(("resumed" in receipt) == is_expected, "the receipt's version does not fit `resumed`")
+    if not is_expected:
+        return
+    resumed = receipt["resumed"]
+    has_run = "checkpoints" in receipt and "reused" not in receipt
+    require(has_run, "only a task that ran with checkpoints can have been resumed")
+    require(isinstance(resumed["task_id"], str), "it does not name the task that it resumed")
+    require(isinstance(resumed["intervals"], list), "the earlier intervals are not a list")
+    reached = 0
+    for each in resumed["intervals"]:
+        in_order = reached < integer(each["last"]) <= integer(receipt["checkpoints"]["count"])
+        require(in_order and integer(each["gas"]) > 0, "the earlier intervals do not fit the run")
         reached = each["last"]
 
 

@@ -15,7 +15,7 @@ VERSION_WITH_OPTIONS = 7
 def check_consistent(receipt: Json) -> None:
     """Checks that a receipt's result matches its accepted answers."""
     version = integer(receipt["version"])
-    require(1 <= version <= 7, f"the receipt has version {version}, which this package cannot read")
+    require(1 <= version <= 8, f"the receipt has version {version}, which this package cannot read")
     if "commitment" in receipt:
         require(receipt["verification"]["mode"] == "proof", "the commitment has no proof")
     check_intervals(receipt)
@@ -47,11 +47,13 @@ def success_codes(listed: list[int] | None) -> set[int]:
 
 
 def _check_options(receipt: Json) -> None:
-    """Checks that the options of version 7 occur in exactly that version, and where they may."""
+    """Checks that the options of version 7 occur in that version and in no earlier one, and only
+    where they may."""
     has_codes, has_clock = "success_codes" in receipt, "running_clock" in receipt
     is_segment = "clock_ns" in receipt
     require(
-        (has_codes or has_clock) == (receipt["version"] == VERSION_WITH_OPTIONS),
+        receipt["version"] > VERSION_WITH_OPTIONS
+        or (has_codes or has_clock) == (receipt["version"] == VERSION_WITH_OPTIONS),
         "the receipt's version does not fit its success_codes and running_clock",
     )
     if has_clock:
