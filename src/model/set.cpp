@@ -7,7 +7,9 @@ namespace vcp::model {
 
 SetStatus Set::status() const {
   if (!has_ended()) return SetStatus::running;
-  if (completed == spec.tasks && given_up.empty()) return SetStatus::completed;
+  if (completed == spec.tasks && given_up.empty() && never_submitted == 0) {
+    return SetStatus::completed;
+  }
   const bool by_owner = !given_up.empty() && spec.on_failure == OnFailure::keep_going;
   return failed == 0 || by_owner ? SetStatus::cancelled : SetStatus::failed;
 }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Draws a pipeline as a graph, with each stage below those that it waits for.
 
-import { path, post } from "../api.js";
+import { path } from "../api.js";
 import { make, makeButton, note, section, shortId, show, state, unseen } from "../dom.js";
 import { hasEnded, idOf, kindOf, nameOf, outcomeOf, workLink } from "../tasks/table.js";
 import { shape } from "../ui/chart.js";
 import { inform } from "../ui/dialogs.js";
 import { goTo, itemLink } from "../ui/links.js";
+import { retryInSteps } from "./retry.js";
 import { findPipeline, updateStages } from "./stages.js";
 
 const kSearchIntervalMs = 10_000;
@@ -96,8 +97,10 @@ function graph(pipeline, current) {
 
 /** @param {Work} work */
 async function retryFrom(work) {
-  /** @type {{stages: Api.RetriedStage[]}} */
-  const { stages } = await post(path(kindOf(work), idOf(work), "retry", "dependents"));
+  /** @type {{stages: Api.RetriedStage[]} | null} */
+  const response = await retryInSteps(path(kindOf(work), idOf(work), "retry", "dependents"));
+  if (!response) return;
+  const { stages } = response;
   const refusals = stages
     .filter((stage) => stage.refusal)
     .map(({ id, is_set, refusal }) =>

@@ -10,9 +10,10 @@ export const setName = (set) => set.name || `Set ${shortId(set.set_id)}`;
 export const timeLeft = (set) => set.seconds_left != null && duration(1_000 * set.seconds_left);
 
 /** @param {Api.Set} set */
-export function setProgress({ tasks, completed, failed, cancelled, running }) {
-  return stackedLevel({ good: completed, bad: failed, soft: cancelled, calm: running }, tasks, [
-    `${count(completed)} of ${count(tasks)}`,
+export function setProgress({ tasks, completed, failed, cancelled, running, never_submitted }) {
+  const all = tasks + (never_submitted ?? 0);
+  return stackedLevel({ good: completed, bad: failed, soft: cancelled, calm: running }, all, [
+    `${count(completed)} of ${count(all)}`,
     failed > 0 && `, ${count(failed)} failed`,
     cancelled > 0 && `, ${count(cancelled)} cancelled`,
   ]);

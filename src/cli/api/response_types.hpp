@@ -76,6 +76,7 @@ struct TaskInfo {
   std::uint64_t set_index = 0;
   std::optional<std::uint64_t> segments;
   std::optional<std::uint64_t> segment_index;
+  bool keep_state = false;
   Members<std::string> parameters;
   std::vector<std::string> assigned_nodes;
   std::vector<TaskAnswer> answers;
@@ -86,9 +87,9 @@ struct TaskInfo {
   void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
     "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
     retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",
-    segment_index, "parameters", parameters, "assigned_nodes", assigned_nodes, "answers", answers,
-    "result", result, "failure", failure, "unsafe_development_key", unsafe_development_key,
-    "checkpoints", checkpoints); }
+    segment_index, "keep_state", keep_state, "parameters", parameters, "assigned_nodes",
+    assigned_nodes, "answers", answers, "result", result, "failure", failure,
+    "unsafe_development_key", unsafe_development_key, "checkpoints", checkpoints); }
 };
 
 struct TaskLimits {
@@ -177,9 +178,12 @@ struct SetInfo {
   std::string given_up;
   std::optional<std::uint64_t> copies_started;
   std::uint64_t copies_won = 0;
+  std::uint64_t submitted = 0;
+  std::uint64_t never_submitted = 0;
   void describe(auto visit) { visit("status", status, "tasks", tasks, "pending", pending,
     "completed", completed, "failed", failed, "cancelled", cancelled, "seconds_left", seconds_left,
-    "given_up", given_up, "copies_started", copies_started, "copies_won", copies_won); }
+    "given_up", given_up, "copies_started", copies_started, "copies_won", copies_won, "submitted",
+    submitted, "never_submitted", never_submitted); }
 };
 
 struct RetriedStage {

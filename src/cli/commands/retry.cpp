@@ -4,10 +4,12 @@
 #include <cstddef>
 #include <iostream>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "api/responses.hpp"
 #include "command.hpp"
+#include "sets/creation.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
@@ -21,10 +23,29 @@ namespace {
 /// Retrying a set of a million tasks takes several minutes.
 constexpr std::chrono::hours kRetryTimeout{1};
 
+constexpr std::chrono::seconds kRetryStepInterval{1};
+
 struct RetryArguments : CommonArguments {
   bool dependents = false;
   bool suspect = false;
 };
+
+/// Retries a set or a pipeline, in steps if the owner may not have all of its tasks pending at
+/// once. Returns the last response. Older coordinators ignore the query.
+Result<std::string> retry_in_steps(Session& session, const std::string& target) {
+  for (std::string cursor;;) {
+    auto response = session.post(target + query_of({{"partial", "true"}, {"cursor", cursor}}), {},
+                                 {}, kRetryTimeout);
+    const bool is_first = cursor.empty();
+    VCP_TRY_ASSIGN(cursor, string_member(response, "next_cursor"));
+    if (cursor.empty()) return response;
+    if (is_first) {
+      std::cerr << "vcp: the limit of pending tasks is reached; keep vcp running, so that it can "
+                   "retry the rest as there is room\n";
+    }
+    std::this_thread::sleep_for(kRetryStepInterval);
+  }
+}
 
 /// Describes what has become of a stage, for standard error.
 std::string outcome_of(const RetriedStage& stage) {
@@ -35,12 +56,16 @@ std::string outcome_of(const RetriedStage& stage) {
 
 /// Prints the id to follow for each stage, one per line. Fails if a stage was refused.
 Result<Exit> retry_with_dependents(Session& session, const std::string& target, bool as_json) {
-  VCP_TRY_ASSIGN(const auto response, session.post(target + "/dependents", {}, {}, kRetryTimeout));
+  VCP_TRY_ASSIGN(const auto response, retry_in_steps(session, target + "/dependents"));
   VCP_TRY_ASSIGN(const auto retried, parse_response<RetriedStages>(response));
   Exit exit = Exit::success;
   std::string ids;
   for (const RetriedStage& stage : retried.stages) {
     std::cerr << "vcp: " << terminal::strip_controls(outcome_of(stage)) << '\n';
+    if (stage.is_set) {
+      const auto set = fetch<SetInfo>(session, "/sets/" + client::percent_encode(stage.id));
+      if (set) warn_if_incomplete(*set);
+    }
     if (stage.refusal.empty()) {
       ids += terminal::strip_controls(stage.retry_id) + '\n';
     } else {
@@ -94,8 +119,12 @@ Result<Exit> retry(Session& session, const RetryArguments& arguments) {
   if (arguments.suspect) return retry_suspect_tasks(session, arguments.json);
   const std::string target = arguments.path() + "/retry";
   if (arguments.dependents) return retry_with_dependents(session, target, arguments.json);
+  if (arguments.collection == "/sets") {
+    VCP_TRY_ASSIGN(const auto set, retry_in_steps(session, target));
+    warn_if_incomplete(parse_response<SetInfo>(set).value_or(SetInfo()));
+    return print_object(set, arguments.json);
+  }
   const auto response = session.post(target, {}, {}, kRetryTimeout);
-  if (arguments.collection == "/sets") return print_object(response, arguments.json);
   return print_member(response, "task_id", arguments.json);
 }
 

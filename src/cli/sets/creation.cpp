@@ -11,6 +11,7 @@
 #include "api/responses.hpp"
 #include "base/json/text.hpp"
 #include "base/output/progress.hpp"
+#include "base/output/warning.hpp"
 #include "base/signal_callback.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -98,6 +99,13 @@ Result<std::string> create_set(Session& session, const SetTerms& terms, const Ma
       return std::unexpected(give_up_set(session, set, refusal));
     }
   }
+}
+
+void warn_if_incomplete(const SetInfo& set) {
+  if (set.never_submitted == 0) return;
+  print_warning("the set is incomplete: " + std::to_string(set.never_submitted) + " of " +
+                std::to_string(set.tasks + set.never_submitted) +
+                " tasks were never submitted, and a retry cannot add them; submit the set again");
 }
 
 }  // namespace vcp::cli

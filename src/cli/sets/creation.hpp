@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "api/responses.hpp"
 #include "api/session.hpp"
 #include "vcp/base/result.hpp"
 
@@ -27,5 +28,8 @@ using NameTask = std::function<std::string(std::uint32_t)>;
 /// signal arrives first.
 [[nodiscard]] Result<std::string> create_set(Session& session, const SetTerms& terms,
                                              const MakeSubmission& make, const NameTask& name);
+
+/// Prints a warning if the set was stopped before all of its tasks had been submitted.
+void warn_if_incomplete(const SetInfo& set);
 
 }  // namespace vcp::cli

@@ -69,6 +69,11 @@ void Sets::give_up(Entry& entry, std::string why) {
   if (!entry.record->given_up.empty()) return;
   Set& set = edit(entry, true);
   set.given_up = std::move(why);
+  if (!entry.is_run) {
+    set.never_submitted += set.spec.tasks - set.submitted;
+  } else if (set.completed == set.submitted) {
+    set.never_submitted = 1;  // The run stops between two segments, so it has none to retry.
+  }
   set.spec.tasks = set.submitted;
   set.updated_at = clock_.wall_clock();
   if (!entry.active.empty()) given_up_.insert(set.id);
@@ -97,7 +102,10 @@ Result<> Sets::claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced
   if (replaced) {
     Set& set = edit(*entry, true);
     --(replaced == TaskStatus::failed ? set.failed : set.cancelled);
-    if (spec.is_set_a_run()) set.spec.tasks = *spec.segments;  // The run may continue from here.
+    if (spec.is_set_a_run()) {  // The run may continue from here.
+      set.spec.tasks = *spec.segments;
+      set.never_submitted = 0;
+    }
     set.ended_before_busy = std::min(set.ended_before_busy, set.ended());
     return {};
   }
@@ -118,6 +126,7 @@ Result<> Sets::claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced
 void Sets::count(const Task& task, int step) {
   Entry* const entry = find_entry(task.spec->set->set);
   if (entry == nullptr) return;
+  entry->is_run = task.spec->is_set_a_run();
   if (is_final(task.status)) return count_end(*entry, task);
   if (step > 0) entry->active.insert(task.id);
   // The next segment of a task can arrive after the set was cancelled.
@@ -140,11 +149,12 @@ void Sets::count_end(Entry& entry, const Task& task) {
   if (entry.active.empty()) given_up_.erase(set.id);
   set.updated_at = clock_.wall_clock();
   if (task.copies->won) ++set.copies_won;
-  if (task.spec->segments && task.status == TaskStatus::completed) {
+  if (task.spec->segments) {
+    const bool continues = task.status == TaskStatus::completed && task.wants_next();
     // The next segment takes over this index in the same cycle, so the task does not count yet.
-    if (task.spec->set->segment && task.wants_next()) return;
-    // A run ends with the first segment that does not ask to be continued.
-    if (task.spec->is_set_a_run() && !task.wants_next()) set.spec.tasks = set.submitted;
+    if (continues && !entry.is_run) return;
+    // A run ends with the first segment that is not continued, even if that was cancelled.
+    if (!continues && entry.is_run) set.spec.tasks = set.submitted;
   }
   ++(task.status == TaskStatus::completed ? set.completed
      : task.status == TaskStatus::failed  ? set.failed

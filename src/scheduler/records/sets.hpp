@@ -67,6 +67,7 @@ class Sets {
 
     Tracked<Set> record;
     IdSequence<TaskId> active;  ///< The set's tasks that have not ended.
+    bool is_run = false;        ///< Whether those are the segments of one run.
   };
 
   [[nodiscard]] Entry* find_entry(const SetId& id);

@@ -23,21 +23,9 @@ std::uint64_t seed_from(const std::string& text) {
 
 /// Returns the `given` files with their previous state replaced by `state`.
 TaskFiles with_state(const BoxedOptional<TaskFiles>& given, const TaskFiles& state) {
-  constexpr std::uint32_t kNone = UINT32_MAX;
-  TaskFiles all;
-  if (given) {
-    std::vector<std::uint32_t> places(given->contents.size(), kNone);
-    for (const TaskFile& file : given->list) {
-      if (is_state(file)) continue;
-      std::uint32_t& place = places[file.content];
-      if (place == kNone) {
-        place = static_cast<std::uint32_t>(all.contents.size());
-        all.contents.push_back(given->contents[file.content]);
-      }
-      all.list.push_back(file);
-      all.list.back().content = place;
-    }
-  }
+  TaskFiles all = given ? *given : TaskFiles();
+  std::erase_if(all.list, is_state);
+  all.drop_unused_contents();
   const auto first = static_cast<std::uint32_t>(all.contents.size());
   all.contents.insert(all.contents.end(), state.contents.begin(), state.contents.end());
   for (const TaskFile& file : state.list) {

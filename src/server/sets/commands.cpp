@@ -47,6 +47,8 @@ Result<RetrySetTasks::Replacements> RetrySetTasks::run(Transaction& transaction)
     if (task) {
       note_replaced(transaction.batch, (*task)->spec->set->set, replaced);
       replacements[{replaced.bytes}] = {(*task)->id.bytes};
+    } else if (task.error().code == Code::rate_limited) {
+      return fail(Code::rate_limited, task.error().message + ", so not all tasks were retried");
     } else if (!first_error) {
       first_error = task.error();
     }

@@ -32,7 +32,8 @@ struct ReopenSet {
 };
 
 /// Replaces ended tasks of a reopened set with new ones. A task that waited for a replaced task now
-/// waits for its replacement. Tries every task, and fails with the first error.
+/// waits for its replacement. Fails with `rate_limited` as soon as the owner has too many pending
+/// tasks. Otherwise tries every task, and fails with the first error.
 struct RetrySetTasks {
   /// Maps the id of each replaced task to the id of its replacement.
   using Replacements = std::unordered_map<model::WorkId, model::WorkId>;

@@ -65,13 +65,15 @@ class FileCollector {
     if (spec.files) files_ = *spec.files;
     known_ = files_.contents.size();
     files_.contents.emplace_back();
+    VCP_TRY(keep_deleted_sources(*spec.lineage));
     // Each task or set is read once, because a record can list thousands of files.
     std::map<model::WorkId, Wanted> by_lender;
     for (const BorrowedFiles& wanted : *spec.borrowed) by_lender[wanted.from].push_back(&wanted);
     for (const auto& [id, wanted] : by_lender) {
-      const bool is_set = sets.find({id.bytes}) != nullptr;
-      VCP_TRY(is_set ? add_set(id, wanted) : add_task(id, wanted));
+      const model::SetPtr set = sets.find({id.bytes});
+      VCP_TRY(set ? add_set(*set, wanted) : add_task(id, wanted));
     }
+    if (has_incomplete_source_) requested_ = *spec.borrowed;
     std::ranges::sort(files_.list, {}, &TaskFile::path);
     if (spec.has_scratch()) {
       std::string problem = wasm::scratch_input_problem(files_.list);
@@ -87,7 +89,7 @@ class FileCollector {
 
   /// Returns the tasks that files were requested from, including tasks that wrote none.
   [[nodiscard]] model::Lineage lineage() const {
-    model::Lineage lineage{.sources_omitted = sources_omitted_};
+    model::Lineage lineage{.sources_omitted = sources_omitted_, .borrowed = requested_};
     for (const auto& [task, receipt] : sources_) lineage.sources.push_back({task, receipt});
     return lineage;
   }
@@ -99,6 +101,15 @@ class FileCollector {
 
  private:
   using Wanted = std::vector<const BorrowedFiles*>;
+
+  /// A retry still has the files of its deleted sources, so its receipt must name them.
+  Result<> keep_deleted_sources(const model::Lineage& earlier) {
+    for (const model::Link& source : earlier.sources) {
+      VCP_TRY_ASSIGN(const TaskPtr task, tasks_.find(source.task));
+      if (!task) sources_[source.task] = source.receipt;
+    }
+    return {};
+  }
 
   Result<> add_task(const model::WorkId& id, const Wanted& wanted) {
     VCP_TRY_ASSIGN(const TaskPtr lender, tasks_.find({id.bytes}));
@@ -126,7 +137,12 @@ class FileCollector {
     return add_file(*lender, *file, path);
   }
 
-  Result<> add_set(const model::WorkId& id, const Wanted& wanted) {
+  Result<> add_set(const model::Set& set, const Wanted& wanted) {
+    if (set.submitted > 0) {
+      VCP_TRY_ASSIGN(const TaskPtr last,
+                     tasks_.find_in_set({.set = set.id, .index = set.submitted - 1}));
+      if (last && last->spec->is_set_a_run()) return add_run(set, last, wanted);
+    }
     Wanted whole;
     std::map<std::uint32_t, Wanted> by_index;
     for (const BorrowedFiles* const files : wanted) {
@@ -134,9 +150,24 @@ class FileCollector {
       (member ? by_index[member->index] : whole).push_back(files);
     }
     for (const auto& [index, of_member] : by_index) {
-      VCP_TRY(add_member({.set = {id.bytes}, .index = index}, of_member));
+      VCP_TRY(add_member({.set = set.id, .index = index}, of_member));
     }
-    return whole.empty() ? Result<>() : add_whole_set(id, whole);
+    return whole.empty() ? Result<>() : add_whole_set(set.id, whole);
+  }
+
+  /// Adds files of a run in segments, which are those of its last segment.
+  Result<> add_run(const model::Set& run, const TaskPtr& last, const Wanted& wanted) {
+    const std::string name = "run " + run.id.to_string();
+    if (!run.has_ended()) return fail(Code::unavailable, name + " is being retried");
+    if (run.status() != model::SetStatus::completed && on_failure_ == model::AfterFailure::cancel) {
+      return fail(Code::not_found, scheduler::stopped_by_predecessor(
+                                       name + " " + std::string(to_string(run.status()))));
+    }
+    add_source(*last);
+    for (const BorrowedFiles* const files : wanted) {
+      VCP_TRY(add_of_task(last, name, files->from_path, files->path));
+    }
+    return {};
   }
 
   /// Adds files of one task of a set. The scheduler has only waited for the set, so the task's own
@@ -160,9 +191,9 @@ class FileCollector {
     return {};
   }
 
-  Result<> add_whole_set(const model::WorkId& id, const Wanted& wanted) {
+  Result<> add_whole_set(const model::SetId& id, const Wanted& wanted) {
     for (std::optional<std::uint32_t> next = 0; next;) {
-      VCP_TRY_ASSIGN(const auto page, tasks_.list_set({id.bytes}, *next, {}, kPage));
+      VCP_TRY_ASSIGN(const auto page, tasks_.list_set(id, *next, {}, kPage));
       for (const TaskPtr& task : page.tasks) {
         VCP_TRY(add_of_set(task, wanted));
       }
@@ -173,11 +204,11 @@ class FileCollector {
 
   Result<> add_of_set(const TaskPtr& task, const Wanted& wanted) {
     if (task->next) return {};  // the next segment has its files
+    if (!is_final(task->status)) return fail(Code::unavailable, "a set is being retried");
     add_source(*task);
     const model::TaskResult* const result = task->result();
     if (result == nullptr || !result->written || result->written->files.list.empty()) return {};
-    const bool is_run = task->spec->is_set_a_run();
-    const std::string below = is_run ? "" : "/" + std::to_string(task->spec->set->index);
+    const std::string below = "/" + std::to_string(task->spec->set->index);
     for (const BorrowedFiles* const files : wanted) {
       VCP_TRY(add_all(task, files->path + below));
     }
@@ -185,6 +216,7 @@ class FileCollector {
   }
 
   void add_source(const model::Task& lender) {
+    has_incomplete_source_ |= lender.status != model::TaskStatus::completed;
     if (sources_.contains(lender.id)) return;
     if (sources_.size() == kMaxSources) {
       ++sources_omitted_;
@@ -274,6 +306,8 @@ class FileCollector {
   std::vector<Contents::Pin> pins_;
   std::map<TaskId, std::optional<Digest>> sources_;  // with their receipts
   std::uint64_t sources_omitted_ = 0;
+  bool has_incomplete_source_ = false;
+  std::vector<BorrowedFiles> requested_;
 };
 
 /// Returns whether retrying cannot fix the error.

@@ -28,6 +28,40 @@ Result<TaskPtr> find_latest_attempt(const Views& views, const WorkId& id) {
   return latest_attempt(views, std::move(task));
 }
 
+/// Returns the set with this id or the latest attempt of the task, unless it has been deleted.
+Result<std::optional<WorkId>> find_current_source(const Views& views, const WorkId& id) {
+  if (views.sets.find({id.bytes})) return id;
+  VCP_TRY_ASSIGN(const TaskPtr latest, find_latest_attempt(views, id));
+  return latest ? std::optional(WorkId{latest->id.bytes}) : std::nullopt;
+}
+
+/// Returns false only if none of the unsuccessful sources of a task has been retried.
+Result<bool> may_have_retried_source(const Views& views, const model::Lineage& lineage) {
+  constexpr std::size_t kMaxLookups = 100;
+  std::size_t lookups = 0;
+  for (const model::Link& source : lineage.sources) {
+    if (source.receipt) continue;
+    if (++lookups > kMaxLookups) return true;
+    VCP_TRY_ASSIGN(const TaskPtr latest, find_latest_attempt(views, {source.task.bytes}));
+    if (!latest || latest->id != source.task) return true;
+  }
+  return lineage.sources_omitted > 0;
+}
+
+/// Removes the files at or below the paths of `borrowed`.
+model::TaskFiles without_borrowed(model::TaskFiles files,
+                                  const std::vector<model::BorrowedFiles>& borrowed) {
+  std::set<std::string_view> paths;
+  for (const model::BorrowedFiles& each : borrowed) paths.insert(each.path);
+  std::erase_if(files.list, [&paths](const model::TaskFile& file) {
+    std::string_view path = file.path;
+    while (!paths.contains(path) && path.contains('/')) path = path.substr(0, path.rfind('/'));
+    return paths.contains(path);
+  });
+  files.drop_unused_contents();
+  return files;
+}
+
 }  // namespace
 
 void note_retry(store::Batch& batch, const TaskId& task, const TaskId& retry) {
@@ -89,6 +123,50 @@ Result<> follow_retries(const Views& views, model::TaskSpec& spec) {
     VCP_TRY_ASSIGN(const TaskPtr latest, find_latest_attempt(views, id));
     if (latest && latest->id.bytes != id.bytes) replace_predecessor(spec, id, {latest->id.bytes});
   }
+  return {};
+}
+
+Result<> follow_siblings(const Views& views, model::TaskSpec& spec) {
+  const std::vector<WorkId> predecessors = spec.after->work;
+  for (const WorkId& id : predecessors) {
+    if (id.bytes < spec.set->set.bytes) continue;  // A set is older than its tasks.
+    VCP_TRY_ASSIGN(const TaskPtr latest, find_latest_attempt(views, id));
+    const bool is_sibling = latest && latest->spec->set && latest->spec->set->set == spec.set->set;
+    if (is_sibling && latest->id.bytes != id.bytes) {
+      replace_predecessor(spec, id, {latest->id.bytes});
+    }
+  }
+  return {};
+}
+
+Result<> borrow_again(const Views& views, model::TaskSpec& spec) {
+  // A task that was cancelled for lack of a file still has its request.
+  if (spec.borrowed && spec.after->on_failure == model::AfterFailure::run) {
+    return follow_retries(views, spec);
+  }
+  if (spec.lineage->borrowed.empty() || !spec.files) return {};
+  VCP_TRY_ASSIGN(const bool is_outdated, may_have_retried_source(views, *spec.lineage));
+  if (!is_outdated) return {};
+  model::Lineage lineage = *spec.lineage;
+  // Each source is looked up once, because a record can list thousands of files.
+  std::map<WorkId, std::optional<WorkId>> sources;
+  for (const model::BorrowedFiles& files : lineage.borrowed) sources.try_emplace(files.from);
+  for (auto& [id, current] : sources) {
+    VCP_TRY_ASSIGN(current, find_current_source(views, id));
+    if (current && *current != id) replace_predecessor(spec, id, *current);
+  }
+  std::vector<model::BorrowedFiles> borrowed;
+  for (model::BorrowedFiles& files : std::exchange(lineage.borrowed, {})) {
+    const std::optional<WorkId>& current = sources.at(files.from);
+    if (!current) continue;
+    files.from = *current;
+    borrowed.push_back(std::move(files));
+  }
+  if (borrowed.empty()) return {};
+  if (borrowed.size() == spec.lineage->borrowed.size()) lineage.sources.clear();
+  spec.files = without_borrowed(*spec.files, borrowed);
+  spec.borrowed = std::move(borrowed);
+  spec.lineage = std::move(lineage);
   return {};
 }
 

@@ -45,6 +45,13 @@ void replace_predecessor(model::TaskSpec& spec, const model::WorkId& from, const
 /// Replaces each predecessor of a task with its latest attempt.
 [[nodiscard]] Result<> follow_retries(const Views& views, model::TaskSpec& spec);
 
+/// Like `follow_retries`, but only for the predecessors in the task's own set.
+[[nodiscard]] Result<> follow_siblings(const Views& views, model::TaskSpec& spec);
+
+/// Makes the retry of a task collect its files anew, if it read those of an unsuccessful task that
+/// has been retried since. It keeps the files of tasks and sets that have been deleted.
+[[nodiscard]] Result<> borrow_again(const Views& views, model::TaskSpec& spec);
+
 /// A stage that was cancelled because of its predecessors.
 struct StoppedStage {
   model::WorkId id = {};      ///< the set, or the last attempt of the task that was cancelled so

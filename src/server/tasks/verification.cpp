@@ -12,6 +12,7 @@
 #include "proofs/proof_check.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/protocol/log_cut.hpp"
 
 namespace vcp::server {
 
@@ -136,12 +137,42 @@ bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
          failures >= (timed_out ? max_timed_out_reruns(task) : kMaxFailedReruns);
 }
 
-/// Joins the results of all ranks: concatenates their outputs in rank order and sums their gas.
+/// Concatenates logs, each on a new line, and keeps the start and the end of the whole.
+void join_logs(std::span<const TaskResult* const> parts, TaskResult& whole) {
+  LogBuffer buffer(kKeptLogBytes);
+  std::size_t size = 0;
+  std::size_t cut_at = 0;
+  std::uint64_t omitted = 0;
+  bool is_line_open = false;
+  for (const TaskResult* const part : parts) {
+    if (part->log.empty()) continue;
+    if (std::exchange(is_line_open, !part->log.ends_with('\n'))) {
+      buffer.append("\n");
+      ++size;
+    }
+    if (part->log_cut) {
+      cut_at = size + part->log_cut->offset;
+      omitted += part->log_cut->omitted_bytes;
+    }
+    buffer.append(part->log);
+    size += part->log.size();
+  }
+  // A part that was cut has the greatest size, so its cut lies within the cut of the whole.
+  KeptLog log = std::move(buffer).take();
+  if (log.omitted == 0) log.cut_at = cut_at;
+  log.omitted += omitted;
+  protocol::assign_log(whole, std::move(log));
+  whole.log_truncated |= std::ranges::any_of(parts, &TaskResult::log_truncated);
+}
+
+/// Joins the results of all ranks: concatenates their outputs and logs in rank order and sums their
+/// gas.
 Result<> assemble(const Task& task, Contents& contents, ApplyVerdict& verified) {
   const std::uint32_t ranks = task.spec->requirements.min_nodes;
   VCP_TRY_ASSIGN(auto writer, contents.create());
   auto whole = std::make_shared<TaskResult>();
   Sha256 hash;
+  std::vector<const TaskResult*> parts;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
     const model::NodeResult* node_result = task.accepted_or_open(rank);
     if (!node_result) return fail(Code::internal, "a rank has no result");
@@ -156,8 +187,9 @@ Result<> assemble(const Task& task, Contents& contents, ApplyVerdict& verified) 
     if (inlined) whole->output.bytes += bytes;
     whole->gas_used += part.gas_used;
     whole->execution_time_ms = std::max(whole->execution_time_ms, part.execution_time_ms);
-    whole->log_truncated |= part.log_truncated;
+    parts.push_back(&part);
   }
+  join_logs(parts, *whole);
   whole->output_sha256 = hash.finish();
   if (whole->output.size > kMaxRecordBytes) {
     VCP_TRY_ASSIGN(auto pin, contents.finish(std::move(writer)));

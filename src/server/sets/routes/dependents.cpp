@@ -51,6 +51,7 @@ void describe(Visitor& visit, const RetriedStage& r) {
 
 struct RetriedStages {
   std::vector<RetriedStage> stages = {};
+  std::string next_cursor = {};
 };
 
 template <class Visitor>
@@ -58,6 +59,7 @@ void describe(Visitor& visit, const RetriedStages& r) {
   visit(r.stages, {.name = "stages",
                    .help = "The stage in the path, then its dependents in the order of submission.",
                    .schema = "RetriedStage"});
+  visit(r.next_cursor, kNextRetryCursor);
 }
 
 /// Waits until earlier failures have cancelled their dependents, which takes many cycles if they
@@ -93,32 +95,34 @@ Async<Result<std::vector<server::StoppedStage>>> find_dependents(State& api,
 
 /// Retries a task unless an earlier retry of it is running or has completed. Returns the id of the
 /// latest attempt.
-Async<Result<WorkId>> retry_task_stage(State& api, const Principal& who, WorkId id) {
+Async<Result<WorkId>> retry_task_stage(State& api, const Principal& who, WorkId id,
+                                       const RetryProgress& progress) {
   VCP_CO_TRY_ASSIGN(const auto named, api.views.tasks.find(TaskId{id.bytes}));
   if (!named) co_return not_found("task");
   VCP_CO_TRY_ASSIGN(const auto task, server::latest_attempt(api.views, named));
-  if (!server::is_unsuccessful(*task)) co_return WorkId{task->id.bytes};
+  if (!server::is_unsuccessful(*task) || progress.is_new(*task)) co_return WorkId{task->id.bytes};
   VCP_CO_TRY_ASSIGN(auto command, co_await prepare_retry(api, who, task, /*follows_retries=*/true));
   VCP_CO_TRY_ASSIGN(const auto retry,
                     co_await api.coordinator.send(std::move(command), token_of(who)));
   co_return WorkId{retry->id.bytes};
 }
 
-Async<Result<WorkId>> retry_set_stage(State& api, const Principal& who, WorkId id, SetRetry kind) {
+Async<Result<WorkId>> retry_set_stage(State& api, const Principal& who, WorkId id, SetRetry kind,
+                                      RetryProgress& progress) {
   const model::SetId set_id{id.bytes};
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, set_id));
   const model::SetPtr set = api.views.sets.find(set_id);
   if (set && !set->given_up.empty() && kind == SetRetry::dependent_stage) {
     co_return fail(Code::conflict, "the set was stopped for another reason: " + set->given_up);
   }
-  VCP_CO_TRY(co_await retry_members(api, who, set_id, kind));
+  VCP_CO_TRY(co_await retry_members(api, who, set_id, kind, progress));
   co_return id;
 }
 
 Async<Result<WorkId>> retry_stage(State& api, const Principal& who, RetriedStage stage,
-                                  SetRetry kind) {
-  if (stage.is_set) co_return co_await retry_set_stage(api, who, stage.id, kind);
-  co_return co_await retry_task_stage(api, who, stage.id);
+                                  SetRetry kind, RetryProgress& progress) {
+  if (stage.is_set) co_return co_await retry_set_stage(api, who, stage.id, kind, progress);
+  co_return co_await retry_task_stage(api, who, stage.id, progress);
 }
 
 /// The stage that a request names.
@@ -127,13 +131,14 @@ struct FirstStage {
   std::string owner;
 };
 
-Async<Result<RetriedStages>> retry_stages(State& api, const Principal& who, FirstStage first) {
+Async<Result<RetriedStages>> retry_stages(State& api, const Principal& who, FirstStage first,
+                                          RetryProgress& progress) {
   VCP_CO_TRY_ASSIGN(const auto hold,
                     api.keys.hold("dependents " + first.owner,
                                   "another stage is being retried with its dependents"));
   VCP_CO_TRY(co_await await_cancellations(api));
   VCP_CO_TRY_ASSIGN(const auto first_retry,
-                    co_await retry_stage(api, who, first.stage, SetRetry::first_stage));
+                    co_await retry_stage(api, who, first.stage, SetRetry::first_stage, progress));
   first.stage.retry = first_retry;
   RetriedStages retried;
   retried.stages.push_back(first.stage);
@@ -146,9 +151,10 @@ Async<Result<RetriedStages>> retry_stages(State& api, const Principal& who, Firs
       retried.stages.push_back(std::move(stage));
       continue;
     }
-    const auto retry = co_await retry_stage(api, who, stage, SetRetry::dependent_stage);
+    const auto retry = co_await retry_stage(api, who, stage, SetRetry::dependent_stage, progress);
     if (!retry &&
-        (retry.error().code == Code::unavailable || retry.error().code == Code::unauthenticated)) {
+        (retry.error().code == Code::unavailable || retry.error().code == Code::unauthenticated ||
+         progress.pauses_at(retry.error()))) {
       co_return std::unexpected(retry.error());
     }
     stage.retry = retry.value_or(id);
@@ -180,7 +186,9 @@ Async<Handled> store_response(State& api, const Principal& who,
   co_return created_response(std::move(created), "");
 }
 
-Async<Handled> retry_with_dependents(State& api, Request& request, Result<FirstStage> first) {
+Async<Handled> retry_with_dependents(State& api, Request& request, Query query,
+                                     Result<FirstStage> first) {
+  VCP_CO_TRY_ASSIGN(auto progress, RetryProgress::read(query, api.now()));
   const Principal& who = request.principal;
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   std::optional<InFlightKeys::Hold> key;
@@ -192,8 +200,13 @@ Async<Handled> retry_with_dependents(State& api, Request& request, Result<FirstS
     if (earlier || earlier.error().code != Code::not_found) co_return earlier;
   }
   VCP_CO_TRY(first);
-  VCP_CO_TRY_ASSIGN(const auto retried, co_await retry_stages(api, who, std::move(*first)));
-  std::string body = protocol::to_json(retried, Empty::written);
+  const auto retried = co_await retry_stages(api, who, std::move(*first), progress);
+  if (!retried && progress.pauses_at(retried.error())) {
+    const RetriedStages paused{.next_cursor = progress.cursor()};
+    co_return json_response(protocol::to_json(paused, Empty::written));
+  }
+  VCP_CO_TRY(retried);
+  std::string body = protocol::to_json(*retried, Empty::written);
   co_return co_await store_response(api, who, idempotency_key, std::move(body));
 }
 
@@ -215,12 +228,12 @@ Result<FirstStage> named_set_stage(State& api, const Request& request) {
   return FirstStage{.stage = {.id = {set->id.bytes}, .is_set = true}, .owner = set->spec.owner};
 }
 
-Async<Handled> retry_task_dependents(State& api, Request& request) {
-  return retry_with_dependents(api, request, named_task_stage(api, request));
+Async<Handled> retry_task_dependents(State& api, Request& request, Query query) {
+  return retry_with_dependents(api, request, std::move(query), named_task_stage(api, request));
 }
 
-Async<Handled> retry_set_dependents(State& api, Request& request) {
-  return retry_with_dependents(api, request, named_set_stage(api, request));
+Async<Handled> retry_set_dependents(State& api, Request& request, Query query) {
+  return retry_with_dependents(api, request, std::move(query), named_set_stage(api, request));
 }
 
 }  // namespace
@@ -234,7 +247,8 @@ void add_dependents_endpoints(Endpoints& endpoints) {
                  .detail = "If an earlier retry of the task is running or has completed, that one "
                            "is used. 409 if the task is in a set, or is neither failed nor "
                            "cancelled. 422 if the task itself cannot be submitted again.",
-                 .parameters = {kTaskId},
+                 .parameters = {kTaskId, kPartialRetry, kRetryCursor},
+                 .lenient_query = true,
                  .body = Body::ignored(),
                  .success = {.schema = "RetriedStages"},
                  .errors = {409, 422},
@@ -247,7 +261,8 @@ void add_dependents_endpoints(Endpoints& endpoints) {
                  .summary = "Retry a set, and the stages that were cancelled because of it",
                  .detail = "409 while the set is being cancelled. 422 if one of its own tasks "
                            "cannot be submitted again.",
-                 .parameters = {kSetId},
+                 .parameters = {kSetId, kPartialRetry, kRetryCursor},
+                 .lenient_query = true,
                  .body = Body::ignored(),
                  .success = {.schema = "RetriedStages"},
                  .errors = {409, 422},

@@ -27,9 +27,9 @@ bool is_retried(const model::Task& task, SetRetry kind) {
 Async<Result<server::SubmitTask>> prepare_set_retry(State& api, http::Principal who,
                                                     const model::Task& task, SetRetry kind) {
   VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, task));
-  if (kind != SetRetry::plain) {
-    VCP_CO_TRY(server::follow_retries(api.views, submission.spec));
-  }
+  VCP_CO_TRY(server::borrow_again(api.views, submission.spec));
+  VCP_CO_TRY(kind == SetRetry::plain ? server::follow_siblings(api.views, submission.spec)
+                                     : server::follow_retries(api.views, submission.spec));
   who.owner = task.spec->owner;
   auto prepared = prepare_now(api, who, submission);
   if (!prepared) prepared = co_await prepare(api, who, std::move(submission));
@@ -37,22 +37,31 @@ Async<Result<server::SubmitTask>> prepare_set_retry(State& api, http::Principal 
   co_return std::move(*prepared);
 }
 
+/// Returns the set once its index has the entries of all tasks that ended earlier, which is when a
+/// command is durable. A set that was stopped during the retry stays stopped.
+Async<Result<model::SetPtr>> open_for_retry(State& api, model::SetId id, bool is_continued) {
+  const server::GetSet get{id};
+  if (is_continued) co_return co_await api.coordinator.send(get);
+  const server::ReopenSet reopen{id};
+  co_return co_await api.coordinator.send(reopen);
+}
+
 }  // namespace
 
 Async<Result<>> retry_members(State& api, const http::Principal& who, model::SetId id,
-                              SetRetry kind) {
-  // Once this command is durable, so are the set's index entries for all tasks that ended earlier.
-  const server::ReopenSet reopen{id};
-  VCP_CO_TRY(co_await api.coordinator.send(reopen));
+                              SetRetry kind, RetryProgress& progress) {
+  VCP_CO_TRY_ASSIGN(const auto set, co_await open_for_retry(api, id, progress.is_continued()));
+  if (set->failed + set->cancelled == 0) co_return Result<>();
   RetrySetTasks::Replacements replacements;
   Result<> outcome;
-  for (std::optional<std::uint32_t> next = 0; next;) {
+  for (std::optional<std::uint32_t> next = progress.first_index(id); next;) {
+    const std::uint32_t first = *next;
     VCP_CO_TRY_ASSIGN(const server::SetPage page,
-                      api.views.tasks.list_set(id, *next, std::nullopt, kRetriedTogether));
+                      api.views.tasks.list_set(id, first, std::nullopt, kRetriedTogether));
     next = page.next;
     RetrySetTasks command;
     for (const model::TaskPtr& task : page.tasks) {
-      if (!is_retried(*task, kind)) continue;
+      if (!is_retried(*task, kind) || progress.is_new(*task)) continue;
       VCP_CO_TRY_ASSIGN(auto submit, co_await prepare_set_retry(api, who, *task, kind));
       command.tasks.push_back({.replaced = task->id, .submit = std::move(submit)});
     }
@@ -63,6 +72,7 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
       replacements = std::move(*sent);
       continue;
     }
+    if (outcome) progress.stop_at(id, first);
     outcome = std::unexpected(std::move(sent.error()));
     if (kind != SetRetry::dependent_stage || outcome.error().code != Code::invalid) break;
   }

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "rest/state.hpp"
+#include "retry_progress.hpp"
 #include "vcp/http/principal.hpp"
 #include "vcp/model/set.hpp"
 
@@ -20,8 +21,8 @@ enum class SetRetry : std::uint8_t {
 };
 
 /// Resubmits the failed and cancelled tasks of a set, one page per commit. The caller must hold the
-/// set; see `hold_set`.
+/// set; see `hold_set`. After a failure, `progress` says where to continue.
 [[nodiscard]] Async<Result<>> retry_members(State& api, const http::Principal& who, model::SetId id,
-                                            SetRetry kind);
+                                            SetRetry kind, RetryProgress& progress);
 
 }  // namespace vcp::rest

@@ -44,6 +44,7 @@ constexpr Parameter kWithOutputs{"outputs", param::Flag{.fallback = true},
 /// A set as it appears in responses.
 struct SetResponse {
   const model::Set& set;
+  std::string next_cursor = {};
 };
 
 template <class Visitor>
@@ -84,6 +85,12 @@ void describe(Visitor& visit, const SetResponse& r) {
         {.name = "copies_won",
          .help = "Only with `copies`: how many tasks got their result from their copies.",
          .empty = Empty::left_out});
+  visit(set.never_submitted > 0 ? &set.never_submitted : nullptr,
+        {.name = "never_submitted",
+         .help = "How many tasks were still missing when the set was stopped, if any. They are not "
+                 "part of `tasks`. Such a set never becomes `completed`, even after a retry.",
+         .empty = Empty::left_out});
+  visit(r.next_cursor, kNextRetryCursor);
 }
 
 std::string render_set(const model::Set& set) {
@@ -245,7 +252,8 @@ Async<Handled> cancel_set(State& api, Request& request) {
   co_return co_await show(api, std::move(cancelled));
 }
 
-Async<Handled> retry_set(State& api, Request& request) {
+Async<Handled> retry_set(State& api, Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(auto progress, RetryProgress::read(query, api.now()));
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   std::optional<InFlightKeys::Hold> key;
   if (idempotency_key) {
@@ -258,7 +266,15 @@ Async<Handled> retry_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
   const SetId id = set->id;
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, id));
-  VCP_CO_TRY(co_await retry_members(api, request.principal, id, SetRetry::plain));
+  const Result<> retried =
+      co_await retry_members(api, request.principal, id, SetRetry::plain, progress);
+  if (!retried && progress.pauses_at(retried.error())) {
+    const server::GetSet get{id};
+    VCP_CO_TRY_ASSIGN(const auto current, co_await api.coordinator.send(get));
+    const SetResponse paused{.set = *current, .next_cursor = progress.cursor()};
+    co_return json_response(protocol::to_json(paused, Empty::written));
+  }
+  VCP_CO_TRY(retried);
   co_return co_await respond_once(api, request.principal, idempotency_key, id);
 }
 
@@ -330,7 +346,8 @@ void add_set_endpoints(Endpoints& endpoints) {
        .summary = "Submit the failed and cancelled tasks of a set again",
        .detail = "The new tasks replace the old ones. 409 while the set is being cancelled. 422 if "
                  "something that a task needs has been deleted, or a predecessor did not complete.",
-       .parameters = {kSetId},
+       .parameters = {kSetId, kPartialRetry, kRetryCursor},
+       .lenient_query = true,
        .body = Body::ignored(),
        .success = {.schema = "Set"},
        .errors = {409, 422},

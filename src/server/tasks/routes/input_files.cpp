@@ -80,16 +80,17 @@ Result<> check_keeps_files(const model::Task& lender, const std::string& pointer
 /// task's outcome is not checked, because refusing one task would stop a whole sweep.
 Result<> check_set_lender(const server::Views& views, const model::SetId& id,
                           const std::string& path, const std::string& pointer,
-                          std::set<std::uint32_t>& checked) {
+                          std::set<std::optional<std::uint32_t>>& checked) {
   if (path.empty()) return {};
   const auto member = server::split_member_path(path);
-  if (member && !checked.insert(member->index).second) return {};
+  if (!checked.insert(member ? std::optional(member->index) : std::nullopt).second) return {};
   const std::uint32_t index = member ? member->index : 0;
   VCP_TRY_ASSIGN(const auto task, views.tasks.find_in_set({.set = id, .index = index}));
+  // The paths of a run in segments have no index, but may begin with a number.
+  VCP_TRY_ASSIGN(const auto any, task ? Result<model::TaskPtr>(task)
+                                      : views.tasks.find_in_set({.set = id, .index = 0}));
+  if (any && any->spec->is_set_a_run()) return {};
   const std::string field = pointer + "/from_path";
-  if (task && task->spec->is_set_a_run()) {
-    return fail_field(field, "is not allowed for a run in segments; take all of its files");
-  }
   if (!member) return fail_field(field, "must begin with the index of one of the set's tasks");
   const model::SetPtr set = views.sets.find(id);
   if (!set || index >= set->spec.tasks) {
@@ -132,7 +133,7 @@ Result<> check_borrowed(State& api, const std::string& owner, const std::vector<
   for (const auto& [id, indexes] : by_lender) {
     VCP_TRY_ASSIGN(const auto lender,
                    find_lender(api, owner, id, json::pointer("/files", indexes.front())));
-    std::set<std::uint32_t> checked;
+    std::set<std::optional<std::uint32_t>> checked;
     for (const std::size_t i : indexes) {
       const std::string& path = files[i].from_path;
       const std::string pointer = json::pointer("/files", i);

@@ -59,12 +59,23 @@ Async<Result<server::RetryTask>> prepare_named_retry(State& api, const Request& 
   co_return co_await prepare_retry(api, request.principal, task, /*follows_retries=*/false);
 }
 
+/// Adds the output of a reused result, which is there at once, but is not in the stored response.
+Async<void> add_reused_output(State& api, server::StoredResponse& response) {
+  const auto task = api.views.tasks.find(TaskId::parse(response.subject).value_or(TaskId()));
+  if (!task || !*task || !(*task)->reused) co_return;
+  const Result<> durable = co_await api.coordinator.durable((*task)->commit);
+  if (!durable) co_return;
+  auto shown = co_await render_with_output(api, *task);
+  if (shown) response.body = std::move(*shown);
+}
+
 Async<Handled> retry_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   auto prepared = co_await prepare_named_retry(api, request);
   VCP_CO_TRY_ASSIGN(auto created,
                     co_await api.coordinator.create(prepared, render_new_task,
                                                     token_of(request.principal), idempotency_key));
+  co_await add_reused_output(api, created.response);
   co_return created_response(std::move(created), kTaskLocation);
 }
 
@@ -102,6 +113,7 @@ Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who, 
   submission.spec.set.reset();  // the original task keeps its place in the set
   const bool is_suspect = api.views.offenders.is_suspect(*task);
   if (is_suspect) distrust_earlier_answers(submission.spec);
+  VCP_CO_TRY(server::borrow_again(api.views, submission.spec));
   if (follows_retries) {
     VCP_CO_TRY(server::follow_retries(api.views, submission.spec));
   }

@@ -47,7 +47,7 @@ void describe(Visitor& visit, Is<GivenFile> auto& r) {
       {.name = "from_path",
        .help = "The file's path in that `/out`. If omitted, `path` becomes a folder with "
                "everything that the task wrote, or with one folder for each task of the set. For a "
-               "set, "
+               "set that is not a run in segments, "
                "it begins with the index of a task, or with `{index}` for this task's `set_index`.",
        .greatest = 1'024});
 }

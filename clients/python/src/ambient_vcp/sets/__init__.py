@@ -10,7 +10,7 @@ from datetime import timedelta
 from itertools import islice
 from typing import Any
 
-from ..base.errors import ApiError, MeshError, logger
+from ..base.errors import ApiError, MeshError, logger, warn
 from ..base.tables import Row, Table
 from ..net.transport import once
 from ..receipts.claims import Request
@@ -26,7 +26,7 @@ from ..tasks.work import BATCH, Stream, Work
 from .batches import items_of_set
 from .parameters import Parameters
 from .results import result_rows, warn_of_items
-from .stages import RETRY_SECONDS, retry_stages
+from .stages import retry_in_steps, retry_stages
 from .tasks import Sweep, SweepTask
 
 Rows = list[dict[str, Any]]  # An alias, because AsyncSets has a method named `list`.
@@ -54,6 +54,11 @@ class SetInfo(Row):
         return self.status != "running"
 
     @property
+    def never_submitted(self) -> int:
+        """How many tasks were still missing when the set was stopped. `tasks` leaves them out."""
+        return int(self.data.get("never_submitted", 0))
+
+    @property
     def copies_started(self) -> int:
         """How many copies of slow tasks were started."""
         return int(self.data.get("copies_started", 0))
@@ -72,6 +77,14 @@ class SetInfo(Row):
             "failed": self.failed,
             "seconds left": self.data["seconds_left"],
         }
+
+
+def _warn_if_incomplete(info: SetInfo) -> None:
+    if missing := info.never_submitted:
+        warn(
+            f"the set is incomplete: {missing} of {info.tasks + missing} tasks were never "
+            "submitted, and a retry cannot add them; submit the set again"
+        )
 
 
 def _terms(name: str | None, tasks: int, on_failure: str, copies: bool) -> dict[str, Any]:
@@ -213,11 +226,11 @@ class AsyncSets:
         return SetInfo.read((await self._api.request("POST", f"/sets/{id}/cancel")).json())
 
     async def retry(self, /, id: str) -> SetInfo:
-        """Runs a set's failed and cancelled tasks again. The new tasks take their places."""
-        answer = await self._api.request(
-            "POST", f"/sets/{id}/retry", headers=once(), timeout=RETRY_SECONDS
-        )
-        return SetInfo.read(answer.json())
+        """Runs a set's failed and cancelled tasks again. The new tasks take their places. At
+        the limit of pending tasks, waits until there is room for the rest."""
+        info = SetInfo.read(await retry_in_steps(self._api, f"/sets/{id}/retry"))
+        _warn_if_incomplete(info)
+        return info
 
     async def retry_with_dependents(self, /, id: str) -> dict[str, str]:
         """Like `retry`, but also retries the tasks and sets that were cancelled because of this
@@ -230,6 +243,7 @@ class AsyncSets:
         object, its members. A model's batch has a row for each item. With `exit_codes`, each row
         also has the program's `exit_code`."""
         info = await self.wait(id)
+        _warn_if_incomplete(info)
         items = [item async for item in items_of_set(self._api, info.id)]
         warn_of_items((f"item {item.index}", item.details) for item in items)
         warn_of_discarded(item.task for item in items)

@@ -1,22 +1,41 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Retries the stages of a pipeline."""
+"""Retries sets, and the stages of a pipeline."""
 
 from __future__ import annotations
 
-from ..base.errors import warn
+import asyncio
+from typing import Any
+
+from ..base.errors import logger, warn
 from ..net.transport import Api, once
 
 RETRY_SECONDS = 3600  # Retrying a set of a million tasks takes several minutes.
+STEP_INTERVAL_SECONDS = 1.0
+
+
+async def retry_in_steps(api: Api, path: str) -> dict[str, Any]:
+    """Sends a retry, in steps if the owner may not have all of its tasks pending at once. Returns
+    the last response. Older coordinators ignore the query."""
+    query = {"partial": "true"}
+    while True:
+        answer = await api.request(
+            "POST", path, params=query, headers=once(), timeout=RETRY_SECONDS
+        )
+        response: dict[str, Any] = answer.json()
+        if "next_cursor" not in response:
+            return response
+        if "cursor" not in query:
+            logger.warning("the limit of pending tasks is reached; the retry waits for room")
+        query["cursor"] = response["next_cursor"]
+        await asyncio.sleep(STEP_INTERVAL_SECONDS)
 
 
 async def retry_stages(api: Api, path: str) -> dict[str, str]:
     """Retries the task or set at `path` with its dependents. Maps the id of each retried stage to
     the id to follow from now on, and warns about the stages that were refused."""
-    answer = await api.request(
-        "POST", f"{path}/retry/dependents", headers=once(), timeout=RETRY_SECONDS
-    )
+    answer = await retry_in_steps(api, f"{path}/retry/dependents")
     retried = {}
-    for stage in answer.json()["stages"]:
+    for stage in answer["stages"]:
         if stage["refusal"] is None:
             retried[stage["id"]] = stage["retry_id"]
         else:
