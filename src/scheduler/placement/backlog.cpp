@@ -21,6 +21,9 @@ constexpr Duration kOtherNodesCheckInterval{10'000};
 constexpr Duration kAbsentSeatWait = std::chrono::minutes(1);
 constexpr Duration kBusySeatWait = std::chrono::hours(2);
 
+/// How long a task waits for another node before one that was refuted may try again.
+constexpr Duration kSecondChanceWait{5'000};
+
 constexpr Duration kSeatCheckInterval{1'000};
 
 }  // namespace
@@ -130,12 +133,30 @@ bool Backlog::awaits_seat(const TaskEntry& entry) const {
   return keep_seats(entry, key) && !key.only->empty();
 }
 
+/// Readmits the nodes that a recheck has refuted, if the task has no others. Returns when to decide
+/// that again.
+std::optional<Time> Backlog::offer_second_chances(const TaskEntry& entry, QueueKey& key) const {
+  const Task& task = *entry.record;
+  const std::vector<NodeId> refuted = second_chances(task);
+  if (refuted.empty()) return std::nullopt;
+  const Time now = parts_.clock.now();
+  if (!has_nodes_for(task, key, /*only_present=*/false)) {
+    const Time due = entry.not_before + kSecondChanceWait;
+    if (!task.failures.empty() && now < due) return due;
+    key.excluded = barred_nodes(task, refuted);
+    key.excluded_owners.clear();
+  }
+  // A gang would lose its reserved nodes each time.
+  return key.width == 1 ? std::optional(now + kOtherNodesCheckInterval) : std::nullopt;
+}
+
 /// Excludes, for a while, the nodes that failed the task or handed it back, and the relatives of
 /// those that have taken part. Returns until when.
 std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const {
   const Task& task = *entry.record;
   if (task.stretches && keep_seats(entry, key)) return parts_.clock.now() + kSeatCheckInterval;
   std::optional<Time> until;
+  if (!task.node_results.empty()) until = offer_second_chances(entry, key);
   if (!task.drops->empty() && replication_of(task).is_verified()) {
     QueueKey without = key;
     for (const Drop& drop : *task.drops) {

@@ -131,6 +131,9 @@ class Nodes {
   /// Records an accepted result. `confirmed` means that other nodes or the coordinator verified it.
   void note_accepted(const Lease& lease, bool confirmed);
 
+  /// Counts a stretch that the coordinator has confirmed towards the end of the node's probation.
+  void note_confirmed_stretch(const Lease& lease);
+
   /// Records a contradicted result. This puts the node on probation, and with it the nodes that
   /// have the same credential and no confirmed result. The latter also applies if it is an
   /// ephemeral node that is gone.

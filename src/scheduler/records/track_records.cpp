@@ -52,11 +52,20 @@ void Nodes::note_accepted(const Lease& lease, bool confirmed) {
   if (record.offences() > 0) families_.put(*node, record);
 }
 
+/// One wrong result may be a flipped bit. A node with more of them has to complete whole tasks.
+void Nodes::note_confirmed_stretch(const Lease& lease) {
+  const std::optional<Handle> node = find_holder(lease);
+  if (!node || !(*this)[*node].is_on_probation() || (*this)[*node].contradicted() > 1) return;
+  Node& record = edit(*by_handle_[*node], true);
+  ++record.confirmed_stretches;
+  families_.put(*node, record);
+}
+
 void Nodes::note_offence(const Lease& lease, Offence offence) {
   const auto charge = [&](Node& record) {
     ++(offence.is_doubt ? record.doubted : record.disputed);
     if (!offence.is_doubt) ++record.failed;
-    record.valid_in_a_row = 0;
+    record.valid_in_a_row = record.confirmed_stretches = 0;
     record.credit = std::min(record.credit, 0);
     record.caught_at = clock_.wall_clock();
     offence.shared_with = share_offences(record);

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "vcp/base/kept_log.hpp"
+#include "vcp/scheduler/joined_log.hpp"
 #include "vcp/scheduler/model.hpp"
 
 /// Joins the logs of stretches into the one log of their task. Each may lack its middle.
@@ -11,9 +12,6 @@ namespace vcp::scheduler {
 
 [[nodiscard]] KeptLog kept_log_of(const TaskResult& run);
 void prepend_log(TaskResult& run, KeptLog earlier);
-
-/// Returns one log after the other, within the limit of a single one.
-[[nodiscard]] KeptLog joined(KeptLog first, const KeptLog& second);
 
 /// Returns what a program wrote to `log` after it had written `start`.
 [[nodiscard]] KeptLog after(const KeptLog& start, KeptLog log);

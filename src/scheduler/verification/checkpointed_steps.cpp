@@ -113,6 +113,7 @@ NextStep Verifier::take(TaskEntry& entry, const step::JudgeClaims& judge) {
   if (refuted.empty() && checkpointed::has_stopped_early(task, truth)) {
     return checkpointed::after_early_stop(task, truth);
   }
+  parts_.judge.credit_stretch(task, truth);
   edit_stretches(task, [&](Stretches& stretches) {
     if (rerun.purpose == RerunPurpose::audit) ++stretches.verified.checks.audits;
     stretches.rerun.reset();
@@ -126,11 +127,17 @@ NextStep Verifier::take(TaskEntry& entry, const step::JudgeClaims& judge) {
 
 NextStep Verifier::take(TaskEntry& entry, const step::Advance& to) {
   Task& task = parts_.tasks.edit(entry);
+  // The coordinator's own progress must not renew the retries of a node that is always wrong.
+  const bool uses_retry = !to.refuted.empty() && !second_chances(task).empty() &&
+                          !parts_.backlog.has_other_nodes(entry);
+  std::vector<Attempt> failures = task.failures;
   work_.advance(task, *to.paused, to.range);
   parts_.refusals.note_progress(task.id);
   parts_.draws.note_progress(task.id);
   parts_.backlog.back_off(entry, parts_.clock.now());  // The wait for its seats begins.
-  return checkpointed::after_advance(task, to.timeout_hint);
+  if (!uses_retry) return checkpointed::after_advance(task, to.timeout_hint);
+  task.failures = std::move(failures);
+  return step::RepeatStretch{to.refuted};
 }
 
 NextStep Verifier::take(TaskEntry& entry, const step::AcceptEnding& ending) {
@@ -148,6 +155,10 @@ NextStep Verifier::take(TaskEntry& entry, const step::RepeatStretch& repeat) {
   Task& task = parts_.tasks.edit(entry);
   if (repeat.rolls_back) work_.roll_back(task);
   task.failures.insert(task.failures.end(), repeat.refuted.begin(), repeat.refuted.end());
+  // A liar must not end the task while sound nodes are away. Past its retries, it waits for them.
+  if (checkpointed::has_work_of_sound_nodes(task) && !parts_.backlog.has_other_nodes(entry)) {
+    return step::CountVotes{};
+  }
   return checkpointed::after_convictions(task, parts_.lifecycle.retries_exhausted(entry));
 }
 

@@ -163,6 +163,17 @@ void Judge::accept_ending(Task& task, bool confirmed) {
   }
 }
 
+void Judge::credit_stretch(const Task& task, RunView truth) {
+  // A node could turn a sample into a whole rerun by withholding the state that it was asked for.
+  if (const StretchRerun& rerun = rerun_of(task); rerun.first > 0 || !rerun.asked.empty()) return;
+  for (const NodeResult& claim : open_claims(task)) {
+    // It could also multiply its claims by pausing early.
+    const bool ends_stretch = claim.outcome == RunStatus::paused &&
+                              checkpoints_of(claim).back().gas >= task.stretches->until_gas;
+    if (ends_stretch && confirms(truth, claim)) nodes_.note_confirmed_stretch(claim.lease);
+  }
+}
+
 /// Accepts a result. Engine-dependent outcomes earn no trust, because faking them is not penalized.
 void Judge::accept(NodeResult& node_result, bool confirmed) {
   node_result.judgement = Judgement::accepted;

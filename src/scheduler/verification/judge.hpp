@@ -52,6 +52,9 @@ class Judge {
   /// a node can make them as short as it likes.
   void accept_ending(Task& task, bool confirmed);
 
+  /// Shortens the probation of the nodes whose open claims the task's rerun has confirmed in full.
+  void credit_stretch(const Task& task, RunView truth);
+
   /// Rejects the open claims on a stretch that contradict `truth`, and returns a failure for each.
   /// All claims are made under the same rules, so none is excused.
   std::vector<Attempt> convict(Task& task, RunView truth, bool by_votes);

@@ -159,6 +159,10 @@ std::pair<std::size_t, std::size_t> Planner::sample_for_recheck(const Task& task
       (probability > 0 && rests_on_probation(task))) {
     return {0, intervals};
   }
+  // A second chance stays fully checked, even once the node's probation has ended.
+  if (std::ranges::count(second_chances(task), best_result(task).lease.node) > 0) {
+    return {0, intervals};
+  }
   if (probability <= 0) return {0, 0};
   const auto blocks =
       static_cast<std::size_t>(std::min(1 / probability, static_cast<double>(intervals)));

@@ -132,6 +132,9 @@ void Placement::start(TaskEntry& entry, std::vector<Handle> chosen) {
                         : parts_.draws.awaited_node(entry) == chosen.front());
   VCP_CHECK(first && (width == 1 || task.leases.empty()));
   const bool continuing = task.status == TaskStatus::running;
+  // A task without a queue has waited for its drawn node, and a seat continues an earlier choice.
+  const bool skips_draw = entry.ticket.task_class.quorums && entry.queue && !entry.queue->only &&
+                          task.checks.audit() != Audit::node && !parts_.draws.governs(entry);
   parts_.draws.note_start(entry, chosen.front());
   parts_.backlog.dequeue(entry);
   parts_.dependencies.forget(task.id);
@@ -147,6 +150,7 @@ void Placement::start(TaskEntry& entry, std::vector<Handle> chosen) {
         parts_.planner.trusts(task, node) ? LeaseKind::trusted : LeaseKind::plain;
     parts_.leases.grant(entry, chosen[i], (*first + i) % policy.ranks, kind);
   }
+  if (skips_draw && replication_of(task).votes()) task.checks.skip_draw();
   parts_.tasks.set_status(entry, TaskStatus::running);
   if (!continuing) parts_.queues.charge(entry.ticket.owner, inverse_priority(*task.spec), width);
   parts_.backlog.enqueue(entry);  // The task may need another replica.

@@ -82,6 +82,23 @@ class BusyMesh : public testing::Test {
   std::map<std::string, Offer> work_;
 };
 
+TEST_F(BusyMesh, ATaskWhoseNodesWereDrawnIsNotMarked) {
+  const auto [task, first] = start_quorum();
+  const std::string drawn = mesh_.wait_status(task).drawn.value().value;
+  free(drawn);
+  ASSERT_EQ(mesh_.lease(drawn).size(), 1U);
+  EXPECT_FALSE(mesh_.task(task)->checks.has_skipped_draw());
+}
+
+TEST_F(BusyMesh, AQuorumOfASmallMeshIsMarkedAsNotDrawn) {
+  add_busy_nodes(2);
+  add_eager_nodes();
+  const TaskPtr task = submit_quorum();
+  ASSERT_EQ(ask_eagerly().size(), 2U);
+  EXPECT_TRUE(mesh_.task(task)->checks.has_skipped_draw());
+  EXPECT_FALSE(mesh_.task(work_.at("n0").task)->checks.has_skipped_draw());
+}
+
 TEST_F(BusyMesh, IdleNodesWithManyThreadsCannotTakeTheBacklog) {
   add_busy_nodes(kNodes);
   add_eager_nodes();

@@ -222,6 +222,98 @@ TEST(LongQuorum, DoesNotCountTheWordOfANodeOnProbation) {
   }
 }
 
+/// Starts a refereed task on four nodes of one token, and plays until one of them is caught.
+void share_probation(LongMesh& mesh, const Conduct& of_siblings = {}) {
+  const auto join = [&mesh](const std::string& id, const Conduct& conduct) {
+    Registration node = LongMesh::registration_of(id);
+    node.joined_with = TokenId();
+    mesh.add_node(node);
+    mesh.conducts[id] = conduct;
+  };
+  join("culprit", {.lies_from = 3});
+  join("a", of_siblings);
+  mesh.begin(LongMesh::spec_of(kLongRefereed));
+  mesh.play_until([&] { return !mesh.caught().empty(); });
+  join("b", of_siblings);
+  join("c", of_siblings);
+}
+
+TEST(LongProbation, EndsThroughStretchesThatTheCoordinatorConfirms) {
+  LongMesh mesh(60 * LongMesh::kStretch);
+  share_probation(mesh);
+  mesh.play_until([&] { return mesh.verified().stretches == 50; });
+  for (const Seat& seat : mesh.current()->stretches->seats) {
+    EXPECT_FALSE(mesh.node(seat.node.value)->is_on_probation());
+  }
+  for (const char* id : {"a", "b", "c"}) EXPECT_EQ(mesh.node(id)->valid_in_a_row, 0U);
+  mesh.expect_true_result();
+  EXPECT_GE(mesh.rerun, 19 * LongMesh::kStretch);
+  EXPECT_LE(mesh.rerun, 40 * LongMesh::kStretch);
+  EXPECT_EQ(mesh.node("culprit")->probation_left(), 20U);
+}
+
+TEST(LongProbation, IsNotShortenedByPausingEarly) {
+  LongMesh mesh(5 * LongMesh::kStretch);
+  share_probation(mesh, {.pauses_after = 1});
+  mesh.expect_true_result();
+  for (const char* id : {"a", "b", "c"}) EXPECT_LE(mesh.node(id)->confirmed_stretches, 5U);
+}
+
+TEST(LongProbation, IsNotShortenedByAgreeingWithOtherNodes) {
+  LongMesh mesh(10 * LongMesh::kStretch);
+  share_probation(mesh);
+  mesh.join("x");
+  mesh.join("y");
+  const std::uint32_t before = mesh.node("a")->confirmed_stretches;
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.node("a")->confirmed_stretches, before);
+  for (const char* id : {"b", "c"}) EXPECT_EQ(mesh.node(id)->confirmed_stretches, 0U);
+}
+
+TEST(SecondChance, LetsTheOnlyNodeFinishWithAllItsWorkRechecked) {
+  for (const double probability : {1.0, 0.5}) {
+    LongMesh mesh(30 * LongMesh::kStretch);
+    mesh.join("only");
+    mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck, .probability = probability}));
+    // A sample that begins at a false state passes, so each claim needs a fresh lie.
+    mesh.conducts["only"] = forging([](Report&, std::vector<Checkpoint>& list) {
+      for (Checkpoint& checkpoint : list) ++checkpoint.gas;
+    });
+    mesh.play_until([&] { return !mesh.caught().empty(); });
+    mesh.conducts["only"] = {};
+    mesh.expect_true_result();
+    EXPECT_FALSE(mesh.node("only")->is_on_probation());
+    EXPECT_TRUE(mesh.current()->checks.is_confirmed_by_rerun());
+  }
+}
+
+TEST(SecondChance, EndsWithTheRetriesOfTheTask) {
+  for (const std::uint32_t retries : {0U, 2U}) {
+    LongMesh mesh(100);
+    mesh.join("only", {.lies_from = 13});
+    TaskSpec spec = LongMesh::spec_of({.mode = VerificationMode::recheck});
+    spec.max_retries = static_cast<decltype(spec.max_retries)>(retries);
+    mesh.begin(spec);
+    EXPECT_EQ(mesh.play()->reason, RunStatus::refuted);
+    EXPECT_EQ(mesh.caught().size(), retries + 1);
+  }
+}
+
+TEST(SecondChance, DoesNotLetALiarEndTheWorkOfANodeThatIsAway) {
+  LongMesh mesh(100);
+  mesh.join("sound");
+  mesh.begin(LongMesh::spec_of({.mode = VerificationMode::recheck}));
+  mesh.round();
+  mesh.leave("sound");
+  mesh.join("liar", {.lies_from = 1});
+  const std::size_t tries = mesh.current()->spec->max_retries + 1U;
+  mesh.play_until([&] { return mesh.caught().size() == tries; });
+  for (int i = 0; i < 100; ++i) mesh.round();
+  mesh.join("sound");
+  mesh.expect_true_result();
+  EXPECT_EQ(mesh.caught().size(), tries);
+}
+
 TEST(LongAudit, SamplesOneIntervalOfAStretch) {
   LongMesh mesh(79, always_auditing());
   mesh.join("a");

@@ -103,9 +103,17 @@ NextStep after_rerun(const Task& task, const CoordinatorRun& truth, VerifiedRang
   // Work for which only the convicted nodes have vouched is given up.
   const bool rolls_back = !has_others && task.stretches->rollback_point;
   if (!rolls_back && has_state(truth) && (has_others || began_at_verified_state)) {
-    return step::Advance{truth.result, std::move(range)};
+    return step::Advance{
+        .paused = truth.result, .range = std::move(range), .refuted = std::move(refuted)};
   }
   return step::RepeatStretch{std::move(refuted), rolls_back};
+}
+
+bool has_work_of_sound_nodes(const Task& task) {
+  CheckRecord refuted;
+  for (const NodeId& node : second_chances(task)) refuted.note_node(node, "");
+  return !refuted.nodes.empty() &&
+         !std::ranges::includes(refuted.nodes, task.stretches->verified.checks.nodes);
 }
 
 NextStep after_convictions(const Task& task, bool retries_exhausted) {

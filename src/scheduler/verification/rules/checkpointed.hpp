@@ -28,6 +28,9 @@ namespace vcp::scheduler::checkpointed {
 [[nodiscard]] NextStep after_rerun(const Task& task, const CoordinatorRun& truth,
                                    VerifiedRange range, std::vector<Attempt> refuted);
 
+/// Returns whether a recheck has refuted some nodes, and the verified state holds work of others.
+[[nodiscard]] bool has_work_of_sound_nodes(const Task& task);
+
 /// Decides after convictions have been added to the task's failures.
 [[nodiscard]] NextStep after_convictions(const Task& task, bool retries_exhausted);
 

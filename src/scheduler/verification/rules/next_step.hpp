@@ -99,7 +99,8 @@ struct JudgeClaims {
 struct Advance {
   std::shared_ptr<const TaskResult> paused;
   VerifiedRange range;
-  std::string timeout_hint = {};  ///< the node's detail, which matters only if the time is up
+  std::string timeout_hint = {};      ///< the node's detail, which matters only if the time is up
+  std::vector<Attempt> refuted = {};  ///< the claims that this run of the coordinator has convicted
 };
 
 /// Accepts the open claims, which agree on how the program ended.
@@ -107,7 +108,7 @@ struct AcceptEnding {
   VerifiedRange range;
 };
 
-/// Counts convictions as failures, because the task has made no progress.
+/// Counts convictions as failures, because the nodes have made no progress.
 struct RepeatStretch {
   std::vector<Attempt> refuted;
   bool rolls_back = false;  ///< The task first returns to its rollback point.

@@ -329,10 +329,11 @@ bool starts_from_scratch(const Task& task) {
          std::ranges::none_of(task.node_results, counts);
 }
 
-std::vector<NodeId> barred_nodes(const Task& task) {
+std::vector<NodeId> barred_nodes(const Task& task, std::span<const NodeId> forgiven) {
   const Replication policy = replication_of(task);
   std::vector<NodeId> nodes(policy.excluded.begin(), policy.excluded.end());
   for (const NodeResult& node_result : task.node_results) {
+    if (std::ranges::count(forgiven, node_result.lease.node) > 0) continue;
     if (policy.needs_distinct_nodes() || !node_result.is_viable()) {
       nodes.push_back(node_result.lease.node);
     }
@@ -354,6 +355,15 @@ std::vector<NodeId> barred_nodes(const Task& task) {
     if (has_one_try || has_lost_too_often(drop)) nodes.push_back(drop.node);
   }
   sort_unique(nodes);
+  return nodes;
+}
+
+std::vector<NodeId> second_chances(const Task& task) {
+  std::vector<NodeId> nodes;
+  if (replication_of(task).check != Replication::Check::recheck) return nodes;
+  for (const NodeResult& each : task.node_results) {
+    if (each.judgement == Judgement::disputed) nodes.push_back(each.lease.node);
+  }
   return nodes;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "vcp/scheduler/model.hpp"
@@ -49,8 +50,13 @@ struct Tally {
 /// Returns whether the task has no live leases and no viable results, so all ranks must be placed.
 [[nodiscard]] bool starts_from_scratch(const Task& task);
 
-/// Returns the nodes that must not get the task, sorted.
-[[nodiscard]] std::vector<NodeId> barred_nodes(const Task& task);
+/// Returns the nodes that must not get the task, sorted. Results of `forgiven` nodes are ignored.
+[[nodiscard]] std::vector<NodeId> barred_nodes(const Task& task,
+                                               std::span<const NodeId> forgiven = {});
+
+/// Returns the nodes that the task's recheck has refuted. They may try again if the task has no
+/// other nodes, and the coordinator then repeats all their work.
+[[nodiscard]] std::vector<NodeId> second_chances(const Task& task);
 
 /// Returns whether the result has not been judged yet.
 [[nodiscard]] inline bool is_undecided(const NodeResult& node_result) {
