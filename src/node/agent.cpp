@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vcp/node/agent.hpp"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <atomic>
 #include <boost/asio/co_spawn.hpp>
@@ -55,6 +57,21 @@ constexpr seconds kReportGrace{5};
 /// that announces its departure. Together with kReportGrace, they stay below the documented 10 s.
 constexpr seconds kLastCallsGrace{1};
 constexpr seconds kLeavingGrace{3};
+
+/// A node whose uploads have been stuck for this long asks for no leases, which could not start.
+constexpr seconds kStuckUploads{1};
+
+/// Each upload needs a connection, and each result that waits for one keeps a file open. These are
+/// their shares of the process's file descriptors.
+constexpr std::size_t kDescriptorsPerUpload = 16;
+constexpr std::size_t kDescriptorsPerUnsentResult = 8;
+constexpr std::size_t kMaxUploads = 64;
+
+std::size_t descriptor_limit() {
+  rlimit limit{};
+  getrlimit(RLIMIT_NOFILE, &limit);
+  return std::max<std::size_t>(limit.rlim_cur, kDescriptorsPerUpload);
+}
 
 /// Returns true if retrying a registration that failed with this error cannot succeed.
 bool is_final(const Error& error) {
@@ -154,7 +171,8 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
       lease_table_({.slots = options_.registration.slots,
                     .threads = options_.registration.threads,
                     .memory_mb = options_.memory_mb,
-                    .file_bytes = options_.cache_bytes}),
+                    .file_bytes = options_.cache_bytes,
+                    .unsent_files = descriptor_limit() / kDescriptorsPerUnsentResult}),
       fetcher_(executor_, link_, *cache_, states_, shared_.get(), lease_table_, random_,
                [this](std::size_t leases) { on_fetch_done(leases); }),
       preparer_(options_, *cache_, fetcher_, lease_table_),
@@ -170,6 +188,7 @@ Agent::Impl::Impl(asio::io_context& io, AgentOptions options, Link& link, Execut
                      if (outages_.outage()) heartbeat_wakeup_.notify();
                    }}),
       reporter_(executor_, link_, lease_table_, random_,
+                std::min(descriptor_limit() / kDescriptorsPerUpload, kMaxUploads),
                 {.load = [this] { return load(); },
                  .on_progress = [this] { on_progress(); },
                  .on_unknown_node = [this] { lost_registration(); }}),
@@ -282,7 +301,9 @@ Load Agent::Impl::load() const {
 }
 
 std::uint32_t Agent::Impl::admitted() const {
-  if (!registered_) return 0;
+  if (!registered_ || lease_table_.is_backed_up_since_before(Steady::now() - kStuckUploads)) {
+    return 0;
+  }
   const Load load = this->load();
   const auto unfinished = static_cast<std::uint32_t>(load.running.size()) + load.waiting;
   return machine_.admits(leases_to_request(load), unfinished);

@@ -173,9 +173,8 @@ Result<Exit> print_log(Session& session, const std::string& task, bool follow) {
                      all = text;
                      return {};
                    }));
-    if (log.was_cancelled() && !has_saved_work(session, task)) {
-      std::cerr
-          << "vcp: note: a cancelled run keeps only what arrived while its log was followed\n";
+    if (log.was_cancelled() && all.empty()) {
+      std::cerr << "vcp: note: a cancelled run's log arrives after its node's next heartbeat\n";
     }
     return ended ? print(printed.next(all)) : print_saved_log(session, task);
   }

@@ -61,6 +61,16 @@ void limit_checkpoints(Lease& lease) {
   lease.stretch->until_gas = (passed + protocol::kMaxReportedCheckpoints) * interval;
 }
 
+/// Returns a source that reads a state without keeping it on disk.
+ByteSource borrowed_state(const std::shared_ptr<const ByteSource>& state) {
+  return {.size = state->size,
+          .read = [weak = std::weak_ptr(state)](std::uint64_t offset,
+                                                std::span<char> out) -> Result<std::size_t> {
+            if (const auto source = weak.lock()) return source->read(offset, out);
+            return fail(Code::conflict, "the task has moved on from this state");
+          }};
+}
+
 void stop_to_hand_back(LeaseEntry& held) {
   held.hand_back = true;
   held.stop.request_stop();
@@ -91,13 +101,29 @@ LeaseEntryPtr LeaseTable::accept(Lease lease) {
     return nullptr;
   }
   limit_output(*held);
+  if (held->stretch) release_states_of(held->lease.task_id);
   return held;
+}
+
+/// A task's next lease can overtake the response to the upload of its last state. It shows that the
+/// coordinator is done with that upload, which must not keep the disk from the next state.
+void LeaseTable::release_states_of(const std::string& task_id) {
+  for (const auto& [epoch, held] : held_) {
+    if (!held->stretch || !held->stretch->has_paused || held->lease.task_id != task_id) continue;
+    held->stretch->end.reset();
+    held->discarded = true;
+  }
 }
 
 std::optional<LeaseTable::Refusal> LeaseTable::refusal_of(const Lease& lease) const {
   if (closed_) return Refusal{"the node is shutting down"};
   // Results in flight don't occupy a slot: the coordinator may already have reused it.
-  if (held_.size() - sent_ > bounds_.slots) {
+  // Nor do the logs of revoked leases.
+  const auto has_slot = [](const auto& each) {
+    return !is_sent(*each.second) && !each.second->owes_log;
+  };
+  if (held_.size() - sent_ > bounds_.slots &&
+      std::cmp_greater(std::ranges::count_if(held_, has_slot), bounds_.slots)) {
     return Refusal{"the node has no free slot"};
   }
   if (lease.proof && !lease.proof->has_files()) {
@@ -148,8 +174,12 @@ void LeaseTable::refuse(const LeaseEntryPtr& held, std::string detail) {
 }
 
 bool LeaseTable::can_start() const {
-  return !waiting_.empty() && unsent_file_bytes_ <= bounds_.file_bytes &&
-         running_memory_mb_ + waiting_.front()->lease.needed_mb() <= bounds_.memory_mb;
+  if (waiting_.empty() || unsent_file_bytes_ > bounds_.file_bytes) return false;
+  const Lease& next = waiting_.front()->lease;
+  if (unsent_files_ >= bounds_.unsent_files && (next.limits.files_bytes || next.stretch)) {
+    return false;
+  }
+  return running_memory_mb_ + next.needed_mb() <= bounds_.memory_mb;
 }
 
 LeaseEntryPtr LeaseTable::take() {
@@ -196,8 +226,10 @@ bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds 
   thread_time = std::max(Load::Seconds(thread_time - held->preparation_time), Load::Seconds(0));
   double previous = per_task_.value_or(thread_time).count();
   per_task_ = Load::Seconds(previous + kNewestWeight * (thread_time.count() - previous));
-  if (held->discarded) return false;
-  if (held->hand_back && report.status == RunStatus::cancelled) {
+  if (held->discarded) {
+    if (!held->owes_log || report.log.empty()) return false;
+    keep_log(held, std::move(report));
+  } else if (held->hand_back && report.status == RunStatus::cancelled) {
     end(held, RunStatus::handed_back,
         closed_ ? "the node is shutting down" : "the node had to stop before a checkpoint");
   } else if (held->output_capped && report.status == RunStatus::output_too_large) {
@@ -205,17 +237,39 @@ bool LeaseTable::finish(const LeaseEntryPtr& held, Report report, Load::Seconds 
     const bool unfit = held->lease.limits.files_bytes.has_value();
     end(held, RunStatus::handed_back, "it writes more output than this node has room for", unfit);
   } else {
-    enter(*held, LeaseEntry::State::finished);
-    held->file_bytes = report.file_bytes.size;
-    unsent_file_bytes_ += held->file_bytes;
-    if (held->stretch && report.status == RunStatus::paused) {
-      held->stretch->has_paused = true;
-      ++paused_;
-    }
-    held->report = std::move(report);
-    finished_.push_back(held);
+    keep_result(held, std::move(report));
   }
   return finished_.size() == 1;
+}
+
+void LeaseTable::keep_result(const LeaseEntryPtr& held, Report report) {
+  enter(*held, LeaseEntry::State::finished);
+  held->file_bytes = report.file_bytes.size;
+  unsent_file_bytes_ += held->file_bytes;
+  held->has_file = report.has_bytes();
+  if (held->has_file) {
+    ++unsent_files_;
+    last_file_at_ = held->since;
+  } else {
+    report.file_bytes.read = nullptr;  // An empty output folder may keep a file open as well.
+  }
+  if (held->stretch && report.status == RunStatus::paused) {
+    held->stretch->has_paused = true;
+    held->stretch->end = std::make_shared<const ByteSource>(std::move(report.file_bytes));
+    report.file_bytes = borrowed_state(held->stretch->end);
+    ++paused_;
+  }
+  held->report = std::move(report);
+  finished_.push_back(held);
+}
+
+/// Queues the log of a revoked run as a late hand-back, which coordinators up to 0.4.0 ignore.
+void LeaseTable::keep_log(const LeaseEntryPtr& held, Report report) {
+  if (!held_.try_emplace(held->lease.epoch, held).second) return;
+  end(held, RunStatus::handed_back, "the lease was revoked");
+  held->report->log = std::move(report.log);
+  held->report->log_truncated = report.log_truncated;
+  held->report->log_cut = report.log_cut;
 }
 
 void LeaseTable::end(const LeaseEntryPtr& held, RunStatus status, std::string detail, bool unfit) {
@@ -269,12 +323,15 @@ void LeaseTable::drop_finished(Epoch epoch) {
   const auto found = held_.find(epoch);
   if (found == held_.end()) return;
   if (is_sent(*found->second)) --sent_;
-  if (found->second->stretch && found->second->stretch->has_paused) --paused_;
-  const std::uint64_t sent = found->second->file_bytes;
+  const LeaseEntryPtr held = std::move(found->second);
   held_.erase(found);
-  if (sent == 0) return;
-  unsent_file_bytes_ -= sent;
-  startable_.notify_one();
+  if (held->stretch && held->stretch->has_paused) {
+    held->stretch->end.reset();
+    --paused_;
+  }
+  if (held->has_file) --unsent_files_;
+  unsent_file_bytes_ -= held->file_bytes;
+  if (held->has_file || held->file_bytes > 0) startable_.notify_one();
 }
 
 void LeaseTable::cancel(Epoch epoch) {
@@ -285,6 +342,7 @@ void LeaseTable::cancel(Epoch epoch) {
   if (held->state == LeaseEntry::State::finished) {
     held->discarded = true;  // it is removed when the coordinator responds to its result
   } else {
+    held->owes_log = !held->lease.training;  // A training's log could reveal the node's data.
     discard(held);
   }
 }
@@ -296,6 +354,7 @@ void LeaseTable::cancel_all() {
   sent_ = 0;
   paused_ = 0;
   unsent_file_bytes_ = 0;
+  unsent_files_ = 0;
   for (auto& [epoch, held] : all) {
     if (held->state != LeaseEntry::State::finished) discard(held);
   }
@@ -384,6 +443,11 @@ void LeaseTable::shut_down() {
   const MutexLock lock(mutex_);
   shut_down_ = true;
   startable_.notify_all();
+}
+
+bool LeaseTable::is_backed_up_since_before(LeaseEntry::Clock::time_point time) const {
+  const MutexLock lock(mutex_);
+  return unsent_files_ >= bounds_.unsent_files && last_file_at_ < time;
 }
 
 Load LeaseTable::load() const {

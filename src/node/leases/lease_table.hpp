@@ -28,7 +28,8 @@ struct StretchEntry {
 
   // The members below are guarded by the LeaseTable's mutex.
   bool has_checkpoint = false;
-  bool has_paused = false;  ///< its result is a state
+  bool has_paused = false;                ///< its result is a state
+  std::shared_ptr<const ByteSource> end;  ///< that state, as long as the coordinator may need it
   /// Set once the node wants to be rid of the lease: how long it waits for a first checkpoint.
   std::optional<std::chrono::steady_clock::time_point> hand_back_at;
 };
@@ -55,6 +56,8 @@ struct LeaseEntry {
   bool output_capped = false;                        ///< the node lowered the output limit
   std::uint64_t file_bytes = 0;                      ///< size of the result's files or state
   bool discarded = false;                            ///< revoked, so its result is not resent
+  bool owes_log = false;         ///< revoked while running, so its log is still sent
+  bool has_file = false;         ///< its result keeps a file open
   std::optional<Report> report;  ///< set when finished, until it is taken for sending
 };
 
@@ -69,6 +72,8 @@ class LeaseTable {
     std::uint32_t threads = 1;
     std::uint64_t memory_mb = 0;            ///< limit for all running tasks together
     std::uint64_t file_bytes = UINT64_MAX;  ///< caps scratch, output and unsent files separately
+    /// No task that writes files starts while this many results with files or states are unsent.
+    std::size_t unsent_files = SIZE_MAX;
   };
 
   explicit LeaseTable(Bounds bounds) : bounds_(bounds) {}
@@ -118,7 +123,8 @@ class LeaseTable {
   /// Removes a lease whose result the coordinator has accepted or permanently rejected.
   void settle(Epoch epoch);
 
-  /// Stops and discards a lease that the coordinator has revoked.
+  /// Stops and discards a lease that the coordinator has revoked. If its program has written a log,
+  /// that is offered to the coordinator once.
   void cancel(Epoch epoch);
   void cancel_all();
 
@@ -147,6 +153,9 @@ class LeaseTable {
   /// Makes all current and future calls to take() return null.
   void shut_down();
 
+  /// Returns whether unsent results have been at their limit since before `time`.
+  [[nodiscard]] bool is_backed_up_since_before(LeaseEntry::Clock::time_point time) const;
+
   [[nodiscard]] Load load() const;
   [[nodiscard]] std::vector<Renewal> renewals() const;
 
@@ -172,6 +181,9 @@ class LeaseTable {
   void hand_back(const std::vector<LeaseEntryPtr>& leases) VCP_REQUIRES(mutex_);
   void end(const LeaseEntryPtr& held, RunStatus status, std::string detail, bool unfit = false)
       VCP_REQUIRES(mutex_);
+  void keep_result(const LeaseEntryPtr& held, Report report) VCP_REQUIRES(mutex_);
+  void keep_log(const LeaseEntryPtr& held, Report report) VCP_REQUIRES(mutex_);
+  void release_states_of(const std::string& task_id) VCP_REQUIRES(mutex_);
   void discard(const LeaseEntryPtr& held) VCP_REQUIRES(mutex_);
   void drop_waiting(const LeaseEntryPtr& held) VCP_REQUIRES(mutex_);
   void drop_finished(Epoch epoch) VCP_REQUIRES(mutex_);
@@ -189,6 +201,8 @@ class LeaseTable {
   std::uint32_t paused_ VCP_GUARDED_BY(mutex_) = 0;  // entries of `held_` whose results are states
   std::uint64_t running_memory_mb_ VCP_GUARDED_BY(mutex_) = 0;
   std::uint64_t unsent_file_bytes_ VCP_GUARDED_BY(mutex_) = 0;
+  std::size_t unsent_files_ VCP_GUARDED_BY(mutex_) = 0;  // entries of `held_` with `has_file`
+  LeaseEntry::Clock::time_point last_file_at_ VCP_GUARDED_BY(mutex_);  // when that number last rose
   std::optional<Load::Seconds> per_task_ VCP_GUARDED_BY(mutex_);
   bool closed_ VCP_GUARDED_BY(mutex_) = false;
   bool shut_down_ VCP_GUARDED_BY(mutex_) = false;

@@ -32,11 +32,12 @@ constexpr int kGroupsAtOnce = 2;
 }  // namespace
 
 Reporter::Reporter(Executor executor, Link& link, LeaseTable& lease_table, Random& random,
-                   Hooks hooks)
+                   std::size_t max_uploads, Hooks hooks)
     : executor_(executor),
       link_(link),
       lease_table_(lease_table),
       random_(random),
+      max_uploads_(max_uploads),
       hooks_(std::move(hooks)),
       finished_(executor) {}
 
@@ -114,18 +115,46 @@ void Reporter::send_files_separately(std::vector<Report>& reports) {
   for (Report& report : reports) {
     if (!report.has_bytes()) {
       others.push_back(std::move(report));
-      continue;
+    } else if (queue_upload(std::move(report))) {
+      spawn(send_uploads());
     }
-    std::vector<Report> alone;
-    alone.push_back(std::move(report));
-    ++sending_files_;
-    spawn(send_with_files(std::move(alone)));
   }
+  if (others.size() < reports.size()) hooks_.on_progress();  // their threads are free
   reports = std::move(others);
 }
 
+/// Returns whether the caller must start another uploader.
+bool Reporter::queue_upload(Report report) {
+  const MutexLock lock(mutex_);
+  uploads_.push_back(std::move(report));
+  if (uploaders_ == max_uploads_) return false;
+  ++uploaders_;
+  return true;
+}
+
+/// Returns the next result for an uploader, which must end if there is none.
+std::optional<Report> Reporter::take_upload() {
+  const MutexLock lock(mutex_);
+  if (uploads_.empty() || stopped_) {
+    --uploaders_;
+    return std::nullopt;
+  }
+  Report next = std::move(uploads_.front());
+  uploads_.pop_front();
+  return next;
+}
+
+Async<void> Reporter::send_uploads() {
+  while (true) {
+    std::optional<Report> next = take_upload();
+    if (!next) break;
+    std::vector<Report> alone;
+    alone.push_back(std::move(*next));
+    co_await send_with_files(std::move(alone));
+  }
+}
+
 Async<void> Reporter::send_with_files(std::vector<Report> report) {
-  hooks_.on_progress();  // the thread that ran this task is free
   const auto settlement = co_await link_.report(report);
   if (settlement) {
     settle(report, *settlement);
@@ -140,7 +169,6 @@ Async<void> Reporter::send_with_files(std::vector<Report> report) {
     lease_table_.requeue(std::move(report));
     notify();
   }
-  --sending_files_;
 }
 
 /// Applies the settlements, and leaves in `reports` only the results that must be sent again.

@@ -2,14 +2,18 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "lease_table.hpp"
 #include "prefetch.hpp"
 #include "vcp/base/async.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/system/mutex.hpp"
 #include "vcp/client/backoff.hpp"
 #include "vcp/node/link.hpp"
 #include "wakeup.hpp"
@@ -26,8 +30,10 @@ class Reporter {
     std::function<void()> on_unknown_node;  ///< the coordinator no longer knows the node
   };
 
-  /// Arguments passed by reference must outlive this object.
-  Reporter(Executor executor, Link& link, LeaseTable& lease_table, Random& random, Hooks hooks);
+  /// Arguments passed by reference must outlive this object. At most `max_uploads` results with
+  /// files or states are sent at once, because each needs a connection.
+  Reporter(Executor executor, Link& link, LeaseTable& lease_table, Random& random,
+           std::size_t max_uploads, Hooks hooks);
 
   void start();
 
@@ -41,7 +47,7 @@ class Reporter {
   void stop();
 
   [[nodiscard]] bool is_active() const { return coroutines_ > 0; }
-  [[nodiscard]] bool is_sending_files() const { return sending_files_ > 0; }
+  [[nodiscard]] bool is_sending_files() const { return uploaders_ > 0; }
 
   /// Returns the number of results that the coordinator has accepted.
   [[nodiscard]] std::uint64_t accepted() const { return accepted_; }
@@ -50,6 +56,9 @@ class Reporter {
   void spawn(Async<void> work);
   [[nodiscard]] Async<void> send_groups();
   void send_files_separately(std::vector<Report>& reports);
+  [[nodiscard]] bool queue_upload(Report report);
+  [[nodiscard]] std::optional<Report> take_upload();
+  [[nodiscard]] Async<void> send_uploads();
   [[nodiscard]] Async<void> send_with_files(std::vector<Report> report);
   void settle(std::vector<Report>& reports, const std::vector<Settlement>& settlements);
   [[nodiscard]] Async<void> pause_after_failure(client::Backoff& backoff);
@@ -58,6 +67,7 @@ class Reporter {
   Link& link_;
   LeaseTable& lease_table_;
   Random& random_;
+  const std::size_t max_uploads_;
   const Hooks hooks_;
   Wakeup finished_;
 
@@ -66,8 +76,11 @@ class Reporter {
   std::atomic<int> coroutines_{0};
   std::atomic<int> sending_groups_{0};
   std::atomic<int> pausing_groups_{0};  ///< groups in backoff; no others are sent meanwhile
-  std::atomic<int> sending_files_{0};
   std::atomic<std::uint64_t> accepted_{0};
+
+  Mutex mutex_;
+  std::deque<Report> uploads_ VCP_GUARDED_BY(mutex_);
+  std::atomic<std::size_t> uploaders_{0};  ///< changed only under `mutex_`
 };
 
 }  // namespace vcp::node

@@ -6,6 +6,7 @@
 #include <ranges>
 
 #include "vcp/model/history.hpp"
+#include "vcp/model/protocol/log_cut.hpp"
 #include "vcp/model/replication.hpp"
 
 namespace vcp::server {
@@ -76,12 +77,12 @@ model::AttemptLog latest_log(const model::Task& task) {
   return {};
 }
 
-std::string unreported_log(const model::Task& task) {
+KeptLog unreported_log(const model::Task& task) {
   model::AttemptLog latest = latest_log(task);
-  if (!latest.is_partial || latest.cut) return {};
-  const model::Lease* const lease = entries_of(task)[latest.epoch].lease;
-  if (lease == nullptr || lease->granted_at < task.stretches->verified.at) return {};
-  return std::move(latest.text);
+  const TimelineEntry attempt = entries_of(task)[latest.epoch];
+  if (!latest.is_partial && attempt.outcome != RunStatus::cancelled) return {};
+  if (!attempt.lease || attempt.lease->granted_at < task.stretches->verified.at) return {};
+  return protocol::kept_log(std::move(latest.text), latest.cut);
 }
 
 }  // namespace vcp::server

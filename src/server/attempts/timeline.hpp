@@ -37,7 +37,7 @@ struct Timeline {
 /// Returns the log of the latest attempt that has one.
 [[nodiscard]] model::AttemptLog latest_log(const model::Task& task);
 
-/// Returns what followers have received of a stretch after the verified ones that no node reported.
-[[nodiscard]] std::string unreported_log(const model::Task& task);
+/// Returns what has arrived of the log of a stretch that was cut off after the verified ones.
+[[nodiscard]] KeptLog unreported_log(const model::Task& task);
 
 }  // namespace vcp::server

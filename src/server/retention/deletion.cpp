@@ -91,6 +91,13 @@ std::size_t add_member(const Views& views, const TaskId& id, std::vector<EndedTa
   return 1;
 }
 
+/// Returns what the task adds to its owner's usage now. A log may have arrived since it was read.
+std::uint64_t counted_bytes_now(const Views& views, const EndedTask& task) {
+  if (!task.may_get_log) return task.counted_bytes;
+  const model::TaskPtr current = views.tasks.find(task.id).value_or(nullptr);
+  return current ? EndedTask(*current).counted_bytes : task.counted_bytes;
+}
+
 void erase_task(Transaction& transaction, const EndedTask& task) {
   store::Batch& batch = transaction.batch;
   const std::string owned = owned_key(task.owner, task.id.view());
@@ -103,7 +110,6 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   if (task.may_have_retry || !transaction.views.offenders.empty()) forget_retry(batch, task.id);
   erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
-  transaction.views.usage.resize(task.owner, task.counted_bytes, 0);
   if (task.has_checkpoints) {
     forget_checkpoints(batch, task.id);
     transaction.has_forgotten_checkpoints = true;
@@ -126,6 +132,7 @@ EndedTask::EndedTask(const model::Task& task)
   if (task.spec->set) place = *task.spec->set;
   may_have_retry = is_retry_noted(task);
   counted_bytes = checkpoint_list_bytes(task) + (task.history ? task.history->counted_bytes : 0);
+  may_get_log = task.status == model::TaskStatus::cancelled && task.history;
   has_checkpoints = task.spec->has_checkpoints();
   if (task.reused) original = task.reused->task;
   for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
@@ -155,6 +162,9 @@ Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const Ende
       if (task.checked)
         add_refuted(transaction.views.store, transaction.views.tasks, *task.checked, refuted);
     }
+  }
+  for (const EndedTask* task : going) {
+    transaction.views.usage.resize(task->owner, counted_bytes_now(transaction.views, *task), 0);
   }
   transaction.views.tasks.forget(ids, transaction.commit);
   transaction.forgotten += ids.size();

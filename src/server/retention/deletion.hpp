@@ -43,6 +43,7 @@ struct EndedTask {
   std::optional<TaskId> original;   ///< the task whose result this one reused
   std::vector<Digest> contents;     ///< one entry for each reference
   std::uint64_t counted_bytes = 0;  ///< what its logs and checkpoints add to the owner's usage
+  bool may_get_log = false;         ///< it was cancelled while running, so `counted_bytes` may grow
   bool has_checkpoints = false;
   std::optional<Digest> proof;
   model::TaskPtr checked;  ///< the whole record, if it may refute the results of other tasks

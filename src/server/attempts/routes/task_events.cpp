@@ -11,7 +11,9 @@
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/protocol/log_cut.hpp"
 #include "vcp/model/replication.hpp"
+#include "vcp/scheduler/joined_log.hpp"
 
 namespace vcp::rest {
 
@@ -45,9 +47,9 @@ Result<Extent> extent_of(const http::Request& request, const Query& query) {
 /// Returns a run with the log of a task that has checkpoints, and has ended without a result.
 model::TaskResult log_of_stretches(const Task& task) {
   model::TaskResult shown = task.aborted_run ? *task.aborted_run : model::TaskResult();
-  const std::string rest = server::unreported_log(task);
-  if (!shown.log_truncated && shown.log.size() + rest.size() <= LiveLogs::kMaxBytes) {
-    shown.log += rest;
+  if (const KeptLog rest = server::unreported_log(task); !rest.text.empty()) {
+    protocol::assign_log(shown,
+                         scheduler::joined(protocol::kept_log(shown.log, shown.log_cut), rest));
   }
   return shown;
 }
