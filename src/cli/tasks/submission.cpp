@@ -2,12 +2,14 @@
 #include "submission.hpp"
 
 #include <algorithm>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 
 #include "base/json/text.hpp"
 #include "base/options.hpp"
+#include "base/output/warning.hpp"
 #include "base/shared_lists.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
@@ -166,6 +168,21 @@ Json::object_t verification_of(const Submission& submission) {
   Json::object_t verification;
   add_if_set(verification, "mode", submission.verify);
   return verification;
+}
+
+/// Warns, once for a command, if new nodes could meet a long task's `max_wrong` only by having the
+/// coordinator repeat most of it. No plan exists yet, since the nodes may not even have started.
+void warn_of_costly_auto(const Json& verification) {
+  constexpr double kNewNodeErrorRate = 0.05;
+  if (verification.value("mode", Json()) != "auto") return;
+  const Json max_wrong = verification.value("max_wrong", Json(0));
+  if (!max_wrong.is_number() || max_wrong.get<double>() >= kNewNodeErrorRate) return;
+  static std::once_flag once;
+  std::call_once(once, [] {
+    print_warning(
+        "with auto, the coordinator repeats most or all of a long task unless its nodes have long "
+        "track records; --verify refereed leaves the work to two nodes");
+  });
 }
 
 }  // namespace
@@ -337,6 +354,9 @@ std::string submission_body(const Submission& submission, const std::string& mod
   body["requirements"] = requirements_of(submission);
   body["limits"] = limits_of(submission);
   add_if_set(body, "verification", verification_of(submission));
+  if (submission.has_checkpoints() || submission.segments) {
+    warn_of_costly_auto(verification_of(submission));
+  }
   if (submission.keeps_private) body["private"] = true;
   add_if_set(body, "strategy", submission.strategy);
   add_if_set(body, "seed", submission.seed);

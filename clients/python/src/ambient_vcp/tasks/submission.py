@@ -20,6 +20,7 @@ Prepared = tuple[dict[str, Any], Input]  # a submission and its separate input
 
 BATCH_BYTES = 8 * 1024 * 1024  # A request ends with the line that reaches this size.
 INLINE_BYTES = 64 * 1024  # Larger inputs are uploaded as blobs.
+NEW_NODE_ERROR_RATE = 0.05  # The mode `auto` assumes this of a node without a track record.
 
 VERIFY: dict[str, dict[str, Any]] = {
     "none": {"mode": "none"},
@@ -90,12 +91,26 @@ def submission(
     has_checkpoints = options.get("checkpoints") or options.get("checkpoint_gas") is not None
     if not (has_checkpoints and isinstance(time_limit, _Default)):
         requirements["max_execution_time_sec"] = time_limit
+    members = _members(options)
+    if has_checkpoints or options.get("segments"):
+        _warn_of_costly_auto(members.get("verification"))
     return {
         "task_type": "wasm_execution",
         **arguments,
-        **_members(options),
+        **members,
         "requirements": {**requirements, **options.get("requirements", {})},
     }
+
+
+def _warn_of_costly_auto(verification: object) -> None:
+    if not isinstance(verification, Mapping) or verification.get("mode") != "auto":
+        return
+    max_wrong = verification.get("max_wrong", 0)
+    if isinstance(max_wrong, (int, float)) and max_wrong < NEW_NODE_ERROR_RATE:
+        warn(
+            "with auto, the coordinator repeats most or all of a long task unless its nodes have "
+            'long track records; verify="refereed" leaves the work to two nodes'
+        )
 
 
 def _members(options: Mapping[str, Any]) -> dict[str, Any]:
