@@ -44,12 +44,13 @@ export function nameOf(work) {
 export const taskState = (task) => [state(task.status), task.suspect && [" ", state("suspect")]];
 
 /**
- * Returns whether the task needs a further node that the mesh does not have, or waits for a node to
- * download or compile its program.
+ * Returns whether the task needs a further node that the mesh does not have, waits for a node to
+ * download or compile its program, or cannot reach a checkpoint before its nodes end.
  * @param {Api.Explanation} explained
  */
-export const isHeldUp = ({ waiting_for: reason, nodes_missing: missing, preparing }) =>
+export const isHeldUp = ({ waiting_for: reason, nodes_missing: missing, preparing, ...rest }) =>
   reason === "eligible_nodes" ||
+  rest.advised_checkpoint_gas !== undefined ||
   (reason === "result" && (missing !== undefined || preparing !== undefined));
 
 /** @param {Api.TaskInfo} task */

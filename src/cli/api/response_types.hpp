@@ -108,6 +108,11 @@ struct TaskPage {
   void describe(auto visit) { visit("items", items, "next_cursor", next_cursor); }
 };
 
+struct CancelledIds {
+  std::vector<std::string> ids;
+  void describe(auto visit) { visit("cancelled", ids); }
+};
+
 struct TimelineAttempt {
   std::uint64_t number = 0;
   std::string node_id;
@@ -151,9 +156,10 @@ struct TaskExplanation {
   std::optional<std::vector<ExplainedConstraint>> constraints;
   std::optional<std::vector<std::string>> preparing;
   std::optional<std::uint64_t> nodes_missing;
+  std::optional<std::uint64_t> advised_checkpoint_gas;
   void describe(auto visit) { visit("waiting_for", waiting_for, "explanation", explanation,
     "nodes_total", nodes_total, "constraints", constraints, "preparing", preparing, "nodes_missing",
-    nodes_missing); }
+    nodes_missing, "advised_checkpoint_gas", advised_checkpoint_gas); }
 };
 
 struct ProblemInfo {

@@ -75,6 +75,7 @@ Result<Response> parse_response(std::string_view text) try {
 
 template Result<TaskInfo> parse_response(std::string_view);
 template Result<TaskPage> parse_response(std::string_view);
+template Result<CancelledIds> parse_response(std::string_view);
 template Result<TaskExplanation> parse_response(std::string_view);
 template Result<TaskTimeline> parse_response(std::string_view);
 template Result<TaskEvent> parse_response(std::string_view);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iostream>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -66,6 +67,7 @@ void show_reason(Session& session, const TaskInfo& task, Progress& progress,
   const TaskExplanation explanation =
       fetch<TaskExplanation>(session, "/tasks/" + task.task_id + "/explain")
           .value_or(TaskExplanation());
+  warn_of_rare_checkpoints(explanation, "vcp tasks retry " + task.task_id);
   const std::string reason = reason_of(explanation);
   if (progress.visible() || without_position(reason) != without_position(last_reason))
     last_reason = reason;
@@ -167,6 +169,20 @@ void warn_if_doubtful(const TaskInfo& task) {
                                                    : "task " + task.retry_id + " runs it again";
   print_warning("the result of task " + task.task_id +
                 " is suspect, because its node was caught with a wrong one; " + remedy);
+}
+
+void warn_of_rare_checkpoints(const TaskExplanation& explanation,
+                              const std::string& retry_command) {
+  if (!explanation.advised_checkpoint_gas) return;
+  static std::once_flag once;
+  std::call_once(once, [&] {
+    clear_line();
+    print_warning(
+        "the nodes end before a checkpoint can be reached; if the work must outlast them, cancel "
+        "it and run `" +
+        retry_command + " --checkpoint-gas " + std::to_string(*explanation.advised_checkpoint_gas) +
+        "`");
+  });
 }
 
 bool lacks_nodes(const TaskExplanation& explanation) {

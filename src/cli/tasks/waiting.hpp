@@ -35,6 +35,10 @@ struct ReceivedTask {
 /// Warns if the task's result rests on the word of a node that was caught, or on a development key.
 void warn_if_doubtful(const TaskInfo& task);
 
+/// Warns, once for each command, if the task's checkpoints are too far apart for its nodes. The
+/// explanation says so too, but a terminal shows only its beginning.
+void warn_of_rare_checkpoints(const TaskExplanation& explanation, const std::string& retry_command);
+
 /// Returns whether the task needs a further node that the mesh does not have.
 [[nodiscard]] bool lacks_nodes(const TaskExplanation& explanation);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include "checkpoints/routes/interval_advice.hpp"
 #include "explanation.hpp"
 #include "render.hpp"
 #include "rest/endpoint.hpp"
@@ -118,6 +119,11 @@ void describe(Visitor& visit, const ExplanationResponse& r) {
                  "has not started on those nodes. Left out if there are none.",
          .empty = Empty::left_out,
          .schema = "NodeId"});
+  visit(advised_checkpoint_gas(r.task, r.nodes),
+        {.name = "advised_checkpoint_gas",
+         .help = "A `checkpoint_gas` that fits the lifetimes of the task's nodes. Left out unless "
+                 "its checkpoints are too far apart for them.",
+         .empty = Empty::left_out});
   visit(r.task.refusals, {.name = "refused_by",
                           .help = "Nodes that can never run the task. They do not count as "
                                   "eligible. Left out if there are none.",

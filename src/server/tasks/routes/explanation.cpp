@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "checkpoints/routes/interval_advice.hpp"
 #include "vcp/base/time.hpp"
 
 namespace vcp::rest {
@@ -292,6 +293,12 @@ std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,
   std::string text = reason(task, wait_status, nodes);
   if (is_final(task.status)) return text;
   text += time_remark(task, nodes);
+  if (const auto gas = advised_checkpoint_gas(task, nodes)) {
+    text += fmt::format(
+        "; its nodes end before it can reach a checkpoint, so if it must outlast them, cancel it "
+        "and retry it with --checkpoint-gas {}",
+        *gas);
+  }
   if (task.stretches && task.stretches->verified.state) {
     text += "; its work is safe up to " + std::to_string(task.stretches->verified.gas()) + " gas";
   }

@@ -11,6 +11,10 @@ from ..net.transport import Api
 
 CHECK_SECONDS = 2  # how often a client that waits asks for the reason
 FIRST_TIME = "this can take minutes the first time, and does not count towards the time limit"
+RARE_CHECKPOINTS = (
+    "the nodes of task %s end before it can reach a checkpoint; if it must outlast them, cancel it "
+    "and retry it with checkpoint_gas=%s"
+)
 
 
 def _lacks_nodes(explained: dict[str, Any]) -> bool:
@@ -27,12 +31,16 @@ class Obstacles:
         self._reasons: set[str] = set()
         self._preparing: set[str] = set()  # the tasks whose nodes were doing so at the last check
         self._slow_nodes: set[str] = set()
+        self._advised_gas: int | None = None
 
     async def check_tasks(self, ids: Iterable[str]) -> None:
         reasons, preparing = set(), set()
         for id in ids:
             explained = await self._get(f"/tasks/{id}/explain")
             reason = explained.get("explanation", "no node can run it")
+            if (gas := explained.get("advised_checkpoint_gas")) and gas != self._advised_gas:
+                logger.warning(RARE_CHECKPOINTS, id, gas)
+                self._advised_gas = gas
             if _lacks_nodes(explained):
                 if reason not in self._reasons and reason not in reasons:
                     logger.warning("task %s is waiting: %s", id, reason)
