@@ -35,6 +35,7 @@ enum class FailureCause : std::uint8_t {
   native_stack_full,
   unusable_state,
   unsatisfied_circuit,
+  storage_quota,
   predecessor_incomplete,
 };
 

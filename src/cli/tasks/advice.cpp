@@ -66,6 +66,9 @@ bool failed_with(const TaskInfo& task, FailureCause cause) {
 }
 
 std::string advice_for(const TaskFailure& failure, std::string_view log, bool has_checkpoints) {
+  // No limit of the task's own can make room in its owner's quota.
+  if (std::ranges::count(causes_of(failure), "storage_quota") > 0)
+    return listed_advice("storage_quota");
   std::string advice = listed_advice(failure.reason);
   if (failure.reason == "timeout" && !has_checkpoints) {
     advice += ", with --checkpoints for more than an hour";

@@ -15,7 +15,7 @@ static_assert(kCauseNames.size() == std::to_underlying(Cause::certificate) + 1U)
 
 constexpr auto kFailureCauseNames = std::to_array<std::string_view>(
     {"memory_limit", "scratch_limit", "no_dev_null", "no_running_clock", "native_stack_full",
-     "unusable_state", "unsatisfied_circuit", "predecessor_incomplete"});
+     "unusable_state", "unsatisfied_circuit", "storage_quota", "predecessor_incomplete"});
 static_assert(kFailureCauseNames.size() ==
               std::to_underlying(FailureCause::predecessor_incomplete) + 1U);
 

@@ -55,6 +55,9 @@ std::vector<FailureCause> failure_causes(RunStatus status, std::string_view deta
     case RunStatus::timeout:
       if (detail.ends_with(kNoRunningClockDetail)) return {no_running_clock};
       return {};
+    case RunStatus::output_too_large:
+      if (detail.starts_with("its files cannot be kept: owner ")) return {storage_quota};
+      return {};
     case RunStatus::cancelled:
       if (detail.ends_with(kPredecessorDetail)) return {predecessor_incomplete};
       return {};

@@ -162,7 +162,8 @@ void describe(Visitor& visit, const FailureResponse& r) {
         {.name = "causes",
          .help = "What led to `reason`, if known: `memory_limit`, `scratch_limit`, "
                  "`no_dev_null`, `no_running_clock`, `native_stack_full`, `unusable_state`, "
-                 "`unsatisfied_circuit` or `predecessor_incomplete`. More may be added."});
+                 "`unsatisfied_circuit`, `storage_quota` or `predecessor_incomplete`. More may be "
+                 "added."});
   visit(r.task->failures, {.name = "attempts",
                            .help = "The leases that ended without a usable result.",
                            .schema = "TaskAttempt"});

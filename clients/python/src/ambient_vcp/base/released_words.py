@@ -19,6 +19,7 @@ PROBLEMS = {
     "job_paused": "the job is paused",
     "different_update": "this client has (already sent a different|sent another) update",
 }
+FULL_QUOTA = "its files cannot be kept: owner "
 # The clauses that the sandbox appends. A program's own text is followed by a position instead.
 SHORTAGES = re.compile(
     r"(?P<memory_limit>; it had hit its memory limit of \d+ bytes \(limits\.memory_mb\))?"
@@ -47,6 +48,8 @@ def failure_causes(task: dict[str, Any]) -> list[str]:
     if "causes" in failure:
         return list(failure["causes"])
     detail = failure.get("detail") or ""
+    if failure.get("reason") == "output_too_large" and detail.startswith(FULL_QUOTA):
+        return ["storage_quota"]
     has_run = failure.get("reason") in ("exit_code", "trap", "out_of_memory")
     ends_with_quote = detail.startswith("the circuit rejects ")
     found = SHORTAGES.search(detail) if has_run and not ends_with_quote else None

@@ -188,7 +188,8 @@ class TaskFailed(MeshError):
         return f"task {task.id} {task.status}{where}{why}{item}{said}{self._advice()}"
 
     def _advice(self) -> str:
-        causes = (self.reason, *self.causes)
+        # No limit of the task's own can make room in its owner's quota.
+        causes = self.causes if "storage_quota" in self.causes else (self.reason, *self.causes)
         advice = [text for cause, text in ADVICE_ON_CAUSES.items() if cause in causes]
         advice += advice_on_traceback(self.log)
         return "".join(f"\n{text}" for text in dict.fromkeys(advice))
