@@ -24,6 +24,7 @@ import {
   kStatuses,
   nodesOf,
   outcomeOf,
+  programOf,
   taskState,
 } from "../tasks/table.js";
 import { dangerButton } from "../ui/dialogs.js";
@@ -33,13 +34,17 @@ import { pipelineSection } from "./pipeline.js";
 import { setName, setProgress, timeLeft } from "./progress.js";
 import { saveResults } from "./results.js";
 
-/** @param {Api.Set} set */
-function describe(set) {
+/**
+ * @param {Api.Set} set
+ * @param {Api.TaskInfo | undefined} first Its first task. A set itself names no program.
+ */
+function describe(set, first) {
   /** @param {"pending" | "running" | "failed" | "cancelled"} status */
   const counted = (status) =>
     set[status] && viewLink(path("sets", set.set_id), { status }, count(set[status]));
   return facts([
     ["State", state(set.status)],
+    ["Program", first && programOf(first)],
     ["Completed", setProgress(set)],
     ["Time left", timeLeft(set)],
     ["Running", counted("running")],
@@ -94,17 +99,20 @@ async function readObstacle(set) {
  * @param {"pending" | "running"} status
  */
 async function readObstacleOfFirst(set, status) {
-  /** @type {Api.TaskList} */
-  const { items } = await get(path("sets", set.set_id, "tasks"), {
-    status,
-    limit: 1,
-    outputs: "false",
-  });
-  if (items.length === 0) return null;
+  const task = await readFirstTask(set, { status });
+  if (!task) return null;
   /** @type {Api.Explanation | null} */
-  const explained = await find(path("tasks", items[0].task_id, "explain"));
+  const explained = await find(path("tasks", task.task_id, "explain"));
   if (!explained || (set.running > 0 && !isHeldUp(explained))) return null;
-  return `Task #${items[0].set_index}: ${explained.explanation}`;
+  return `Task #${task.set_index}: ${explained.explanation}`;
+}
+
+/** @type {(set: Api.Set, filter?: {status?: string}) => Promise<Api.TaskInfo | undefined>} */
+async function readFirstTask(set, filter = {}) {
+  const query = { ...filter, limit: 1, outputs: "false" };
+  /** @type {Api.TaskList} */
+  const { items } = await get(path("sets", set.set_id, "tasks"), query);
+  return items[0];
 }
 
 /** @type {(place: Place) => View} */
@@ -139,6 +147,8 @@ export function openSet(place) {
     none: "No tasks yet.",
   });
   const filters = filterForm(place, { status: { label: "State", options: kStatuses } });
+  /** @type {Api.TaskInfo | undefined} */
+  let first;
   return {
     title: "Set",
     actions,
@@ -154,13 +164,14 @@ export function openSet(place) {
       /** @type {Api.Set} */
       const set = await get(path("sets", id));
       if (set.set_id !== id) return location.replace(address(path("sets", set.set_id)));
+      first ??= await readFirstTask(set);
       place.rename(setName(set));
       const hasResults = set.completed + set.failed > 0;
       show(actions, [set.status, hasResults, set.failed > 0, set.cancelled > 0], () => [
         hasResults && makeButton("Save the results", () => saveResults(set.set_id)),
         session.maySubmit && changes(set),
       ]);
-      show(about, set, describe);
+      show(about, [set, first?.task_id], () => describe(set, first));
       const [obstacle] = await Promise.all([
         readObstacle(set),
         tasks.refresh(),
