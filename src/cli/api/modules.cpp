@@ -33,11 +33,7 @@ Result<std::string> get_interpreter(Session& session, const Interpreter& interpr
   std::error_code ignored;
   if (!folder || folder->empty() || !std::filesystem::is_regular_file(file, ignored)) {
     return fail(Code::not_found, missing + ", and python3 has no package ambient_vcp with this " +
-                                     "interpreter; build it with clients/python/interpreter/build" +
-                                     (interpreter.build_option.empty() ? "" : " ") +
-                                     std::string(interpreter.build_option) +
-                                     ", then run `vcp modules add " + name + ".wasm --name " +
-                                     name + "`");
+                                     "interpreter" + publishing_advice(name));
   }
   VCP_TRY_ASSIGN(const auto bytes, read_file(file, kMaxModuleBytes));
   auto known = session.get("/modules/" + sha256(bytes).to_string() + "?own=true");
@@ -86,6 +82,11 @@ Result<std::string> upload_module(Session& session, const std::string& path,
 Result<ModuleSummary> find_module(Session& session, const std::string& module) {
   VCP_TRY_ASSIGN(const std::string response, get_module(session, module));
   return parse_response<ModuleSummary>(response);
+}
+
+std::string publishing_advice(const std::string& name) {
+  return "; to publish it, run `python3 -m ambient_vcp.publish " + name +
+         " --from FOLDER` with the folder of a release, or with a checkout to build it in";
 }
 
 }  // namespace vcp::cli

@@ -16,4 +16,7 @@ namespace vcp::cli {
 [[nodiscard]] Result<std::string> upload_module(Session& session, const std::string& path,
                                                 const std::string& query = "");
 
+/// Returns a clause that says how a mesh gets an interpreter or the inference program.
+[[nodiscard]] std::string publishing_advice(const std::string& name);
+
 }  // namespace vcp::cli

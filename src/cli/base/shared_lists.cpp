@@ -25,10 +25,8 @@ const std::vector<Interpreter>& interpreters() {
   static const auto kAll = [] {
     std::vector<Interpreter> all;
     for (const auto& [name, row] : shared_list("interpreters").items()) {
-      all.push_back({.name = name,
-                     .build_option = row.value("build_option", ""),
-                     .package = row.value("package", ""),
-                     .advice = row.value("advice", "")});
+      all.push_back(
+          {.name = name, .package = row.value("package", ""), .advice = row.value("advice", "")});
       if (row.contains("memory_mb"))
         all.back().memory_mb = row.at("memory_mb").get<std::uint32_t>();
     }

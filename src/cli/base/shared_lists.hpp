@@ -18,7 +18,6 @@ namespace vcp::cli {
 /// One of the Python interpreters that clients/python/interpreter/build makes.
 struct Interpreter {
   std::string name;
-  std::string build_option;
   std::string package;  ///< the package for which this interpreter is the first choice
   std::string advice;   ///< for a program that fails to import that package
   std::optional<std::uint32_t> memory_mb = {};  ///< set if the usual limit is too low

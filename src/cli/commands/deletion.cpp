@@ -14,6 +14,7 @@
 #include "api/responses.hpp"
 #include "command.hpp"
 #include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/time.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -73,10 +74,6 @@ void add_age(std::string& query, const Removal& removal, const std::string& name
   if (!age) return;
   const Time before = std::max(SystemClock().now() - *age, Time());
   query += "&" + name + "=" + client::percent_encode(to_rfc3339(before));
-}
-
-std::string counted(std::uint64_t count, const std::string& noun) {
-  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
 /// Summarises the response to a bulk deletion.

@@ -2,11 +2,10 @@
 #include "slurm_jobs.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <initializer_list>
-#include <optional>
 
 #include "vcp/base/text/ascii.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/text/plain_text.hpp"
 
 namespace vcp::cli {
@@ -18,14 +17,6 @@ std::string_view take_slurm_field(std::string_view& text, char separator) {
   const std::string_view field = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(field.size() + 1, text.size()));
   return trim<is_white_space>(field);
-}
-
-std::optional<std::uint64_t> slurm_number(std::string_view text) {
-  std::uint32_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, number);
-  if (error != std::errc() || stop != end) return std::nullopt;
-  return number;
 }
 
 /// An unknown state counts as running, so that its job counts against the limit.
@@ -55,9 +46,9 @@ Result<std::vector<SlurmJob>> parse_squeue(std::string_view text) {
     const std::string_view line = take_slurm_field(text, '\n');
     if (line.empty()) continue;
     std::string_view rest = line;
-    const auto id = slurm_number(take_slurm_field(rest, '|'));
+    const auto id = parse_number<std::uint32_t>(take_slurm_field(rest, '|'));
     const std::string_view state = take_slurm_field(rest, '|');
-    const auto processors = slurm_number(take_slurm_field(rest, '|'));
+    const auto processors = parse_number<std::uint32_t>(take_slurm_field(rest, '|'));
     if (!id || state.empty() || !processors) return unexpected_slurm_output("squeue", line);
     jobs.push_back({.id = *id,
                     .stage = stage_of_state(state),
@@ -75,7 +66,8 @@ Result<std::uint64_t> parse_sbatch(std::string_view text) {
   constexpr std::string_view kSentence = "Submitted batch job ";
   const bool is_sentence = last_line.starts_with(kSentence);
   if (is_sentence) last_line.remove_prefix(kSentence.size());
-  if (const auto id = slurm_number(take_slurm_field(last_line, is_sentence ? ' ' : ';')))
+  if (const auto id =
+          parse_number<std::uint32_t>(take_slurm_field(last_line, is_sentence ? ' ' : ';')))
     return *id;
   return unexpected_slurm_output("sbatch", text);
 }

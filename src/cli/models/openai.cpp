@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/modules.hpp"
 #include "base/files/output_file.hpp"
 #include "base/json/exact.hpp"
 #include "base/output/warning.hpp"
@@ -255,9 +256,8 @@ Result<Exit> run_request_file(Session& session, ModelRequest common, const ItemS
   VCP_TRY_ASSIGN(std::vector<ApiRequest> all, read_api_requests(requests, common));
   VCP_TRY_ASSIGN(const bool can_plan, find_inference_program(session, common.task));
   if (!can_plan) {
-    return fail(Code::invalid,
-                "this needs the inference program of release 0.4.0 or later; build "
-                "and publish it with clients/inference/publish");
+    return fail(Code::invalid, "this needs the inference program of release 0.4.0 or later" +
+                                   publishing_advice("infer"));
   }
   std::map<std::pair<std::string, bool>, std::vector<ApiRequest*>> groups;
   for (ApiRequest& request : all) {

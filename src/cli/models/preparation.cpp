@@ -117,8 +117,7 @@ Result<bool> find_inference_program(Session& session, Submission& task) {
   VCP_TRY(check_length(task));
   const auto program = find_module(session, task.module);
   if (!program && program.error().code == Code::not_found) {
-    return fail(Code::not_found,
-                program.error().message + "; build and publish it with clients/inference/publish");
+    return fail(Code::not_found, program.error().message + publishing_advice("infer"));
   }
   VCP_TRY(program);
   task.module = program->module_id;

@@ -2,7 +2,6 @@
 #include "salts.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -12,6 +11,7 @@
 #include "base/json/exact.hpp"
 #include "base/output/warning.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm2r1cs/opening.hpp"
@@ -29,12 +29,10 @@ constexpr std::size_t kMaxNeighbourBytes = std::size_t{64} << 10;
 /// Converts an input signal, which may be a string and unsigned, to the form of a task argument.
 std::string as_argument(const json::Value& signal, std::uint32_t bits) {
   std::string text = signal.as_string().value_or(std::string(signal.source()));
-  std::uint64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [last, error] = std::from_chars(text.data(), end, number);
-  if (error != std::errc() || last != end) return text;
-  if (bits == 64) return std::to_string(static_cast<std::int64_t>(number));
-  return number > UINT32_MAX ? text : std::to_string(static_cast<std::int32_t>(number));
+  const auto number = parse_number(text);
+  if (!number) return text;
+  if (bits == 64) return std::to_string(static_cast<std::int64_t>(*number));
+  return *number > UINT32_MAX ? text : std::to_string(static_cast<std::int32_t>(*number));
 }
 
 /// Finds the call in an opening or in the input signals of `function`.

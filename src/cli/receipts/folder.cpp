@@ -13,6 +13,7 @@
 #include "tasks/results/result_record.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/system/mapped_file.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -78,8 +79,8 @@ std::string describe_folder_difference(const std::string& folder, const json::Va
   std::uint64_t size = 0;
   for (const ListedFile& file : *files) size += file.size;
   const std::string own = text_at(receipt, "output_files.size");
-  const std::string totals = "the folder has " + std::to_string(size) + " bytes in " +
-                             std::to_string(files->size()) + " files, and the receipt " +
+  const std::string totals = "the folder has " + counted(size, "byte") + " in " +
+                             counted(files->size(), "file") + ", and the receipt " +
                              (own.empty() ? "no files" : own + " bytes");
   const std::string names = compare_with_record(folder, *files);
   if (names.empty()) {

@@ -2,12 +2,11 @@
 #include "batch.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
-#include <system_error>
 
 #include "tasks/advice.hpp"
 #include "tasks/task_log.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/text/released_words.hpp"
 
 namespace vcp::cli {
@@ -40,9 +39,9 @@ std::vector<std::string> split_at_slashes(std::string_view text) {
 std::vector<std::uint64_t> numbers_between_slashes(std::string_view text) {
   std::vector<std::uint64_t> numbers;
   for (const std::string& part : split_at_slashes(text)) {
-    const char* const end = part.data() + part.size();
-    const auto [stop, error] = std::from_chars(part.data(), end, numbers.emplace_back());
-    if (error != std::errc() || stop != end) return {};
+    const auto number = parse_number(part);
+    if (!number) return {};
+    numbers.push_back(*number);
   }
   return numbers;
 }

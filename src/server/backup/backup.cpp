@@ -11,6 +11,7 @@
 #include "restored.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/tar.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/store/committer.hpp"
 #include "vcp/store/rocksdb.hpp"
@@ -86,11 +87,10 @@ Result<std::string> Backup::read() {
 Result<> Backup::begin(std::string& part) {
   if (next_ > store_.size() + contents_.size()) {
     hash_.update(part);
-    const std::string remark =
-        damaged_ == 0 ? ""
-                      : std::to_string(damaged_) +
-                            " files are damaged, missing or archived, so this backup lacks them; "
-                            "the server's log names them";
+    const std::string remark = damaged_ == 0 ? ""
+                                             : counted(damaged_, "file is", "files are") +
+                                                   " damaged, missing or archived, and left out of "
+                                                   "this backup; the server's log says which";
     part += tar::seal(hash_.finish(), remark, now_);
     sealed_ = true;
     return {};

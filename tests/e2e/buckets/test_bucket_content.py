@@ -455,7 +455,7 @@ def test_an_object_that_cannot_be_read_stops_nothing_else(
     relay.answer_some(hashlib.sha256(unreadable).hexdigest().encode(), s3_error(403, name))
     assert name in problem(daemon.admin.get(f"{path_of(unreadable)}/content"), 500)["detail"]
     upload(daemon)
-    assert "1 files are damaged" in restore_into(restored, daemon)
+    assert "1 file is damaged" in restore_into(restored, daemon)
     assert "bucket for content cannot be used" not in daemon.log()
     daemon.terminate()
     assert "--accept-data-loss" in mesh.refusal("--move-out")

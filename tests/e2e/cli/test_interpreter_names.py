@@ -16,16 +16,14 @@ from harness.programs import Daemon
 Vcp = Callable[..., "subprocess.CompletedProcess[bytes]"]
 
 
-@pytest.mark.parametrize("name, option", [
-    ("python", ""), ("python-numpy", " --numpy"), ("python-pandas", " --pandas"),
-    ("python313", " --3.13"), ("python313-numpy", " --3.13-numpy"), ("python-scipy", " --scipy"),
-    ("python-sklearn", " --sklearn")])
-def test_a_missing_interpreter_comes_with_its_build_command(
-        vcp: Vcp, tmp_path: Path, name: str, option: str) -> None:
+@pytest.mark.parametrize("name", ["python", "python-numpy", "python-pandas", "python313",
+                                  "python313-numpy", "python-scipy", "python-sklearn"])
+def test_a_missing_interpreter_comes_with_the_command_that_publishes_it(
+        vcp: Vcp, tmp_path: Path, name: str) -> None:
     (tmp_path / "ambient_vcp").mkdir()
     (tmp_path / "ambient_vcp/__init__.py").touch()
     ran = vcp("submit", name, env={"PYTHONPATH": str(tmp_path)})
-    assert ran.returncode == 1 and f"interpreter/build{option}, then".encode() in ran.stderr
+    assert ran.returncode == 1 and f"ambient_vcp.publish {name} --from".encode() in ran.stderr
 
 
 @pytest.mark.parametrize("package, name",

@@ -283,7 +283,7 @@ def test_cached_weights_must_have_their_published_hash(vcp, mesh, model, hub):
 
 def test_a_missing_program_says_how_to_publish_it(vcp, mesh, model):
     ran = vcp("models", "generate", "Hello", "--model", model, "--program", "other")
-    assert ran.returncode == 1 and b"clients/inference/publish" in ran.stderr
+    assert ran.returncode == 1 and b"python3 -m ambient_vcp.publish infer" in ran.stderr
     with pytest.raises(FileNotFoundError, match=r"ambient_vcp\.publish infer"):
         mesh.models.generate("Hello", model=model, program="other")
 

@@ -2,9 +2,9 @@
 #include "exact.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "text.hpp"
+#include "vcp/base/text/number.hpp"
 
 namespace vcp::cli {
 
@@ -58,11 +58,8 @@ terminal::Table describe(const json::Value& object, std::string_view left_out) {
 std::uint64_t integer_at(const json::Value& object, std::string_view name) {
   const auto member = object.find(name);
   if (!member) return 0;
-  std::uint64_t value = member->as_uint64().value_or(0);
-  if (const auto digits = member->as_plain_string()) {
-    std::from_chars(digits->data(), digits->data() + digits->size(), value);
-  }
-  return value;
+  const auto digits = member->as_plain_string();
+  return (digits ? leading_number(*digits) : member->as_uint64()).value_or(0);
 }
 
 }  // namespace vcp::cli

@@ -57,9 +57,9 @@ void mention_other_run(const SavedRun& run, const fs::path& folder) {
        entry.increment(error)) {
     const std::string name = entry->path().filename().string();
     if (!name.starts_with(prefix) || !name.ends_with(".state")) continue;
-    std::cerr
-        << "vcp: starting afresh; a run of this program with other arguments or inputs is saved in "
-        << entry->path().string() << '\n';
+    std::cerr << "vcp: starting afresh; a run of this program with other arguments, inputs, memory "
+                 "or scratch space is saved in "
+              << entry->path().string() << '\n';
     return;
   }
 }
@@ -106,7 +106,8 @@ Result<wasm::Outcome> run_stretches(SavedRun& run, wasm::Stretch& stretch, const
     wasm::Outcome outcome = execute_until(run, stretch, due, hold);
     // The sandbox blames the machine, because a node is only ever given the right state.
     if (has_cause(outcome.status, outcome.detail, FailureCause::unusable_state)) {
-      return fail(Code::invalid, saved.path().string() + ": " + outcome.detail);
+      return fail(Code::invalid,
+                  saved.path().string() + ": " + outcome.detail + "; remove it to start over");
     }
     if (outcome.state) {
       VCP_TRY(saved.save({.file = *outcome.state, .hash = outcome.checkpoints.back().hash}));
@@ -128,6 +129,17 @@ Result<wasm::Outcome> run_stretches(SavedRun& run, wasm::Stretch& stretch, const
 bool may_continue_after(RunStatus status) {
   return !is_deterministic(status) || status == RunStatus::out_of_gas ||
          status == RunStatus::output_too_large;
+}
+
+std::string_view why_state_is_useless(const wasm::Outcome& failed) {
+  if (failed.status == RunStatus::out_of_memory ||
+      has_cause(failed.status, failed.detail, FailureCause::memory_limit)) {
+    return "a run with more memory must start over";
+  }
+  if (has_cause(failed.status, failed.detail, FailureCause::scratch_limit)) {
+    return "a run with more scratch space must start over";
+  }
+  return "the program would fail from there in the same way";
 }
 
 }  // namespace
@@ -175,7 +187,11 @@ Result<Exit> run_saved(SavedRun run,
   VCP_TRY(outcome);
   VCP_TRY_ASSIGN(const Exit exit, deliver(*outcome));
   if (!may_continue_after(outcome->status)) {
+    const bool loses_work = exit != Exit::success && saved.exists();
     VCP_TRY(remove_path(path));
+    if (loses_work)
+      std::cerr << "vcp: the saved state is deleted, because " << why_state_is_useless(*outcome)
+                << '\n';
   } else if (saved.exists()) {
     std::cerr << "vcp: the state stays in " << path.string() << "; remove it to start afresh\n";
   }

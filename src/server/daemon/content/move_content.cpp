@@ -14,6 +14,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/file_hash.hpp"
 #include "vcp/base/system/threads.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::daemon {
@@ -131,8 +132,8 @@ class ContentMover {
   [[nodiscard]] Result<> check_losses(const std::string& remedy) const {
     if (lost_ == 0 || accepts_loss_) return {};
     return fail(Code::corrupt,
-                std::to_string(lost_.load()) + " files are missing, damaged or archived, so " +
-                    remedy +
+                counted(lost_.load(), "file is", "files are") +
+                    " missing, damaged or archived, so " + remedy +
                     " and repeat this command. To move without them, add --accept-data-loss");
   }
 
