@@ -106,6 +106,7 @@ vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Comma
   const vcp::client::SessionOptions defaults;
   VCP_TRY_ASSIGN(auto session, command->is_offline ? vcp::cli::Session::open(defaults)
                                                    : open_session(settings, defaults.attempts));
+  if (command->wait_options) vcp::cli::apply_wait_options(*session, *command->wait_options);
   VCP_TRY(vcp::cli::complete_ids(*session, *command->app, compiler));
   return command->run(*session);
 }

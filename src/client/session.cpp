@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "transport/resumption.hpp"
+#include "vcp/base/cause.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/backoff.hpp"
@@ -24,6 +26,11 @@ constexpr int kMaxResumptions = 5;
 Retries retries_for(std::size_t servers, int attempts) {
   if (servers == 1) return {.attempts = attempts};
   return {.attempts = 4 * attempts, .longest_wait = std::chrono::seconds(2)};
+}
+
+/// Returns whether the same request may succeed later.
+bool is_worth_waiting(const Error& error) {
+  return is_transient(error.code) || cause_of(error) == Cause::request_in_progress;
 }
 
 }  // namespace
@@ -49,14 +56,19 @@ Result<Response> Session::call(const Request& request, const Sink* sink) {
     return (*sink)(part);
   };
   Backoff backoff(random_, std::chrono::seconds(1), std::chrono::seconds(5));
-  for (bool notified = false;; notified = true) {
+  while (true) {
     auto response = wait_for(io_, sink ? api_->call(request, noting) : api_->call(request));
-    const bool wait = !response && on_wait_ && !sink_began && is_transient(response.error().code);
+    const bool wait = !response && on_wait_ && !sink_began && is_worth_waiting(response.error());
     if (!wait) {
-      if (notified) on_wait_(nullptr);
+      if (std::exchange(outage_start_, std::nullopt)) on_wait_(nullptr);
       return response;
     }
-    if (!notified) on_wait_(&response.error());
+    const auto now = std::chrono::steady_clock::now();
+    if (!outage_start_) {
+      outage_start_ = now;
+      on_wait_(&response.error());
+    }
+    if (outage_limit_ && now - *outage_start_ >= *outage_limit_) return response;
     std::this_thread::sleep_for(backoff.next());
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -37,9 +38,12 @@ class Session {
   [[nodiscard]] const Url& url() const { return http_->url(); }
 
   /// Makes later calls wait for an unreachable coordinator instead of failing. `on_wait` is called
-  /// with the error when such a wait begins, and with null when it ends.
-  void wait_when_unreachable(std::function<void(const Error*)> on_wait) {
+  /// with the error when such a wait begins, and with null when the coordinator is back. Calls fail
+  /// again once an outage has lasted for `limit`. A repeated POST keeps its Idempotency-Key.
+  void wait_when_unreachable(std::function<void(const Error*)> on_wait,
+                             std::optional<std::chrono::seconds> limit = {}) {
     on_wait_ = std::move(on_wait);
+    outage_limit_ = limit;
   }
 
   /// Sends a GET and returns the body. `timeout` limits the wait for the response to start.
@@ -85,6 +89,8 @@ class Session {
   std::unique_ptr<Http> http_;
   std::unique_ptr<Api> api_;
   std::function<void(const Error*)> on_wait_;  // if empty, calls fail instead of waiting
+  std::optional<std::chrono::seconds> outage_limit_;
+  std::optional<std::chrono::steady_clock::time_point> outage_start_;
 };
 
 }  // namespace vcp::client

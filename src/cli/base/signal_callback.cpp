@@ -6,13 +6,19 @@
 #include <csignal>
 #include <utility>
 
+#include "exit.hpp"
+
 namespace vcp::cli {
 
 namespace {
 
 constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP};
 
+/// How long a SignalHold may put off the timeout.
+constexpr unsigned kSecondsToUndo = 5;
+
 // The state of SignalHold. It is global because a signal handler can only reach globals.
+volatile std::sig_atomic_t is_holding = 0;
 volatile std::sig_atomic_t held_signal = 0;
 std::string_view hold_notice;
 
@@ -43,8 +49,29 @@ SignalCallback::~SignalCallback() {
   *at = older_;
 }
 
-void SignalCallback::handle(int signal) {
+void SignalCallback::start_timeout(std::uint32_t seconds) {
+  std::signal(SIGALRM, handle_timeout);
+  ::alarm(seconds);
+}
+
+void SignalCallback::run_all() {
   for (const SignalCallback* each = newest; each != nullptr; each = each->older_) each->act_();
+}
+
+void SignalCallback::handle_timeout(int signal) {
+  if (is_holding != 0 && held_signal == 0) {
+    hold(signal);
+    ::alarm(kSecondsToUndo);
+    return;
+  }
+  run_all();
+  constexpr std::string_view kNotice = "vcp: timed out, because --timeout has passed\n";
+  (void)!::write(STDERR_FILENO, kNotice.data(), kNotice.size());
+  ::_exit(static_cast<int>(Exit::timed_out));
+}
+
+void SignalCallback::handle(int signal) {
+  run_all();
   std::signal(signal, SIG_DFL);
   std::raise(signal);
 }
@@ -52,6 +79,7 @@ void SignalCallback::handle(int signal) {
 SignalHold::SignalHold(std::string_view notice) {
   held_signal = 0;
   hold_notice = notice;
+  is_holding = 1;
   for (std::size_t i = 0; i < kSignals.size(); ++i) {
     before_[i] = std::signal(kSignals[i], hold);
     if (before_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);
@@ -59,6 +87,7 @@ SignalHold::SignalHold(std::string_view notice) {
 }
 
 SignalHold::~SignalHold() {
+  is_holding = 0;
   for (std::size_t i = 0; i < kSignals.size(); ++i) std::signal(kSignals[i], before_[i]);
   if (held_signal != 0) std::raise(held_signal);
 }

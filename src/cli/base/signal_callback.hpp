@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <functional>
 #include <string_view>
 
@@ -17,8 +18,14 @@ class SignalCallback {
   SignalCallback(const SignalCallback&) = delete;
   SignalCallback& operator=(const SignalCallback&) = delete;
 
+  /// Interrupts the program after this time as a signal would, but exits with Exit::timed_out.
+  /// This ends any wait, even one for a coordinator that has frozen in the middle of a response.
+  static void start_timeout(std::uint32_t seconds);
+
  private:
+  static void run_all();
   static void handle(int signal);
+  static void handle_timeout(int signal);
 
   static SignalCallback* newest;
 

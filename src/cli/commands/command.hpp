@@ -10,6 +10,7 @@
 
 #include "api/connection.hpp"
 #include "api/print.hpp"
+#include "api/wait_options.hpp"
 #include "base/exit.hpp"
 #include "base/options.hpp"
 #include "vcp/wasm/compiler.hpp"
@@ -21,6 +22,7 @@ struct Command {
   CLI::App* app;
   std::function<Result<Exit>(Session&)> run;
   bool is_offline = false;  ///< if true, it sends no requests, so no credentials are read for it
+  std::shared_ptr<WaitOptions> wait_options = {};  ///< set for a verb with `kWaits`
 };
 
 // The traits of a verb, which can be combined with |.
@@ -29,6 +31,7 @@ inline constexpr unsigned kId = 1;       ///< It first takes the id of a resourc
 inline constexpr unsigned kJson = 2;     ///< It takes `--json`.
 inline constexpr unsigned kList = 4;     ///< It takes `--limit` and `--json`.
 inline constexpr unsigned kOffline = 8;  ///< Its handler takes a session, but sends no requests.
+inline constexpr unsigned kWaits = 16;   ///< It takes `--timeout` and `--keep-trying`.
 
 /// The declaration of a command, apart from its own options.
 struct Verb {
@@ -77,6 +80,10 @@ struct Group {
     } else {
       const bool is_offline = (verb.traits & kOffline) != 0;
       commands.push_back({parser, [=](Session& s) { return run(s, *arguments); }, is_offline});
+    }
+    if ((verb.traits & kWaits) != 0) {
+      commands.back().wait_options = std::make_shared<WaitOptions>();
+      declare_wait_options(*parser, *commands.back().wait_options);
     }
     return parser;
   }

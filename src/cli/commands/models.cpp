@@ -134,7 +134,7 @@ void pass_option(ModelArguments& arguments, const std::string& option, const std
 void add_embed(const Group& models) {
   const ModelCommand command = add_model_command(
       models,
-      {"embed", "Turn texts into vectors", kPlain, "abstracts.csv --column text --npy vectors.npy"},
+      {"embed", "Turn texts into vectors", kWaits, "abstracts.csv --column text --npy vectors.npy"},
       [](Session& s, ModelArguments& given) {
         if (given.prefix) given.request.task.argv.push_back("--prefix=" + *given.prefix);
         if (given.dimensions) pass_option(given, "--dimensions", std::to_string(*given.dimensions));
@@ -152,7 +152,7 @@ void add_embed(const Group& models) {
 void add_rerank(const Group& models) {
   const ModelCommand command =
       add_model_command(models,
-                        {"rerank", "Score how well each text answers a query", kPlain,
+                        {"rerank", "Score how well each text answers a query", kWaits,
                          "'How do bees navigate?' texts/"},
                         run_model_job);
   command.app.add_option("query", command.arguments.query, "the query")
@@ -164,7 +164,7 @@ void add_rerank(const Group& models) {
 void add_classify(const Group& models) {
   const ModelCommand command = add_model_command(
       models,
-      {"classify", "Find the classes of images or texts", kPlain, "photos/ --csv classes.csv"},
+      {"classify", "Find the classes of images or texts", kWaits, "photos/ --csv classes.csv"},
       [](Session& s, ModelArguments& given) {
         pass_option(given, "--top", std::to_string(given.top));
         return run_model_job(s, given);
@@ -180,7 +180,7 @@ void add_classify(const Group& models) {
 
 void add_transcribe(const Group& models) {
   const ModelCommand command = add_model_command(
-      models, {"transcribe", "Turn speech into text", kPlain, "interviews/ --out transcripts"},
+      models, {"transcribe", "Turn speech into text", kWaits, "interviews/ --out transcripts"},
       [](Session& s, ModelArguments& given) {
         pass_option(given, "--language", given.language);
         if (given.translates) given.request.task.argv.emplace_back("--translate");
@@ -211,7 +211,7 @@ Result<Exit> generate_text(Session& session, ModelArguments& arguments) {
 void add_generate(const Group& models) {
   const ModelCommand command = add_model_command(
       models,
-      {"generate", "Answer prompts with a language model", kPlain, "'Why is the sky blue?'"},
+      {"generate", "Answer prompts with a language model", kWaits, "'Why is the sky blue?'"},
       generate_text);
   const auto& [app, arguments] = command;
   auto* prompt = app.add_option("prompt", arguments.prompt, "the prompt, or - for standard input");
@@ -245,7 +245,7 @@ void add_generate(const Group& models) {
 void add_request_file(const Group& models) {
   const auto [app, arguments] = add_model_command(
       models,
-      {"batch", "Answer a file of requests in the format of OpenAI's batch API", kPlain,
+      {"batch", "Answer a file of requests in the format of OpenAI's batch API", kWaits,
        "requests.jsonl -o responses.jsonl"},
       [](Session& s, ModelArguments& given) -> Result<Exit> {
         VCP_TRY(check_result_file(given.output, {given.source.path}));
@@ -267,13 +267,13 @@ void add_models(const Group& root) {
   add_rerank(models);
   add_classify(models);
   const ModelCommand entities = add_model_command(
-      models, {"entities", "Find names of people and places in texts", kPlain, "texts/"},
+      models, {"entities", "Find names of people and places in texts", kWaits, "texts/"},
       run_model_job);
   declare_items(entities, "texts", "UTF-8 texts");
   add_transcribe(models);
   add_generate(models);
   const ModelCommand tensors = add_model_command(
-      models, {"run", "Run any ONNX model on raw tensors", kPlain, "--model net.onnx tensors/"},
+      models, {"run", "Run any ONNX model on raw tensors", kWaits, "--model net.onnx tensors/"},
       run_model_job);
   declare_items(tensors, "tensors", "safetensors, .npy, or JSON objects of named arrays");
   tensors.app.get_option("--model")->required();

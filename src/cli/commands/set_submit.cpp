@@ -54,13 +54,6 @@ Result<> add_folder(Combinations& all, const std::string& path) {
   return all.add({"file"}, std::move(rows));
 }
 
-bool uses_run(const Submission& pattern) {
-  return std::ranges::any_of(templates_of(pattern), [](const std::string& text) {
-    const std::vector<std::string> names = find_placeholders(text, {{"run", "0"}}).names;
-    return std::ranges::find(names, "run") != names.end();
-  });
-}
-
 Result<Combinations> combine(const SweepArguments& arguments, FreeTable parameters,
                              bool has_count) {
   Combinations all;
@@ -82,7 +75,7 @@ Result<Combinations> combine(const SweepArguments& arguments, FreeTable paramete
   if (!arguments.table.empty()) added = add_table(all, arguments.table, arguments.encoding);
   if (added && !arguments.folder.empty()) added = add_folder(all, arguments.folder);
   VCP_TRY(added);
-  all.repeat(arguments.count, has_count && uses_run(arguments.pattern));
+  all.repeat(arguments.count, has_count && uses_placeholder(arguments.pattern, "run"));
   return all;
 }
 
@@ -160,7 +153,7 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
 void add_set_submit(const Group& sets) {
   auto arguments = std::make_shared<SweepArguments>();
   CLI::App* verb =
-      sets.add({"submit", "Run a program with many parameters, described by a TOML file", kPlain,
+      sets.add({"submit", "Run a program with many parameters, described by a TOML file", kWaits,
                 "sweep.toml --csv results.csv"},
                arguments, [&parent = sets.app](Session& s, SweepArguments& given) {
                  return run(s, *parent.get_subcommand("submit"), given);

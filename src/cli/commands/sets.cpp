@@ -66,7 +66,7 @@ void add_sets(const Group& root) {
   sets.add({"show", "Show a set", kId | kJson}, arguments, show_resource);
   sets.add({"cancel", "Cancel all tasks of a set", kId | kJson}, arguments, post_action("cancel"));
   add_sets_retry(sets);
-  sets.add({"wait", "Wait until a set has ended", kId}, arguments,
+  sets.add({"wait", "Wait until a set has ended", kId | kWaits}, arguments,
            [](Session& s, const SetArguments& given) { return wait_for_any_set(s, given.id); });
 
   CLI::App* verb =

@@ -129,7 +129,7 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
 void add_submit(const Group& root) {
   auto arguments = std::make_shared<SubmitArguments>();
   CLI::App* verb =
-      root.add({"submit", "Run a program on the mesh; its output goes to standard output", kPlain,
+      root.add({"submit", "Run a program on the mesh; its output goes to standard output", kWaits,
                 "fit.wasm --file data.csv --out results --verify quorum -- --rate 0.1"},
                arguments, submit);
   declare(*verb, arguments->submission);

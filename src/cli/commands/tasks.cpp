@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <nlohmann/json.hpp>
@@ -6,14 +7,17 @@
 
 #include "api/responses.hpp"
 #include "base/json/exact.hpp"
+#include "base/json/text.hpp"
 #include "base/output/warning.hpp"
 #include "command.hpp"
+#include "tasks/bulk_cancel.hpp"
 #include "tasks/delivery.hpp"
 #include "tasks/results/result_files.hpp"
 #include "tasks/run_segments.hpp"
 #include "tasks/task_log.hpp"
 #include "tasks/waiting.hpp"
 #include "timeline.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/text/shell_word.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -80,7 +84,8 @@ Result<Exit> print_tasks(Session& session, const std::string& target,
 
 constexpr auto kFileColumns = std::to_array<Column>({{"FILE", "/path"}, {"BYTES", "/size"}});
 
-Result<Exit> list_tasks(Session& session, const TaskArguments& arguments) {
+/// Returns the route that lists the tasks which the filters select.
+std::string filtered_tasks(const TaskArguments& arguments) {
   std::vector<std::pair<std::string, std::string>> filters{
       {"status", CLI::detail::join(arguments.statuses)},
       {"updated_after", arguments.updated_after},
@@ -88,7 +93,38 @@ Result<Exit> list_tasks(Session& session, const TaskArguments& arguments) {
       {"name", arguments.name}};
   for (const std::string& tag : arguments.tags) filters.emplace_back("tag", tag);
   if (arguments.suspect) filters.emplace_back("suspect", "true");
-  return print_tasks(session, "/tasks" + query_of(filters), arguments);
+  return "/tasks" + query_of(filters);
+}
+
+Result<Exit> list_tasks(Session& session, const TaskArguments& arguments) {
+  return print_tasks(session, filtered_tasks(arguments), arguments);
+}
+
+/// Returns a message if an option would be ignored, which would cancel more than was intended.
+std::string find_ignored_filter(const CLI::App& verb) {
+  if (verb.get_parent()->count("--limit") > 0) return "--limit is an option of list, not of cancel";
+  for (const CLI::Option* option : verb.get_parent()->get_options()) {
+    if (option->count() > 0) return option->get_name() + " must come after cancel";
+  }
+  for (const CLI::Option* option : verb.get_options()) {
+    if (std::ranges::count(option->results(), "") > 0) return option->get_name() + " is empty";
+  }
+  return {};
+}
+
+Result<Exit> cancel_tasks(Session& session, const CLI::App& verb, TaskArguments& arguments) {
+  const bool selects = !arguments.tags.empty() || !arguments.name.empty();
+  if (!arguments.id.empty()) {
+    if (selects) print_warning("filters are ignored, because a task is named");
+    return post_action("cancel")(session, arguments);
+  }
+  if (const std::string problem = find_ignored_filter(verb); !problem.empty())
+    return usage_error(problem);
+  if (!selects) return usage_error("an id is required, or --tag or --name");
+  if (arguments.statuses.empty()) arguments.statuses = {"pending", "running", "verifying"};
+  VCP_TRY_ASSIGN(const auto ids, cancel_listed_tasks(session, filtered_tasks(arguments)));
+  if (arguments.json) return print(to_text(Json{{"cancelled", ids}}) + "\n");
+  return print("Cancelled " + counted(ids.size(), "task") + ".\n");
 }
 
 Result<Exit> show_task(Session& session, const TaskArguments& arguments) {
@@ -184,18 +220,26 @@ void add_tasks(const Group& root) {
   tasks.add({"show", "Show a task and its attempts", kId | kJson}, arguments, show_task);
   tasks.add({"timeline", "Show each attempt of a task, with its log", kId | kJson}, arguments,
             print_timeline);
-  tasks.add({"cancel", "Cancel a task", kId | kJson}, arguments, post_action("cancel"));
+  CLI::App* verb =
+      tasks.add({"cancel", "Cancel a task, or all tasks with a tag or a name", kId | kJson},
+                arguments, [&parent = tasks.app](Session& s, TaskArguments& given) {
+                  return cancel_tasks(s, *parent.get_subcommand("cancel"), given);
+                });
+  verb->get_option("id")->required(false);
+  begin_options(*verb, "Filters");
+  declare_task_filters(*verb, *arguments);
+
   add_tasks_retry(tasks);
   tasks.add({"explain", "Show what a task is waiting for", kId | kJson}, arguments, explain);
 
-  CLI::App* verb = tasks.add(
-      {"wait", "Wait until a task has ended, and write its output", kId | kJson, "--out results"},
-      arguments, wait_and_deliver);
+  verb = tasks.add({"wait", "Wait until a task has ended, and write its output",
+                    kId | kJson | kWaits, "--out results"},
+                   arguments, wait_and_deliver);
   verb->add_option("--out", arguments->file, "folder for the files that the task writes under /out")
       ->type_name("FOLDER");
 
-  verb = tasks.add({"log", "Print what a task wrote to standard error", kId, "--follow"}, arguments,
-                   show_task_log);
+  verb = tasks.add({"log", "Print what a task wrote to standard error", kId | kWaits, "--follow"},
+                   arguments, show_task_log);
   verb->add_flag("-f,--follow", arguments->follow, "keep printing until the task has ended");
   add_count(*verb, "--attempt", arguments->attempt, "print the log of this attempt, from 1")
       ->check(CLI::Range(1, 1'000'000))

@@ -12,6 +12,7 @@
 
 #include "base/csv/csv.hpp"
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/number.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {
@@ -60,11 +61,9 @@ struct NumberFormat {
 
 std::optional<NumberFormat> parse_format(std::string_view text) {
   const auto take_count = [&text] {
-    int count = 0;
-    const char* const end = text.data() + std::min<std::size_t>(text.size(), 2);
-    if (!text.starts_with('-')) {
-      text = std::string_view(std::from_chars(text.data(), end, count).ptr, text.end());
-    }
+    std::string_view digits = text.substr(0, 2);
+    const int count = take_number<std::uint8_t>(digits).value_or(0);
+    text = std::string_view(digits.begin(), text.end());
     return count;
   };
   NumberFormat format;
@@ -325,6 +324,12 @@ Placeholders find_placeholders(std::string_view text, const Parameters& paramete
     }
   }
   return found;
+}
+
+bool uses_placeholder(const Submission& pattern, const std::string& name) {
+  return std::ranges::any_of(templates_of(pattern), [&name](const std::string& text) {
+    return std::ranges::count(find_placeholders(text, {{name, "0"}}).names, name) > 0;
+  });
 }
 
 }  // namespace vcp::cli

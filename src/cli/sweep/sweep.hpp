@@ -72,4 +72,7 @@ struct Placeholders {
 /// Finds the placeholders that fill_in() would replace in `text`.
 [[nodiscard]] Placeholders find_placeholders(std::string_view text, const Parameters& parameters);
 
+/// Returns whether any template of the submission has a placeholder with this name.
+[[nodiscard]] bool uses_placeholder(const Submission& pattern, const std::string& name);
+
 }  // namespace vcp::cli

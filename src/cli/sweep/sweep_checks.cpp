@@ -116,10 +116,11 @@ Result<> check_parameter_use(const CLI::App& app, const Submission& pattern,
   for (const auto& [name, value] : parameters) {
     if (used.contains(name)) continue;
     const std::string flag = flag_named(name);
+    const CLI::Option* const setting = app.get_option_no_throw(flag);
     if (flag == "--verify" && pattern.verify.empty() && is_verification_mode(value)) {
       checked = fail(Code::invalid, name + " is a parameter here, so nothing would be verified: " +
                                         "write verify = \"" + value + "\" above [parameters]");
-    } else if (flag != "--file" && app.get_option_no_throw(flag) != nullptr) {
+    } else if (flag != "--file" && setting != nullptr && setting->get_configurable()) {
       print_warning(name + " is a parameter here, and nothing uses {" + name +
                     "}; as a setting it belongs above [parameters], with one value for all tasks");
     } else {
@@ -231,6 +232,16 @@ void warn_about_shared_seed(const Submission& pattern, const ModuleSummary& modu
   if (!may_import(module, "random_get")) return;
   print_warning("with reuse, all tasks draw the same random numbers, those of seed 0; " +
                 std::string(kReplicateAdvice) + ", or set seed if this is intended");
+}
+
+void warn_about_shared_clock(const Submission& pattern, const ModuleSummary& module,
+                             std::uint64_t runs) {
+  if (runs < 2 || pattern.running_clock) return;
+  if (!may_import(module, "clock_time_get") || may_import(module, "random_get")) return;
+  if (uses_placeholder(pattern, "run") || uses_placeholder(pattern, "index")) return;
+  print_warning(
+      "all replicates will be equal, because the program reads the same time in each and has no "
+      "other source of randomness; use --running-clock, or pass it {run} as a seed");
 }
 
 }  // namespace vcp::cli

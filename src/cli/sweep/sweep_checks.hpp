@@ -78,4 +78,9 @@ class ReplicateCheck {
 void warn_about_shared_seed(const Submission& pattern, const ModuleSummary& module,
                             std::uint32_t tasks, std::uint64_t runs);
 
+/// Warns if the module reads the clock, and nothing lets its replicates differ: it cannot draw
+/// random numbers, it is not told its run or index, and its clock does not run.
+void warn_about_shared_clock(const Submission& pattern, const ModuleSummary& module,
+                             std::uint64_t runs);
+
 }  // namespace vcp::cli

@@ -110,6 +110,7 @@ class SweepSubmitter {
     VCP_TRY_ASSIGN(const auto module, find_module(session_, arguments_.pattern.module));
     module_id_ = module.module_id;
     if (!has_twins_) warn_about_shared_seed(arguments_.pattern, module, count_, arguments_.count);
+    warn_about_shared_clock(arguments_.pattern, module, arguments_.count);
     sources_.merge(sources_of(files_.shared(), arguments_.table));
     sources_.insert({arguments_.file, arguments_.pattern.module});
     if (!arguments_.no_wait) VCP_TRY(check_target(arguments_.target, sources_));

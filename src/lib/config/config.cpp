@@ -162,7 +162,7 @@ class Settings {
     for (CLI::Option* option : app.get_options()) {
       const bool is_setting = !option->get_lnames().empty() && option != app.get_help_ptr() &&
                               option != app.get_help_all_ptr() && option != app.get_version_ptr();
-      if (is_setting) options_.emplace(key(*option), option);
+      if (is_setting && option->get_configurable()) options_.emplace(key(*option), option);
     }
   }
 

@@ -192,7 +192,7 @@ void add_fl_watch(const Group& jobs) {
   auto arguments = std::make_shared<FlWatchArguments>();
   CLI::App* verb =
       jobs.add({"watch", "Follow a job until it ends; exits with 1 if it pauses or is cut short",
-                kId, "--metric loss"},
+                kId | kWaits, "--metric loss"},
                arguments, watch_job);
   verb->add_option("--metric", arguments->metric, "which of the clients' metrics to plot");
 }
