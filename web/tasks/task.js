@@ -106,6 +106,7 @@ function summary(task, gasLimit) {
     ["Exit code", hasExited && ran?.exit_code],
     ["Owner", task.owner],
     ["Verification", task.verification.referee ? "refereed quorum" : task.verification.mode],
+    ["Quorum", task.quorum_not_drawn && "not drawn, so colluding nodes could fill it more easily"],
     ["Runs started", task.attempts],
   ]);
 }

@@ -110,6 +110,12 @@ class TaskInfo(Row):
         return bool(self.data.get("suspect"))
 
     @property
+    def quorum_not_drawn(self) -> bool:
+        """Whether the task has a quorum whose nodes were not all drawn, as in a small mesh.
+        Colluding nodes can then fill it more often than their share of the work suggests."""
+        return bool(self.data.get("quorum_not_drawn"))
+
+    @property
     def checkpoints(self) -> dict[str, Any] | None:
         """The progress of a task with checkpoints: the `count` of those that are saved, the
         `gas_used` and `time_used_sec` up to the last one, and its `state`."""
