@@ -33,6 +33,7 @@ import { filterForm, pagedList } from "../ui/lists.js";
 import { pipelineSection } from "./pipeline.js";
 import { setName, setProgress, timeLeft } from "./progress.js";
 import { saveResults } from "./results.js";
+import { retryInSteps } from "./retry.js";
 
 /**
  * @param {Api.Set} set
@@ -50,6 +51,10 @@ function describe(set, first) {
     ["Running", counted("running")],
     ["Waiting", counted("pending")],
     ["Not submitted yet", set.submitted < set.tasks && count(set.tasks - set.submitted)],
+    [
+      "Never submitted",
+      set.never_submitted && `${count(set.never_submitted)}. Submit the set again to run them.`,
+    ],
     ["Failed", counted("failed")],
     ["Cancelled", counted("cancelled")],
     ["Given up", set.given_up],
@@ -75,7 +80,9 @@ function changes(set) {
     .join(" and ");
   return [
     set.completed < set.tasks &&
-      makeButton(`Run the ${retried || "remaining"} tasks again`, () => post(`${target}/retry`)),
+      makeButton(`Run the ${retried || "remaining"} tasks again`, () =>
+        retryInSteps(`${target}/retry`),
+      ),
     dangerButton("Delete", {
       title: `Delete ${setName(set)}`,
       text: `This deletes the set and its ${plural(set.tasks, "task")}, with all results and receipts.`,

@@ -35,15 +35,21 @@ Result<std::optional<WorkId>> find_current_source(const Views& views, const Work
   return latest ? std::optional(WorkId{latest->id.bytes}) : std::nullopt;
 }
 
-/// Returns false only if none of the unsuccessful sources of a task has been retried.
-Result<bool> may_have_retried_source(const Views& views, const model::Lineage& lineage) {
+bool are_siblings(const model::TaskSpec& one, const model::TaskSpec& other) {
+  return one.set && other.set && one.set->set == other.set->set;
+}
+
+/// Returns false only if none of the unsuccessful sources of a task has been retried, or is being
+/// retried with it.
+Result<bool> may_have_retried_source(const Views& views, const model::TaskSpec& spec) {
+  const model::Lineage& lineage = *spec.lineage;
   constexpr std::size_t kMaxLookups = 100;
   std::size_t lookups = 0;
   for (const model::Link& source : lineage.sources) {
     if (source.receipt) continue;
     if (++lookups > kMaxLookups) return true;
     VCP_TRY_ASSIGN(const TaskPtr latest, find_latest_attempt(views, {source.task.bytes}));
-    if (!latest || latest->id != source.task) return true;
+    if (!latest || latest->id != source.task || are_siblings(*latest->spec, spec)) return true;
   }
   return lineage.sources_omitted > 0;
 }
@@ -131,8 +137,7 @@ Result<> follow_siblings(const Views& views, model::TaskSpec& spec) {
   for (const WorkId& id : predecessors) {
     if (id.bytes < spec.set->set.bytes) continue;  // A set is older than its tasks.
     VCP_TRY_ASSIGN(const TaskPtr latest, find_latest_attempt(views, id));
-    const bool is_sibling = latest && latest->spec->set && latest->spec->set->set == spec.set->set;
-    if (is_sibling && latest->id.bytes != id.bytes) {
+    if (latest && are_siblings(*latest->spec, spec) && latest->id.bytes != id.bytes) {
       replace_predecessor(spec, id, {latest->id.bytes});
     }
   }
@@ -145,7 +150,7 @@ Result<> borrow_again(const Views& views, model::TaskSpec& spec) {
     return follow_retries(views, spec);
   }
   if (spec.lineage->borrowed.empty() || !spec.files) return {};
-  VCP_TRY_ASSIGN(const bool is_outdated, may_have_retried_source(views, *spec.lineage));
+  VCP_TRY_ASSIGN(const bool is_outdated, may_have_retried_source(views, spec));
   if (!is_outdated) return {};
   model::Lineage lineage = *spec.lineage;
   // Each source is looked up once, because a record can list thousands of files.

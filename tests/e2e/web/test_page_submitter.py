@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from harness import modules, tasks, zk
 from harness.expect import b64, ok, status
 from harness.models import Job, model, values
+from harness.node import FakeNode
 from harness.stretches import program as stretches
 from harness.tools.browser import Page, start_browser
 from harness.tools.interpreters import python_interpreter
@@ -251,6 +252,30 @@ def test_a_set_says_why_it_waits_and_what_its_buttons_change(page, client):
     page.open(f"tasks/{report}")
     page.click("Run it again")
     page.sees("An earlier stage did not complete", "dialog")
+
+
+def test_a_retry_waits_for_room_and_a_set_shows_what_it_lacks(driver, start_daemon):
+    daemon = start_daemon(args=["--max-pending-per-owner", "1"])
+    played, of = FakeNode(daemon, "node"), new_set(daemon.admin, "stopped", 5)
+    for _ in range(2):
+        played.submit(daemon.admin, set_id=of)
+        ok(played.result(played.lease_one(), status="trap"))
+    ok(daemon.admin.post(f"sets/{of}/cancel"))
+    page = Page(driver, daemon)
+    try:
+        page.sign_in(daemon.admin_token)
+        page.sees("Newest tasks")
+        page.open(f"sets/{of}")
+        page.click("Run the failed tasks again")
+        page.sees("The limit of pending tasks", "dialog")
+        ok(played.result(played.lease_one()))
+        page.loses("The limit of pending tasks")
+        ok(played.result(played.lease_one()))
+        page.sees("2 of 5")
+        page.sees("Never submitted")
+        assert page.complaints() == []
+    finally:
+        driver.get("about:blank")  # Otherwise the next test gets the errors of a lost connection.
 
 
 def test_a_pipeline_is_one_graph_from_every_stage_and_can_be_run_again(page, client, node):

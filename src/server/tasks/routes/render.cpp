@@ -82,7 +82,7 @@ void describe(Visitor& visit, const ResultResponse& r) {
   describe(visit, r.whole);
   visit(r.parts, {.name = "parts",
                   .help = "Only if several nodes ran the task: the result of each rank, in order. "
-                          "`output` is then their outputs concatenated.",
+                          "`output` and `log` are then theirs, concatenated.",
                   .empty = Empty::left_out,
                   .schema = "TaskPart"});
 }
@@ -425,11 +425,10 @@ std::string render_task_settings(const TaskSpec& spec) {
 }
 
 server::StoredResponse render_new_task(const model::TaskPtr& task) {
-  Outputs no_output;
-  // A gang that reuses a result has its parts from the start.
-  if (task->assembled) no_output.parts.resize(task->spec->requirements.min_nodes);
+  // The output of a reused result cannot be read here, and must not be shown as empty.
+  const Outputs no_output;
   return {.status = 201,
-          .body = render_visible({.task = *task, .outputs = &no_output}),
+          .body = render_visible({.task = *task, .outputs = task->reused ? nullptr : &no_output}),
           .subject = task->id.to_string()};
 }
 
