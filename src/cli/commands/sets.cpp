@@ -7,6 +7,7 @@
 #include "models/vectors.hpp"
 #include "sets/set_results.hpp"
 #include "sets/set_waiting.hpp"
+#include "tasks/run_ids.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {
@@ -43,7 +44,7 @@ Result<Exit> list_set_tasks(Session& session, const SetArguments& arguments) {
 }
 
 Result<Exit> write_outputs(Session& session, const SetArguments& arguments) {
-  const std::string& set = arguments.id;
+  VCP_TRY_ASSIGN(const std::string set, run_or_same(session, arguments.id));
   const std::uint64_t items = count_batched_items(session, set);
   // The check comes first, so that it cannot miss a set that ends while its outputs are written.
   if (items == 0) VCP_TRY(warn_of_missing_outputs(session, set));

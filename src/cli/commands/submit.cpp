@@ -9,6 +9,7 @@
 #include "proofs/commitments.hpp"
 #include "proofs/proved_call.hpp"
 #include "tasks/delivery.hpp"
+#include "tasks/run_ids.hpp"
 #include "tasks/scripts/packages.hpp"
 #include "tasks/scripts/script_modules.hpp"
 #include "tasks/submission.hpp"
@@ -96,6 +97,7 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   }
   VCP_TRY_ASSIGN(const auto program, find_program(session, arguments.submission));
   VCP_TRY_ASSIGN(const auto input, read_input(session, arguments.submission, program));
+  VCP_TRY(RunResolver(session).resolve(arguments.submission));
   if (arguments.prove) {
     return submit_proved(session, arguments.submission, program.module_id, input, *arguments.prove,
                          arguments.salt);

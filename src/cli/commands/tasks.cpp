@@ -13,6 +13,7 @@
 #include "tasks/bulk_cancel.hpp"
 #include "tasks/delivery.hpp"
 #include "tasks/results/result_files.hpp"
+#include "tasks/run_ids.hpp"
 #include "tasks/run_segments.hpp"
 #include "tasks/task_log.hpp"
 #include "tasks/waiting.hpp"
@@ -116,7 +117,7 @@ Result<Exit> cancel_tasks(Session& session, const CLI::App& verb, TaskArguments&
   const bool selects = !arguments.tags.empty() || !arguments.name.empty();
   if (!arguments.id.empty()) {
     if (selects) print_warning("filters are ignored, because a task is named");
-    return post_action("cancel")(session, arguments);
+    return print_object(cancel_task_or_run(session, arguments.id), arguments.json);
   }
   if (const std::string problem = find_ignored_filter(verb); !problem.empty())
     return usage_error(problem);
@@ -179,8 +180,10 @@ Result<Exit> files(Session& session, const TaskArguments& arguments) {
 }
 
 Result<Exit> files_with_notes(Session& session, const TaskArguments& arguments) {
-  Result<Exit> exit = files(session, arguments);
-  if (exit) print_task_notes(session, arguments.id);
+  TaskArguments resolved = arguments;
+  VCP_TRY_ASSIGN(resolved.id, find_task_with_files(session, arguments.id));
+  Result<Exit> exit = files(session, resolved);
+  if (exit) print_task_notes(session, resolved.id);
   return exit;
 }
 

@@ -16,6 +16,7 @@
 #include "base/csv/json_columns.hpp"
 #include "base/files/output_file.hpp"
 #include "base/output/warning.hpp"
+#include "creation.hpp"
 #include "tasks/results/result_files.hpp"
 #include "tasks/task_log.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -205,7 +206,10 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
     // Without /out, the folder is meant for what the tasks print.
     has_results |= keeps_files(task) ? !task.result->files.empty() : !output.empty();
     if (!keeps_files(task)) return folder.write_file(name, output);
-    const Result<> fetched = fetch_files(session, task, folder, name + "/");
+    // A segment passes its files on to the next one.
+    const bool has_files = task.next_segment.empty() || task.keep_state;
+    const Result<> fetched =
+        !has_files ? Result<>() : fetch_files(session, task, folder, name + "/");
     if (!fetched || output.empty()) return fetched;
     return folder.write_file(name.append(kOutputExtension), output);
   };
@@ -271,7 +275,9 @@ void declare_exit_codes(CLI::App& app, SetTarget& target) {
 
 Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
   VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
-  if (info.status == "completed") return {};
+  warn_if_incomplete(info);
+  if (info.status == "completed" || (info.never_submitted > 0 && info.completed == info.tasks))
+    return {};
   const std::string unfinished =
       info.status == "running"
           ? ", " + std::to_string(info.tasks - info.completed - info.failed - info.cancelled) +

@@ -12,6 +12,7 @@
 #include "base/output/progress.hpp"
 #include "base/signal_callback.hpp"
 #include "batch.hpp"
+#include "creation.hpp"
 #include "items.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/submission.hpp"
@@ -90,6 +91,8 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
 }
 
 void print_summary(const std::string& id, const SetInfo& set) {
+  warn_if_incomplete(set);
+  if (set.never_submitted > 0 && set.completed == set.tasks) return;  // No task is left to retry.
   std::cerr << "vcp: set " << id << ' ' << set.status << ": " << set.completed << " of "
             << set.tasks << " tasks completed, " << set.failed << " failed, " << set.cancelled
             << " cancelled; `vcp sets retry " << id << "` runs the others again\n";
@@ -148,6 +151,9 @@ Result<SetInfo> wait_for_set_end(Session& session, const std::string& id,
     std::string obstacle =
         is_stuck && set.pending > 0 ? ask_for_obstacle(session, id, "pending") : "";
     if (is_stuck && obstacle.empty()) obstacle = ask_for_obstacle(session, id, "running");
+    if (is_stuck && set.submitted == set.completed + set.failed + set.cancelled) {
+      obstacle = std::to_string(set.tasks - set.submitted) + " tasks have not been submitted yet";
+    }
     std::string state = state_of_set(set, done, progress.visible());
     if (obstacle.empty()) {
       progress.show(set.status, done, state);

@@ -13,6 +13,7 @@
 #include "sets/creation.hpp"
 #include "sweep_checks.hpp"
 #include "sweep_files.hpp"
+#include "tasks/run_ids.hpp"
 #include "tasks/task_files.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -67,6 +68,7 @@ class SweepSubmitter {
         count_(count),
         pattern_(arguments.pattern),
         inputs_(session),
+        runs_(session),
         files_(session, paths, arguments.packages) {}
 
   /// Checks that every task can be built, before any is submitted.
@@ -136,6 +138,7 @@ class SweepSubmitter {
   Result<std::string> body_at(const std::string& set, std::uint32_t index) {
     VCP_TRY_ASSIGN(auto task, task_at(index));
     task.set_id = set;
+    VCP_TRY(runs_.resolve(task));
     VCP_TRY_ASSIGN(const auto input, inputs_.read(task.input));
     VCP_TRY_ASSIGN(const auto files, files_.send(task));
     return submission_body(task, module_id_, input, files.sent);
@@ -156,6 +159,7 @@ class SweepSubmitter {
   const std::uint32_t count_;
   Submission pattern_;  ///< without the files that all tasks share
   InputCache inputs_;
+  RunResolver runs_;
   SweepFiles files_;
   std::set<std::string> sources_;
   bool has_twins_ = false;

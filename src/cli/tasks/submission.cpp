@@ -79,36 +79,12 @@ void add_call(Json::object_t& body, const Submission& submission, const Input& i
   add_if_set(body, "env", to_object(submission.env));
 }
 
-/// Files that another task writes.
-struct FilesFrom {
-  std::string path;  ///< where the program finds them
-  std::string from;
-  std::string from_path;  ///< the path of one file, or empty for all files
-};
-
 /// Returns whether the text, up to its first slash, is an id or the start of one.
 bool begins_with_id(std::string_view text) {
   constexpr std::size_t kShortestId = 8;
   const std::string_view id = text.substr(0, text.find('/'));
   return id.size() >= kShortestId &&
          id.find_first_not_of("0123456789abcdefABCDEF-") == std::string_view::npos;
-}
-
-/// Splits `[NAME=]ID/PATH` or `NAME=ID`.
-std::optional<FilesFrom> split_files_from(const std::string& text) {
-  // After a whole id, an equals sign is part of the path.
-  const std::size_t equals = text.find('=');
-  const bool is_named = equals != std::string::npos &&
-                        !TaskId::parse(text.substr(0, text.find('/'))) &&
-                        begins_with_id(text.substr(equals + 1));
-  const std::string source = is_named ? text.substr(equals + 1) : text;
-  const std::size_t slash = std::min(source.find('/'), source.size());
-  if (!begins_with_id(source) || slash + 1 == source.size()) return std::nullopt;
-  FilesFrom files{.path = {},
-                  .from = source.substr(0, slash),
-                  .from_path = source.substr(std::min(slash + 1, source.size()))};
-  files.path = is_named ? text.substr(0, equals) : files.from_path;
-  return files.path.empty() ? std::nullopt : std::optional(std::move(files));
 }
 
 Json::array_t files_of(std::span<const SentFile> files,
@@ -335,6 +311,22 @@ Result<> check_length(const Submission& submission, std::string_view option) {
     return fail(Code::invalid, "a gas limit above 1e15 needs " + std::string(option));
   }
   return {};
+}
+
+std::optional<FilesFrom> split_files_from(const std::string& text) {
+  // After a whole id, an equals sign is part of the path.
+  const std::size_t equals = text.find('=');
+  const bool is_named = equals != std::string::npos &&
+                        !TaskId::parse(text.substr(0, text.find('/'))) &&
+                        begins_with_id(text.substr(equals + 1));
+  const std::string source = is_named ? text.substr(equals + 1) : text;
+  const std::size_t slash = std::min(source.find('/'), source.size());
+  if (!begins_with_id(source) || slash + 1 == source.size()) return std::nullopt;
+  FilesFrom files{.path = {},
+                  .from = source.substr(0, slash),
+                  .from_path = source.substr(std::min(slash + 1, source.size()))};
+  files.path = is_named ? text.substr(0, equals) : files.from_path;
+  return files.path.empty() ? std::nullopt : std::optional(std::move(files));
 }
 
 std::string submission_body(const Submission& submission, const std::string& module_id,

@@ -113,6 +113,16 @@ struct SentFile {
   std::string blob_id = {};  ///< replaces `bytes` unless it is empty
 };
 
+/// Files that another task writes.
+struct FilesFrom {
+  std::string path;  ///< where the program finds them
+  std::string from;
+  std::string from_path;  ///< the path of one file, or empty for all files
+};
+
+/// Splits `[NAME=]ID/PATH` or `NAME=ID`.
+[[nodiscard]] std::optional<FilesFrom> split_files_from(const std::string& text);
+
 /// Returns the body for POST /tasks. `submission` must have passed check(). `module_id` is empty
 /// for a circuit.
 [[nodiscard]] std::string submission_body(const Submission& submission,

@@ -44,7 +44,7 @@ KeptLog kept_log_of(const TaskInfo& task) {
 
 bool is_log_truncated(const TaskInfo& task) { return task.result && task.result->log_truncated; }
 
-/// Older nodes keep only the start of a log. A gang has no log of its own, but is marked as
+/// Older nodes keep only the start of a log. Older coordinators give a gang no log, but mark it as
 /// truncated if one of its parts is.
 bool lacks_end(const KeptLog& log, bool truncated) {
   return truncated && log.omitted == 0 && !log.text.empty();

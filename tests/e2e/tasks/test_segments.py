@@ -124,6 +124,51 @@ def test_a_cancelled_run_does_not_go_on(client, node):
     assert node.lease(wait=0) == []
 
 
+def test_a_run_ends_when_its_segment_is_cancelled_and_a_retry_continues_it(client, node):
+    first, _ = begin(node, client)
+    run = f"sets/{first['set_id']}"
+    ok(client.post(f"tasks/{first['task_id']}/cancel"))
+    assert ok(client.get(run))["status"] == "cancelled"
+    ok(client.post(f"{run}/retry"))
+    ok(end(node, node.lease_one(), {}))
+    assert "never_submitted" not in ok(client.post(f"{run}/cancel"))
+    ok(client.post(f"{run}/retry"))
+    ok(end(node, node.lease_one(), {}, goes_on=False))
+    assert ok(client.get(run))["status"] == "completed"
+
+
+def test_vcp_cancels_and_awaits_a_run_by_its_first_segment(server, node, vcp, wat, tmp_path):
+    first, lease = begin(node, server.admin)
+    ok(end(node, lease, {}))
+    program, sweep = wat(modules.echo()), tmp_path / "sweep.toml"
+    sweep.write_text(f'program = "{program}"\n')
+    after = ["--after", first["task_id"], "--no-wait"]
+    task = vcp("submit", program, *after).stdout.decode().strip()
+    of = vcp("sets", "submit", sweep, *after).stdout.decode().strip()
+    assert b"the run has no result" in vcp("tasks", "files", first["task_id"]).stderr
+    cancelled = json.loads(vcp("tasks", "cancel", first["task_id"], "--json").stdout)
+    assert (cancelled["status"], cancelled["set_index"]) == ("cancelled", 1)
+    for path in (f"sets/{first['set_id']}", f"tasks/{task}", f"sets/{of}"):
+        assert ok(server.admin.get(f"{path}?wait=30"))["status"] == "cancelled"
+
+
+def test_vcp_takes_the_files_of_a_run_by_its_first_segment(server, node, vcp, wat, tmp_path):
+    first, lease = begin(node, server.admin)
+    task = first["task_id"]
+    vcp("submit", wat(modules.echo()), "--no-wait",
+        "--file-from", f"all={task}", "--file-from", f"{task}/7/last")
+    ok(end(node, lease, {"early": b"1"}))
+    ok(end(node, node.lease_one(), {"7/last": b"2"}, goes_on=False))
+    reader = node.lease_one()
+    ok(node.result(reader))
+    assert [file["path"] for file in reader["files"]] == ["7/last", "all/7/last"]
+    assert vcp("tasks", "files", task, "--out", tmp_path / "files").returncode == 0
+    assert (tmp_path / "files/7/last").read_bytes() == b"2"
+    for name in (task, first["set_id"]):
+        assert vcp("sets", "output", name, "--out", tmp_path / name).returncode == 0
+        assert (tmp_path / name / "1/7/last").read_bytes() == b"2"
+
+
 @pytest.mark.parametrize("changes, pointer", [
     ({"segments": 0}, "/segments"),
     ({"segments": 100_000, "requirements": tasks.requirements(max_execution_time_sec=3600)},
