@@ -271,6 +271,11 @@ void describe(Visitor& visit, const TaskResponse& r) {
          .help = "The tasks and sets that must end before this task runs.",
          .empty = Empty::left_out});
   visit(after ? &after->on_failure : nullptr, {.name = "after_failure", .empty = Empty::left_out});
+  visit(task.checks.has_skipped_draw(),
+        {.name = "quorum_not_drawn",
+         .help = "Present if a replica went to a node that was ready instead of a drawn one, as in "
+                 "a small mesh. Colluding nodes can then fill the quorum more often.",
+         .empty = Empty::left_out});
   visit(r.is_suspect ? &r.is_suspect : nullptr,
         {.name = "suspect",
          .help = "True if the result rests on the word of a node that was caught later; otherwise "
