@@ -68,6 +68,20 @@ Result<std::optional<TaskId>> find_zone_end(const store::Backend& backend, const
   return end;
 }
 
+/// Returns the ids of up to `count` members of a set, starting at `first`.
+Result<std::vector<TaskId>> read_member_ids(const store::Backend& backend,
+                                            const model::SetPosition& first, std::size_t count) {
+  std::vector<TaskId> ids;
+  const auto take = [&ids, count](std::string_view, std::string_view id) {
+    std::ranges::copy(id, ids.emplace_back().bytes.begin());
+    return ids.size() < count;
+  };
+  VCP_TRY(backend.scan(store::Table::set_tasks, place_key(first),
+                       place_key({first.set, model::SetPosition::kNext}), store::Order::ascending,
+                       take));
+  return ids;
+}
+
 }  // namespace
 
 Result<TaskPtr> TaskStore::find(const TaskId& id) const {
@@ -133,25 +147,23 @@ Result<TaskPage> TaskStore::list(const TaskFilter& filter, std::optional<TaskId>
 
 Result<SetPage> TaskStore::list_set(const model::SetId& set, std::uint32_t first,
                                     std::optional<TaskStatuses> status, std::size_t limit) const {
-  std::vector<TaskId> ids;
-  const auto take = [&ids](std::string_view, std::string_view id) {
-    std::ranges::copy(id, ids.emplace_back().bytes.begin());
-    return ids.size() < kMaxScanned;
-  };
-  VCP_TRY(backend_.scan(store::Table::set_tasks, place_key({set, first}),
-                        place_key({set, model::SetPosition::kNext}), store::Order::ascending,
-                        take));
-  SetPage page;
-  std::uint32_t index = first;
+  SetPage page{.tasks = {}, .next = first};
   std::size_t read = 0;
-  for (const TaskId& id : ids) {
-    if (page.tasks.size() == limit || read > kMaxRead) break;
-    VCP_TRY_ASSIGN(const TaskPtr task, find_member(id));
-    if (task) read += record_bytes(*task);
-    if (task && (!status || status->contains(task->status))) page.tasks.push_back(task);
-    ++index;
+  // Most pages fill with the first ids, and one more id tells whether another page follows.
+  for (const std::size_t count : {std::min(limit, kMaxScanned) + 1, kMaxScanned}) {
+    VCP_TRY_ASSIGN(const auto ids, read_member_ids(backend_, {set, *page.next}, count));
+    for (const TaskId& id : ids) {
+      if (page.tasks.size() == limit || read > kMaxRead || *page.next - first == kMaxScanned) {
+        return page;
+      }
+      VCP_TRY_ASSIGN(const TaskPtr task, find_member(id));
+      if (task) read += record_bytes(*task);
+      if (task && (!status || status->contains(task->status))) page.tasks.push_back(task);
+      ++*page.next;
+    }
+    if (ids.size() < count) break;
   }
-  if (index < first + ids.size() || ids.size() == kMaxScanned) page.next = index;
+  page.next.reset();
   return page;
 }
 
