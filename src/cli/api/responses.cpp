@@ -2,75 +2,97 @@
 #include "responses.hpp"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "base/json/text.hpp"
+#include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 
 namespace vcp::cli {
 
 namespace {
 
-/// Returns a member, or nullptr if it is absent or null.
-const Json* find_member(const Json& object, std::string_view name) {
-  const auto member = object.find(std::string(name));
-  return member == object.end() || member->is_null() ? nullptr : &*member;
-}
-
-template <class T>
-void read_value(const Json& value, T& out) {
-  value.get_to(out);
-}
-
-template <class T>
-void read_value(const Json& value, std::optional<T>& out) {
-  out = value.get<T>();
-}
-
-void read_value(const Json& /*value*/, std::optional<std::monostate>& out) { out.emplace(); }
-
-template <class T>
-void read_value(const Json& object, Members<T>& out) {
-  for (const auto& [name, value] : object.get_ref<const Json::object_t&>()) {
-    if (!value.is_null()) out.emplace_back(name, value.template get<T>());
+/// Copies JSON into the types of responses. A sweep reads a response for each of its tasks, so this
+/// builds no tree of values. Each `read` returns false if the value has the wrong type.
+class ResponseReader {
+ public:
+  /// Reads a type that lists its members with a function `describe`.
+  template <class Response>
+  bool read(json::Value object, Response& out) {
+    for (const json::Item& member : object) {
+      if (member.value.is(json::Kind::null)) continue;
+      out.describe([this, &member](auto&... known) { this->read_if_known(member, known...); });
+    }
+    return wrong_member_.empty();
   }
-}
 
-template <class T>
-void read_value(const Json& object, Members<std::optional<T>>& out) {
-  for (const auto& [name, value] : object.get_ref<const Json::object_t&>()) {
-    out.emplace_back(name, std::nullopt);
-    if (!value.is_null()) read_value(value, out.back().second);
+  [[nodiscard]] std::string_view wrong_member() const { return wrong_member_; }
+
+ private:
+  /// Looks for a member among pairs of a name and a variable.
+  template <class T, class... Rest>
+  [[gnu::always_inline]] void read_if_known(const json::Item& member, std::string_view name, T& out,
+                                            Rest&... rest) {
+    if (member.name == name) {
+      if (!read(member.value, out) && wrong_member_.empty()) wrong_member_ = name;
+    } else if constexpr (sizeof...(rest) > 0) {
+      read_if_known(member, rest...);
+    }
   }
-}
 
-/// Reads members, given as pairs of a name and a variable. Throws if one has the wrong type.
-template <class T, class... Rest>
-void read_members(const Json& object, std::string_view name, T& out, Rest&... rest) {
-  if (const Json* const member = find_member(object, name)) read_value(*member, out);
-  if constexpr (sizeof...(rest) > 0) read_members(object, rest...);
-}
+  template <class T>
+  static bool take(std::optional<T> value, T& out) {
+    if (value) out = std::move(*value);
+    return value.has_value();
+  }
+
+  static bool read(json::Value value, bool& out) { return take(value.as_bool(), out); }
+  static bool read(json::Value value, std::int64_t& out) { return take(value.as_int64(), out); }
+  static bool read(json::Value value, std::uint64_t& out) { return take(value.as_uint64(), out); }
+  static bool read(json::Value value, double& out) { return take(value.as_double(), out); }
+  static bool read(json::Value value, std::string& out) { return take(value.as_string(), out); }
+  static bool read(json::Value /*value*/, std::monostate& /*out*/) { return true; }
+
+  template <class T>
+  bool read(json::Value value, std::optional<T>& out) {
+    return value.is(json::Kind::null) || read(value, out.emplace());
+  }
+
+  template <class T>
+  bool read(json::Value array, std::vector<T>& out) {
+    if (!array.is(json::Kind::array)) return false;
+    for (const json::Item& item : array) {
+      if (!read(item.value, out.emplace_back())) return false;
+    }
+    return true;
+  }
+
+  template <class T>
+  bool read(json::Value object, Members<T>& out) {
+    if (!object.is(json::Kind::object)) return false;
+    for (const json::Item& item : object) {
+      if (T value{}; read(item.value, value)) {
+        out.emplace_back(item.name, std::move(value));
+      } else if (!item.value.is(json::Kind::null)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  std::string_view wrong_member_;
+};
 
 }  // namespace
 
-/// A type that lists its members with a function `describe`.
-template <class T>
-concept DescribedResponse = requires(T response) { response.describe(nullptr); };
-
-// nlohmann/json finds this function by argument-dependent lookup.
-template <DescribedResponse Response>
-void from_json(const Json& object, Response& response) {
-  response.describe([&object](auto&... members) { read_members(object, members...); });
-}
-
 template <class Response>
-Result<Response> parse_response(std::string_view text) try {
-  VCP_TRY_ASSIGN(const Json object, parse_json(text));
-  return object.get<Response>();
-} catch (const Json::exception& error) {
-  const std::string_view reason = error.what();  // begins with an id in brackets
-  return fail(Code::malformed, "the server's response has an unexpected form:" +
-                                   std::string(reason.substr(reason.find(']') + 1)));
+Result<Response> parse_response(std::string_view text) {
+  json::Document document;
+  VCP_TRY_ASSIGN(const json::Value object, document.parse(text, kMaxJsonDepth));
+  Response response;
+  ResponseReader reader;
+  if (reader.read(object, response)) return response;
+  return fail(Code::malformed, "the server's response has an unexpected form: " +
+                                   json::quote(reader.wrong_member()) + " has the wrong type");
 }
 
 template Result<TaskInfo> parse_response(std::string_view);
@@ -92,9 +114,10 @@ template Result<DemandInfo> parse_response(std::string_view);
 
 Result<std::string> string_member(const Result<std::string>& response, std::string_view name) {
   VCP_TRY(response);
-  VCP_TRY_ASSIGN(const Json object, parse_json(*response));
-  const Json* const member = find_member(object, name);
-  return member != nullptr && member->is_string() ? member->get<std::string>() : std::string();
+  json::Document document;
+  VCP_TRY_ASSIGN(const json::Value object, document.parse(*response, kMaxJsonDepth));
+  const std::optional<json::Value> member = object.find(name);
+  return member ? member->as_string().value_or("") : "";
 }
 
 std::string outcome_of(const TaskInfo& task) {

@@ -30,7 +30,7 @@ Result<> SweepFiles::take_shared(Submission& pattern, const Parameters& paramete
   shared_ = std::move(files);
   if (!pattern.argv.empty()) {
     const std::string first = pattern.argv.front();
-    script_varies_ = varies(first);
+    script_varies_ = varies(first) && is_module_name(pattern.module);
     const auto is_named_so = [&first](const std::string& file) {
       return file.starts_with(first + "=");
     };

@@ -126,12 +126,14 @@ bool names_folder(const std::string& argument, const std::string& folder) {
          (named.path == folder && fs::is_directory(named.source, ignored));
 }
 
-Result<> add_script(Submission& submission, std::vector<LocalFile>& files, const FindPath& find) {
-  const std::string& module = submission.module;
+bool is_module_name(const std::string& module) {
   std::error_code ignored;
-  const bool is_named =
-      !module.empty() && !Digest::parse(module) && !fs::is_regular_file(module, ignored);
-  if (!is_named || submission.argv.empty() ||
+  return !module.empty() && !Digest::parse(module) && !fs::is_regular_file(module, ignored);
+}
+
+Result<> add_script(Submission& submission, std::vector<LocalFile>& files, const FindPath& find) {
+  std::error_code ignored;
+  if (!is_module_name(submission.module) || submission.argv.empty() ||
       !fs::is_regular_file(find(submission.argv.front()), ignored)) {
     return {};
   }

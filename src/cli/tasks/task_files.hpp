@@ -38,6 +38,9 @@ using FindPath = std::function<std::string(const std::string&)>;
 [[nodiscard]] Result<std::vector<LocalFile>> map_files(const std::vector<std::string>& arguments,
                                                        const FindPath& find = std::identity());
 
+/// Returns whether a module is given by its name, and not as a file or an id.
+[[nodiscard]] bool is_module_name(const std::string& module);
+
 /// Adds the first argument to `files` if it is a local file and the module was given by name. A
 /// named module is usually an interpreter, and that file is its script.
 [[nodiscard]] Result<> add_script(Submission& submission, std::vector<LocalFile>& files,
