@@ -4,6 +4,8 @@
 import hashlib
 import json
 import os
+import re
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -13,6 +15,7 @@ import pytest
 
 from harness import modules, tasks
 from harness.expect import ok
+from harness.programs import Daemon
 
 Vcp = Callable[..., CompletedProcess[bytes]]
 Write = Callable[..., str]
@@ -182,3 +185,32 @@ def test_downloads_add_up_and_waiting_replaces(
     assert names(out) == {"x", "y"}
     here("tasks", "wait", task["task_id"], "--out", "out")
     assert names(out) == {"y"}
+
+
+@pytest.mark.parametrize("descriptors", [64, 256])
+def test_files_get_their_names_only_once_they_are_on_disk(
+    server: Daemon, tmp_path: Path, out: Path, descriptors: int
+) -> None:
+    (tmp_path / "p.wat").write_text(modules.echo())
+    sweep = ["p.wat", "--inputs", "{index}", "--count", "100", "--out", out]
+    subprocess.run(
+        ["prlimit", f"--nofile={descriptors}", "strace", "-y", "-o", "calls",
+         server.programs.path("vcp"), "--server", server.url, "--token-file", server.token_file(),
+         "sets", "submit", *sweep],
+        cwd=tmp_path, check=True, timeout=120,
+        env=server.programs.environment({"ASAN_OPTIONS": "detect_leaks=0"}),
+    )  # fmt: skip
+    unsynced, renamed = set(), 0
+    calls = (tmp_path / "calls").read_text()
+    for call, file in re.findall(r"^(\w+)\(.*?(\.vcp-part-\d+)", calls, re.MULTILINE):
+        if call == "write":
+            unsynced.add(file)
+        elif call == "fsync":
+            unsynced.discard(file)
+        elif call == "syncfs":
+            unsynced.clear()
+        elif call.startswith("rename"):
+            assert file not in unsynced
+            renamed += 1
+    assert renamed > 100
+    assert [int((out / f"{index:02}").read_text()) for index in range(100)] == list(range(100))

@@ -2,8 +2,12 @@
 #include "folder_entry.hpp"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/vfs.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <cstdio>
@@ -20,6 +24,20 @@ OwnedDescriptor open_entry(const OwnedDescriptor& folder, const std::string& nam
   constexpr mode_t kNewFileMode = 0666;
   return OwnedDescriptor(
       ::openat(folder.get(), name.c_str(), flags | O_NOFOLLOW | O_CLOEXEC, kNewFileMode));
+}
+
+std::optional<dev_t> device_of(const OwnedDescriptor& file) {
+  struct stat status{};
+  return ::fstat(file.get(), &status) == 0 ? std::optional(status.st_dev) : std::nullopt;
+}
+
+/// Returns whether syncfs makes files durable here. With FUSE or SMB, it does not reach the server.
+bool can_sync_whole(const OwnedDescriptor& file) {
+  constexpr std::array<unsigned, 5> kTypes{EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC,
+                                           F2FS_SUPER_MAGIC, OVERLAYFS_SUPER_MAGIC};
+  struct statfs status{};
+  return ::fstatfs(file.get(), &status) == 0 &&
+         std::ranges::count(kTypes, static_cast<unsigned>(status.f_type)) > 0;
 }
 
 }  // namespace
@@ -129,12 +147,30 @@ bool ReplacingFile::create() {
   return true;
 }
 
-bool ReplacingFile::write(std::string_view bytes) { return write_fully(file_.get(), bytes); }
+bool ReplacingFile::write(std::string_view bytes) {
+  is_synced_ = false;
+  return write_fully(file_.get(), bytes);
+}
+
+void ReplacingFile::sync_together(std::span<ReplacingFile* const> files) {
+  // syncfs also waits for what other programs have written, so it pays only for many files.
+  constexpr std::size_t kFewestFiles = 16;
+  if (files.size() < kFewestFiles) return;
+  const OwnedDescriptor& first = files.front()->file_;
+  const std::optional<dev_t> device = device_of(first);
+  if (!device || !can_sync_whole(first) || ::syncfs(first.get()) != 0) return;
+  for (ReplacingFile* const each : files) {
+    each->is_synced_ = device_of(each->file_) == device;
+  }
+}
 
 bool ReplacingFile::replace() {
   const int folder = entry_.folder.get();
   // Without the sync, a power cut could leave an empty file under the new name.
-  if (::fsync(file_.get()) != 0) return false;
+  // Before Linux 5.8, syncfs hides write errors, so even a synced file is asked for them.
+  const int synced = is_synced_ ? ::sync_file_range(file_.get(), 0, 0, SYNC_FILE_RANGE_WAIT_AFTER)
+                                : ::fsync(file_.get());
+  if (synced != 0) return false;
   if (::renameat(folder, temporary_.c_str(), folder, entry_.name.c_str()) != 0) return false;
   cleanup_.reset();
   return true;

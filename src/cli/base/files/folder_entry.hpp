@@ -7,6 +7,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -94,6 +95,9 @@ class ReplacingFile {
   /// Appends to the file. May also be called after replace().
   [[nodiscard]] bool write(std::string_view bytes);
 
+  /// Syncs many files at once if their file system can, so that replace() need not sync each.
+  static void sync_together(std::span<ReplacingFile* const> files);
+
   /// Syncs the file and renames it to the entry's name.
   [[nodiscard]] bool replace();
 
@@ -101,6 +105,7 @@ class ReplacingFile {
   FolderEntry entry_;
   OwnedDescriptor file_;
   std::string temporary_;
+  bool is_synced_ = false;
   std::optional<SignalCallback> cleanup_;
 };
 

@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <filesystem>
@@ -20,6 +21,15 @@ namespace vcp::cli {
 namespace fs = std::filesystem;
 
 namespace {
+
+/// Writing this much takes longer than a sync, so a larger group would gain nothing.
+constexpr std::size_t kMaxWaitingBytes = std::size_t{8} << 20;
+
+/// A waiting file holds two descriptors. Together they take at most half of the process's limit,
+/// after a reserve for connections.
+std::size_t max_waiting_files() {
+  return static_cast<std::size_t>(std::clamp((::sysconf(_SC_OPEN_MAX) - 64) / 4, 1L, 256L));
+}
 
 /// Renames any path component that has the record's name, so that a program cannot forge a record
 /// and get files removed.
@@ -58,26 +68,33 @@ ResultFolder::ResultFolder(std::string path, const std::set<std::string>& inputs
   }
 }
 
+ResultFolder::~ResultFolder() {
+  // The files that were complete before a download failed are kept.
+  if (const Result<> placed = place_waiting_files(); !placed) print_warning(placed.error().message);
+}
+
 Result<> ResultFolder::begin_file(const std::string& path) {
   if (const std::string_view flaw = result_path_flaw(path); !flaw.empty()) {
     return fail(Code::invalid,
                 "skipping a file that the program wrote: its path " + std::string(flaw));
   }
   VCP_TRY(open());
-  if (written_.empty()) save_record();
+  if (written_.empty() && waiting_.empty()) save_record();
   file_path_ = avoid_record_name(path);
   file_hash_ = Sha256();
   auto entry = FolderEntry::find(root_, file_path_,
                                  [this](const FolderEntry& parent, const std::string& below) {
                                    return make_subfolder(parent, below);
                                  });
-  if (!entry || !file_.emplace(std::move(*entry)).create()) return failed();
-  return {};
+  if (!entry) return failed(file_path_);
+  file_ = std::make_unique<ReplacingFile>(std::move(*entry));
+  return file_->create() ? Result<>() : failed(file_path_);
 }
 
 Result<> ResultFolder::write(std::string_view bytes) {
   file_hash_.update(bytes);
-  return file_->write(bytes) ? Result<>() : failed();
+  waiting_bytes_ += bytes.size();
+  return file_->write(bytes) ? Result<>() : failed(file_path_);
 }
 
 Result<> ResultFolder::end_file(const std::optional<Digest>& expected) {
@@ -86,14 +103,31 @@ Result<> ResultFolder::end_file(const std::optional<Digest>& expected) {
     return fail(Code::corrupt,
                 plain_text(file_path_) + " does not match the file that the task wrote");
   }
-  // Record the file first, so that an interrupted run never leaves an unrecorded result.
-  if (record_ && !record_->write(result_record_line(file_path_, content))) return failed();
-  if (!make_room(file_->entry(), content) || !file_->replace()) return failed();
-  // On a case-insensitive file system, the record may list this file under another name.
-  if (const auto status = file_->entry().status()) spared_.emplace(status->st_dev, status->st_ino);
-  earlier_.files.erase(file_path_);
-  written_[file_path_] = content;
-  file_.reset();
+  waiting_.push_back({.path = file_path_, .content = content, .file = std::move(file_)});
+  static const std::size_t kMaxWaitingFiles = max_waiting_files();
+  const bool is_full = waiting_.size() >= kMaxWaitingFiles || waiting_bytes_ >= kMaxWaitingBytes;
+  return is_full ? place_waiting_files() : Result<>();
+}
+
+Result<> ResultFolder::place_waiting_files() {
+  const std::vector<WaitingFile> group = std::exchange(waiting_, {});
+  waiting_bytes_ = 0;
+  std::string lines;
+  std::vector<ReplacingFile*> files;
+  for (const auto& [path, content, file] : group) {
+    lines += result_record_line(path, content);
+    files.push_back(file.get());
+  }
+  // Record the files first, so that an interrupted run never leaves an unrecorded result.
+  if (record_ && !record_->write(lines)) return failed(std::string(kResultRecordName));
+  ReplacingFile::sync_together(files);
+  for (const auto& [path, content, file] : group) {
+    if (!make_room(file->entry(), path, content) || !file->replace()) return failed(path);
+    // On a case-insensitive file system, the record may list this file under another name.
+    if (const auto status = file->entry().status()) spared_.emplace(status->st_dev, status->st_ino);
+    earlier_.files.erase(path);
+    written_[path] = content;
+  }
   return {};
 }
 
@@ -105,6 +139,7 @@ Result<> ResultFolder::write_file(const std::string& path, std::string_view byte
 
 Result<> ResultFolder::finish(EarlierResults earlier) {
   VCP_TRY(open());
+  VCP_TRY(place_waiting_files());
   const bool had_results = !earlier_.files.empty();
   if (earlier == EarlierResults::remove) remove_earlier("");
   if (had_results || !written_.empty()) save_record();
@@ -127,7 +162,7 @@ Result<> ResultFolder::open() {
   if (root_) return {};
   VCP_TRY(make_folder(path_));
   root_ = open_named_folder(path_);
-  if (!root_) return failed();
+  if (!root_) return failed(file_path_);
   // On a file system without locks, concurrent runs may leave each other's files unrecorded.
   if (!lock_folder(root_, std::chrono::seconds(0))) {
     std::cerr << "vcp: waiting for another run that is writing into " << plain_text(path_) << '\n';
@@ -179,30 +214,31 @@ bool ResultFolder::make_subfolder(const FolderEntry& entry, const std::string& p
   return ::mkdirat(entry.folder.get(), entry.name.c_str(), kFolderMode) == 0;
 }
 
-/// Prepares the entry to be replaced by the current file, whose hash is `content`.
-bool ResultFolder::make_room(const FolderEntry& entry, const Digest& content) {
+/// Prepares the entry to be replaced by a file whose hash is `content`.
+bool ResultFolder::make_room(const FolderEntry& entry, const std::string& path,
+                             const Digest& content) {
   const auto old = entry.status();
   if (!old) return true;
   if (S_ISDIR(old->st_mode)) {
-    const bool held_results = has_path_below(earlier_.files, file_path_);
-    remove_earlier(file_path_ + "/");
+    const bool held_results = has_path_below(earlier_.files, path);
+    remove_earlier(path + "/");
     if (!entry.status() || entry.remove_empty_folder()) return true;
     // A program must not be able to move the user's own folders, as it could with `--out .`.
     errno = EISDIR;
-    return held_results && set_aside(entry, file_path_, "is a folder with other files");
+    return held_results && set_aside(entry, path, "is a folder with other files");
   }
   if (!S_ISREG(old->st_mode)) {
-    return set_aside(entry, file_path_, S_ISLNK(old->st_mode) ? "is a link" : "is not a file");
+    return set_aside(entry, path, S_ISLNK(old->st_mode) ? "is a link" : "is not a file");
   }
   const auto found = entry.content();
   if (found == content) return true;
-  const auto recorded = earlier_.files.find(file_path_);
+  const auto recorded = earlier_.files.find(path);
   if (recorded == earlier_.files.end()) {
-    overwritten_.push_back(file_path_);
+    overwritten_.push_back(path);
     return true;
   }
   return (found && recorded->second.contains(*found)) ||
-         set_aside(entry, file_path_, "was changed after an earlier run wrote it");
+         set_aside(entry, path, "was changed after an earlier run wrote it");
 }
 
 bool ResultFolder::set_aside(const FolderEntry& entry, const std::string& path,
@@ -261,10 +297,10 @@ std::vector<std::string> ResultFolder::leftovers() const {
   return others;
 }
 
-std::unexpected<Error> ResultFolder::failed() const {
+std::unexpected<Error> ResultFolder::failed(const std::string& path) const {
   const std::string reason = std::generic_category().message(errno);
-  return fail(Code::io, plain_text((fs::path(path_) / file_path_).string()) +
-                            " cannot be written: " + reason);
+  return fail(Code::io,
+              plain_text((fs::path(path_) / path).string()) + " cannot be written: " + reason);
 }
 
 }  // namespace vcp::cli

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -30,18 +31,22 @@ enum class EarlierResults : std::uint8_t { keep, remove };
 ///
 /// A record in the folder distinguishes earlier results from the user's files. A file is removed
 /// only if it still has the recorded content. Links inside the folder are never followed; like
-/// modified results, they are renamed if a new result needs their path. Files appear atomically.
+/// modified results, they are renamed if a new result needs their path. Files appear atomically
+/// and only once they are on disk. Small ones wait for each other, so that one sync serves many.
 class ResultFolder {
  public:
   /// The folder is opened on first use. `inputs` are files that the run read; they are not removed.
   explicit ResultFolder(std::string path, const std::set<std::string>& inputs = {});
+  ~ResultFolder();
+  ResultFolder(const ResultFolder&) = delete;
+  ResultFolder& operator=(const ResultFolder&) = delete;
 
   /// Starts a file. Only one may be open at a time. Fails with `invalid` if the path leads outside
   /// the folder.
   [[nodiscard]] Result<> begin_file(const std::string& path);
   [[nodiscard]] Result<> write(std::string_view bytes);
 
-  /// Moves the file into place. Fails with `corrupt` if its hash differs from `expected`.
+  /// Completes the file. Fails with `corrupt` if its hash differs from `expected`.
   [[nodiscard]] Result<> end_file(const std::optional<Digest>& expected = {});
 
   /// Writes a whole file by calling begin_file(), write() and end_file().
@@ -51,17 +56,26 @@ class ResultFolder {
   [[nodiscard]] Result<> finish(EarlierResults earlier);
 
  private:
+  /// A complete file that still has its temporary name.
+  struct WaitingFile {
+    std::string path;
+    Digest content;
+    std::unique_ptr<ReplacingFile> file;
+  };
+
   [[nodiscard]] Result<> open();
   void read_record();
   void save_record();
   [[nodiscard]] bool make_subfolder(const FolderEntry& entry, const std::string& path);
-  [[nodiscard]] bool make_room(const FolderEntry& entry, const Digest& content);
+  [[nodiscard]] bool make_room(const FolderEntry& entry, const std::string& path,
+                               const Digest& content);
+  [[nodiscard]] Result<> place_waiting_files();
   [[nodiscard]] bool set_aside(const FolderEntry& entry, const std::string& path,
                                std::string_view why) const;
   void remove_earlier(const std::string& prefix);
   [[nodiscard]] bool remove_if_unchanged(const FolderEntry& entry, const std::string& path);
   [[nodiscard]] std::vector<std::string> leftovers() const;
-  [[nodiscard]] std::unexpected<Error> failed() const;
+  [[nodiscard]] std::unexpected<Error> failed(const std::string& path) const;
 
   std::string path_;
   OwnedDescriptor root_;
@@ -72,8 +86,11 @@ class ResultFolder {
   std::vector<std::string> overwritten_;  ///< replaced files that were not in the record
   std::optional<ReplacingFile> record_;   ///< open for appending, if it could be written
 
+  std::vector<WaitingFile> waiting_;
+  std::size_t waiting_bytes_ = 0;
+
   std::string file_path_;
-  std::optional<ReplacingFile> file_;
+  std::unique_ptr<ReplacingFile> file_;
   Sha256 file_hash_;
 };
 

@@ -2,9 +2,7 @@
 #include "result_record.hpp"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
-#include "base/json/text.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 
@@ -34,7 +32,13 @@ ResultRecord parse_result_record(std::string_view text) {
 }
 
 std::string result_record_line(const std::string& path, const Digest& content) {
-  return to_text({{"path", path}, {"sha256", content.to_string()}}) + '\n';
+  std::string line;
+  json::Writer(line)
+      .begin_object()
+      .member("path", path)
+      .member("sha256", content.text())
+      .end_object();
+  return line + '\n';
 }
 
 std::string_view result_path_flaw(std::string_view path) {
