@@ -9,7 +9,7 @@ declare -A triplets=([amd64]=x86_64-linux-gnu [arm64]=aarch64-linux-gnu)
 # vcp and vcp-node need only the first of each pair of lists.
 packaged=(libc6-dev libcurl4-openssl-dev libsodium-dev libssl-dev zlib1g-dev)
 packaged_for_vcpd=(libbz2-dev libgflags-dev libgoogle-perftools-dev liblz4-dev librocksdb-dev
-  libsnappy-dev libutf8proc-dev libzstd-dev)
+  libsnappy-dev libutf8proc-dev libxxhash-dev libzstd-dev)
 from_source=(curl fmtlib spdlog)
 from_source_for_vcpd=(postgresql-15 prometheus-cpp)
 

@@ -8,7 +8,7 @@ vcp_module(
   store
   EXCLUDES "${left_out}"
   LINKS base
-  PRIVATE PkgConfig::ROCKSDB PkgConfig::SODIUM spdlog::spdlog Threads::Threads)
+  PRIVATE PkgConfig::ROCKSDB PkgConfig::SODIUM PkgConfig::XXHASH spdlog::spdlog Threads::Threads)
 if(VCP_WITH_POSTGRESQL)
   target_link_libraries(vcp_store PRIVATE PkgConfig::LIBPQ)
 endif()

@@ -3,9 +3,11 @@
 
 #include <fcntl.h>
 #include <sodium/crypto_shorthash.h>
+#include <xxhash.h>
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstdio>
 #include <system_error>
 #include <utility>
@@ -45,6 +47,18 @@ bool matches(const LogSecret& secret, std::string_view sum, std::string_view byt
   return std::ranges::equal(sum, checksum(secret, bytes));
 }
 
+/// The head's checksum covers this one, which therefore only has to detect damage. Its seed is
+/// unknown to users, whose bytes should not be able to hide a torn write.
+std::uint64_t contents_checksum(const LogSecret& secret, std::string_view contents) {
+  const auto seed = std::bit_cast<std::uint64_t>(checksum(secret, "seed"));
+  return XXH3_64bits_withSeed(contents.data(), contents.size(), seed);
+}
+
+bool is_intact(const LogSecret& secret, std::string_view sum, std::string_view contents) {
+  // Before store format 12, the contents had the same kind of checksum as the head.
+  return read_u64(sum) == contents_checksum(secret, contents) || matches(secret, sum, contents);
+}
+
 constexpr std::uint64_t whole_sectors(std::uint64_t bytes) {
   return (bytes + kSectorBytes - 1) / kSectorBytes * kSectorBytes;
 }
@@ -58,8 +72,7 @@ std::string encode_head(const LogSecret& secret, std::uint64_t number, std::stri
   std::string head;
   append_u64(head, number);
   append_u64(head, contents.size());
-  const auto contents_sum = checksum(secret, contents);
-  head.append(contents_sum.data(), contents_sum.size());
+  append_u64(head, contents_checksum(secret, contents));
   const auto head_sum = checksum(secret, head);
   return head.insert(0, head_sum.data(), head_sum.size());
 }
@@ -114,7 +127,7 @@ std::optional<LogReader::Record> LogReader::next() {
     const std::uint64_t size = read_u64(head.substr(8));
     if (size > at.size() - kHeadBytes) continue;
     const std::string_view contents = at.substr(kHeadBytes, size);
-    if (!matches(secret_, head.substr(16), contents)) continue;
+    if (!is_intact(secret_, head.substr(16), contents)) continue;
     rest_ = at.substr(std::min<std::uint64_t>(whole_sectors(kHeadBytes + size), at.size()));
     return Record{.number = read_u64(head), .contents = contents};
   }

@@ -14,6 +14,7 @@
 
 #include "lib/store/directory.hpp"
 #include "vcp/base/random.hpp"
+#include "vcp/base/text/encoding.hpp"
 
 namespace vcp::store {
 namespace {
@@ -40,6 +41,13 @@ TEST(LogReader, FindsRecordsAmongZerosAndTheirContents) {
   EXPECT_EQ(reader.next()->contents, large);
   EXPECT_EQ(reader.next()->contents, "end");
   EXPECT_FALSE(reader.next());
+}
+
+TEST(LogReader, ReadsARecordOfStoreFormat11) {
+  const std::string head =
+      from_hex("9d4a914749f51c1100000000000000070000000000000003c8d37ac4e487f0bf").value();
+  EXPECT_THAT(numbers_in(head + "old"), ElementsAre(7));
+  EXPECT_THAT(numbers_in(head + "odd"), ElementsAre());
 }
 
 TEST(LogReader, TakesNoRecordOfAnotherLog) {
