@@ -187,3 +187,12 @@ def test_a_state_may_be_among_the_results_but_not_the_inputs(saver: Saver) -> No
     (saver.folder / "ref2").mkdir()
     ran = saver.run("--file=ref", "--out=ref2", "--state=ref2/saved", "--checkpoint-gas=3e5")
     assert (ran.returncode, ran.stdout, ran.stderr) == (0, b"text", b"open")
+
+
+def test_more_memory_is_said_to_mean_starting_over(saver: Saver) -> None:
+    grow = "(call $proc_exit (i32.lt_s (memory.grow (i32.const 100)) (i32.const 0)))"
+    saver.module.write_text(modules.printing("open", 2, SPIN + grow))
+    failed = saver.run("--checkpoint-gas", "3e5", "--memory-mb", 1)
+    assert b"more memory must start over" in failed.stderr and not saver.kept()
+    assert b"saved" not in saver.run("--checkpoints", "--memory-mb", 1).stderr
+    assert saver.run("--checkpoint-gas", "3e5", "--memory-mb", 8).stderr == b"open"

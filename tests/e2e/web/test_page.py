@@ -333,6 +333,7 @@ def test_a_set_shows_how_far_it_is_and_what_failed(page, server, names):
     page.click("learning rates")
     page.sees("alpha=0.1")
     page.sees("alpha=0.2")
+    assert "Program" in page.text().partition("Last change")[0].split()
     page.open(f"sets/{of}?status=failed")
     page.sees("alpha=0.1")
     assert "alpha=0.2" not in page.text()
