@@ -192,7 +192,8 @@ def test_files_get_their_names_only_once_they_are_on_disk(
     server: Daemon, tmp_path: Path, out: Path, descriptors: int
 ) -> None:
     (tmp_path / "p.wat").write_text(modules.echo())
-    sweep = ["p.wat", "--inputs", "{index}", "--count", "100", "--out", out]
+    (tmp_path / "s.toml").write_text('program = "p.wat"')
+    sweep = ["s.toml", "--inputs", "{index}", "--count", "100", "--out", out]
     subprocess.run(
         ["prlimit", f"--nofile={descriptors}", "strace", "-y", "-o", "calls",
          server.programs.path("vcp"), "--server", server.url, "--token-file", server.token_file(),
