@@ -83,6 +83,11 @@ sanitized() {
     run_ctest "$@"
 }
 
+# run_pytest PYTHON ARGUMENT...: runs black-box tests that ctest does not know.
+run_pytest() {
+  "$1" -B -m pytest -q "${@:2}" --bin-dir "$root/build/release/bin"
+}
+
 step_sources() {
   "$root/scripts/check-sources"
   "$root/scripts/check-wasmtime"
@@ -213,20 +218,18 @@ step_suites() {
   export VCP_WASM_SUITE
   build release long_tests vcpd vcp vcp-node
   "$root/build/release/bin/test_wasi_suite" --gtest_brief=1
-  "$python" -B -m pytest -q "$root"/tests/e2e/cli/{wasi_suite,paused_runtimes}.py \
-    --bin-dir "$root/build/release/bin"
+  run_pytest "$python" "$root"/tests/e2e/cli/{wasi_suite,paused_runtimes}.py
   "$root/build/release/bin/test_wasm_suite" --gtest_brief=1
   compare_with_oracle
 }
 
 step_browsers() {
-  local tests=$root/tests/e2e/web programs=(--bin-dir "$root/build/release/bin")
+  local tests=$root/tests/e2e/web
   find_wasi_suite
   build release
   # The step `slow` runs test_tab*.py in Chromium.
-  "$python" -B -m pytest -q "$tests/tab_suite.py" "${programs[@]}"
-  VCP_TEST_BROWSER=firefox "$python" -B -m pytest -q \
-    "$tests"/{test_tab*,tab_suite}.py "${programs[@]}"
+  run_pytest "$python" "$tests/tab_suite.py"
+  VCP_TEST_BROWSER=firefox run_pytest "$python" "$tests"/{test_tab*,tab_suite}.py
 }
 
 step_peers() {
@@ -269,7 +272,7 @@ step_calls() {
 step_science() {
   local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin")
   build release vcpd vcp vcp-node
-  "$python" -B -m pytest -q "$tests"/test_{numpy,pandas}.py "${programs[@]}"
+  run_pytest "$python" "$tests"/test_{numpy,pandas}.py
   "$python" -B "$tests/package_suite.py" numpy "${programs[@]}"
   "$python" -B "$tests/package_suite.py" pandas "${programs[@]}"
   "$python" -B "$root/bench/peers/numpy_speed.py" "${programs[@]}"
@@ -278,10 +281,10 @@ step_science() {
 step_scipy() {
   local tests=$root/tests/e2e/interpreter programs=(--bin-dir "$root/build/release/bin") native
   build release vcpd vcp vcp-node
-  "$python" -B -m pytest -q "$tests"/test_{python313,scipy,sklearn}.py "${programs[@]}"
-  "$python" -B -m pytest -q "$root/tests/e2e/docs/scipy_guide_suite.py" "${programs[@]}"
+  run_pytest "$python" "$tests"/test_{python313,scipy,sklearn}.py
+  run_pytest "$python" "$root/tests/e2e/docs/scipy_guide_suite.py"
   native=$(from_interpreters native_science)
-  OMP_NUM_THREADS=1 "$native" -B -m pytest -q "$root"/tests/e2e/science/*_suite.py "${programs[@]}"
+  OMP_NUM_THREADS=1 run_pytest "$native" "$root"/tests/e2e/science/*_suite.py
   "$python" -B "$tests/package_suite.py" scipy "${programs[@]}"
   "$python" -B "$tests/package_suite.py" sklearn "${programs[@]}"
   "$python" -B "$root/bench/peers/scipy_speed.py" "${programs[@]}"
@@ -292,41 +295,35 @@ step_buckets() {
   build release
   # The step `slow` runs these with MinIO.
   for server in seaweedfs garage; do
-    "$python" -B -m pytest -q "$root/tests/e2e/buckets" --s3 "$server" \
-      --bin-dir "$root/build/release/bin"
+    run_pytest "$python" "$root/tests/e2e/buckets" --s3 "$server"
   done
 }
 
 step_surviving() {
   build release
-  "$python" -B -m pytest -q "$root/tests/e2e/checkpoints/test_surviving.py" \
-    --bin-dir "$root/build/release/bin"
+  run_pytest "$python" "$root/tests/e2e/checkpoints/test_surviving.py"
 }
 
 step_toolchain() {
   build release
-  "$python" -B -m pytest -q "$root/tests/e2e/toolchain/toolchain_suite.py" \
-    --bin-dir "$root/build/release/bin"
+  run_pytest "$python" "$root/tests/e2e/toolchain/toolchain_suite.py"
 }
 
 step_vcp-build() {
   build release vcpd vcp vcp-node
   "$root/clients/toolchain/libraries/build"
-  "$python" -B -m pytest -q "$root/tests/e2e/toolchain/build_suite.py" \
-    --bin-dir "$root/build/release/bin"
+  run_pytest "$python" "$root/tests/e2e/toolchain/build_suite.py"
 }
 
 step_programs() {
   build release
-  "$python" -B -m pytest -q "$root/tests/e2e/toolchain/real_suite.py" \
-    --bin-dir "$root/build/release/bin"
+  run_pytest "$python" "$root/tests/e2e/toolchain/real_suite.py"
 }
 
 step_release() {
   build release vcpd vcp vcp-node
   "$root/scripts/release"
-  "$python" -B -m pytest -q "$root/tests/e2e/install/release_suite.py" \
-    --bin-dir "$root/build/release/bin"
+  run_pytest "$python" "$root/tests/e2e/install/release_suite.py"
   run_model_suites "$root/tests/e2e/models/tiny/arm_suite.py"
 }
 
@@ -335,7 +332,7 @@ run_model_suites() {
   local tools
   tools=$(environment_with models "$root/tests/e2e/models/requirements.txt")
   build release
-  "$tools/bin/python" -B -m pytest -q "$@" --bin-dir "$root/build/release/bin"
+  run_pytest "$tools/bin/python" "$@"
 }
 
 step_inference() {
@@ -355,14 +352,12 @@ step_learning() {
   export VCP_FLOWER
   tools=$(environment_with learning "$tests/requirements.txt")
   build release vcpd
-  HF_HUB_OFFLINE=1 OMP_NUM_THREADS=1 "$tools/bin/python" -B -m pytest -q "$tests"/*_suite.py \
-    --bin-dir "$root/build/release/bin"
+  HF_HUB_OFFLINE=1 OMP_NUM_THREADS=1 run_pytest "$tools/bin/python" "$tests"/*_suite.py
 }
 
 step_wheels() {
   build release
-  "$python" -B -m pytest -q "$root"/tests/e2e/python/test_{real_packages,function_data,function_files,joblib}.py \
-    --bin-dir "$root/build/release/bin"
+  run_pytest "$python" "$root"/tests/e2e/python/test_{real_packages,function_data,function_files,joblib}.py
 }
 
 step_clusters() {
@@ -371,7 +366,7 @@ step_clusters() {
   local suite
   # Each suite moves its process into a network of its own, from which it could download nothing.
   for suite in "$root"/tests/e2e/clusters/{helm,slurm}_suite.py; do
-    "$python" -B -m pytest -q "$suite" --bin-dir "$root/build/release/bin"
+    run_pytest "$python" "$suite"
   done
 }
 

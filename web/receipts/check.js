@@ -63,7 +63,7 @@ async function compareAll({ asked, reported, received }, scope) {
   /** @type {(name: string, rule: Check.Rule, given: Check.Json, what: string) => Promise<boolean>} */
   const compare = (name, rule, given, what) =>
     runStep(name, async () => {
-      // Whoever names a program and no exit codes expects 0.
+      // Unless others are given, only exit code 0 is expected.
       const isImplied = name === "success_codes" && name in scope.receipt && "module_id" in given;
       const matches =
         name in given || isImplied ? await rule(given[name], { ...scope, given }) : null;

@@ -34,7 +34,7 @@ keep:
   ret {kind} %kept
 }}
 """
-EXTRA_BITS = 113 - 64  # WebAssembly's long double has so many more than that of x86.
+EXTRA_BITS = 113 - 64  # A long double has 113 bits of precision in WebAssembly, and 64 on x86.
 
 
 def convert_floats(module: str) -> str:

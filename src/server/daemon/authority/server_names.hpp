@@ -12,7 +12,7 @@ namespace vcp::daemon {
 struct ServerNames {
   std::set<std::string> hosts = {};  ///< DNS names in lower case
   std::set<std::string> addresses = {};
-  /// Those of `hosts` that each get a certificate of their own. A client rejects a certificate with
+  /// The names in `hosts` that each get their own certificate. A client rejects a certificate with
   /// any name that its copy of the authority's certificate does not permit.
   std::set<std::string> separate = {};
 

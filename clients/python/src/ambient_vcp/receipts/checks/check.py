@@ -121,7 +121,7 @@ def _compare(claims: Claims, chain: Chain) -> tuple[str, ...]:
         name: str, side: Json, compare: Callable[[str, Json, Chain], bool | None], what: str
     ) -> bool:
         if name == "success_codes" and name in receipt and "module_id" in side:
-            side = {name: None, **side}  # Whoever names a program and no exit codes expects 0.
+            side = {name: None, **side}  # Unless others are given, only exit code 0 is expected.
         if name not in side:
             return False
         with step(name):
