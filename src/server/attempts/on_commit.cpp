@@ -6,7 +6,10 @@
 #include <ranges>
 #include <utility>
 
+#include "vcp/base/try.hpp"
+#include "vcp/model/history.hpp"
 #include "vcp/model/protocol/log_cut.hpp"
+#include "vcp/model/replication.hpp"
 
 namespace vcp::server {
 namespace {
@@ -61,6 +64,20 @@ void admit_logs(Views& views, model::Task& task) {
   task.history = std::make_shared<const model::TaskHistory>(std::move(history));
 }
 
+bool awaits_log(const model::Task& task, const scheduler::Report& report) {
+  if (task.status != model::TaskStatus::cancelled || !task.history) return false;
+  const auto is_senders = [&report](const model::EndedLease& each) {
+    return each.lease.epoch == report.epoch && each.lease.node == report.node &&
+           each.outcome == RunStatus::cancelled;
+  };
+  const model::AttemptLog* const kept = model::find_log(task, report.epoch);
+  // A report with only the start of a log would otherwise be taken again and again.
+  const bool is_news = kept == nullptr ||
+                       (kept->is_partial && !model::log_of(report.epoch, report.result).is_partial);
+  return is_news && model::replication_of(task).keeps_logs &&
+         std::ranges::any_of(task.history->leases, is_senders);
+}
+
 }  // namespace
 
 void AttemptLogs::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
@@ -76,6 +93,20 @@ void AttemptLogs::close(CommitCycle& cycle) {
   for (const TaskId& id : transaction.services.live_logs.unsaved(std::nullopt)) {
     transaction.scheduler.touch(transaction.now, id);
   }
+}
+
+Result<> keep_late_log(Transaction& transaction, const model::Task& ended,
+                       const scheduler::Report& report) {
+  if (report.result.log.empty() || !awaits_log(ended, report)) return {};
+  VCP_TRY_ASSIGN(const bool is_kept, transaction.views.tasks.is_kept(ended.id));
+  if (!is_kept) return {};
+  const auto task = std::make_shared<model::Task>(ended);
+  model::add_logs(*task, {model::log_of(report.epoch, report.result)});
+  admit_logs(transaction.views, *task);
+  task->commit = transaction.commit;
+  transaction.batch.put(store::Table::finished, task->id.view(), encode(*task));
+  transaction.views.tasks.amend(task);
+  return {};
 }
 
 }  // namespace vcp::server

@@ -18,4 +18,9 @@ class AttemptLogs final : public Consumer {
   void close(CommitCycle& cycle) override;
 };
 
+/// Adds the log of a late report to a cancelled task, within the same limits. Does nothing unless
+/// the lease was the sender's and was cancelled, or if its whole log has arrived before.
+[[nodiscard]] Result<> keep_late_log(Transaction& transaction, const model::Task& ended,
+                                     const scheduler::Report& report);
+
 }  // namespace vcp::server

@@ -325,6 +325,13 @@ void TaskStore::apply(std::span<const scheduler::TaskChange> changes, std::uint6
   }
 }
 
+void TaskStore::amend(const TaskPtr& task) {
+  const MutexLock lock(mutex_);
+  if (const auto old = by_id_.find(task->id); old != by_id_.end()) std::erase(ended_, old->second);
+  put(task);
+  ended_.push_back(task);
+}
+
 Result<bool> TaskStore::is_kept(const TaskId& id) const {
   if (deleted_.contains(id)) return false;
   if (const SharedLock lock(mutex_); by_id_.contains(id)) return true;

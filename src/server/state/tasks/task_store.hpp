@@ -76,6 +76,9 @@ class TaskStore {
   /// Applies a cycle's changes. Ended tasks written by commits up to `durable` may be evicted.
   void apply(std::span<const scheduler::TaskChange> changes, std::uint64_t durable);
 
+  /// Replaces the record of a task that has ended and is kept. The caller also stores it.
+  void amend(const model::TaskPtr& task);
+
   /// Removes ended tasks from memory. Readers still find them in the store until `commit`, which
   /// deletes them, is durable.
   void forget(std::span<const TaskId> ids, std::uint64_t commit);
