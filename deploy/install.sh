@@ -6,9 +6,11 @@
 # no trusted certificate, and it sends no secret.
 set -eu
 
-# The coordinator fills in the hashes of the programs that it offers.
+# The coordinator fills in the hashes of the programs that it offers, and of their machine code.
 sha256_amd64=
 sha256_arm64=
+code_sha256_amd64=
+code_sha256_arm64=
 
 stop() {
   printf '%s\n' "$@" >&2
@@ -24,6 +26,17 @@ download() {
     # This is BusyBox, of which some builds crash on -T.
     wget -q --no-check-certificate -O "$2" "$1"
   fi
+}
+
+# The coordinator serves only a few downloads at a time.
+download_patiently() {
+  attempt=1
+  until download "$@"; do
+    [ "$attempt" -lt 10 ] || return 1
+    echo "The download failed; trying again in $((attempt * 2)) seconds." >&2
+    sleep $((attempt * 2))
+    attempt=$((attempt + 1))
+  done
 }
 
 # Sets $program to a new file that can be run. Any of these folders may be mounted with noexec.
@@ -44,8 +57,10 @@ by_hand="If you can install vcp-node on this machine in another way, join with:
 
 system="$(uname -s) on $(uname -m)"
 case $system in
-  "Linux on x86_64") architecture=amd64 sha256=$sha256_amd64 ;;
-  "Linux on aarch64" | "Linux on arm64") architecture=arm64 sha256=$sha256_arm64 ;;
+  "Linux on x86_64") architecture=amd64 sha256=$sha256_amd64 code_sha256=$code_sha256_amd64 ;;
+  "Linux on aarch64" | "Linux on arm64")
+    architecture=arm64 sha256=$sha256_arm64 code_sha256=$code_sha256_arm64
+    ;;
   *) stop "This machine runs $system, but vcp-node needs 64-bit Linux on x86_64 or aarch64." ;;
 esac
 [ -n "$sha256" ] || stop "The coordinator has no vcp-node for $architecture." \
@@ -53,19 +68,13 @@ esac
   "and to send a new invitation." "$by_hand"
 
 make_program_file
-trap 'rm -f "$program"' EXIT
+archive=
+trap 'rm -f "$program" ${archive:+"$archive"}' EXIT
 trap 'exit 1' HUP INT TERM
 
-# The coordinator serves only a few downloads at a time.
 echo "Fetching vcp-node from $url" >&2
-attempt=1
-until download "$url/join/vcp-node/$architecture" "$program"; do
-  [ "$attempt" -lt 10 ] ||
-    stop "Cannot fetch vcp-node from $url. Paste the line again later, or ask for a new one."
-  echo "The download failed; trying again in $((attempt * 2)) seconds." >&2
-  sleep $((attempt * 2))
-  attempt=$((attempt + 1))
-done
+download_patiently "$url/join/vcp-node/$architecture" "$program" ||
+  stop "Cannot fetch vcp-node from $url. Paste the line again later, or ask for a new one."
 [ "$(sha256sum <"$program")" = "$sha256  -" ] ||
   stop "The vcp-node from $url does not have the right hash, so it was not run." \
     "Ask for a new invitation. If that fails too, something on the network changes downloads."
@@ -74,6 +83,20 @@ done
   "It may need libraries or a kernel that this system lacks; see the error above. Ask the" \
   "operator to offer a static build, or install the missing libraries and paste the line again." \
   "$by_hand"
+
+# The machine code only saves time, so the machine also joins without it.
+unset VCP_JOIN_CODE_ARCHIVE
+if [ -n "$code_sha256" ] && archive=$(mktemp "$program.XXXXXX"); then
+  echo "Fetching its machine code" >&2
+  if download_patiently "$url/join/machine-code/$architecture" "$archive" &&
+    [ "$(sha256sum <"$archive")" = "$code_sha256  -" ]; then
+    exec 8<"$archive"
+    export VCP_JOIN_CODE_ARCHIVE=/proc/self/fd/8
+  else
+    echo "The machine code did not arrive intact, so the node will compile what it needs." >&2
+  fi
+  rm -f "$archive"
+fi
 
 # The program runs from an open file, so that nothing is left behind whatever happens to it.
 exec 9<"$program"

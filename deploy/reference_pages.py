@@ -47,6 +47,7 @@ The exit status is 0 on success, 1 after a failure, and 2 for wrong usage.
 | `VCP_LOGIN_FILE` | the file in which `vcp login` remembers a connection |
 | `VCP_TOKEN` | the token itself, used if no token file is given |
 | `VCP_LOG_KEY` | default for `--key` in `vcp receipts` |
+| `VCP_MACHINE_CODE_DIR` | a further folder of [machine code](../operating/machine-code.md) |
 | `XDG_CACHE_HOME` | `vcp` keeps its caches in `ambient-vcp` there; by default `~/.cache` |
 | `NO_COLOR` | turns colours off |
 | `https_proxy` and others | [proxies](../operating/nodes.md#reaching-the-coordinator) |""",

@@ -424,6 +424,7 @@ const kCommands = {
     kNewInvitation + call("invitations/inspect", ...json({ secret: "$SECRET" })),
   post_invitations_redeem: kNewName + kNewInvitation + call("invitations/redeem", ...kRedemption),
   "get_join_vcp-node_architecture": `${take("ARCHITECTURE", "architecture", "installer")}curl -fsS "$URL/join/vcp-node/$ARCHITECTURE" | sha256sum`,
+  "get_join_machine-code_architecture": `${take("ARCHITECTURE", "architecture", "installer")}curl -fsS "$URL/join/machine-code/$ARCHITECTURE" | sha256sum`,
 
   post_circuits: call("circuits", ...json(kProgram)),
   get_circuits_id: take("ID", "circuit_id", "circuits", ...json(kProgram)) + call("circuits/$ID"),
@@ -522,6 +523,7 @@ const kNotes = {
   post_tasks_id_result_files: kTakesLease,
   put_fl_jobs_id_secure_attempts_attempt_message: kOnlyFormat,
   put_fl_jobs_id_secure_attempts_attempt_update: kOnlyFormat,
+  "get_join_machine-code_architecture": "Needs a release; other builds respond with 404.",
   get_log_ended_log_checkpoint: kRestored,
   get_log_ended_log_key: kRestored,
   get_log_ended_log_tile_path___: kRestored,

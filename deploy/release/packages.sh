@@ -16,15 +16,17 @@ print_notices() {
 }
 
 # repack_for_arm64 PACKAGE: makes the arm64 package from the amd64 one, which differs only in its
-# program. CPack cannot make it, because it runs the program to write the manual page.
+# program and machine code. CPack cannot make it, because it runs the program for the manual page.
 repack_for_arm64() {
   local tree=$scratch/$1 size
   dpkg-deb --raw-extract "$dist/$1"_*_amd64.deb "$tree"
   cp "$dist/$1-linux-arm64" "$tree/usr/bin/$1"
+  copy_machine_code arm64 "$tree/usr" "$1"
   size=$(du --summarize --apparent-size --block-size=1024 --exclude=DEBIAN "$tree" | cut -f 1)
   sed -i "s/^Architecture: .*/Architecture: arm64/; s/^Installed-Size: .*/Installed-Size: $size/" \
     "$tree/DEBIAN/control"
-  sed -i "s,^.*  usr/bin/$1\$,$(cd "$tree" && md5sum "usr/bin/$1")," "$tree/DEBIAN/md5sums"
+  (cd "$tree" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z | xargs -0 md5sum) \
+    >"$tree/DEBIAN/md5sums"
   dpkg-deb --root-owner-group -Zgzip --build "$tree" "$dist"
 }
 
@@ -53,6 +55,8 @@ add_programs_to_wheel() {
     install -D "$dist/$program-linux-amd64" "$tree/$name.data/scripts/$program"
   done
   install "$dist/vcp-node-linux-arm64" "$tree/$name.data/scripts"
+  copy_machine_code amd64 "$tree/$name.data/data" vcp
+  install -D --mode=644 --target-directory="$tree/$name.data/data/lib/vcpd" "$dist"/vcp-machine-code-*
   install -D --mode=644 "$dist/NOTICES.txt" "$tree/$name.dist-info/licenses/NOTICES.txt"
   glibc=$(glibc_version)
   sed -i "s/^Tag: .*/Tag: py3-none-manylinux_${glibc/./_}_x86_64/" "$tree/$name.dist-info/WHEEL"

@@ -66,6 +66,12 @@ cmake_language(DEFER CALL _vcp_link_portably)
 set(_dist "${CMAKE_SOURCE_DIR}/build/dist")
 install(PROGRAMS "${_dist}/vcp-node-linux-amd64" "${_dist}/vcp-node-linux-arm64" DESTINATION bin
         COMPONENT vcpd)
+install(FILES "${_dist}/vcp-machine-code-amd64.tar.gz" DESTINATION lib/vcpd COMPONENT vcpd)
+install(FILES "${_dist}/vcp-machine-code-arm64.tar.gz" DESTINATION lib/vcpd COMPONENT vcpd OPTIONAL)
+foreach(package vcp vcp-node) # vcpd depends on vcp, and loads its code.
+  install(DIRECTORY "${_dist}-scratch/amd64/vcp-machine-code/" DESTINATION lib/${package}/machine-code
+          COMPONENT ${package})
+endforeach()
 foreach(package vcp vcp-node vcpd)
   install(FILES "${_dist}/NOTICES.txt" DESTINATION share/doc/${package} COMPONENT ${package})
 endforeach()

@@ -43,6 +43,7 @@
 #include "vcp/wasm/cache.hpp"
 #include "vcp/wasm/compiler.hpp"
 #include "vcp/wasm/engine.hpp"
+#include "vcp/wasm/installed_code.hpp"
 #include "vcp/wasm/process_limits.hpp"
 #include "vcp/wasm/self_test.hpp"
 
@@ -146,7 +147,8 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
       .directory = shared.compiled.empty() ? data_dir / "compiled" : shared.compiled,
       .disk_bytes = options.cache_bytes,
       .shape = {.module_bytes = settings.max_module_mb << 20},
-      .is_shared = !shared.compiled.empty()};
+      .is_shared = !shared.compiled.empty(),
+      .installed_code = vcp::wasm::installed_code_folders(settings.machine_code_dir)};
   vcp::wasm::CompileLimits limits{.cpu = std::chrono::seconds(settings.max_compile_sec)};
   limits.threads =
       std::min(limits.threads, static_cast<int>(options.registration.capabilities.cpu_cores));

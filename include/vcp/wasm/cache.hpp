@@ -25,6 +25,8 @@ struct CacheOptions {
   std::vector<Import> host = {};  ///< allowed imports, if the modules run in a Session
   /// Whether to wait for another process that is compiling a module, instead of compiling it too.
   bool is_shared = false;
+  /// The result of installed_code_folders. These folders are only read.
+  std::vector<std::filesystem::path> installed_code = {};
 };
 
 /// A cache of compiled modules, in memory and on disk, keyed by the digest of their binaries and
@@ -42,7 +44,7 @@ class ModuleCache {
   ModuleCache& operator=(ModuleCache&&) noexcept;
   ~ModuleCache();
 
-  /// Returns the module from memory or disk, or null if it has to be compiled.
+  /// Returns the module from memory or disk, or null if it is not cached.
   [[nodiscard]] std::shared_ptr<const CompiledModule> find(const Digest& digest,
                                                            Variant variant = Variant::ordinary);
 
@@ -50,16 +52,19 @@ class ModuleCache {
   [[nodiscard]] std::shared_ptr<const CompiledModule> find_in_memory(const Digest& digest,
                                                                      Variant variant);
 
-  /// Returns the module, compiling it if necessary. Concurrent calls for the same module compile it
-  /// once, and modules that exceeded this machine's limits are not retried. Blocks, but returns
-  /// promptly if a stop is requested. Fails like `inspect` and `Compiler::compile`, or with
-  /// `invalid` if `binary` does not match `digest`.
+  /// Returns the module, compiling it unless it is cached or installed. Concurrent calls for the
+  /// same module compile it once, and modules that exceeded this machine's limits are not retried.
+  /// Blocks, but returns promptly if a stop is requested. Fails like `inspect` and
+  /// `Compiler::compile`, or with `invalid` if `binary` does not match `digest`.
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> get(
       const Digest& digest, std::string_view binary, const std::stop_token& stop = {},
       Variant variant = Variant::ordinary);
 
   /// Returns whether the module's machine code is on disk.
   [[nodiscard]] bool is_prepared(const Digest& digest) const;
+
+  /// Returns whether the module has a file of installed code, without checking that it is usable.
+  [[nodiscard]] bool is_installed(const Digest& digest, Variant variant) const;
 
   /// Returns whether a module of this size is allowed, and is likely to fit the free disk budget.
   [[nodiscard]] bool can_prepare(std::uint64_t module_bytes) const;

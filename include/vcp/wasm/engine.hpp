@@ -14,6 +14,7 @@
 
 namespace vcp::wasm {
 
+struct Artifact;
 class CompiledModule;
 
 /// Returns the machine code of a small module that the sandbox writes while a pausable program
@@ -42,6 +43,10 @@ class Engine {
   /// written. Fails with `internal` if it was compiled for a different engine.
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> load(ModuleInfo info,
                                                                    std::string_view artifact) const;
+
+  /// Does the same for an artifact that has been split into its parts.
+  [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> load(ModuleInfo info,
+                                                                   const Artifact& parts) const;
 
   /// Does the same for the pausable variant of `binary`. ModuleCache supplies all the arguments.
   [[nodiscard]] Result<std::shared_ptr<const CompiledModule>> load_pausable(

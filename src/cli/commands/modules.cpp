@@ -4,8 +4,11 @@
 #include <array>
 
 #include "api/ids.hpp"
+#include "base/files/files.hpp"
 #include "command.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
+#include "vcp/wasm/installed_code.hpp"
 
 namespace vcp::cli {
 
@@ -14,6 +17,7 @@ namespace {
 struct ModuleArguments : CommonArguments {
   std::string file;
   std::string name;
+  std::string folder;
   bool replace = false;
 };
 
@@ -44,6 +48,16 @@ Result<Exit> unpublish(Session& session, const ModuleArguments& arguments) {
   if (removed || removed.error().code != Code::not_found) return removed;
   const auto id = find_id(session, *id_kind("MODULE"), arguments.id);
   return id ? remove(*id) : removed;
+}
+
+Result<Exit> compile_module(const ModuleArguments& arguments) {
+  const auto compiler = wasm::CompilerProgram::at("/proc/self/exe");
+  VCP_TRY_ASSIGN(std::string binary, read_file(arguments.file, kMaxModuleBytes));
+  if (!wasm::is_binary(binary)) {
+    VCP_TRY_ASSIGN(binary, wasm::Compiler(compiler).wat_to_wasm(binary));
+  }
+  VCP_TRY_ASSIGN(const auto file, wasm::install_code(compiler, binary, arguments.folder));
+  return print(file.string() + "\n");
 }
 
 constexpr auto kModuleColumns = std::to_array<Column>({
@@ -87,6 +101,13 @@ void add_modules(const Group& root) {
        "python"},
       arguments, unpublish);
   verb->add_option("name", arguments->id, "the published module's name or id")->required();
+  verb = modules.add({"compile", "Compile a module ahead of time, for installing with the programs",
+                      kPlain, "fit.wasm --out vcp-machine-code"},
+                     arguments, compile_module);
+  add_path(*verb, "file", arguments->file, "WebAssembly file, binary or text")->required();
+  add_path(*verb, "-o,--out", arguments->folder, "folder for the machine code")
+      ->type_name("FOLDER")
+      ->required();
   modules.add({"show", "Show a module", kId | kJson}, arguments, show_resource);
   modules.add({"rm", "Remove a module that no task needs", kId}, arguments, remove_resource);
   modules.add_list("List modules", arguments, list_resources(kModuleColumns));

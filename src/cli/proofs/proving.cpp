@@ -8,6 +8,7 @@
 
 #include "base/files/cache_directory.hpp"
 #include "base/files/files.hpp"
+#include "base/output/library_log.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/base/system/cgroup.hpp"
@@ -31,6 +32,7 @@ Result<std::shared_ptr<const wasm::CompiledModule>> load_calculator(
     return fail(info.error().code, path + ": " + info.error().message);
   }
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
+  print_library_warnings();
   VCP_TRY_ASSIGN(auto modules, wasm::ModuleCache::open(engine, wasm::Compiler(program),
                                                        {.directory = cache / "calculators",
                                                         .host = circom::imports()}));

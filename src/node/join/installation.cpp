@@ -10,9 +10,11 @@
 #include <vector>
 
 #include "program/data_dir.hpp"
+#include "vcp/base/system/child_process.hpp"
 #include "vcp/base/text/shell_word.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/config/config.hpp"
+#include "vcp/wasm/installed_code.hpp"
 
 namespace vcp::node {
 
@@ -121,9 +123,14 @@ Result<> Installation::check_can_run_programs() const {
 
 Result<> Installation::check_is_ours() const {
   if (exists()) return {};
-  std::vector<fs::path> signs{settings_file(),          program(),     ca_file(),
-                              environment_file(),       linger_file(), mark_file(),
-                              data_dir() / "node.token"};
+  std::vector<fs::path> signs{settings_file(),
+                              program(),
+                              ca_file(),
+                              environment_file(),
+                              linger_file(),
+                              mark_file(),
+                              data_dir() / "node.token",
+                              folder_ / wasm::kCodeFolderName};
   if (is_system()) signs.emplace_back(kPackagedToken);
   for (const fs::path& sign : signs) {
     if (!is_present(sign)) continue;
@@ -177,6 +184,18 @@ Result<> Installation::install_program() const {
   return {};
 }
 
+Result<> Installation::install_machine_code(const char* archive) const {
+  const fs::path target = folder_ / wasm::kCodeFolderName;
+  if (archive != nullptr) {
+    VCP_TRY(output_of_program({"tar", "-xzf", archive, "-C", folder_}));
+    return {};
+  }
+  for (const fs::path& source : wasm::installed_code_folders()) {
+    VCP_TRY(wasm::copy_installed_code(source, target));
+  }
+  return {};
+}
+
 Result<> Installation::forget_copied_settings() const {
   VCP_TRY(remove_path(data_dir() / "authority"));
   if (!is_system()) return {};
@@ -191,6 +210,7 @@ Result<> Installation::remove() const {
     std::error_code ignored;
     if (fs::read_symlink(kSystemLink, ignored) == program()) paths.emplace_back(kSystemLink);
   }
+  paths.push_back(folder_ / wasm::kCodeFolderName);
   for (const std::string_view name : kDataDirEntries) paths.push_back(folder_ / name);
   // The settings go last, so that an interrupted removal can be repeated.
   paths.insert(paths.end(), {ca_file(), environment_file(), linger_file(), mark_file(),

@@ -66,6 +66,10 @@ class Installation {
   /// Copies the running program into the folder.
   [[nodiscard]] Result<> install_program() const;
 
+  /// Puts machine code beside the program: that of a release's `archive` or, if that is null, a
+  /// copy of the running program's.
+  [[nodiscard]] Result<> install_machine_code(const char* archive) const;
+
   /// Deletes the copies that the node has made of its settings and credentials, because they may be
   /// outdated. The node must be stopped.
   [[nodiscard]] Result<> forget_copied_settings() const;

@@ -327,6 +327,12 @@ Result<> join_mesh(CLI::App& app, Settings& settings, bool as_service,
 
   VCP_TRY(joining.write_settings());
   VCP_TRY(installation.install_program());
+  // deploy/install.sh sets the variable after it has checked the archive's hash.
+  const Result<> has_code = installation.install_machine_code(std::getenv("VCP_JOIN_CODE_ARCHIVE"));
+  if (!has_code) {
+    std::cout << "It will compile what it needs, because its machine code was not installed: "
+              << has_code.error().message << '\n';
+  }
   if (has_service) VCP_TRY(service.stop());
   VCP_TRY(installation.forget_copied_settings());
   if (as_service) {

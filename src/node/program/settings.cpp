@@ -93,6 +93,10 @@ void declare(CLI::App& app, Settings& s) {
          "directory in which the nodes of one user share downloads and compiled code, also between "
          "hosts; no other user may be able to write to it")
       ->type_name("DIR");
+  option("--machine-code-dir", s.machine_code_dir,
+         "absolute path of a folder from vcp modules compile, whose code is used in addition to "
+         "that which was installed with the program")
+      ->type_name("DIR");
   app.add_flag("--ephemeral", s.ephemeral,
                "be a new node that leaves the mesh when it ends, with a temporary directory in "
                "--data-dir or $TMPDIR; needs a join token that was created with --ephemeral");

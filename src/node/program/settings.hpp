@@ -33,6 +33,7 @@ struct Settings {
   bool gpu = false;
   std::string data_dir;
   std::string shared_dir;
+  std::string machine_code_dir;
   bool ephemeral = false;
   std::string host;
   std::string time_limit;

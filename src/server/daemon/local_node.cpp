@@ -152,7 +152,8 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(server::Assembly& parts,
   const std::uint64_t disk_bytes = options.disk_mb << 20;
   const wasm::CacheOptions compiled{.directory = options.data_dir / "compiled",
                                     .disk_bytes = disk_bytes / 2,
-                                    .shape = {.module_bytes = options.module_bytes}};
+                                    .shape = {.module_bytes = options.module_bytes},
+                                    .installed_code = options.installed_code};
   VCP_TRY_ASSIGN(auto modules, wasm::ModuleCache::open(node->engine_, compiler, compiled));
   node->modules_ = std::make_unique<wasm::ModuleCache>(std::move(modules));
   const std::uint32_t cores = node->machine_.cores();

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "assembly/assembly.hpp"
 #include "nodes/local_id.hpp"
@@ -56,6 +57,7 @@ struct LocalNodeOptions {
   std::uint64_t disk_mb = 0;
   std::uint64_t module_bytes = 0;  ///< maximum size of a module
   std::filesystem::path data_dir;
+  std::vector<std::filesystem::path> installed_code = {};
   std::optional<std::chrono::milliseconds> grace = {};  ///< overrides the agent's default
 };
 

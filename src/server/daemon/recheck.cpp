@@ -35,13 +35,11 @@ Recheck::Recheck(wasm::Engine engine, const store::ContentStore& files)
     : engine_(std::move(engine)), files_(files) {}
 
 Result<std::unique_ptr<Recheck>> Recheck::create(wasm::Compiler compiler,
-                                                 const std::filesystem::path& directory,
-                                                 std::uint64_t module_bytes,
+                                                 const wasm::CacheOptions& compiled,
                                                  const store::ContentStore& files) {
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
   std::unique_ptr<Recheck> made(new Recheck(std::move(engine), files));
-  const wasm::CacheOptions compiled{.directory = directory,
-                                    .shape = {.module_bytes = module_bytes}};
+  const std::filesystem::path& directory = compiled.directory;
   VCP_TRY_ASSIGN(auto modules, wasm::ModuleCache::open(made->engine_, compiler, compiled));
   made->modules_ = std::make_unique<wasm::ModuleCache>(std::move(modules));
   made->execute_ = node::wasm_execute(made->engine_, *made->modules_, directory);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <filesystem>
 #include <memory>
 #include <stop_token>
 
@@ -22,11 +21,11 @@ namespace vcp::daemon {
 /// or to confirm that a proof cannot be created. Thread-safe.
 class Recheck {
  public:
-  /// Creates an instance that caches compiled modules in `directory`. `module_bytes` limits the
-  /// size of a module. `files` must outlive the result.
-  [[nodiscard]] static Result<std::unique_ptr<Recheck>> create(
-      wasm::Compiler compiler, const std::filesystem::path& directory, std::uint64_t module_bytes,
-      const store::ContentStore& files);
+  /// Creates an instance that caches compiled modules as `compiled` says. `files` must outlive the
+  /// result.
+  [[nodiscard]] static Result<std::unique_ptr<Recheck>> create(wasm::Compiler compiler,
+                                                               const wasm::CacheOptions& compiled,
+                                                               const store::ContentStore& files);
 
   /// See wasm::Engine::name.
   [[nodiscard]] const std::string& engine() const { return engine_.name(); }

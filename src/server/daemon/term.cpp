@@ -15,6 +15,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
+#include "vcp/wasm/installed_code.hpp"
 
 namespace vcp::daemon {
 
@@ -74,6 +75,8 @@ class Term {
   rest::Metrics metrics_{kVersion};
   const wasm::Compiler compiler_{configuration_.compiler_program,
                                  {.cpu = std::chrono::seconds(settings_.max_compile_sec)}};
+  const std::vector<std::filesystem::path> installed_code_ =
+      wasm::installed_code_folders(settings_.machine_code_dir);
   std::unique_ptr<MeshBucket> bucket_;
   std::optional<store::ContentStore> files_;
   std::unique_ptr<Recheck> recheck_;
@@ -107,8 +110,10 @@ Result<> Term::load(MeshGuard& guard, store::Backend& backend) {
   VCP_TRY_ASSIGN(auto files, open_files(backend, guard.directory().mesh()));
   if (bucket_) options.bucket.contents = &bucket_->contents();
   files_.emplace(std::move(files));
-  VCP_TRY_ASSIGN(
-      recheck_, Recheck::create(compiler_, data_dir_ / "rechecked", limits_.module_bytes, *files_));
+  const wasm::CacheOptions compiled{.directory = data_dir_ / "rechecked",
+                                    .shape = {.module_bytes = limits_.module_bytes},
+                                    .installed_code = installed_code_};
+  VCP_TRY_ASSIGN(recheck_, Recheck::create(compiler_, compiled, *files_));
 
   options.receipts.engine = recheck_->engine();
   options.receipts.publisher = [&guard](auto next) { guard.progress().offer(std::move(next)); };
@@ -174,6 +179,7 @@ Result<StopReason> Term::serve() {
                                    .disk_mb = settings_.local_disk_mb,
                                    .module_bytes = limits_.module_bytes,
                                    .data_dir = data_dir_ / "local-node",
+                                   .installed_code = installed_code_,
                                    .grace = lead_ ? std::optional(kLeaderGrace) : std::nullopt};
     VCP_TRY_ASSIGN(local_node_, LocalNode::create(*parts_, compiler_, options));
   }

@@ -151,6 +151,7 @@ def assert_offers_both_architectures(daemon: Daemon) -> None:
         offered = daemon.anonymous.get(f"/join/vcp-node/{architecture}")
         released = (DIST / f"vcp-node-linux-{architecture}").read_bytes()
         assert hashlib.sha256(offered.body).digest() == hashlib.sha256(released).digest()
+    assert daemon.anonymous.request("HEAD", "/join/machine-code/amd64").status == 200
 
 
 def wheel() -> Path:
@@ -182,6 +183,8 @@ def test_a_static_program_is_also_in_its_package(
     succeed("dpkg-deb", "--raw-extract", deb, tmp_path)
     succeed("md5sum", "--check", "--quiet", "DEBIAN/md5sums", cwd=tmp_path)
     succeed("cmp", program, tmp_path / "usr/bin" / name)
+    has_code = (DIST / f"vcp-machine-code-{architecture}.tar.gz").exists()
+    assert len(list(tmp_path.glob(f"usr/lib/{name}/machine-code/*"))) == (2 if has_code else 0)
 
 
 def test_vcpd_needs_only_glibc_and_keeps_its_allocator() -> None:
@@ -285,13 +288,14 @@ def test_the_wheel_gives_a_mesh_that_runs_functions(use: Use, tmp_path: Path) ->
     programs = use(Programs(tmp_path / "venv" / "bin"))
     succeed(programs.path("pip"), "install", "--quiet", wheel())
     daemon = Daemon(programs, tmp_path / "vcpd").start(TIMEOUT_SEC)
-    NodeAgent(programs, tmp_path / "node", daemon).start(TIMEOUT_SEC)
+    node = NodeAgent(programs, tmp_path / "node", daemon).start(TIMEOUT_SEC)
     script = tmp_path / "functions.py"
     script.write_text(FUNCTIONS)
 
     assert submit(programs, daemon, daemon.url, modules.printing("hello")) == "hello"
     connection = {"VCP_SERVER": daemon.url, "VCP_TOKEN": daemon.admin_token}
     assert output_of(programs, "python", "-I", script, **connection) == "49 45\n"
+    assert node.log().count("loaded the installed machine code") == 2
     assert_offers_both_architectures(daemon)
 
 

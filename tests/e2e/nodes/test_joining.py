@@ -122,6 +122,42 @@ def test_a_machine_joins_works_and_leaves(
     assert computer.files() == []
 
 
+@pytest.mark.parametrize("source", ["archive", "changed archive", "own installation"])
+def test_machine_code_is_installed_with_the_program(
+    start_daemon: StartDaemon, offered: Path, computer: Computer, wat: Any, source: str
+) -> None:
+    module = wat(modules.echo())
+    release = module.with_name("release")
+    code = release / "vcp-machine-code"
+    computer.programs.run("vcp", "modules", "compile", module, "--out", code).check_returncode()
+    os.link(offered / "vcp-node", release / "vcp-node")
+    archives = [release / f"vcp-machine-code-{name}.tar.gz" for name in ["amd64", "arm64"]]
+    for archive in archives:
+        subprocess.run(["tar", "-czf", archive, "-C", release, code.name], check=True)
+    computer.add_tool("tar")
+    computer.add_tool("gzip")
+    daemon = start_daemon(args=["--node-programs", release])
+    invitation = invite(daemon)
+    line = invitation["command"]
+    if source == "changed archive":
+        for archive in archives:  # It stays valid, because this byte is part of a time stamp.
+            content = archive.read_bytes()
+            archive.write_bytes(content[:4] + bytes([content[4] ^ 1]) + content[5:])
+    if source == "own installation":
+        line = f"VCP_INVITATION={invitation['text']} {release}/vcp-node join"
+        line += f" --coordinator {daemon.url}"
+
+    computer.start(line, daemon)
+
+    tasks.completed(daemon.admin, modules.echo(), wait=TIMEOUT_SEC)
+    log, is_intact = computer.log.read_text(), source != "changed archive"
+    assert ("loaded the installed machine code" in log) == is_intact
+    assert ("did not arrive intact" in log) != is_intact
+    computer.stop()
+    computer.run(computer.hint("To remove everything"))
+    assert computer.files() == []
+
+
 def test_pasting_again_keeps_the_node_and_its_settings(
     server: Daemon, computer: Computer, join: Callable[..., str]
 ) -> None:

@@ -185,7 +185,10 @@ def mesh(server, real_node, receiver, programs, tmp_path_factory):
             "backup", place / "backup.tar", env=programs.environment())
     (place / "data").mkdir(mode=0o700)
     succeed("tar", "-xf", place / "backup.tar", "-C", place / "data")
-    restored = Daemon(programs, place, args=["--webhook-hosts", "127.0.0.1"]).start(TIMEOUT)
+    for name in ["vcp-node-linux-amd64", "vcp-machine-code-amd64.tar.gz"]:
+        (place / name).write_text("a file of a release")
+    settings = ["--webhook-hosts", "127.0.0.1", "--node-programs", place]
+    restored = Daemon(programs, place, args=settings).start(TIMEOUT)
     node = NodeAgent(programs, place / "node", restored, node_id="worker").start(TIMEOUT)
     yield restored
     programs.end(node)

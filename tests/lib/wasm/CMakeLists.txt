@@ -10,6 +10,7 @@ vcp_test(
   files/beneath_test.cpp
   compile/cache_test.cpp
   compile/compiler_test.cpp
+  compile/installed_code_test.cpp
   memory/memory_image_test.cpp
   run/call_depth_test.cpp
   run/unpaid_work_test.cpp
@@ -34,6 +35,7 @@ vcp_test(
   state/host_state_test.cpp
   state/stretch_test.cpp
   wasi/wasi_test.cpp)
+target_link_libraries(test_wasm PRIVATE Wasmtime::Wasmtime)
 target_compile_definitions(test_wasm PRIVATE VCP_SANITIZED=${VCP_SANITIZED})
 
 # These count machine instructions by single steps, which sanitizers do not survive.
@@ -80,6 +82,11 @@ endif()
 vcp_fuzz(wasm_module ../../fuzz/lib/wasm_module.cpp LINKS vcp::wasm)
 if(TARGET fuzz_wasm_module)
   target_include_directories(fuzz_wasm_module PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm")
+endif()
+
+vcp_fuzz(code_file ../../fuzz/code_file.cpp LINKS vcp::wasm Wasmtime::Wasmtime)
+if(TARGET fuzz_code_file)
+  target_include_directories(fuzz_code_file PRIVATE "${CMAKE_SOURCE_DIR}/src/lib/wasm")
 endif()
 
 vcp_fuzz(matrix_arguments ../../fuzz/lib/matrix_arguments.cpp LINKS vcp::wasm)

@@ -93,8 +93,12 @@ Result<std::filesystem::path> open_trusted_folder(const std::filesystem::path& p
   return TrustedWalk(/*creates=*/true).reach(path);
 }
 
+Result<std::filesystem::path> find_trusted_folder(const std::filesystem::path& path) {
+  return TrustedWalk(/*creates=*/false).reach(path);
+}
+
 Result<> check_trusted_folder(const std::filesystem::path& path) {
-  const auto reached = TrustedWalk(/*creates=*/false).reach(path);
+  const auto reached = find_trusted_folder(path);
   if (reached || reached.error().code == Code::not_found) return {};
   return std::unexpected(reached.error());
 }

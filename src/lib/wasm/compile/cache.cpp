@@ -12,6 +12,9 @@
 #include <utility>
 
 #include "artifact_store.hpp"
+#include "code_file.hpp"
+#include "configuration.hpp"
+#include "vcp/base/logging.hpp"
 #include "vcp/base/system/mutex.hpp"
 #include "vcp/base/system/threads.hpp"
 #include "vcp/base/try.hpp"
@@ -143,11 +146,33 @@ struct ModuleCache::State {
     return load(wanted.variant, std::move(*info), entry->binary, entry->artifact).value_or(nullptr);
   }
 
-  Loaded compile(const WantedModule& wanted, std::string_view binary, const std::stop_token& stop) {
-    if (sha256(binary) != wanted.digest) {
-      return fail(Code::invalid,
-                  "the module's bytes do not match the digest " + wanted.digest.to_string());
+  [[nodiscard]] std::vector<std::filesystem::path> installed_files(
+      const WantedModule& wanted) const {
+    if (wanted.variant != Variant::ordinary) return {};
+    std::vector<std::filesystem::path> files;
+    for (const auto& folder : options.installed_code) {
+      auto file = code_file_path(folder, wanted.digest);
+      // A folder that cannot be searched is included, so that the log gives the reason.
+      std::error_code error;
+      if (std::filesystem::exists(file, error) || error) files.push_back(std::move(file));
     }
+    return files;
+  }
+
+  /// The module was validated and rewritten when its code was made, so neither is repeated.
+  Loaded load_installed(const std::filesystem::path& file, const Digest& digest,
+                        std::string_view binary) const {
+    VCP_TRY_ASSIGN(const std::string bytes, read_code_file(file));
+    const std::string name = engine_name(memory_layout(), InstructionSet::portable);
+    VCP_TRY_ASSIGN(Artifact artifact, decode_code_file(bytes, digest, name));
+    VCP_TRY_ASSIGN(const DecodedModule module, decode(binary, options.shape));
+    auto info = check_interface(module, options.host);
+    if (!info) return std::unexpected(std::move(info.error().error));
+    artifact.initial_memory = initial_memory(module).value_or(std::vector<MemoryPiece>());
+    return engine.load(std::move(*info), artifact);
+  }
+
+  Loaded compile(const WantedModule& wanted, std::string_view binary, const std::stop_token& stop) {
     VCP_TRY_ASSIGN(auto info, inspect(binary, options.shape, options.host));
     VCP_TRY_ASSIGN(auto artifact, compile_throttled(binary, wanted.variant, stop));
     auto module = load(wanted.variant, std::move(info), binary, artifact);
@@ -179,13 +204,27 @@ struct ModuleCache::State {
     return compile(wanted, binary, stop);
   }
 
+  Loaded load_uncached(const WantedModule& wanted, std::string_view binary,
+                       const std::stop_token& stop) {
+    if (sha256(binary) != wanted.digest) {
+      return fail(Code::invalid,
+                  "the module's bytes do not match the digest " + wanted.digest.to_string());
+    }
+    for (const auto& file : installed_files(wanted)) {
+      Loaded loaded = load_installed(file, wanted.digest, binary);
+      if (loaded) {
+        spdlog::info("loaded the installed machine code in {}", file.string());
+        return loaded;
+      }
+      spdlog::warn("not using the machine code in {}: {}", file.string(), loaded.error().message);
+    }
+    return options.is_shared ? compile_once(wanted, binary, stop) : compile(wanted, binary, stop);
+  }
+
   Loaded load_or_compile(const WantedModule& wanted, std::string_view binary,
                          const std::stop_token& stop) {
     Loaded loaded = load_from_disk(wanted);
-    if (*loaded == nullptr) {
-      loaded =
-          options.is_shared ? compile_once(wanted, binary, stop) : compile(wanted, binary, stop);
-    }
+    if (*loaded == nullptr) loaded = load_uncached(wanted, binary, stop);
     if (loaded && wanted.may_evict) remember(wanted.key, *loaded);
     if (!loaded && loaded.error().code == Code::too_large) refuse(wanted.key, loaded.error());
     return loaded;
@@ -282,6 +321,10 @@ Result<CompiledPtr> ModuleCache::get(const Digest& digest, std::string_view bina
 
 bool ModuleCache::is_prepared(const Digest& digest) const {
   return state_->disk.contains(state_->file_name(digest));
+}
+
+bool ModuleCache::is_installed(const Digest& digest, Variant variant) const {
+  return !state_->installed_files({digest, variant}).empty();
 }
 
 bool ModuleCache::can_prepare(std::uint64_t module_bytes) const {

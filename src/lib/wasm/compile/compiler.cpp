@@ -13,6 +13,7 @@
 #include "child_process.hpp"
 #include "compiler_child.hpp"
 #include "decode/foreign.hpp"
+#include "portable_compiler.hpp"
 #include "run/process_setup.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/process_limits.hpp"
@@ -100,7 +101,7 @@ bool is_final(const ChildResult& result, const CompileLimits& limits) {
 /// indicates that an inherited limit was hit.
 Code code_for_limit(CompilerTask task, bool this_machine) {
   if (task == CompilerTask::compile || task == CompilerTask::compile_pausable ||
-      task == CompilerTask::compile_second_copy) {
+      task == CompilerTask::compile_second_copy || task == CompilerTask::compile_portable) {
     return Code::too_large;
   }
   return this_machine ? Code::unavailable : Code::invalid;
@@ -212,6 +213,13 @@ Result<std::string> Compiler::compile(std::string_view binary, const std::stop_t
     return fail(Code::unavailable, "the compiler process wrote no machine code");
   }
   return artifact;
+}
+
+Result<std::string> compile_portable(const CompilerProgram& program, std::string_view binary) {
+  // No task is waiting, and an image for another architecture may be built in a slow emulator.
+  constexpr int kEmulationSlowdown = 30;
+  const CompileLimits limits{.cpu = kEmulationSlowdown * compile_time(binary.size())};
+  return run(program, limits, CompilerTask::compile_portable, binary, {});
 }
 
 Result<std::string> Compiler::compile_second_copy(std::string_view binary,

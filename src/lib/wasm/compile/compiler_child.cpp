@@ -128,6 +128,7 @@ void check_growth(std::string_view valid_binary, Variant variant) {
 void write_machine_code(const ChildOptions& options, std::string_view rewritten, bool optimizes) {
   ConfigPtr config = make_configuration(options.layout);
   allow_rewritten_modules(*config);
+  if (options.task == CompilerTask::compile_portable) use_portable_instructions(*config);
   if (!optimizes) wasmtime_config_cranelift_opt_level_set(config.get(), WASMTIME_OPT_LEVEL_NONE);
   wasmtime_module_t* module = nullptr;
   check_compiled(wasmtime_module_new(start_engine(options, std::move(config)), as_bytes(rewritten),
@@ -139,8 +140,9 @@ void write_machine_code(const ChildOptions& options, std::string_view rewritten,
 
 void compile(const ChildOptions& options, std::string_view binary, Variant variant) {
   validate(options, binary);  // After rewriting, a bad index could name what the pass has added.
-  const auto rewritten = rewrite(binary, variant);
+  auto rewritten = rewrite(binary, variant);
   if (!rewritten) exit_with(kRefusedExitCode, rewritten.error().message);
+  if (options.task == CompilerTask::compile_portable) rewritten->initial_memory.clear();
   write_or_exit(STDOUT_FILENO, artifact_header(*rewritten));
   write_machine_code(options, rewritten->binary, rewritten->may_be_optimized);
 }
@@ -154,6 +156,7 @@ void translate_text(std::string_view text) {
 void run(const ChildOptions& options, std::string_view input) {
   switch (options.task) {
     case CompilerTask::compile:
+    case CompilerTask::compile_portable:
       return compile(options, input, Variant::ordinary);
     case CompilerTask::compile_pausable:
       return compile(options, input, Variant::pausable);

@@ -17,6 +17,7 @@ enum class CompilerTask : unsigned char {
   compile_pausable,
   validate_pausable,
   compile_second_copy,
+  compile_portable,
 };
 
 /// The exit code for invalid input, as opposed to a host failure. The reason is on standard error.

@@ -11,6 +11,7 @@
 
 #include "rewrite/counters.hpp"
 #include "run/wasm_stack.hpp"
+#include "vcp/base/check.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/wasm/process_limits.hpp"
 
@@ -61,6 +62,17 @@ constexpr std::array kSettings{
 
 /// Increment this when the machine code or the artifact changes without a change in the rules.
 constexpr int kArtifactRevision = 7;
+
+#if defined(__x86_64__)
+constexpr const char* kTargetTriple = "x86_64-unknown-linux-gnu";
+constexpr const char* kPortableName = "x86-64-v3";
+/// Cranelift's preset for this level leaves out AVX, without which it uses neither AVX2 nor FMA.
+constexpr std::array kPortableFlags{"x86-64-v3", "has_avx"};
+#else
+constexpr const char* kTargetTriple = "aarch64-unknown-linux-gnu";
+constexpr const char* kPortableName = "armv8.0";
+constexpr std::array<const char*, 0> kPortableFlags{};
+#endif
 
 struct CpuFeature {
   std::string_view name;
@@ -149,15 +161,23 @@ void allow_rewritten_modules(wasm_config_t& config) {
   wasmtime_config_wasm_branch_hinting_set(&config, true);
 }
 
-std::string engine_name(MemoryLayout layout) {
+void use_portable_instructions(wasm_config_t& config) {
+  // Naming a target keeps Wasmtime from adding the features of this processor.
+  const ErrorPtr error(wasmtime_config_target_set(&config, kTargetTriple));
+  VCP_CHECK(error == nullptr);
+  for (const char* flag : kPortableFlags) wasmtime_config_cranelift_flag_enable(&config, flag);
+}
+
+std::string engine_name(MemoryLayout layout, InstructionSet instructions) {
   std::string configuration = fmt::format("artifact={} reservation={} guard={}", kArtifactRevision,
                                           kMemoryReservationBytes, kMemoryGuardBytes);
   for (const Setting& setting : kSettings) {
     configuration += fmt::format(" {}={}", setting.name, setting.on);
   }
   if (layout == MemoryLayout::compact) configuration += " compact";
-  return fmt::format("wasmtime-{}/{}/{}/rules-{}", VCP_WASMTIME_VERSION,
-                     sha256(configuration).hex().substr(0, 16), instruction_set(), kRulesVersion);
+  return fmt::format(
+      "wasmtime-{}/{}/{}/rules-{}", VCP_WASMTIME_VERSION, sha256(configuration).hex().substr(0, 16),
+      instructions == InstructionSet::native ? instruction_set() : kPortableName, kRulesVersion);
 }
 
 }  // namespace vcp::wasm

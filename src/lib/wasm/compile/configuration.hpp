@@ -33,7 +33,17 @@ enum class MemoryLayout : std::uint8_t {
 /// Enables the features that `rewrite` adds. Never validate a user's module with the result.
 void allow_rewritten_modules(wasm_config_t& config);
 
+/// The instructions that machine code may use. They affect neither results nor gas.
+enum class InstructionSet : std::uint8_t {
+  native,    ///< all that this processor has
+  portable,  ///< x86-64-v3 or ARMv8.0; Wasmtime refuses to load the code on an older processor
+};
+
+/// Makes the compiler use InstructionSet::portable.
+void use_portable_instructions(wasm_config_t& config);
+
 /// Returns the value of Engine::name. Layouts have different names, so they are cached separately.
-[[nodiscard]] std::string engine_name(MemoryLayout layout);
+[[nodiscard]] std::string engine_name(MemoryLayout layout,
+                                      InstructionSet instructions = InstructionSet::native);
 
 }  // namespace vcp::wasm

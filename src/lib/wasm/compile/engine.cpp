@@ -23,8 +23,7 @@ EnginePtr make_engine(MemoryPool& memories) {
 }  // namespace
 
 Result<> load_program(Program& program, const std::shared_ptr<Runtime>& runtime, ModuleInfo info,
-                      std::string_view artifact) {
-  VCP_TRY_ASSIGN(const Artifact parts, read_artifact(artifact));
+                      const Artifact& parts) {
   program.runtime = runtime;
   VCP_TRY_ASSIGN(program.module, load_machine_code(*runtime->engine, parts.machine_code));
   program.info = std::move(info);
@@ -69,16 +68,23 @@ const std::string& Engine::name() const { return state_->name; }
 
 Result<std::shared_ptr<const CompiledModule>> Engine::load(ModuleInfo info,
                                                            std::string_view artifact) const {
+  VCP_TRY_ASSIGN(const Artifact parts, read_artifact(artifact));
+  return load(std::move(info), parts);
+}
+
+Result<std::shared_ptr<const CompiledModule>> Engine::load(ModuleInfo info,
+                                                           const Artifact& parts) const {
   auto state = std::make_unique<CompiledModule::State>();
-  VCP_TRY(load_program(*state, state_, std::move(info), artifact));
+  VCP_TRY(load_program(*state, state_, std::move(info), parts));
   return std::shared_ptr<const CompiledModule>(new CompiledModule(std::move(state)));
 }
 
 Result<std::shared_ptr<const CompiledModule>> Engine::load_pausable(
     ModuleInfo info, std::string_view artifact, std::string_view binary,
     SecondCopyCompiler compile_second_copy) const {
+  VCP_TRY_ASSIGN(const Artifact parts, read_artifact(artifact));
   auto state = std::make_unique<CompiledModule::State>();
-  VCP_TRY(load_program(*state, state_, std::move(info), artifact));
+  VCP_TRY(load_program(*state, state_, std::move(info), parts));
   state->pausable =
       std::make_unique<PausableProgram>(*state_->engine, binary, std::move(compile_second_copy));
   return std::shared_ptr<const CompiledModule>(new CompiledModule(std::move(state)));

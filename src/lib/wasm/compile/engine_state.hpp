@@ -3,8 +3,8 @@
 
 #include <memory>
 #include <string>
-#include <string_view>
 
+#include "artifact.hpp"
 #include "memory/counter_pool.hpp"
 #include "memory/linear_memory.hpp"
 #include "memory/memory_image.hpp"
@@ -42,7 +42,7 @@ struct Program {
 
 /// Does the work of Engine::load on an empty program.
 [[nodiscard]] Result<> load_program(Program& program, const std::shared_ptr<Runtime>& runtime,
-                                    ModuleInfo info, std::string_view artifact);
+                                    ModuleInfo info, const Artifact& parts);
 
 struct Engine::State : Runtime {};
 struct CompiledModule::State : Program {};

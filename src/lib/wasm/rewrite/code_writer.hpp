@@ -29,7 +29,6 @@ class CodeWriter {
   /// Adds a local after those of the program, which therefore cannot name it. Returns its index.
   std::uint32_t add_local(ValueType type);
 
-  [[nodiscard]] std::size_t local_count() const { return locals_.size(); }
   [[nodiscard]] ValueType local_type(std::size_t index) const { return locals_[index]; }
 
   /// Writes the declarations of the locals, which precede the instructions.

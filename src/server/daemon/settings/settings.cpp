@@ -243,6 +243,10 @@ void declare(CLI::App& app, Settings& s) {
          "maximum number of pending deliveries for each webhook; further events are dropped",
          Range(1, 1'000'000));
 
+  option("--machine-code-dir", s.machine_code_dir,
+         "absolute path of a folder from vcp modules compile, whose code is used in addition to "
+         "that which was installed with the program")
+      ->type_name("DIR");
   option(
       "--node-programs", s.node_programs,
       "folder with vcp-node-linux-amd64 and vcp-node-linux-arm64, which invited machines download; "

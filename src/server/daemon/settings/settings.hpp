@@ -95,6 +95,7 @@ struct Settings {
   std::uint32_t webhook_queue = 10'000;
 
   std::string node_programs;
+  std::string machine_code_dir;
 
   std::uint32_t local_slots = 0;
   std::uint64_t local_memory_mb = 1'024;

@@ -95,13 +95,17 @@ Async<void> stream_program(InstallerState& api, http::Exchange& exchange,
   }
 }
 
-Async<Result<>> get_node_program(InstallerState& api, http::Exchange& exchange) {
+/// Sends the requested architecture's file from one of the installer's lists.
+Async<Result<>> send_offered(InstallerState& api, http::Exchange& exchange,
+                             std::vector<NodeProgram> Installer::* list, const char* what) {
   const http::Request& request = exchange.request();
   VCP_CO_TRY_ASSIGN(const auto installer, co_await known_installer(api, request));
-  const auto program = std::ranges::find(installer->programs, request.param(kArchitecture.name),
-                                         &NodeProgram::architecture);
-  if (program == installer->programs.end()) {
-    co_return fail(Code::not_found, "this coordinator has no vcp-node for that architecture");
+  const std::vector<NodeProgram>& offered = (*installer).*list;
+  const auto program =
+      std::ranges::find(offered, request.param(kArchitecture.name), &NodeProgram::architecture);
+  if (program == offered.end()) {
+    co_return fail(Code::not_found,
+                   std::string("this coordinator has no ") + what + " for that architecture");
   }
   VCP_CO_TRY_ASSIGN(const auto slot, api.downloads.take(request.peer));
   http::Response head{.content_type = kBytes};
@@ -109,6 +113,14 @@ Async<Result<>> get_node_program(InstallerState& api, http::Exchange& exchange) 
   const Result<> started = co_await exchange.start(std::move(head), program->size);
   if (started) co_await stream_program(api, exchange, *program);
   co_return Result<>();
+}
+
+Async<Result<>> get_node_program(InstallerState& api, http::Exchange& exchange) {
+  return send_offered(api, exchange, &Installer::programs, "vcp-node");
+}
+
+Async<Result<>> get_machine_code(InstallerState& api, http::Exchange& exchange) {
+  return send_offered(api, exchange, &Installer::machine_code, "machine code");
 }
 
 }  // namespace
@@ -148,6 +160,16 @@ void add_installer_endpoints(Endpoints& endpoints) {
                  .success = {.media_type = kBytes},
                  .long_poll = true,
                  .handler = get_node_program});
+  endpoints.add({.method = Method::get,
+                 .path = "/join/machine-code/{architecture}",
+                 .roles = kPublic,
+                 .summary = "The archive of machine code that is installed with vcp-node",
+                 .detail = "Only `/join/install.sh` fetches it, and checks its hash. Only a few "
+                           "downloads run at a time; the others get 429.",
+                 .parameters = {kArchitecture},
+                 .success = {.media_type = kBytes},
+                 .long_poll = true,
+                 .handler = get_machine_code});
 
   endpoints.define("Installer", response_schema("", InstallerResponse{}));
 }

@@ -8,6 +8,8 @@
 
 #include "embedded_scripts.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/logging.hpp"
+#include "vcp/base/system/trusted_folder.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -35,6 +37,21 @@ std::optional<std::filesystem::path> find_program(const std::filesystem::path& f
   return std::nullopt;
 }
 
+std::optional<std::filesystem::path> find_code_archive(const std::filesystem::path& folder,
+                                                       std::string_view architecture) {
+  const std::string name = "vcp-machine-code-" + std::string(architecture) + ".tar.gz";
+  std::vector places{folder};
+  if (folder.filename() == "bin") places.push_back(folder.parent_path() / "lib/vcpd");
+  for (const std::filesystem::path& place : places) {
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(place / name, ignored)) continue;
+    const auto trusted = find_trusted_folder(place);
+    if (trusted) return *trusted / name;
+    spdlog::warn("not offering {}: {}", name, trusted.error().message);
+  }
+  return std::nullopt;
+}
+
 Result<NodeProgram> open_program(const std::filesystem::path& path, std::string_view architecture) {
   VCP_TRY_ASSIGN(File file, File::open(path, O_RDONLY));
   Sha256 hash;
@@ -51,15 +68,15 @@ Result<NodeProgram> open_program(const std::filesystem::path& path, std::string_
                      .file = std::make_shared<const File>(std::move(file))};
 }
 
-std::string script_for(const std::vector<NodeProgram>& programs) {
-  std::string script(embedded_scripts().front().content);
+/// Completes the script's assignments to the variables whose names start with `prefix`.
+void fill_in_hashes(std::string& script, std::string_view prefix,
+                    const std::vector<NodeProgram>& programs) {
   for (const NodeProgram& program : programs) {
-    const std::string assignment = "\nsha256_" + std::string(program.architecture) + "=";
+    const std::string assignment = fmt::format("\n{}_{}=", prefix, program.architecture);
     const std::size_t at = script.find(assignment);
     VCP_CHECK(at != std::string::npos);
     script.insert(at + assignment.size(), program.sha256.hex());
   }
-  return script;
 }
 
 }  // namespace
@@ -76,8 +93,14 @@ Result<NodePrograms::Ptr> NodePrograms::read_folder() {
     if (!path) continue;
     VCP_TRY_ASSIGN(NodeProgram program, open_program(*path, architecture));
     installer->programs.push_back(std::move(program));
+    if (const auto archive = find_code_archive(folder, architecture)) {
+      VCP_TRY_ASSIGN(NodeProgram code, open_program(*archive, architecture));
+      installer->machine_code.push_back(std::move(code));
+    }
   }
-  installer->script = script_for(installer->programs);
+  installer->script = embedded_scripts().front().content;
+  fill_in_hashes(installer->script, "sha256", installer->programs);
+  fill_in_hashes(installer->script, "code_sha256", installer->machine_code);
   const MutexLock lock(mutex_);
   last_read_ = std::move(installer);
   return last_read_;

@@ -20,7 +20,7 @@ namespace vcp::rest {
 /// The architectures that deploy/install.sh knows.
 inline constexpr std::array<std::string_view, 2> kArchitectures{"amd64", "arm64"};
 
-/// The vcp-node program for one architecture.
+/// The vcp-node program for one architecture, or the archive of its machine code.
 struct NodeProgram {
   std::string_view architecture;
   Digest sha256;
@@ -31,11 +31,13 @@ struct NodeProgram {
 /// The programs that a coordinator offers, and the script that holds their hashes.
 struct Installer {
   std::vector<NodeProgram> programs = {};
+  std::vector<NodeProgram> machine_code = {};
   std::string script = {};
 };
 
 /// Offers the programs of a folder: `vcp-node-linux-ARCHITECTURE` or, for the server's own
-/// architecture, else `vcp-node`. Thread-safe.
+/// architecture, else `vcp-node`. Each may have a `vcp-machine-code-ARCHITECTURE.tar.gz`.
+/// Thread-safe.
 class NodePrograms {
  public:
   using Ptr = std::shared_ptr<const Installer>;

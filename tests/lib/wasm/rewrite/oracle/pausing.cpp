@@ -37,7 +37,8 @@ const std::shared_ptr<Runtime>& own_runtime() {
 
 void load_variant(Program& program, const std::string& binary, const std::string& artifact,
                   Variant variant) {
-  required(load_program(program, own_runtime(), required(inspect(binary)), artifact));
+  required(load_program(program, own_runtime(), required(inspect(binary)),
+                        required(read_artifact(artifact))));
   if (variant == Variant::ordinary) return;
   program.pausable =
       std::make_unique<PausableProgram>(*own_runtime()->engine, binary, compile_second_copy);

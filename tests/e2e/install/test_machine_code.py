@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Every program loads the machine code that `vcp modules compile` has installed for it."""
+
+import os
+import shutil
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from harness import modules, tasks
+from harness.programs import Programs
+from harness.wait import eventually
+
+HELLO = modules.printing("hello")
+LOADED = "loaded the installed machine code"
+
+
+@pytest.fixture
+def code(programs: Programs, wat: Any, tmp_path: Path) -> Path:
+    """The file with the code of HELLO."""
+    done = programs.run("vcp", "modules", "compile", wat(HELLO), "--out", tmp_path / "code")
+    assert done.returncode == 0, done.stderr
+    return Path(done.stdout.decode().strip())
+
+
+def run(programs: Programs, folder: Path, setting: Path | str = "") -> tuple[bool, str]:
+    """Runs HELLO with an empty cache. Returns whether it was compiled, and the warnings."""
+    env = {"XDG_CACHE_HOME": str(folder / "cache"), "VCP_MACHINE_CODE_DIR": str(setting)}
+    done = programs.run("vcp", "run", "module.wat", env=env, cwd=folder)
+    assert (done.returncode, done.stdout) == (0, b"hello"), done
+    return os.listdir(folder / "cache/ambient-vcp/compiled") != ["key"], done.stderr.decode()
+
+
+@pytest.mark.parametrize(
+    "place", ["bin/vcp-machine-code", "lib/vcp/machine-code", "lib/vcp-node/machine-code"]
+)
+def test_a_program_finds_the_code_from_its_own_location(
+    programs: Programs, code: Path, tmp_path: Path, place: str
+) -> None:
+    for folder in ["bin", "lib", "lib/vcp", "lib/vcp-node"]:
+        (tmp_path / folder).mkdir(0o755)
+    code.parent.rename(tmp_path / place)
+    program = Path(shutil.copy(programs.path("vcp"), tmp_path / "bin"))
+    assert run(Programs(program.parent), tmp_path) == (False, "")
+    program.unlink()
+
+
+def test_the_working_directory_supplies_no_code(
+    programs: Programs, code: Path, tmp_path: Path
+) -> None:
+    code.parent.rename(tmp_path / "vcp-machine-code")
+    compiled, warnings = run(programs, tmp_path, "vcp-machine-code")
+    assert compiled and "not the absolute path of a folder" in warnings
+
+
+def test_damaged_code_is_passed_over_with_a_warning(
+    programs: Programs, code: Path, tmp_path: Path
+) -> None:
+    code.write_bytes(code.read_bytes()[:-1])
+    compiled, warnings = run(programs, tmp_path, code.parent)
+    assert compiled
+    assert warnings.startswith(f"vcp: warning: not using the machine code in {code}: it is damaged")
+
+
+def test_a_node_and_the_rerun_load_it(start_daemon: Any, start_node: Any, code: Path) -> None:
+    setting = ["--machine-code-dir", code.parent]
+    daemon = start_daemon(args=setting)
+    node = start_node(daemon, args=setting)
+    task = tasks.completed(daemon.admin, HELLO, verification={"mode": "recheck", "probability": 1})
+    assert task["result"]["output_text"] == "hello"
+    eventually(lambda: LOADED in node.log() and LOADED in daemon.log(), "both log lines")
+
+
+def test_the_local_node_loads_it(start_daemon: Any, code: Path) -> None:
+    daemon = start_daemon(args=["--machine-code-dir", code.parent, "--local-slots", 1])
+    assert tasks.completed(daemon.admin, HELLO)["result"]["output_text"] == "hello"
+    assert os.listdir(daemon.data_dir / "local-node/compiled") == ["key"]
+
+
+def test_an_invalid_module_leaves_nothing(programs: Programs, wat: Any, tmp_path: Path) -> None:
+    module = wat(modules.command("(i32.const 1)"))
+    done = programs.run("vcp", "modules", "compile", module, "--out", tmp_path / "code")
+    assert done.returncode == 1 and b"type mismatch" in done.stderr
+    assert not (tmp_path / "code").exists()
