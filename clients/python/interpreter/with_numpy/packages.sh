@@ -55,7 +55,7 @@ describe_library() {
 # Describes the compilers to Meson. Our Python headers must come before those of this machine.
 print_cross_file() {
   # The modules are linked statically, so they need no position-independent code.
-  local start="env CCC_OVERRIDE_OPTIONS=#x-fPIC CCACHE_DEPEND=1 $ccache" c='' cpp=-Drestrict=__restrict
+  local start="env CCC_OVERRIDE_OPTIONS=#x-fPIC CCACHE_DEPEND=1" c='' cpp=-Drestrict=__restrict
   local flags="$compiler_flags -msimd128 -I$work/wasm64 -I$work/python/Include -iquote $here/with_numpy
     -Wno-unused-command-line-argument"
   if [ $version != 3.11 ]; then
@@ -63,11 +63,12 @@ print_cross_file() {
     flags="--start-no-unused-arguments $flags --end-no-unused-arguments"
     flags+=' -D_WASI_EMULATED_PROCESS_CLOCKS -D_WASI_EMULATED_SIGNAL'
     c=-Wno-error=incompatible-pointer-types cpp=-fwasm-exceptions
+    start+=" LD_PRELOAD=$work/aligned_slabs.so CCACHE_EXTRAFILES=$work/steps/aligned-slabs"
   fi
   cat <<END
 [binaries]
-c = [$(printf "'%s', " $start clang-$llvm $flags $c)]
-cpp = [$(printf "'%s', " $start clang++-$llvm $flags $cpp)]
+c = [$(printf "'%s', " $start $ccache clang-$llvm $flags $c)]
+cpp = [$(printf "'%s', " $start $ccache clang++-$llvm $flags $cpp)]
 ar = 'llvm-ar-19'
 pkg-config = 'pkg-config'
 [properties]
@@ -109,8 +110,8 @@ print_configuration() {
 compile_package() {
   local linker=()
   [ $version = 3.11 ] || linker=("wasm-ld-$llvm")
-  PYTHONPATH=$here${PYTHONPATH:+:$PYTHONPATH} environment/bin/python -B "$here/with_numpy/collect.py" \
-    "$1/build" "$target/$1" "$jobs" "${linker[@]}"
+  PYTHONHASHSEED=0 PYTHONPATH=$here${PYTHONPATH:+:$PYTHONPATH} environment/bin/python -B \
+    "$here/with_numpy/collect.py" "$1/build" "$target/$1" "$jobs" "${linker[@]}"
   [ $version = 3.11 ] || install_metadata "$1"
 }
 

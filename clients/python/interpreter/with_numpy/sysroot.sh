@@ -14,6 +14,13 @@ compile_into() {
   rm -r "$objects"
 }
 
+order_libc_sources() {
+  source_of bookworm wasi-libc wasi-libc
+  cp "$here/with_numpy/reproducible/libc_order.mk" wasi-libc
+  grep -q libc_order wasi-libc/Makefile || edit '1i include libc_order.mk
+    s/shell find (.*) -name \\\*\.c\)/call sources_in,\1)/' wasi-libc/Makefile
+}
+
 # The library is portable except for its limits, and for the system calls that wasi64.c adapts.
 build_libc() {
   local name flags=
@@ -80,13 +87,18 @@ build_setjmp() {
   llvm-ar-19 qLsD "$lib/libc.a" "$lib/libsetjmp.a"
 }
 
+build_aligned_slabs() {
+  cc -O2 -shared -fPIC "$here/with_numpy/reproducible/aligned_slabs.c" -o aligned_slabs.so
+}
+
 build_full_libcxx() {
-  add_runtime c++ sysroot/include/c++/v1
+  LD_PRELOAD=$work/aligned_slabs.so add_runtime c++ sysroot/include/c++/v1
 }
 
 # Builds what programs in C need.
 build_c_sysroot() {
   local lib=sysroot/lib/$triple
+  once libc-order order_libc_sources "$here/with_numpy/reproducible/libc_order.mk"
   once libc build_libc
   source_of bookworm llvm-toolchain-19 llvm '*/compiler-rt/lib/builtins' \
     '*/libcxx/'{include,src,vendor} '*/'{libcxxabi,libunwind}/{include,src}
@@ -100,6 +112,7 @@ build_sysroot() {
   if [ "$llvm" = 19 ]; then
     once libcxx build_small_libcxx steps/libc
   else
-    once libcxx build_full_libcxx steps/libc "$root"/clients/c/runtime/*
+    once aligned-slabs build_aligned_slabs "$here/with_numpy/reproducible/aligned_slabs.c"
+    once libcxx build_full_libcxx steps/{libc,aligned-slabs} "$root"/clients/c/runtime/*
   fi
 }

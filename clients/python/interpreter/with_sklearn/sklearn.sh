@@ -48,6 +48,9 @@ configure_sklearn() {
 
 compile_sklearn() {
   local site=$target/sklearn/site
+  # Some modules import generated declarations without depending on them, so those are made first.
+  ninja -C sklearn/build -t targets all | sed -nE 's/^(sklearn[^:]*(\.px[di]|__init__\.py)):.*/\1/p' |
+    xargs ninja -C sklearn/build
   compile_package sklearn
   rm -r "$site/sklearn/_build_utils"
   touch "$site/sklearn/externals/_numpydoc/__init__.py" # A frozen package needs this file.
