@@ -277,6 +277,18 @@ def test_an_interpreter_is_uploaded_once(start_daemon, load, tmp_path, monkeypat
     assert len(posts) == 1
 
 
+def test_an_earlier_pin_is_accepted_and_preferred(connect, published, load, monkeypatch):
+    mesh = connect()
+    old = mesh.upload(modules.printing("the earlier build").encode())
+    new = next(id for id, name in published.items() if name == "python-scipy")
+    pinned = dataclasses.replace(interpreter.SCIPY, sha256=new.removeprefix("sha256:"),
+                                 earlier=(old.removeprefix("sha256:"),))
+    monkeypatch.setattr(interpreter, "ALL", (pinned,))
+    assert interpreter.named(old) == interpreter.named(new) == pinned
+    task = mesh.function(load("def f(): import scipy")).submit()
+    assert task.info().data["module_id"] == old
+
+
 def test_vcp_knows_the_version_of_each_interpreter(tmp_path):
     make_wheel(tmp_path, "lab")
     for known in interpreter.ALL:

@@ -44,10 +44,17 @@ class Interpreter:
     build_options: tuple[str, ...] = ()
     version: str = DEFAULT_VERSION  # of Python
     memory_mb: int | None = None  # for its tasks, if the coordinator's default is too little
+    earlier: tuple[str, ...] = ()  # the hashes that earlier releases pinned for the same sources
 
     @property
     def id(self) -> str:
         return f"sha256:{self.sha256}"
+
+    @property
+    def accepted_ids(self) -> tuple[str, ...]:
+        """Returns all pinned ids. The oldest is first, so that calls on a mesh that has it keep
+        their tasks, and `reuse` finds their results."""
+        return tuple(f"sha256:{it}" for it in (*self.earlier, self.sha256))
 
     @property
     def file(self) -> Path:
@@ -72,9 +79,9 @@ class Interpreter:
         return [file for file in dict.fromkeys([self.file, *built]) if file.is_file()]
 
     def pinned_copy(self) -> bytes | None:
-        """Returns the module, if this machine has it with the expected hash."""
-        contents = map(Path.read_bytes, self.copies())
-        return next((it for it in contents if sha256(it).hexdigest() == self.sha256), None)
+        """Returns the module, if this machine has it with a pinned hash."""
+        contents, pins = map(Path.read_bytes, self.copies()), (*self.earlier, self.sha256)
+        return next((it for it in contents if sha256(it).hexdigest() in pins), None)
 
     def read(self) -> bytes:
         """Returns the module. If the package comes from a checkout, builds an interpreter of the
@@ -115,10 +122,11 @@ class Interpreter:
             raise Unavailable(f"cannot build the interpreter {self.name}:\n{done.stderr[-3000:]}")
 
 
-def _pinned(name: str, digest: str) -> Interpreter:
+def _pinned(name: str, digest: str, *earlier: str) -> Interpreter:
     row = INTERPRETERS[name]
     provides, options = frozenset(row.get("provides", ())), row.get("build_option", "").split()
-    return Interpreter(name, digest, provides, tuple(options), row["version"], row.get("memory_mb"))
+    version, memory_mb = row["version"], row.get("memory_mb")
+    return Interpreter(name, digest, provides, tuple(options), version, memory_mb, earlier)
 
 
 # `interpreter/build` looks for the hashes in this file. The usual wheel has only the first two.
@@ -154,7 +162,7 @@ def choose(imports: Iterable[str], version: str | None = None) -> Interpreter:
 def named(program: str | os.PathLike[str]) -> Interpreter | None:
     """Returns the interpreter that has this id, name or file name, if there is one."""
     name = os.path.basename(program).removesuffix(".wasm")
-    return next((it for it in ALL if name in (it.name, it.id)), None)
+    return next((it for it in ALL if name in (it.name, *it.accepted_ids)), None)
 
 
 def installed(name: str) -> Path | None:

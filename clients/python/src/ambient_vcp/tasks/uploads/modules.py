@@ -64,8 +64,8 @@ class Modules:
         mesh has under its name, because only the server vouches for that. A build comes last."""
 
         async def obtain() -> str:
-            if await self._has(wanted.id):
-                return wanted.id
+            if pinned := await self._pinned_on_mesh(wanted):
+                return pinned
             content = await asyncio.to_thread(wanted.pinned_copy)
             if content is None and (published := await self._find(wanted.name)):
                 return published
@@ -80,7 +80,7 @@ class Modules:
         return id
 
     async def is_on_mesh(self, wanted: Interpreter) -> bool:
-        return await self._has(wanted.id) or await self._find(wanted.name) is not None
+        return bool(await self._pinned_on_mesh(wanted) or await self._find(wanted.name))
 
     def with_memory(self, body: dict[str, Any]) -> dict[str, Any]:
         """Gives a submission the memory that its interpreter needs, unless it has a limit."""
@@ -102,14 +102,20 @@ class Modules:
         # An administrator also sees the modules of other owners, but cannot run them.
         return await self._uploader.exists(f"/modules/{id}", own="true")
 
+    async def _pinned_on_mesh(self, wanted: Interpreter) -> str | None:
+        for id in wanted.accepted_ids:
+            if await self._has(id):
+                return id
+        return None
+
     async def _without_name(self, name: str, known: Interpreter | None) -> str:
         """Returns the module for a name that the mesh lacks. Functions upload the package's
         interpreters without their names."""
         missing = f"there is neither a file nor a module called {name!r}"
         if known is None or known.name != name:
             raise FileNotFoundError(missing)
-        if await self._has(known.id):
-            return known.id
+        if pinned := await self._pinned_on_mesh(known):
+            return pinned
         if (file := interpreter.installed(name)) is None:
             raise FileNotFoundError(f"{missing}. {known.advice}")
         return await self._upload(file, known)
