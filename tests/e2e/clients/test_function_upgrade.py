@@ -38,6 +38,9 @@ def parse(x):
     except ValueError: return None
 def logged(x): print(time.time(), os.getpid()); os.environ["OMP_NUM_THREADS"] = "1"
 def reseeded(x): RANDOM.seed(x); return RANDOM.random()
+def guarded(x):
+    try: return float(x)
+    except Exception: return None
 """
 CALLS = {
     "remote(same).submit([1, 2.5, 'a', b'b', {3}])": "253c2d384453",
@@ -52,6 +55,7 @@ CALLS = {
     "remote(parse).submit('a')": "e8d603942b41",
     "remote(logged).submit(1)": "9e7d8395582e",
     "remote(reseeded).submit(1)": "ae17c00b7937",
+    "remote(guarded).submit(1)": "2644854e8ea3",
 }
 
 

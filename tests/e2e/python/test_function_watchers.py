@@ -131,6 +131,12 @@ def test_files_in_a_relative_tmp_come_back(mesh, load, body, argument, path):
     assert saved() == {path: "2"}
 
 
+def test_a_file_below_a_computed_tmp_gets_a_warning(mesh, load):
+    Path("tmp/trial-fits").mkdir(parents=True)
+    with pytest.warns(MeshWarning, match="wrote 'tmp/trial-fits/a'"):
+        mesh.function(out="results")(load("Path(p.lower(), 'trial-fits/a').write_text('2')"))("TMP")
+
+
 @pytest.mark.parametrize("name, files, content", [("log", [], "2"), ("a.csv", ["a.csv"], "12")])
 def test_appending_to_one_file_in_several_calls_gets_a_warning(mesh, load, name, files, content):
     append = mesh.function(out="results", files=files)(load("open(p, 'a').write('2')"))
@@ -151,9 +157,9 @@ def test_appending_does_not_replace_the_rows_of_an_earlier_process(mesh, load):
 
 @pytest.mark.parametrize("body", [
     "try: return len(bytearray(p))\n except Exception: return None",
-    "try: return len(bytearray(p * 8)) // 8\n except: pass",
-    "try: return len(bytes(p))\n except(KeyError,\n  MemoryError) as error: print(error)",
-    "kind = Exception\n try: return len(bytes(p))\n except kind: pass",
+    "from concurrent.futures import Future\n future, sizes = Future(), [None]\n"
+    " future.add_done_callback(lambda _: sizes.append(len(bytes(p))))\n"
+    " future.set_result(0); return sizes[-1]",  # The library catches the error.
     "with contextlib.suppress(Exception): return len(bytes(p))",
     "held = []\n try:\n  while len(held) < p: held.append(bytes(400))\n  return p\n"
     " except Exception: pass",

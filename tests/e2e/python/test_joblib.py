@@ -186,6 +186,17 @@ def test_calls_do_not_see_each_others_changes(run, length):
     assert run(lambda n: values.clear() if n == 2 else values[0], range(12), TOGETHER)[3] == 1
 
 
+def test_calls_do_not_see_a_change_that_a_later_one_undoes(run):
+    values = [1.0] * 40_000
+
+    def flip(n):
+        seen = values[0]
+        values[0] *= -1 if n in (2, 3) else 1
+        return seen
+
+    assert run(flip, range(12), TOGETHER) == [1] * 12
+
+
 def test_calls_that_only_read_a_value_share_a_task(run, mesh):
     value = [Diverged(1), double, lambda: 0, sys.stderr, Path("a"), {1}]
     assert run(len, [value] * 12, TOGETHER, name="reading") == [6] * 12
@@ -222,6 +233,32 @@ def test_limits_apply_to_each_call(run):
     assert run(hoard, [50] * 8, TOGETHER, limits=limits) == [None] * 8
     with pytest.raises(ambient_vcp.TaskFailed, match="output_bytes"):
         run(bytes, [1] * 7 + [6000], TOGETHER, limits=limits)
+
+
+def test_caught_memory_errors_count_only_for_a_call_on_its_own(run):
+    def hoard(megabytes):
+        try:
+            sys.argv.append(bytearray(megabytes << 20))
+        except MemoryError:
+            return None
+        return megabytes
+
+    limits = {"memory_mb": 128}
+    assert run(hoard, [50] * 8, TOGETHER, limits=limits) == [50] * 8
+    with pytest.warns(ambient_vcp.MeshWarning, match="hoard was refused memory"):
+        assert run(hoard, [500], limits=limits) == [None]
+    with pytest.raises(MemoryError):
+        run(bytearray, [500 << 20], limits=limits)
+
+
+def test_only_an_os_error_of_a_limit_makes_calls_run_again(run, mesh):
+    def fill(n):
+        return Path(f"/tmp/{n}").write_bytes(bytes(400_000))
+
+    assert run(fill, range(8), TOGETHER, limits={"scratch_bytes": 1 << 20}) == [400_000] * 8
+    with pytest.raises(FileNotFoundError):
+        run(lambda n: n < 11 or Path("absent").read_text(), range(12), TOGETHER, name="missing")
+    assert len(mesh.tasks(name="missing")) == 2
 
 
 def test_loops_can_be_nested(run, joblib):

@@ -21,7 +21,7 @@ from ..interpreter import DEFAULT_VERSION, checked_version
 from ..many.copies import with_copy_group
 from ..many.maps import Map, Plan, Prepare, take_return_exceptions
 from ..packages.repairs import FAILED_IMPORT
-from ..tasks.answers import Answer, TaskInfo
+from ..tasks.answers import ADVICE_ON_CAUSES, Answer, TaskInfo
 from ..tasks.arguments import side_by_side, warn_of_replicates
 from ..tasks.files import repeatable
 from ..tasks.node_warnings import NodeWarnings
@@ -159,7 +159,8 @@ class Calls:
         self._submissions: dict[object, tuple[Environment, dict[str, Any]]] = {}
         self._reports = FileReports(self._definition.name, self._definition.hidden_folders)
         self._warnings = NodeWarnings(self._definition.name)
-        self.repeats_warnings = True  # False if the results bring their warnings along
+        self._has_warned_of_memory = False
+        self.are_batches = False  # A batch returns its warnings and its exception in its result.
 
     @property
     def sent_classes(self) -> list[Any]:
@@ -257,9 +258,11 @@ class Calls:
                 f"{self._definition.name} went on without {', '.join(native[:10])}, whose native "
                 "code cannot be imported on nodes, so its results may differ"
             )
+        if not self.are_batches:
+            self.check_memory(task)
         # Programs written for the default version may turn new warnings into errors.
         versions = {found.version for found, _ in self._submissions.values()}
-        if self.repeats_warnings and versions != {DEFAULT_VERSION}:
+        if not self.are_batches and versions != {DEFAULT_VERSION}:
             self._warnings.read(log)
         if changes := CHANGES.search(log):
             would_help = not self._function._exact and reports_changed_type(changes[1])
@@ -277,6 +280,15 @@ class Calls:
             return result
 
         return asyncio.create_task(save())
+
+    def check_memory(self, task: TaskInfo) -> None:
+        """Warns once if a call has returned a result although it was refused memory."""
+        if task.data["result"].get("memory_refused") and not self._has_warned_of_memory:
+            self._has_warned_of_memory = True
+            warn_of_difference(
+                f"{self._definition.name} was refused memory on a node and went on, so its result "
+                f"may differ from a local one. {ADVICE_ON_CAUSES['memory_limit']}"
+            )
 
 
 def _distinct(files: list[dict[str, Any]]) -> list[dict[str, Any]]:

@@ -29,7 +29,6 @@ from .layer import Layer
 from .origins import THIS_PACKAGE, Origin, is_ours, location, submodules, top_level
 from .riders.dispatch import dispatcher
 from .sending_annotations import send_annotations
-from .watching import watched_text
 
 Namespace = dict[str, Any]
 
@@ -61,8 +60,7 @@ def send_function(layer: Layer, function: FunctionType) -> Any:
         used = {name: cells[name] for name in source.code.co_freevars}
         keys = {name: layer.name(cell)[0] for name, cell in used.items()}
         module = send_namespace(layer, function.__globals__)
-        described = {**_described(function, source), "text": watched_text(layer, function, source)}
-        layer.step("create", "function", key, module, _literal(keys), described)
+        layer.step("create", "function", key, module, _literal(keys), _described(function, source))
         layer.later(lambda: _send_parts(layer, tree, function, source, used))
     return tree
 

@@ -6,28 +6,18 @@ from __future__ import annotations
 import json
 import re
 from pathlib import Path
-from types import FunctionType
 from typing import Any
 
 from ..calls.encoding import expand
-from .function_source import Source
-from .habits.handlers import with_watched_handlers
 from .habits.references import ENVIRONMENT, GLOBS
 from .layer import Layer
-from .riders import folder_names, memory, watch, written_files
+from .riders import folder_names, watch, written_files
 from .riding import run_first
 from .sent_paths import hidden_folders
 
 SQLITE = r"_?sqlite3\b.*"
 # Matches JSON in which a text or a string literal has such a folder, other than below the root.
 SPECIAL_FOLDER = re.compile(r"""(["']|[^"']/)(tmp|state|dev)[/"'\\]""")
-
-
-def watched_text(layer: Layer, function: FunctionType, source: Source) -> str:
-    """Returns the text that nodes compile for a function, and adds the rider that it calls."""
-    if (text := with_watched_handlers(function, source)) != source.text:
-        run_first(layer, memory.install, watch.REPORT)
-    return text
 
 
 def watch_code(layer: Layer) -> None:
@@ -41,9 +31,6 @@ def watch_code(layer: Layer) -> None:
             run_first(layer, watch.watch_globs)
         if terms.keeps_files and habits.refers_to(SQLITE):
             run_first(layer, watch.watch_databases)
-    if "suppress" in habits.names and habits.names & {"BaseException", "Exception", "MemoryError"}:
-        run_first(layer, memory.install, watch.REPORT)
-        run_first(layer, memory.watch_suppress)
 
 
 def watch_paths(layer: Layer, may_lose: bool) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs calls in batches on an executor, for joblib's backend and for pools.
+"""Runs calls in batches, for joblib's backend and for pools.
 
 A batch only saves time. If it exceeds a limit, or a call changes what later ones would see, its
 remaining calls run again with a task each.
@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import concurrent.futures
 import dataclasses
+import errno
 import functools
 import os
 import threading
@@ -17,7 +18,8 @@ from contextlib import suppress
 from typing import Any
 
 from ..base.errors import ApiError, MeshError, warn
-from ..blocking import Function, Mesh, Task
+from ..blocking import Mesh, Task
+from ..blocking.call_series import CallSeries
 from ..calls.decoding import expect
 from ..functions import Calls
 from ..functions.habits.random_generators import SentGenerators
@@ -26,6 +28,7 @@ from ..functions.reducing import Extended
 from ..functions.riders import batch
 from ..tasks.answers import TaskFailed
 from ..tasks.arguments import SAME_NUMBERS
+from ..tasks.files import repeatable
 from .exceptions import recreate
 from .extras import Item, add_worker, replace_joblib
 from .reports import Reports
@@ -35,6 +38,7 @@ ASSUMED_THREADS = 8  # if no node is online yet, or the token may not list them
 BATCH_MS, BATCH_BYTES, BATCH_LOG_BYTES, BATCH_CALLS = 500, 16 << 20, 8 << 10, 1000
 # A task may fail for these reasons only because it has too many calls.
 LIMITS = ("exit_code", "out_of_gas", "out_of_memory", "output_too_large", "timeout", "trap")
+LIMIT_ERRNOS = (errno.EMFILE, errno.ENOMEM, errno.ENOSPC)
 
 Future = concurrent.futures.Future[list[Any]]
 
@@ -61,9 +65,11 @@ class Batches:
             raise TypeError("initializer must be a callable")
         if own.get("reuse") and own.get("seed") is None:
             warn(SAME_NUMBERS)
-        self._executor = mesh.executor(**own)
+        if own.get("files") is not None:
+            own["files"] = repeatable(own["files"])
+        self._remote = mesh.function(**own)
         self._reports = reports
-        self._functions: dict[str, tuple[Function[Any, Any], Calls]] = {}
+        self._series: dict[str, CallSeries] = {}
         self._generators = mesh._async._environments.generators
         self._sending = threading.RLock()
         self._is_cancelled = self._lacks_joblib = False
@@ -94,8 +100,9 @@ class Batches:
         """Cancels the unfinished batches, and all later ones."""
         self._is_cancelled = True
         with self._sending:
-            tasks = list(self._executor._unfinished)
-        self._executor._cancel(tasks)
+            started = list(self._series.values())
+        for series in started:
+            series.cancel()
 
     def _send(self, items: list[Item], reports_changes: bool, generators: SentGenerators) -> _Sent:
         def extend(layer: Layer) -> None:
@@ -105,7 +112,8 @@ class Batches:
 
         if self._is_cancelled:
             raise concurrent.futures.CancelledError
-        function, calls = self._function(_name(items))
+        series = self._series_for(_name(items))
+        calls = series.calls
         calls._definition._sent_generators = generators
         first: list[Item] = []
         if self._initializer is not None:
@@ -113,15 +121,14 @@ class Batches:
         called = [it for it, _, _ in first + items]
         call, content = calls.prepare((Extended(first + items, extend),), called)
         try:
-            with self._executor._submission() as tasks:
-                tasks += function._submit_all(calls, [(call, content)])
+            task = series.submit(call, content)
         except (TypeError, MeshError) as error:
             is_missing = "joblib" in call.required and not isinstance(error, ApiError)
             if self._lacks_joblib or not is_missing:
                 raise
             self._lacks_joblib = True
             return self._send(items, reports_changes, SentGenerators())
-        return _Sent(items, reports_changes, calls, len(content) + call.file_bytes, tasks[0])
+        return _Sent(items, reports_changes, calls, len(content) + call.file_bytes, task)
 
     def _finish(self, sent: _Sent) -> Future:
         try:
@@ -149,13 +156,17 @@ class Batches:
         task: Any = sent.task
         match task.result():
             case (list(results), error, list(shown), *notes):
-                self._reports.show(task._task._completed, shown, sent.calls.sent_classes)
+                completed = task._task._completed
+                if len(sent.items) > 1 and completed.data["result"].get("memory_refused"):
+                    return []  # A call may have caught the error, and have enough memory alone.
+                self._reports.show(completed, shown, sent.calls.sent_classes)
                 if error is not None:
                     raise recreate(error, sent.calls.sent_classes, task.id)
+                sent.calls.check_memory(completed)
                 if notes:
                     self._reports.warn(_name(sent.items), expect(dict, notes[0]))
                 if 0 < len(results) <= len(sent.items):
-                    self._adapt(len(results), sent.size, task._task._completed.data["result"])
+                    self._adapt(len(results), sent.size, completed.data["result"])
                     return results
         raise ValueError(f"the result of task {task.id} is not that of its calls")
 
@@ -169,18 +180,17 @@ class Batches:
         )
         self.size = max(1, min(int(size * growth), self._max_size))
 
-    def _function(self, name: str) -> tuple[Function[Any, Any], Calls]:
-        """Returns the function that runs batches. It has the name of the user's, for messages."""
-        if name not in self._functions:
+    def _series_for(self, name: str) -> CallSeries:
+        """Returns the calls that run batches. Messages name them after the user's function."""
+        if name not in self._series:
             run = functools.partial(batch.run)
             vars(run)["__name__"] = name
-            function = self._executor._remote(run)
+            function = self._remote(run)
             inner = function._function
             inner._terms = dataclasses.replace(inner._terms, stores_large_values=True)
-            calls = function._start_calls()
-            calls.repeats_warnings = False
-            self._functions[name] = function, calls
-        return self._functions[name]
+            self._series[name] = CallSeries(function)
+            self._series[name].calls.are_batches = True
+        return self._series[name]
 
 
 def _name(items: list[Item]) -> str:
@@ -190,7 +200,9 @@ def _name(items: list[Item]) -> str:
 def _may_be_a_limit(error: Exception) -> bool:
     if isinstance(error, TaskFailed):
         return error.reason in LIMITS
-    return isinstance(error, (MemoryError, OSError)) and not isinstance(error, MeshError)
+    if isinstance(error, OSError):
+        return error.errno in LIMIT_ERRNOS
+    return isinstance(error, MemoryError)
 
 
 def failed(error: BaseException) -> Future:

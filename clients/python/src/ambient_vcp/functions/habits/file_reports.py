@@ -13,12 +13,11 @@ from collections.abc import Callable, Iterator
 from itertools import islice
 
 from ...base.errors import warn_of_difference
-from ...tasks.answers import ADVICE_ON_CAUSES
 from ..riders.watch import REPORT, REPORTED
 from .hidden_folders import HiddenFolders
 from .references import lost_variables
 
-MAX_REPORTS = 4  # one from each rider
+MAX_REPORTS = 3  # one from each rider
 MAX_WILDCARDS = 3  # A pattern with more could search the whole disk.
 MAX_FOLDERS = 2000  # that ** stands for
 MAX_PATTERNS = 20  # that are searched for all the calls together
@@ -59,12 +58,6 @@ class FileReports:
 
     def _warn(self, report: dict[str, list[str]]) -> None:
         messages = {*lost_variables(self._name, report.get("unset", ()))}
-        if "refused" in report:
-            messages.add(
-                f"{self._name} was refused memory on a node and caught the error, so its result "
-                f"may differ from a local one. {ADVICE_ON_CAUSES['memory_limit']} No single object "
-                "can have 2 GiB or more"
-            )
         for message in messages - self._warned:
             self._warned.add(message)
             warn_of_difference(message)
@@ -146,8 +139,13 @@ def _lost(report: dict[str, list[str]]) -> Iterator[str]:
             yield path.removeprefix("/") if path.count("/") == 1 else path
     for path in report.get("temporary", ()):
         # The folder is no temporary one of the call if this machine has it too.
-        if path.startswith("/tmp/") and os.path.isdir("/".join(path.split("/")[:3])):
-            yield path
+        # On a node, a relative tmp/ is the same folder as /tmp.
+        if path.startswith("/tmp/"):
+            folder = "/".join(path.split("/")[:3])
+            if os.path.isdir(folder):
+                yield path
+            elif os.path.isdir(folder[1:]):
+                yield path[1:]
 
 
 def _shown(paths: list[str]) -> str:

@@ -21,6 +21,8 @@ def install(prefix: str) -> None:
     path: Any = pathlib.PurePath
     path.__str__ = _noting_place(_text)
     path.match = _noting_place(path.match)
+    if hasattr(path, "full_match"):  # since Python 3.13
+        path.full_match = _noting_place(path.full_match)
     path.parts = property(_noting_place(path.parts.fget))
     path.name = property(_noting_name(path.name.fget))
     path.stem = property(_noting_name(path.stem.fget))

@@ -12,27 +12,22 @@ from functools import partial
 from types import FunctionType, ModuleType
 from typing import Any
 
-# Larger values are compared after 1, 2, 4, ... calls and after the last, instead of after each.
-CHEAP_BYTES = 256 << 10
-ARRAY_SPEEDUP = 32  # An array is read this much faster than other values.
-
 
 class Checksum(pickle.Pickler):
     """The checksum of a value's state. The pickle is never stored or loaded."""
 
     def __init__(self, value: Any) -> None:
-        self.sum = self.cost = 0
+        self.sum = 0
         self.is_complete = True
-        super().__init__(self, 5, buffer_callback=lambda it: self.write(it.raw(), ARRAY_SPEEDUP))
+        super().__init__(self, 5, buffer_callback=lambda it: self.write(it.raw()))
         try:
             self.dump(value)
         except (pickle.PicklingError, RecursionError):
             self.is_complete = False
         self.clear_memo()
 
-    def write(self, data: Any, speedup: int = 1) -> None:
+    def write(self, data: Any) -> None:
         self.sum = zlib.crc32(data, self.sum)
-        self.cost += len(data) // speedup
 
     def reducer_override(self, value: Any) -> Any:
         if value is str:
@@ -45,7 +40,20 @@ class Checksum(pickle.Pickler):
             raise
         except Exception:  # It hides its state, as a stream does.
             recipe = type(value).__name__
-        return (str, (recipe,)) if isinstance(recipe, str) else recipe
+        if isinstance(recipe, str):
+            return str, (recipe,)
+        if len(recipe) == 3 and type(value).__module__.startswith("pandas."):
+            return *recipe[:2], _without_cache(recipe[2])
+        return recipe
+
+
+def _without_cache(state: Any) -> Any:
+    """Leaves out what pandas stores in an array when it is only read."""
+    if type(state) is dict:
+        return {name: it for name, it in state.items() if name != "_cache"}
+    if type(state) is tuple:  # The attributes of an array are only present if there are any.
+        return tuple(it for it in map(_without_cache, state) if type(it) is not dict or it)
+    return state
 
 
 class Worker:
@@ -71,27 +79,16 @@ class Worker:
             self._initialize(*calls.pop(0)[:2])
         original = Checksum(self._shared)
         results = []
-        valid = 1
-
-        def is_intact() -> bool:
+        for call in calls:
+            before = Checksum(call).sum if self._reports_changes else None
+            results.append(call[0](*call[1], **call[2]))
+            self._has_changed |= before is not None and Checksum(call).sum != before
+            # This follows every call, because a later one might undo a change.
             is_same = not self._shared or Checksum(self._shared).sum == original.sum
             self._has_changed |= not is_same
-            return is_same and original.is_complete
-
-        for count, call in enumerate(calls, 1):
-            before = Checksum(call).sum if self._reports_changes else None
-            try:
-                results.append(call[0](*call[1], **call[2]))
-            except Exception:
-                if count == valid or is_intact():
-                    raise
+            if not (is_same and original.is_complete):
                 break
-            self._has_changed |= before is not None and Checksum(call).sum != before
-            if original.cost <= CHEAP_BYTES or count.bit_count() == 1 or count == len(calls):
-                if not is_intact():
-                    break
-                valid = count + 1
-        return results[:valid]
+        return results
 
     def _initialize(self, initializer: Any, args: Any) -> None:
         before = _generators()
