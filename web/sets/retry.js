@@ -3,6 +3,7 @@
 
 import { post } from "../api.js";
 import { make } from "../dom.js";
+import { restartNotes } from "../tasks/retry.js";
 import { closeDialogs, inform } from "../ui/dialogs.js";
 
 const kStepIntervalMs = 1_000;
@@ -10,10 +11,16 @@ const kStepIntervalMs = 1_000;
 /**
  * Returns the last response, or null if the user stops the retry.
  * @param {string} target
+ * @param {object} [options]
+ * @param {(report?: Api.RetryReport) => void} [onReport] Called after each step.
  */
-export async function retryInSteps(target) {
+export async function retryInSteps(target, options, onReport) {
   /** @param {string} [cursor] */
-  const step = (cursor) => post(target, undefined, { query: { partial: "true", cursor } });
+  const step = async (cursor) => {
+    const answer = await post(target, options, { query: { partial: "true", cursor } });
+    onReport?.(answer.retry);
+    return answer;
+  };
   let response = await step();
   if (!response.next_cursor) return response;
   const notice = make(
@@ -33,4 +40,15 @@ export async function retryInSteps(target) {
   } finally {
     if (isShown()) closeDialogs();
   }
+}
+
+/**
+ * Retries a set with options, and says which of its tasks started over.
+ * @type {(target: string, options: object) => Promise<void>}
+ */
+export async function retryWithOptions(target, options) {
+  /** @type {HTMLElement[]} */
+  const notes = [];
+  await retryInSteps(target, options, (report) => notes.push(...restartNotes(report)));
+  if (notes.length > 0) inform("Not all tasks were resumed", notes);
 }

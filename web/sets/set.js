@@ -17,6 +17,7 @@ import {
   state,
 } from "../dom.js";
 import { commandOf } from "../tasks/call.js";
+import { retryOptionsButton } from "../tasks/retry.js";
 import {
   idColumn,
   isHeldUp,
@@ -33,7 +34,7 @@ import { filterForm, pagedList } from "../ui/lists.js";
 import { pipelineSection } from "./pipeline.js";
 import { setName, setProgress, timeLeft } from "./progress.js";
 import { saveResults } from "./results.js";
-import { retryInSteps } from "./retry.js";
+import { retryInSteps, retryWithOptions } from "./retry.js";
 
 /**
  * @param {Api.Set} set
@@ -83,6 +84,8 @@ function changes(set) {
       makeButton(`Run the ${retried || "remaining"} tasks again`, () =>
         retryInSteps(`${target}/retry`),
       ),
+    set.completed < set.tasks &&
+      retryOptionsButton(true, (options) => retryWithOptions(`${target}/retry`, options)),
     dangerButton("Delete", {
       title: `Delete ${setName(set)}`,
       text: `This deletes the set and its ${plural(set.tasks, "task")}, with all results and receipts.`,

@@ -32,6 +32,7 @@ import { address, goTo, itemLink, programName, viewLink, withCommas } from "../u
 import { redraw } from "../ui/redraw.js";
 import { readRequest } from "./request.js";
 import { growingLog, resultSections, savedLogSection } from "./result.js";
+import { restartNotes, retryOptionsButton } from "./retry.js";
 import { findOtherView, isAmbiguous, readByShortId } from "./search.js";
 import {
   hasEnded,
@@ -65,6 +66,11 @@ function checkpointFacts({ checkpoints: saved }) {
       saved.verified_at && [ago(saved.verified_at), `, at ${gasCount(saved.gas_used)} gas`],
     ],
     ["Saved state", saved.state && bytes(saved.state.size)],
+    ["Can be resumed until", saved.resumable && new Date(saved.resumable.until).toLocaleString()],
+    [
+      "Resumed from",
+      saved.resumed_from && itemLink("tasks", saved.resumed_from, shortId(saved.resumed_from)),
+    ],
   ];
 }
 
@@ -195,11 +201,13 @@ function failure({ reason, detail }) {
   );
 }
 
-/** @param {string} target */
-async function retry(target) {
+/** @type {(target: string, options?: object) => Promise<Content>} */
+async function retry(target, options) {
   try {
     /** @type {Api.TaskInfo} */
-    const again = await post(`${target}/retry`);
+    const again = await post(`${target}/retry`, options);
+    const notes = restartNotes(again.retry);
+    if (notes.length > 0) return [notes, itemLink("tasks", again.task_id, "Open the new task")];
     goTo("tasks", again.task_id);
   } catch (error) {
     if (!(error instanceof Problem && error.errors[0]?.pointer.startsWith("/after/"))) throw error;
@@ -226,6 +234,9 @@ function changes(task) {
       makeButton(task.set_id ? "Run it again outside its set" : "Run it again", () =>
         retry(target),
       ),
+    task.task_type !== "federated_learning" &&
+      task.status !== "completed" &&
+      retryOptionsButton(Boolean(task.checkpoints?.resumable), (options) => retry(target, options)),
     !task.set_id &&
       dangerButton("Delete", {
         title: `Delete ${nameOf(task)}`,

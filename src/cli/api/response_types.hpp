@@ -54,14 +54,20 @@ struct TaskFailure {
   void describe(auto visit) { visit("reason", reason, "detail", detail, "causes", causes); }
 };
 
+struct ResumableState {
+  std::string until;
+  void describe(auto visit) { visit("until", until); }
+};
+
 struct TaskCheckpoints {
   std::uint64_t count = 0;
   std::uint64_t gas_used = 0;
   double time_used_sec = 0;
   std::string log;
   LogCut log_cut;
+  std::optional<ResumableState> resumable;
   void describe(auto visit) { visit("count", count, "gas_used", gas_used, "time_used_sec",
-    time_used_sec, "log", log, "log_cut", log_cut); }
+    time_used_sec, "log", log, "log_cut", log_cut, "resumable", resumable); }
 };
 
 struct TaskInfo {
@@ -190,6 +196,23 @@ struct SetInfo {
     "completed", completed, "failed", failed, "cancelled", cancelled, "seconds_left", seconds_left,
     "given_up", given_up, "copies_started", copies_started, "copies_won", copies_won, "submitted",
     submitted, "never_submitted", never_submitted); }
+};
+
+struct Restarts {
+  std::string detail;
+  std::uint64_t tasks = 0;
+  void describe(auto visit) { visit("detail", detail, "tasks", tasks); }
+};
+
+struct RetryReport {
+  std::uint64_t resumed = 0;
+  std::vector<Restarts> started_over;
+  void describe(auto visit) { visit("resumed", resumed, "started_over", started_over); }
+};
+
+struct RetryResponse {
+  std::optional<RetryReport> retry;
+  void describe(auto visit) { visit("retry", retry); }
 };
 
 struct RetriedStage {

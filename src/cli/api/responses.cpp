@@ -103,6 +103,7 @@ template Result<TaskTimeline> parse_response(std::string_view);
 template Result<TaskEvent> parse_response(std::string_view);
 template Result<BatchLine> parse_response(std::string_view);
 template Result<SetInfo> parse_response(std::string_view);
+template Result<RetryResponse> parse_response(std::string_view);
 template Result<RetriedStages> parse_response(std::string_view);
 template Result<ModuleSummary> parse_response(std::string_view);
 template Result<CircuitInfo> parse_response(std::string_view);

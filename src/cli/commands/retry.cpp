@@ -10,6 +10,7 @@
 #include "api/responses.hpp"
 #include "command.hpp"
 #include "sets/creation.hpp"
+#include "tasks/retry_options.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
@@ -28,14 +29,23 @@ constexpr std::chrono::seconds kRetryStepInterval{1};
 struct RetryArguments : CommonArguments {
   bool dependents = false;
   bool suspect = false;
+  RetryOptions options;
 };
+
+Result<std::string> post_retry(Session& session, const std::string& target,
+                               const std::string& body) {
+  auto response = session.post(target, body, body.empty() ? "" : "application/json", kRetryTimeout);
+  if (response && !body.empty()) VCP_TRY(print_retry_report(*response));
+  return response;
+}
 
 /// Retries a set or a pipeline, in steps if the owner may not have all of its tasks pending at
 /// once. Returns the last response. Older coordinators ignore the query.
-Result<std::string> retry_in_steps(Session& session, const std::string& target) {
+Result<std::string> retry_in_steps(Session& session, const std::string& target,
+                                   const std::string& body) {
   for (std::string cursor;;) {
-    auto response = session.post(target + query_of({{"partial", "true"}, {"cursor", cursor}}), {},
-                                 {}, kRetryTimeout);
+    auto response =
+        post_retry(session, target + query_of({{"partial", "true"}, {"cursor", cursor}}), body);
     const bool is_first = cursor.empty();
     VCP_TRY_ASSIGN(cursor, string_member(response, "next_cursor"));
     if (cursor.empty()) return response;
@@ -55,8 +65,9 @@ std::string outcome_of(const RetriedStage& stage) {
 }
 
 /// Prints the id to follow for each stage, one per line. Fails if a stage was refused.
-Result<Exit> retry_with_dependents(Session& session, const std::string& target, bool as_json) {
-  VCP_TRY_ASSIGN(const auto response, retry_in_steps(session, target + "/dependents"));
+Result<Exit> retry_with_dependents(Session& session, const std::string& target,
+                                   const std::string& body, bool as_json) {
+  VCP_TRY_ASSIGN(const auto response, retry_in_steps(session, target + "/dependents", body));
   VCP_TRY_ASSIGN(const auto retried, parse_response<RetriedStages>(response));
   Exit exit = Exit::success;
   std::string ids;
@@ -92,11 +103,12 @@ Result<std::vector<std::string>> find_suspect_tasks(Session& session) {
 }
 
 /// Prints a line with the old and the new id of each task. Fails if a task was refused.
-Result<Exit> retry_suspect_tasks(Session& session, bool as_json) {
+Result<Exit> retry_suspect_tasks(Session& session, const std::string& body, bool as_json) {
   VCP_TRY_ASSIGN(const auto ids, find_suspect_tasks(session));
   std::size_t retried = 0;
   for (const std::string& id : ids) {
-    const auto response = session.post("/tasks/" + client::percent_encode(id) + "/retry", {}, {});
+    const auto response =
+        post_retry(session, "/tasks/" + client::percent_encode(id) + "/retry", body);
     const Result<std::string> retry_id = string_member(response, "task_id");
     if (!retry_id) {
       if (client::is_transient(retry_id.error().code)) return std::unexpected(retry_id.error());
@@ -116,15 +128,16 @@ Result<Exit> retry_suspect_tasks(Session& session, bool as_json) {
 }
 
 Result<Exit> retry(Session& session, const RetryArguments& arguments) {
-  if (arguments.suspect) return retry_suspect_tasks(session, arguments.json);
+  VCP_TRY_ASSIGN(const std::string body, retry_body(session, arguments.options));
+  if (arguments.suspect) return retry_suspect_tasks(session, body, arguments.json);
   const std::string target = arguments.path() + "/retry";
-  if (arguments.dependents) return retry_with_dependents(session, target, arguments.json);
+  if (arguments.dependents) return retry_with_dependents(session, target, body, arguments.json);
   if (arguments.collection == "/sets") {
-    VCP_TRY_ASSIGN(const auto set, retry_in_steps(session, target));
+    VCP_TRY_ASSIGN(const auto set, retry_in_steps(session, target, body));
     warn_if_incomplete(parse_response<SetInfo>(set).value_or(SetInfo()));
     return print_object(set, arguments.json);
   }
-  const auto response = session.post(target, {}, {}, kRetryTimeout);
+  const auto response = post_retry(session, target, body);
   return print_member(response, "task_id", arguments.json);
 }
 
@@ -146,6 +159,7 @@ void add_tasks_retry(const Group& tasks) {
                  "instead of one task, retry those whose results rest on a node that was caught "
                  "later, once each, and print the old and the new ids")
       ->excludes(id, dependents);
+  declare(*verb, arguments->options);
   verb->parse_complete_callback([arguments, id] {
     if (id->count() == 0 && !arguments->suspect) throw CLI::RequiredError("id");
   });
@@ -157,6 +171,7 @@ void add_sets_retry(const Group& sets) {
       sets.add({"retry", "Run the failed and cancelled tasks of a set again", kId | kJson},
                arguments, retry);
   declare_dependents(*verb, *arguments);
+  declare(*verb, arguments->options);
 }
 
 }  // namespace vcp::cli

@@ -73,6 +73,7 @@ std::string fetch_last_line(Session& session, const std::string& task) {
 Result<> print_reasons(Session& session, const std::string& id, const std::string& status) {
   std::size_t seen = 0;
   std::string previous;
+  std::string retry;
   const auto name = [&](const TaskInfo& task) -> Result<> {
     if (++seen > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
     const std::string outcome = outcome_of(task);
@@ -84,10 +85,24 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
     const std::string words = fetch_last_line(session, task.task_id);
     if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
     std::cerr << advice_for(task.failure, words, task.checkpoints.has_value()) << '\n';
+    if (retry.empty()) retry = advice_on_retry(task, "vcp sets retry " + id);
     return {};
   };
   const Result<> printed = for_each_task(session, id, status, name);
+  std::cerr << retry;
   return seen > kMaxListedFailures ? Result<>() : printed;
+}
+
+/// Names the command that resumes a set which was stopped, if one of its first tasks has a state.
+void print_way_to_resume(Session& session, const std::string& id) {
+  const auto page = fetch<TaskPage>(
+      session, "/sets/" + client::percent_encode(id) + "/tasks?status=cancelled&outputs=false");
+  if (!page || !page->items) return;
+  std::string retry;
+  for (const TaskInfo& task : *page->items) {
+    if (retry.empty()) retry = advice_on_retry(task, "vcp sets retry " + id);
+  }
+  std::cerr << retry;
 }
 
 void print_summary(const std::string& id, const SetInfo& set) {
@@ -106,6 +121,8 @@ Result<> print_failures(Session& session, const std::string& id, const SetInfo& 
   // If the whole set was stopped, the reason for its cancelled tasks is evident.
   if (set.cancelled > 0 && set.given_up.empty()) {
     VCP_TRY(print_reasons(session, id, "cancelled"));
+  } else if (set.cancelled > 0) {
+    print_way_to_resume(session, id);
   }
   print_summary(id, set);
   return {};

@@ -9,6 +9,7 @@
 #include "base/json/text.hpp"
 #include "base/shared_lists.hpp"
 #include "vcp/base/text/released_words.hpp"
+#include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 namespace {
@@ -78,6 +79,26 @@ std::string advice_for(const TaskFailure& failure, std::string_view log, bool ha
   }
   const bool has_run = failure.reason == "exit_code" || failure.reason == "trap";
   return advice.empty() && has_run ? advice_on_log(log) : advice;
+}
+
+std::string advice_on_retry(const TaskInfo& task, std::string command) {
+  if (!task.checkpoints) return {};
+  const Json list = shared_json("advice.json");
+  std::vector<std::string> causes = causes_of(task.failure);
+  causes.push_back(task.failure.reason);
+  Json remedy = Json::object();
+  for (const std::string& cause : causes) {
+    if (list.contains(cause)) remedy = list.at(cause).value("retry", remedy);
+  }
+  const auto& kept = task.checkpoints->resumable;
+  const bool resumes = kept && remedy.value("resumes", true);
+  const bool would_repeat = task.failure.reason == "exit_code" || task.failure.reason == "trap";
+  if (remedy.empty() && (!resumes || would_repeat)) return {};
+  if (resumes) command += " --resume";
+  if (!remedy.empty()) command += ' ' + remedy.at("vcp").get<std::string>();
+  const std::string effect =
+      resumes ? "continues from the state that is kept until " + kept->until : "starts over";
+  return terminal::strip_controls("vcp: `" + command + "` " + effect) + '\n';
 }
 
 std::string_view advice_on_refusal(std::string_view message) {

@@ -16,6 +16,10 @@ namespace vcp::cli {
 [[nodiscard]] std::string advice_for(const TaskFailure& failure, std::string_view log,
                                      bool has_checkpoints);
 
+/// Returns a line with the command that retries an unsuccessful task with checkpoints, or "" if
+/// that would not help. `command` is its beginning, such as "vcp tasks retry ID".
+[[nodiscard]] std::string advice_on_retry(const TaskInfo& task, std::string command);
+
 /// Returns a clause that explains why the server refused a submission, or "" if none is needed.
 [[nodiscard]] std::string_view advice_on_refusal(std::string_view message);
 

@@ -71,7 +71,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }
-  std::cerr << '\n';
+  std::cerr << '\n' << advice_on_retry(task, "vcp tasks retry " + task.task_id);
   return Exit::failure;
 }
 

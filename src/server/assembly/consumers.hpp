@@ -5,6 +5,7 @@
 
 #include "attempts/on_commit.hpp"
 #include "checkpoints/on_commit.hpp"
+#include "checkpoints/state_keeper.hpp"
 #include "content/bucket/keeper.hpp"
 #include "content/on_commit.hpp"
 #include "engine/idempotency_store.hpp"
@@ -38,6 +39,7 @@ struct Consumers {
             const Options& options)
       : responses(services, writer.queue(), writer.gate(), options.keep_responses),
         receipts(services.receipts, services.clock),
+        states(services, options.keep_states),
         history(services.views.history),
         rounds(services, writer.queue(), options.training),
         webhooks(services, writer.queue(), options.webhooks),
@@ -60,6 +62,7 @@ struct Consumers {
   ReceiptIssuer receipts;
   AttemptLogs logs;
   CheckpointRecorder checkpoints;
+  StateKeeper states;
   RecordWriter records;
   TaskIndexer indexes;
   HistoryRecorder history;
@@ -79,7 +82,7 @@ struct Consumers {
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 21> in_order = {
+  const std::array<Consumer*, 22> in_order = {
       &responses,
       &silent_nodes,
       &rounds,
@@ -91,6 +94,8 @@ struct Consumers {
       &logs,
       // Before the views, from which it learns how long a task's list was.
       &checkpoints,
+      // Before the views, so that a task is never seen as ended without its kept state.
+      &states,
       &records,
       &indexes,
       &history,

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 
+#include "checkpoints/state_keeper.hpp"
 #include "content/bucket/keeper.hpp"
 #include "retention/retention.hpp"
 #include "state/copy_out.hpp"
@@ -29,6 +30,7 @@ struct Options {
   BucketOptions bucket = {};
   std::size_t keep_ended_in_memory = 10'000;
   RetentionOptions keep = {};
+  StateLimits keep_states = {};
   std::size_t keep_events = 100'000;
   WebhookOptions webhooks = {};
   FlOptions training = {};

@@ -43,6 +43,13 @@ void RecordWriter::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
 
 namespace {
 
+/// Returns whether a replay would need to know that the task was resumed. The receipt of a task
+/// that reused its result could not say so.
+bool depends_on_resumption(const model::Task& task) {
+  return task.stretches && task.stretches->first_task &&
+         (!task.spec->randomness() || !task.stretches->verified.earlier_intervals.empty());
+}
+
 void index_ended(store::Batch& batch, const model::Task& task) {
   const std::string owned = owned_key(task.spec->owner, task.id.view());
   batch.put(Table::by_owner, owned, "");
@@ -50,7 +57,7 @@ void index_ended(store::Batch& batch, const model::Task& task) {
   if (task.status == model::TaskStatus::failed) batch.put(Table::dead, owned, "");
   if (task.status != model::TaskStatus::completed) return;
   // Index only set members and tasks that asked for reuse; other results are rarely reused.
-  if (task.spec->set || task.spec->reuse) {
+  if ((task.spec->set || task.spec->reuse) && !depends_on_resumption(task)) {
     if (const std::string key = equality_key(*task.spec); !key.empty()) {
       batch.put(Table::equal, key, task.id.view());
     }

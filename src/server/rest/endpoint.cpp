@@ -23,6 +23,8 @@ Body Body::bytes(std::uint64_t limit, std::vector<std::string_view> types) {
 
 Body Body::ignored() { return {.limit = kSmall}; }
 
+Body Body::optional_json(std::string_view schema) { return {.limit = kSmall, .schema = schema}; }
+
 Async<void> Handler::finish(http::Exchange& exchange, Async<Handled> handling) {
   Handled handled = co_await std::move(handling);
   http::Response response = handled ? std::move(*handled) : http::problem(handled.error());

@@ -80,6 +80,8 @@ struct Body {
   [[nodiscard]] static Body bytes(std::uint64_t limit, std::vector<std::string_view> types = {});
   /// Expects no body, but tolerates one, because some clients cannot send a POST without it.
   [[nodiscard]] static Body ignored();
+  /// Like `ignored`, but the handler reads the body if it is JSON of this schema.
+  [[nodiscard]] static Body optional_json(std::string_view schema);
 
   bool expected = false;
   std::uint64_t limit = 0;                         ///< in bytes

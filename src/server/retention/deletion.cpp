@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "checkpoints/state_keeper.hpp"
 #include "content/commands.hpp"
 #include "engine/transaction.hpp"
 #include "records/keys.hpp"
@@ -112,6 +113,7 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   ReceiptLog::forget(batch, task.id);
   if (task.has_checkpoints) {
     forget_checkpoints(batch, task.id);
+    drop_resumable_state(transaction, task.id);
     transaction.has_forgotten_checkpoints = true;
   }
   if (task.proof) batch.erase(Table::proofs, proof_key(*task.proof, owned));

@@ -41,10 +41,11 @@ Result<SetPtr> ReopenSet::run(Transaction& transaction) const {
 
 Result<RetrySetTasks::Replacements> RetrySetTasks::run(Transaction& transaction) {
   std::optional<Error> first_error;
-  for (auto& [replaced, submit] : tasks) {
+  for (auto& [replaced, submit, start] : tasks) {
     follow_replacements(submit.spec, replacements);
     const Result<model::TaskPtr> task = submit.run(transaction);
     if (task) {
+      start.apply(transaction, *task);
       note_replaced(transaction.batch, (*task)->spec->set->set, replaced);
       replacements[{replaced.bytes}] = {(*task)->id.bytes};
     } else if (task.error().code == Code::rate_limited) {

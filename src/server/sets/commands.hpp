@@ -41,6 +41,7 @@ struct RetrySetTasks {
   struct Retry {
     TaskId replaced;
     SubmitTask submit;
+    RetryStart start = {};
   };
 
   std::vector<Retry> tasks = {};

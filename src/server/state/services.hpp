@@ -18,6 +18,7 @@
 #include "state/nodes/offenders.hpp"
 #include "state/receipts/receipt_log.hpp"
 #include "state/tasks/live_logs.hpp"
+#include "state/tasks/resumable_states.hpp"
 #include "state/tasks/set_registry.hpp"
 #include "state/tasks/task_store.hpp"
 #include "state/training/jobs.hpp"
@@ -38,6 +39,7 @@ struct Views {
   Offenders offenders = {};
   TaskStore tasks;
   SetRegistry sets = {};
+  ResumableStates resumable = {};
   EventLog events;
   History history;
   Catalog<Module> modules = {};

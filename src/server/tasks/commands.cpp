@@ -51,7 +51,7 @@ Result<TaskPtr> RetryTask::run(Transaction& transaction) {
   if (replaced && transaction.views.tasks.is_kept(*replaced).value_or(false)) {
     note_retry(transaction.batch, *replaced, retry->id);
   }
-  return retry;
+  return start.apply(transaction, std::move(retry));
 }
 
 Result<bool> IsCancelling::run(Transaction& transaction) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/command.hpp"
+#include "retry_start.hpp"
 #include "state/content/contents.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
@@ -28,6 +29,7 @@ struct SubmitTask {
 struct RetryTask {
   SubmitTask submit;
   std::optional<TaskId> replaced = {};  ///< the ended task, if its retry is to be recorded
+  RetryStart start = {};
 
   [[nodiscard]] Result<model::TaskPtr> run(Transaction& transaction);
 };

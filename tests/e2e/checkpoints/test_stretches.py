@@ -142,8 +142,10 @@ def test_states_count_towards_the_quota_until_they_are_not_needed(own: Mesh, end
         status(node.result(node.take(), status="trap", gas_used=1 << 62), 200)
     assert own.finish(task_id)["status"] == ending
     assert 0 < stored_bytes(own.client) - before < 2_000  # The list of checkpoints is left.
-    eventually(lambda: not state_files(own), "no state on the disk")
+    kept = 0 if ending == "completed" else 1
+    eventually(lambda: len(state_files(own)) == kept, "only a state to resume from on the disk")
     status(own.client.delete(f"tasks/{task_id}"), 204)
+    eventually(lambda: not state_files(own), "no state on the disk")
     assert stored_bytes(own.client) == before
 
 

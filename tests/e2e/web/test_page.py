@@ -13,6 +13,7 @@ from harness.node import FakeNode
 from harness.runs import completed_run
 from harness.tlog import witnessed
 from harness.tlog.witness import Witness
+from harness.stretches.program import INTERVAL, LIMITS, program
 from harness.tools.browser import Page, start_browser
 
 VECTORS = pathlib.Path(__file__).parents[2] / "lib/tlog/vectors"
@@ -278,6 +279,22 @@ def test_a_task_that_has_ended_runs_again(page, server):
     page.click("Run it again")
     page.loses(task["task_id"])
     page.sees("again", "[aria-label=Output]")
+
+
+def test_a_failed_task_resumes_or_says_why_not(page: Any, server: Any) -> None:
+    module = tasks.upload(server.admin, program(2))
+    limits = {**LIMITS, "gas": 3 * INTERVAL // 2}
+    task = tasks.submit(server.admin, module, limits=limits, checkpoint_gas=INTERVAL)
+    for label, value, seen in (
+        ("Gas limit", 9 * INTERVAL, "Resumed from"),
+        ("Memory in MiB", 2, "1 task started over, because"),
+    ):
+        page.open(f"tasks/{task['task_id']}")
+        page.sees("Can be resumed until")
+        page.click("Resume or raise limits")
+        page.fill(label, str(value))
+        page.click("Retry")
+        page.sees(seen, "body")
 
 
 def test_what_users_name_stays_text(page, server, names):

@@ -64,6 +64,16 @@ class LongMesh : public Mesh {
   }
 
   void begin(TaskSpec spec) { first_ = submit(std::move(spec)); }
+
+  /// Cancels the task, and goes on with a retry that resumes it.
+  void cancel_and_resume() {
+    const TaskPtr ended = scheduler().cancel(now(), first_->id).value();
+    turn();
+    const TaskId retry = scheduler().submit(now(), TaskSpec(*ended->spec)).value()->id;
+    first_ = scheduler().resume(now(), retry, *ended, *ended->stretches->resumable);
+    turn();
+  }
+
   [[nodiscard]] TaskPtr current() const { return task(first_); }
   [[nodiscard]] VerifiedPart verified() const { return current()->stretches->verified; }
 

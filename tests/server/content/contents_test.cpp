@@ -45,6 +45,18 @@ class ContentsTest : public testing::Test {
   std::uint64_t commit_ = 0;
 };
 
+TEST_F(ContentsTest, ReclaimableContentMakesRoomInsteadOfCausingARefusal) {
+  constexpr std::uint64_t kMoreThanAnyDisk = std::uint64_t{1} << 60;
+  EXPECT_FALSE(contents_.has_room(kMoreThanAnyDisk).has_value());
+  contents_.set_reclaimable(kMoreThanAnyDisk);
+  EXPECT_TRUE(contents_.has_room(1).has_value());
+  EXPECT_FALSE(contents_.has_room(2 * kMoreThanAnyDisk).has_value());
+  EXPECT_EQ(contents_.take_shortfall(), 0U);
+  EXPECT_TRUE(contents_.has_room(kMoreThanAnyDisk).has_value());
+  EXPECT_GT(contents_.take_shortfall(), kMoreThanAnyDisk / 2);
+  EXPECT_EQ(contents_.take_shortfall(), 0U);
+}
+
 TEST_F(ContentsTest, RemovesWhatNothingRefersTo) {
   EXPECT_EQ(contents_.put(kBytes)->digest(), kDigest);
   EXPECT_TRUE(exists(kDigest));

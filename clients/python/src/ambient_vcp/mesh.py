@@ -44,6 +44,7 @@ from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .tasks.result_folder import ResultFolder
 from .tasks.saving import save_files, url_of, warn_of_lost_files
+from .tasks.retries import retry_body, send_retry
 from .tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from .tasks.waiting import AsyncTask, events_of
 from .tasks.work import BATCH, Stream, Work
@@ -296,15 +297,22 @@ class AsyncMesh:
         judgement and a log."""
         return dict((await self.request("GET", f"/tasks/{task_id}/timeline")).json())
 
-    async def retry(self, /, task_id: str) -> AsyncTask[Answer]:
-        """Submits an ended task again, outside any set, and returns the new task."""
-        answer = await self.request("POST", f"/tasks/{task_id}/retry")
-        return await self.task(answer.json()["task_id"])
+    async def retry(self, /, task_id: str, **options: Any) -> AsyncTask[Answer]:
+        """Submits an ended task again, outside any set, and returns the new task.
 
-    async def retry_with_dependents(self, /, task_id: str) -> dict[str, str]:
+        `time_limit`, `limits`, `checkpoints` and `checkpoint_gas` replace the task's values. With
+        `resume=True`, it continues from its last verified checkpoint. If it must start over, as
+        with more memory, a warning says why.
+        """
+        body = await retry_body(self._api, options)
+        answer = await send_retry(self._api, f"/tasks/{task_id}/retry", body)
+        return await self.task(answer["task_id"])
+
+    async def retry_with_dependents(self, /, task_id: str, **options: Any) -> dict[str, str]:
         """Retries a failed or cancelled task, and the tasks and sets that were cancelled because of
-        it. Maps the id of each stage to the id to follow, which for a set is the same."""
-        return await retry_stages(self._api, f"/tasks/{task_id}")
+        it. Maps the id of each stage to the id to follow, which for a set is the same. `options` are
+        as for `retry`, and apply only to this task."""
+        return await retry_stages(self._api, f"/tasks/{task_id}", options)
 
     async def retry_suspect(self, /) -> dict[str, str]:
         """Runs the tasks again whose results rest on a node that was caught later, unless that has

@@ -17,16 +17,15 @@ namespace {
 constexpr std::string_view kNoCopies =
     "cannot be combined with copies of slow tasks, because a task keeps its nodes";
 
-void check_plain_limits(protocol::Fields& fields, const model::TaskSpec& spec) {
+void check_plain_limits(protocol::FieldErrors& errors, const model::TaskSpec& spec) {
   if (spec.requirements.max_execution_time_sec > model::kMaxPlainSeconds) {
-    fields.errors().add(json::pointer(fields.pointer("requirements"), "max_execution_time_sec"),
-                        "more than 3600 seconds needs checkpoints, which allow up to 30 days");
-    fields.errors().add_cause(cause_entry(Cause::needs_checkpoints));
+    errors.add("/requirements/max_execution_time_sec",
+               "more than 3600 seconds needs checkpoints, which allow up to 30 days");
+    errors.add_cause(cause_entry(Cause::needs_checkpoints));
   }
   if (spec.limits.gas > model::kNoGasLimit) {
-    fields.errors().add(json::pointer(fields.pointer("limits"), "gas"),
-                        "more than 10^15 needs checkpoints");
-    fields.errors().add_cause(cause_entry(Cause::needs_checkpoints));
+    errors.add("/limits/gas", "more than 10^15 needs checkpoints");
+    errors.add_cause(cause_entry(Cause::needs_checkpoints));
   }
 }
 
@@ -68,7 +67,7 @@ void check_checkpoints(protocol::Fields& fields, model::TaskSpec& spec) {
   // The description of a zk_proof task has no such members, so they have not been read.
   const bool is_for_circuit = spec.type == model::TaskType::zk_proof &&
                               (fields.value("checkpoints") || fields.value("checkpoint_gas"));
-  if (!spec.has_checkpoints() && !is_for_circuit) return check_plain_limits(fields, spec);
+  if (!spec.has_checkpoints() && !is_for_circuit) return check_plain_limits(fields.errors(), spec);
   if (const std::string_view conflict = conflict_with_checkpoints(spec); !conflict.empty()) {
     return fields.fail("checkpoints", std::string(conflict));
   }
@@ -80,6 +79,16 @@ void check_checkpoints(protocol::Fields& fields, model::TaskSpec& spec) {
     spec.requirements.max_execution_time_sec = model::kMaxRunSeconds;
   }
   if (!has_inner_member(fields, "limits", "gas")) spec.limits.gas = model::kMaxCheckpointedGas;
+}
+
+Result<> check_changed_limits(const model::TaskSpec& spec) {
+  protocol::FieldErrors errors;
+  if (!spec.has_checkpoints()) {
+    check_plain_limits(errors, spec);
+  } else if (const std::string_view conflict = conflict_with_checkpoints(spec); !conflict.empty()) {
+    errors.add("/checkpoints", std::string(conflict));
+  }
+  return errors.result();
 }
 
 Async<Result<>> check_pausable(State& api, const wasm::ModuleInfo& info,

@@ -13,6 +13,9 @@ namespace vcp::rest {
 /// of a task that has them.
 void check_checkpoints(protocol::Fields& fields, model::TaskSpec& spec);
 
+/// Makes the same checks for a task that a retry has changed.
+[[nodiscard]] Result<> check_changed_limits(const model::TaskSpec& spec);
+
 /// Checks that a task with checkpoints has a module that can be paused, and a set that allows it.
 [[nodiscard]] Async<Result<>> check_pausable(State& api, const wasm::ModuleInfo& info,
                                              const model::TaskSpec& spec);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "state/tasks/resumable_states.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/model/protocol/log_cut.hpp"
 #include "vcp/model/task.hpp"
@@ -22,9 +23,21 @@ void describe(Visitor& visit, const VerifiedStateResponse& r) {
   visit(r.size, {.name = "size", .help = "In bytes."});
 }
 
+struct ResumableResponse {
+  std::uint64_t gas = 0;
+  Time until = {};
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const ResumableResponse& r) {
+  visit(r.gas, {.name = "gas_used", .help = "The gas count from which a retry would continue."});
+  visit(r.until, {.name = "until", .help = "The state may go earlier, for lack of room."});
+}
+
 struct CheckpointsResponse {
   const model::Task* task = nullptr;  ///< must have `stretches`
   bool shows_log = false;
+  const server::ResumableStates* kept = nullptr;
 };
 
 template <class Visitor>
@@ -58,6 +71,19 @@ void describe(Visitor& visit, const CheckpointsResponse& r) {
         {.name = "log_cut",
          .help = "Where the middle of `log` is missing.",
          .empty = Empty::left_out});
+  std::optional<ResumableResponse> resumable;
+  if (const auto kept = r.kept ? r.kept->find(r.task->id) : std::nullopt) {
+    resumable = {.gas = kept->gas, .until = kept->expires_at};
+  }
+  visit(resumable, {.name = "resumable",
+                    .help = "Present while the state of a failed or cancelled task is kept.",
+                    .empty = Empty::left_out});
+  const std::optional<TaskId>& first = r.task->stretches->first_task;
+  visit(first && !r.task->reused ? &*first : nullptr,
+        {.name = "resumed_from",
+         .help = "For a resumed task: the task that began the run.",
+         .empty = Empty::left_out,
+         .schema = "TaskId"});
 }
 
 }  // namespace vcp::rest

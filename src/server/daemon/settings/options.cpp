@@ -222,6 +222,8 @@ Result<server::Options> coordinator_options(const Settings& settings) {
   if (settings.retain_nodes_days > 0) {
     options.mesh.forget_nodes_after = std::chrono::days(settings.retain_nodes_days);
   }
+  options.keep_states = {.time = std::chrono::days(settings.retain_states_days),
+                         .bytes = std::uint64_t{settings.retain_states_mb} << 20};
   if (settings.retain_blobs_days > 0) {
     options.keep.unused_blobs_for = std::chrono::days(settings.retain_blobs_days);
   }

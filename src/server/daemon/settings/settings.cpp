@@ -172,6 +172,12 @@ void declare(CLI::App& app, Settings& s) {
          "delete blobs that no task refers to this many days after their last upload or use; 0 "
          "keeps them forever",
          Range(0, 36'500));
+  option("--retain-states-days", s.retain_states_days,
+         "keep the last verified state of a failed or cancelled task for this many days, so that a "
+         "retry can resume; 0 keeps none",
+         Range(0, 36'500));
+  option("--retain-states-mb", s.retain_states_mb,
+         "maximum size in MiB of all such states together; 0 keeps none");
   option("--retain-events", s.retain_events,
          "number of recent events to keep for clients that reconnect", Range(1, 10'000'000));
 

@@ -68,6 +68,8 @@ struct Settings {
   std::uint64_t retain_ended_tasks = 1'000'000;
   std::uint32_t retain_nodes_days = 365;
   std::uint32_t retain_blobs_days = 0;
+  std::uint32_t retain_states_days = 7;
+  std::uint32_t retain_states_mb = 32'768;
   std::uint32_t retain_events = 100'000;
   std::uint32_t gang_patience_ms = 2'000;
   double audit_percent = 10;

@@ -164,6 +164,7 @@ std::string size_text(std::uint64_t bytes) {
 }
 
 Json request_body_object(const Body& body) {
+  if (!body.expected) return {{"required", false}, {"content", content_object(kJson, body.schema)}};
   Json content = body.media_types.empty() ? content_object(kBytes, body.schema) : Json::object();
   for (const std::string_view type : body.media_types) {
     content[std::string(type)] = media_object(type, body.schema);
@@ -302,7 +303,9 @@ Json operation_object(const Endpoint& endpoint) {
   if (!endpoint.detail.empty()) operation["description"] = endpoint.detail;
   operation["security"] = security_of(endpoint);
   operation["parameters"] = parameters_of(endpoint);
-  if (endpoint.body.expected) operation["requestBody"] = request_body_object(endpoint.body);
+  if (endpoint.body.expected || !endpoint.body.schema.empty()) {
+    operation["requestBody"] = request_body_object(endpoint.body);
+  }
   operation["responses"] = responses_of(endpoint);
   return operation;
 }

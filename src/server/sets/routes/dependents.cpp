@@ -52,6 +52,7 @@ void describe(Visitor& visit, const RetriedStage& r) {
 struct RetriedStages {
   std::vector<RetriedStage> stages = {};
   std::string next_cursor = {};
+  const server::RetryReport* report = nullptr;
 };
 
 template <class Visitor>
@@ -60,6 +61,7 @@ void describe(Visitor& visit, const RetriedStages& r) {
                    .help = "The stage in the path, then its dependents in the order of submission.",
                    .schema = "RetriedStage"});
   visit(r.next_cursor, kNextRetryCursor);
+  visit(r.report, kRetryReportField);
 }
 
 /// Waits until earlier failures have cancelled their dependents, which takes many cycles if they
@@ -96,33 +98,41 @@ Async<Result<std::vector<server::StoppedStage>>> find_dependents(State& api,
 /// Retries a task unless an earlier retry of it is running or has completed. Returns the id of the
 /// latest attempt.
 Async<Result<WorkId>> retry_task_stage(State& api, const Principal& who, WorkId id,
-                                       const RetryProgress& progress) {
+                                       const RetryRequest& asked, const RetryProgress& progress) {
   VCP_CO_TRY_ASSIGN(const auto named, api.views.tasks.find(TaskId{id.bytes}));
   if (!named) co_return not_found("task");
   VCP_CO_TRY_ASSIGN(const auto task, server::latest_attempt(api.views, named));
+  if (asked.report() != nullptr && !server::is_unsuccessful(*task) && !progress.is_continued()) {
+    co_return fail(Code::conflict,
+                   "the options cannot apply, because the task has already been "
+                   "retried as " +
+                       task->id.to_string());
+  }
   if (!server::is_unsuccessful(*task) || progress.is_new(*task)) co_return WorkId{task->id.bytes};
-  VCP_CO_TRY_ASSIGN(auto command, co_await prepare_retry(api, who, task, /*follows_retries=*/true));
+  VCP_CO_TRY_ASSIGN(auto command,
+                    co_await prepare_retry(api, who, task, asked, /*follows_retries=*/true));
   VCP_CO_TRY_ASSIGN(const auto retry,
                     co_await api.coordinator.send(std::move(command), token_of(who)));
   co_return WorkId{retry->id.bytes};
 }
 
 Async<Result<WorkId>> retry_set_stage(State& api, const Principal& who, WorkId id, SetRetry kind,
-                                      RetryProgress& progress) {
+                                      const RetryRequest& asked, RetryProgress& progress) {
   const model::SetId set_id{id.bytes};
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, set_id));
   const model::SetPtr set = api.views.sets.find(set_id);
   if (set && !set->given_up.empty() && kind == SetRetry::dependent_stage) {
     co_return fail(Code::conflict, "the set was stopped for another reason: " + set->given_up);
   }
-  VCP_CO_TRY(co_await retry_members(api, who, set_id, kind, progress));
+  VCP_CO_TRY(co_await retry_members(api, who, set_id, kind, asked, progress));
   co_return id;
 }
 
 Async<Result<WorkId>> retry_stage(State& api, const Principal& who, RetriedStage stage,
-                                  SetRetry kind, RetryProgress& progress) {
-  if (stage.is_set) co_return co_await retry_set_stage(api, who, stage.id, kind, progress);
-  co_return co_await retry_task_stage(api, who, stage.id, progress);
+                                  SetRetry kind, const RetryRequest& asked,
+                                  RetryProgress& progress) {
+  if (stage.is_set) co_return co_await retry_set_stage(api, who, stage.id, kind, asked, progress);
+  co_return co_await retry_task_stage(api, who, stage.id, asked, progress);
 }
 
 /// The stage that a request names.
@@ -132,17 +142,19 @@ struct FirstStage {
 };
 
 Async<Result<RetriedStages>> retry_stages(State& api, const Principal& who, FirstStage first,
-                                          RetryProgress& progress) {
+                                          const RetryRequest& asked, RetryProgress& progress) {
   VCP_CO_TRY_ASSIGN(const auto hold,
                     api.keys.hold("dependents " + first.owner,
                                   "another stage is being retried with its dependents"));
   VCP_CO_TRY(co_await await_cancellations(api));
-  VCP_CO_TRY_ASSIGN(const auto first_retry,
-                    co_await retry_stage(api, who, first.stage, SetRetry::first_stage, progress));
+  VCP_CO_TRY_ASSIGN(
+      const auto first_retry,
+      co_await retry_stage(api, who, first.stage, SetRetry::first_stage, asked, progress));
   first.stage.retry = first_retry;
-  RetriedStages retried;
+  RetriedStages retried{.report = asked.report()};
   retried.stages.push_back(first.stage);
   VCP_CO_TRY_ASSIGN(const auto dependents, co_await find_dependents(api, first.owner, first_retry));
+  const RetryRequest plain;  // The other stages have limits of their own, and have never run.
   for (const server::StoppedStage& dependent : dependents) {
     const WorkId id = dependent.id;
     RetriedStage stage{
@@ -151,7 +163,8 @@ Async<Result<RetriedStages>> retry_stages(State& api, const Principal& who, Firs
       retried.stages.push_back(std::move(stage));
       continue;
     }
-    const auto retry = co_await retry_stage(api, who, stage, SetRetry::dependent_stage, progress);
+    const auto retry =
+        co_await retry_stage(api, who, stage, SetRetry::dependent_stage, plain, progress);
     if (!retry &&
         (retry.error().code == Code::unavailable || retry.error().code == Code::unauthenticated ||
          progress.pauses_at(retry.error()))) {
@@ -189,6 +202,7 @@ Async<Handled> store_response(State& api, const Principal& who,
 Async<Handled> retry_with_dependents(State& api, Request& request, Query query,
                                      Result<FirstStage> first) {
   VCP_CO_TRY_ASSIGN(auto progress, RetryProgress::read(query, api.now()));
+  VCP_CO_TRY_ASSIGN(const auto asked, RetryRequest::read(request.body));
   const Principal& who = request.principal;
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   std::optional<InFlightKeys::Hold> key;
@@ -200,9 +214,9 @@ Async<Handled> retry_with_dependents(State& api, Request& request, Query query,
     if (earlier || earlier.error().code != Code::not_found) co_return earlier;
   }
   VCP_CO_TRY(first);
-  const auto retried = co_await retry_stages(api, who, std::move(*first), progress);
+  const auto retried = co_await retry_stages(api, who, std::move(*first), asked, progress);
   if (!retried && progress.pauses_at(retried.error())) {
-    const RetriedStages paused{.next_cursor = progress.cursor()};
+    const RetriedStages paused{.next_cursor = progress.cursor(), .report = asked.report()};
     co_return json_response(protocol::to_json(paused, Empty::written));
   }
   VCP_CO_TRY(retried);
@@ -249,7 +263,7 @@ void add_dependents_endpoints(Endpoints& endpoints) {
                            "cancelled. 422 if the task itself cannot be submitted again.",
                  .parameters = {kTaskId, kPartialRetry, kRetryCursor},
                  .lenient_query = true,
-                 .body = Body::ignored(),
+                 .body = Body::optional_json("RetryOptions"),
                  .success = {.schema = "RetriedStages"},
                  .errors = {409, 422},
                  .idempotency_key = true,
@@ -263,7 +277,7 @@ void add_dependents_endpoints(Endpoints& endpoints) {
                            "cannot be submitted again.",
                  .parameters = {kSetId, kPartialRetry, kRetryCursor},
                  .lenient_query = true,
-                 .body = Body::ignored(),
+                 .body = Body::optional_json("RetryOptions"),
                  .success = {.schema = "RetriedStages"},
                  .errors = {409, 422},
                  .idempotency_key = true,

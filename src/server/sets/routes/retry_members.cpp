@@ -19,17 +19,22 @@ namespace {
 
 constexpr std::size_t kRetriedTogether = 500;
 
+/// Each task that resumes adds its list of checkpoints to the commit.
+constexpr std::size_t kResumedTogether = 16;
+
 bool is_retried(const model::Task& task, SetRetry kind) {
   return kind == SetRetry::dependent_stage ? scheduler::was_stopped_by_predecessor(task)
                                            : server::is_unsuccessful(task);
 }
 
 Async<Result<server::SubmitTask>> prepare_set_retry(State& api, http::Principal who,
-                                                    const model::Task& task, SetRetry kind) {
+                                                    const model::Task& task, SetRetry kind,
+                                                    const RetryRequest& asked) {
   VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, task));
   VCP_CO_TRY(server::borrow_again(api.views, submission.spec));
   VCP_CO_TRY(kind == SetRetry::plain ? server::follow_siblings(api.views, submission.spec)
                                      : server::follow_retries(api.views, submission.spec));
+  VCP_CO_TRY(asked.change(submission.spec));
   who.owner = task.spec->owner;
   auto prepared = prepare_now(api, who, submission);
   if (!prepared) prepared = co_await prepare(api, who, std::move(submission));
@@ -49,21 +54,24 @@ Async<Result<model::SetPtr>> open_for_retry(State& api, model::SetId id, bool is
 }  // namespace
 
 Async<Result<>> retry_members(State& api, const http::Principal& who, model::SetId id,
-                              SetRetry kind, RetryProgress& progress) {
+                              SetRetry kind, const RetryRequest& asked, RetryProgress& progress) {
   VCP_CO_TRY_ASSIGN(const auto set, co_await open_for_retry(api, id, progress.is_continued()));
   if (set->failed + set->cancelled == 0) co_return Result<>();
   RetrySetTasks::Replacements replacements;
   Result<> outcome;
+  const std::size_t together = asked.resumes() ? kResumedTogether : kRetriedTogether;
   for (std::optional<std::uint32_t> next = progress.first_index(id); next;) {
     const std::uint32_t first = *next;
     VCP_CO_TRY_ASSIGN(const server::SetPage page,
-                      api.views.tasks.list_set(id, first, std::nullopt, kRetriedTogether));
+                      api.views.tasks.list_set(id, first, std::nullopt, together));
     next = page.next;
     RetrySetTasks command;
     for (const model::TaskPtr& task : page.tasks) {
       if (!is_retried(*task, kind) || progress.is_new(*task)) continue;
-      VCP_CO_TRY_ASSIGN(auto submit, co_await prepare_set_retry(api, who, *task, kind));
-      command.tasks.push_back({.replaced = task->id, .submit = std::move(submit)});
+      VCP_CO_TRY_ASSIGN(auto submit, co_await prepare_set_retry(api, who, *task, kind, asked));
+      VCP_CO_TRY_ASSIGN(auto start, co_await asked.find_start(api, task, submit.spec));
+      command.tasks.push_back(
+          {.replaced = task->id, .submit = std::move(submit), .start = std::move(start)});
     }
     if (command.tasks.empty()) continue;
     command.replacements = std::exchange(replacements, {});

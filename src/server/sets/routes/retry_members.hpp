@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "checkpoints/routes/retry_request.hpp"
 #include "rest/state.hpp"
 #include "retry_progress.hpp"
 #include "vcp/http/principal.hpp"
@@ -23,6 +24,7 @@ enum class SetRetry : std::uint8_t {
 /// Resubmits the failed and cancelled tasks of a set, one page per commit. The caller must hold the
 /// set; see `hold_set`. After a failure, `progress` says where to continue.
 [[nodiscard]] Async<Result<>> retry_members(State& api, const http::Principal& who, model::SetId id,
-                                            SetRetry kind, RetryProgress& progress);
+                                            SetRetry kind, const RetryRequest& asked,
+                                            RetryProgress& progress);
 
 }  // namespace vcp::rest

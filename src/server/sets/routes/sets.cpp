@@ -45,6 +45,7 @@ constexpr Parameter kWithOutputs{"outputs", param::Flag{.fallback = true},
 struct SetResponse {
   const model::Set& set;
   std::string next_cursor = {};
+  const server::RetryReport* report = nullptr;
 };
 
 template <class Visitor>
@@ -91,10 +92,11 @@ void describe(Visitor& visit, const SetResponse& r) {
                  "part of `tasks`. Such a set never becomes `completed`, even after a retry.",
          .empty = Empty::left_out});
   visit(r.next_cursor, kNextRetryCursor);
+  visit(r.report, kRetryReportField);
 }
 
-std::string render_set(const model::Set& set) {
-  return protocol::to_json(SetResponse{.set = set}, Empty::written);
+std::string render_set(const model::Set& set, const server::RetryReport* report = nullptr) {
+  return protocol::to_json(SetResponse{.set = set, .report = report}, Empty::written);
 }
 
 Async<Handled> show(State& api, SetPtr set) {
@@ -110,9 +112,10 @@ Async<Handled> show(State& api, Result<SetPtr> set) {
 /// Renders a set as a response that can be stored.
 struct SetRenderer {
   unsigned status;
+  const server::RetryReport* report = nullptr;
 
   StoredResponse operator()(const SetPtr& set) const {
-    return {.status = status, .body = render_set(*set), .subject = set->id.to_string()};
+    return {.status = status, .body = render_set(*set, report), .subject = set->id.to_string()};
   }
 };
 
@@ -120,10 +123,10 @@ struct SetRenderer {
 /// stores that response, or fails with `not_found` if `id` is empty.
 Async<Handled> respond_once(State& api, const http::Principal& who,
                             const std::optional<server::IdempotencyKey>& idempotency_key,
-                            std::optional<SetId> id) {
+                            std::optional<SetId> id, const server::RetryReport* report = nullptr) {
   Result<server::GetSet> command = not_found("set");
   if (id) command = server::GetSet{*id};
-  const SetRenderer render{.status = 200};
+  const SetRenderer render{.status = 200, .report = report};
   VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(command, render, token_of(who),
                                                                   idempotency_key));
   co_return created_response(std::move(created), "");
@@ -254,6 +257,7 @@ Async<Handled> cancel_set(State& api, Request& request) {
 
 Async<Handled> retry_set(State& api, Request& request, Query query) {
   VCP_CO_TRY_ASSIGN(auto progress, RetryProgress::read(query, api.now()));
+  VCP_CO_TRY_ASSIGN(const auto asked, RetryRequest::read(request.body));
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
   std::optional<InFlightKeys::Hold> key;
   if (idempotency_key) {
@@ -267,15 +271,16 @@ Async<Handled> retry_set(State& api, Request& request, Query query) {
   const SetId id = set->id;
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, id));
   const Result<> retried =
-      co_await retry_members(api, request.principal, id, SetRetry::plain, progress);
+      co_await retry_members(api, request.principal, id, SetRetry::plain, asked, progress);
   if (!retried && progress.pauses_at(retried.error())) {
     const server::GetSet get{id};
     VCP_CO_TRY_ASSIGN(const auto current, co_await api.coordinator.send(get));
-    const SetResponse paused{.set = *current, .next_cursor = progress.cursor()};
+    const SetResponse paused{
+        .set = *current, .next_cursor = progress.cursor(), .report = asked.report()};
     co_return json_response(protocol::to_json(paused, Empty::written));
   }
   VCP_CO_TRY(retried);
-  co_return co_await respond_once(api, request.principal, idempotency_key, id);
+  co_return co_await respond_once(api, request.principal, idempotency_key, id, asked.report());
 }
 
 }  // namespace
@@ -348,7 +353,7 @@ void add_set_endpoints(Endpoints& endpoints) {
                  "something that a task needs has been deleted, or a predecessor did not complete.",
        .parameters = {kSetId, kPartialRetry, kRetryCursor},
        .lenient_query = true,
-       .body = Body::ignored(),
+       .body = Body::optional_json("RetryOptions"),
        .success = {.schema = "Set"},
        .errors = {409, 422},
        .idempotency_key = true,

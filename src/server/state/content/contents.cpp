@@ -186,6 +186,11 @@ Result<> Contents::has_room(std::uint64_t bytes) const {
     spdlog::info("disk space is available again: {} bytes are free", space->available);
   }
   if (space->available >= reserve && room >= bytes) return {};
+  const std::uint64_t attainable = space->available + reclaimable_;
+  if (attainable >= reserve && attainable - reserve >= bytes) {
+    shortfall_ = std::max<std::uint64_t>(shortfall_, reserve + bytes - space->available);
+    return {};
+  }
   std::string message = "the disk is full: " + std::to_string(space->available) +
                         " bytes are free, and " + std::to_string(reserve) +
                         " are reserved for results and for freeing space";

@@ -117,6 +117,11 @@ class Contents {
   /// before accepting new data, except for data that finishes existing work.
   [[nodiscard]] Result<> has_room(std::uint64_t bytes = 0) const;
 
+  /// Lets `has_room` count this many bytes of stored content as free. The caller must then call
+  /// `take_shortfall` regularly, and release as many bytes as that returns.
+  void set_reclaimable(std::uint64_t bytes) { reclaimable_ = bucket_ == nullptr ? bytes : 0; }
+  [[nodiscard]] std::uint64_t take_shortfall() { return shortfall_.exchange(0); }
+
   /// Removes the file if it is certain that nothing refers to it or pins it.
   void remove_if_unused(const Digest& digest);
 
@@ -162,6 +167,8 @@ class Contents {
   const std::uint64_t reserve_bytes_;
   Fetches fetches_;
   mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
+  std::atomic<std::uint64_t> reclaimable_ = 0;
+  mutable std::atomic<std::uint64_t> shortfall_ = 0;
 
   std::shared_ptr<Pins> pins_;
   mutable Mutex mutex_;

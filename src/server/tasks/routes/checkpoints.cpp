@@ -46,6 +46,9 @@ Async<Handled> list_task_checkpoints(State& api, http::Request& request, Query q
   const std::uint64_t last = std::min<std::uint64_t>(first + asked.limit, count);
   VCP_CO_TRY_ASSIGN(const auto page,
                     server::read_checkpoints(api.views.store, task->id, first, last));
+  if (page.size() != last - first && task->stretches->first_task) {
+    co_return fail(Code::conflict, "the task was resumed without the list of earlier checkpoints");
+  }
   if (page.size() != last - first) co_return not_found("task");  // It was deleted meanwhile.
   Pager pager(asked.limit, Pager::kAnySize);
   for (const Checkpoint& checkpoint : page) pager.add(protocol::to_json(checkpoint), {});
@@ -62,7 +65,7 @@ Async<Result<>> get_task_state(State& api, http::Exchange& exchange) {
   const std::optional<model::SavedState>& state = task->stretches->verified.state;
   if (!state || !state->file.content) {
     co_return fail(Code::conflict, is_final(task->status)
-                                       ? "the task has ended, so its state is no longer kept"
+                                       ? "the task has ended, so its state cannot be downloaded"
                                        : "the task has no verified state yet");
   }
   // The task may replace its state during the download.

@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "checkpoints/routes/progress.hpp"
+#include "checkpoints/routes/retry_request.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "tasks/retries.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -175,6 +176,7 @@ struct TaskResponse {
   bool is_suspect = false;
   std::optional<TaskId> retry = {};
   std::optional<TaskId> retried_as = {};
+  const server::ResumableStates* kept = nullptr;
 };
 
 /// Returns the nodes that are running the task or whose results have not been rejected.
@@ -295,11 +297,14 @@ void describe(Visitor& visit, const TaskResponse& r) {
   visit(spec.program, {.name = "program",
                        .help = "The module's name at submission, or else the name of its file.",
                        .empty = Empty::left_out});
-  const CheckpointsResponse checkpoints{.task = &task, .shows_log = r.outputs != nullptr};
+  const CheckpointsResponse checkpoints{
+      .task = &task, .shows_log = r.outputs != nullptr, .kept = r.kept};
   visit(task.stretches ? &checkpoints : nullptr, {.name = "checkpoints",
                                                   .help = "Only for a task with checkpoints.",
                                                   .empty = Empty::left_out,
                                                   .schema = "TaskCheckpoints"});
+  // This only enters the schema; RetryRequest::with_report writes it.
+  visit(static_cast<const server::RetryReport*>(nullptr), kRetryReportField);
 }
 
 struct AwaitedFileResponse {
@@ -417,6 +422,7 @@ Task visible(Task task) {
 std::string render_task(const server::Views& views, const Task& task, const Outputs* outputs) {
   TaskResponse response{
       .task = task, .outputs = outputs, .is_suspect = views.offenders.is_suspect(task)};
+  response.kept = &views.resumable;
   // If the store cannot be read, the worst outcome is that the task is retried once more.
   if (response.is_suspect) response.retry = server::find_retry(views, task).value_or(std::nullopt);
   if (server::is_retry_noted(task)) {

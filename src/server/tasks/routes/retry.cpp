@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <unordered_set>
 
+#include "checkpoints/routes/retry_request.hpp"
 #include "content/routes/content.hpp"
 #include "proved_calls.hpp"
 #include "render.hpp"
@@ -54,28 +55,42 @@ void distrust_earlier_answers(model::TaskSpec& spec) {
   }
 }
 
-Async<Result<server::RetryTask>> prepare_named_retry(State& api, const Request& request) {
+Async<Result<server::RetryTask>> prepare_named_retry(State& api, const Request& request,
+                                                     const RetryRequest& asked) {
   VCP_CO_TRY_ASSIGN(const auto task, find_task(api, request));
-  co_return co_await prepare_retry(api, request.principal, task, /*follows_retries=*/false);
+  co_return co_await prepare_retry(api, request.principal, task, asked, /*follows_retries=*/false);
 }
 
+struct RetryRenderer {
+  const RetryRequest& asked;
+
+  server::StoredResponse operator()(const model::TaskPtr& task) const {
+    server::StoredResponse response = render_new_task(task);
+    response.body = asked.with_report(std::move(response.body));
+    return response;
+  }
+};
+
 /// Adds the output of a reused result, which is there at once, but is not in the stored response.
-Async<void> add_reused_output(State& api, server::StoredResponse& response) {
+Async<void> add_reused_output(State& api, const RetryRequest& asked,
+                              server::StoredResponse& response) {
   const auto task = api.views.tasks.find(TaskId::parse(response.subject).value_or(TaskId()));
   if (!task || !*task || !(*task)->reused) co_return;
   const Result<> durable = co_await api.coordinator.durable((*task)->commit);
   if (!durable) co_return;
   auto shown = co_await render_with_output(api, *task);
-  if (shown) response.body = std::move(*shown);
+  if (shown) response.body = asked.with_report(std::move(*shown));
 }
 
 Async<Handled> retry_task(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  auto prepared = co_await prepare_named_retry(api, request);
+  VCP_CO_TRY_ASSIGN(const auto asked, RetryRequest::read(request.body));
+  auto prepared = co_await prepare_named_retry(api, request, asked);
+  const RetryRenderer render{asked};
   VCP_CO_TRY_ASSIGN(auto created,
-                    co_await api.coordinator.create(prepared, render_new_task,
-                                                    token_of(request.principal), idempotency_key));
-  co_await add_reused_output(api, created.response);
+                    co_await api.coordinator.create(prepared, render, token_of(request.principal),
+                                                    idempotency_key));
+  co_await add_reused_output(api, asked, created.response);
   co_return created_response(std::move(created), kTaskLocation);
 }
 
@@ -101,7 +116,7 @@ Async<Result<Submission>> submission_of(State& api, const Task& task) {
 }
 
 Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who, model::TaskPtr task,
-                                               bool follows_retries) {
+                                               const RetryRequest& asked, bool follows_retries) {
   if (!is_final(task->status)) co_return fail(Code::conflict, "the task has not ended");
   if (task->spec->training) {
     co_return fail(Code::conflict, "a training task can only be retried by its job");
@@ -117,9 +132,11 @@ Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who, 
   if (follows_retries) {
     VCP_CO_TRY(server::follow_retries(api.views, submission.spec));
   }
+  VCP_CO_TRY(asked.change(submission.spec));
   who.owner = task->spec->owner;
   VCP_CO_TRY_ASSIGN(auto submit, co_await prepare(api, who, std::move(submission)));
-  server::RetryTask retry{.submit = std::move(submit)};
+  VCP_CO_TRY_ASSIGN(auto start, co_await asked.find_start(api, task, submit.spec));
+  server::RetryTask retry{.submit = std::move(submit), .start = std::move(start)};
   if (is_suspect || server::is_retry_noted(*task)) retry.replaced = task->id;
   co_return retry;
 }
@@ -137,10 +154,11 @@ void add_retry_endpoints(Endpoints& endpoints) {
                  "federated learning task, which only its job can repeat. 422 if something that it "
                  "needs has been deleted, or a predecessor did not complete.",
        .parameters = {kTaskId},
-       .body = Body::ignored(),
+       .body = Body::optional_json("RetryOptions"),
        .success = {.status = 201, .schema = "TaskInfo"},
        .errors = {409, 422},
        .handler = retry_task});
+  define_retry_schemas(endpoints);
 }
 
 }  // namespace vcp::rest

@@ -225,17 +225,18 @@ class AsyncSets:
         """Cancels all tasks of a set."""
         return SetInfo.read((await self._api.request("POST", f"/sets/{id}/cancel")).json())
 
-    async def retry(self, /, id: str) -> SetInfo:
+    async def retry(self, /, id: str, **options: Any) -> SetInfo:
         """Runs a set's failed and cancelled tasks again. The new tasks take their places. At
-        the limit of pending tasks, waits until there is room for the rest."""
-        info = SetInfo.read(await retry_in_steps(self._api, f"/sets/{id}/retry"))
+        the limit of pending tasks, waits until there is room for the rest. `options` are as for
+        `Mesh.retry`."""
+        info = SetInfo.read(await retry_in_steps(self._api, f"/sets/{id}/retry", options))
         _warn_if_incomplete(info)
         return info
 
-    async def retry_with_dependents(self, /, id: str) -> dict[str, str]:
+    async def retry_with_dependents(self, /, id: str, **options: Any) -> dict[str, str]:
         """Like `retry`, but also retries the tasks and sets that were cancelled because of this
         set. Maps the id of each stage to the id to follow, which for a set is the same."""
-        return await retry_stages(self._api, f"/sets/{id}")
+        return await retry_stages(self._api, f"/sets/{id}", options)
 
     async def table(self, /, id: str, *, exit_codes: bool = False) -> Rows:
         """Waits for a set, and returns a row for each task, as `pandas.DataFrame` accepts them: the

@@ -7,21 +7,19 @@ import asyncio
 from typing import Any
 
 from ..base.errors import logger, warn
-from ..net.transport import Api, once
+from ..net.transport import Api
+from ..tasks.retries import retry_body, send_retry
 
-RETRY_SECONDS = 3600  # Retrying a set of a million tasks takes several minutes.
 STEP_INTERVAL_SECONDS = 1.0
 
 
-async def retry_in_steps(api: Api, path: str) -> dict[str, Any]:
+async def retry_in_steps(api: Api, path: str, options: dict[str, Any]) -> dict[str, Any]:
     """Sends a retry, in steps if the owner may not have all of its tasks pending at once. Returns
     the last response. Older coordinators ignore the query."""
     query = {"partial": "true"}
+    body = await retry_body(api, options)
     while True:
-        answer = await api.request(
-            "POST", path, params=query, headers=once(), timeout=RETRY_SECONDS
-        )
-        response: dict[str, Any] = answer.json()
+        response = await send_retry(api, path, body, query)
         if "next_cursor" not in response:
             return response
         if "cursor" not in query:
@@ -30,10 +28,10 @@ async def retry_in_steps(api: Api, path: str) -> dict[str, Any]:
         await asyncio.sleep(STEP_INTERVAL_SECONDS)
 
 
-async def retry_stages(api: Api, path: str) -> dict[str, str]:
+async def retry_stages(api: Api, path: str, options: dict[str, Any]) -> dict[str, str]:
     """Retries the task or set at `path` with its dependents. Maps the id of each retried stage to
     the id to follow from now on, and warns about the stages that were refused."""
-    answer = await retry_in_steps(api, f"{path}/retry/dependents")
+    answer = await retry_in_steps(api, f"{path}/retry/dependents", options)
     retried = {}
     for stage in answer["stages"]:
         if stage["refusal"] is None:

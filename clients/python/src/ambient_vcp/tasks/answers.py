@@ -30,6 +30,11 @@ ADVICE_ON_CAUSES: dict[str, str] = {
     cause: texts["python"]
     for cause, texts in json.loads(ADVICE_FILE.read_bytes()).items()
 }
+RETRY_OPTIONS: dict[str, dict[str, Any]] = {
+    cause: texts["retry"]
+    for cause, texts in json.loads(ADVICE_FILE.read_bytes()).items()
+    if "retry" in texts
+}
 # Advice for the user, keyed by how the last line of a Python traceback begins.
 ADVICE = {
     r"[\w.]*MemoryError\b": ADVICE_ON_CAUSES["memory_limit"],
@@ -198,7 +203,26 @@ class TaskFailed(MeshError):
         causes = self.causes if "storage_quota" in self.causes else (self.reason, *self.causes)
         advice = [text for cause, text in ADVICE_ON_CAUSES.items() if cause in causes]
         advice += advice_on_traceback(self.log)
+        advice += self._advice_on_retry()
         return "".join(f"\n{text}" for text in dict.fromkeys(advice))
+
+    def _advice_on_retry(self) -> list[str]:
+        """Names the call that retries a task with checkpoints, unless that would not help."""
+        data = self.task.data
+        if "checkpoints" not in data:
+            return []
+        causes = (self.reason, *self.causes)
+        remedy = next((each for cause, each in RETRY_OPTIONS.items() if cause in causes), {})
+        kept = remedy.get("resumes", True) and data["checkpoints"].get("resumable")
+        if not remedy and (not kept or self.reason in ("exit_code", "trap")):
+            return []
+        method = "mesh.sets.retry" if "set_id" in data else "mesh.retry"
+        target = data.get("set_id", self.task.id)
+        arguments = filter(None, (f'"{target}"', kept and "resume=True", remedy.get("python")))
+        call = f"{method}({', '.join(arguments)})"
+        if not kept:
+            return [f"{call} starts over."]
+        return [f"{call} continues from the state that is kept until {kept['until']}."]
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.task,), {"args": self.args, "index": self.index}
