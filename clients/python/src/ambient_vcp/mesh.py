@@ -84,6 +84,9 @@ class AsyncMesh:
 
     `witnesses` are the keys of the log's witnesses, one per line, or a file with them. A receipt is
     then valid only if `required_witnesses` of them, by default all, have cosigned its checkpoint.
+
+    While the coordinator is away, a request is repeated for at least `keep_trying` seconds, up to
+    12 hours. Nothing is submitted twice.
     """
 
     def __init__(
@@ -98,9 +101,10 @@ class AsyncMesh:
         python_version: str | None = None,
         witnesses: Keys | None = None,
         required_witnesses: int | None = None,
+        keep_trying: float = 0,
     ) -> None:
         trusted = read_witnesses(witnesses, required_witnesses)
-        self._api = Api(server, token, ca_file, ca_fingerprint)
+        self._api = Api(server, token, ca_file, ca_fingerprint, keep_trying)
         self._work = Work(self._api)
         self._environments = Environments(
             self._work,

@@ -126,6 +126,7 @@ class Mesh(_Blocking[AsyncMesh]):
         python_version: str | None = None,
         witnesses: Keys | None = None,
         required_witnesses: int | None = None,
+        keep_trying: float = 0,
     ) -> None:
         mesh = AsyncMesh(
             server,
@@ -137,6 +138,7 @@ class Mesh(_Blocking[AsyncMesh]):
             python_version=python_version,
             witnesses=witnesses,
             required_witnesses=required_witnesses,
+            keep_trying=keep_trying,
         )
         super().__init__(Loop(), mesh)
         mesh.receipt_of = self.receipt

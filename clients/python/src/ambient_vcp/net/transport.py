@@ -7,6 +7,7 @@ import asyncio
 import os
 import re
 import ssl
+import time
 import uuid
 from collections.abc import AsyncIterator, Mapping
 from contextlib import aclosing, suppress
@@ -29,6 +30,8 @@ LATER = (10.0,) * 30  # only after a first response, so that a wrong address fai
 SOON_OF_SEVERAL = (0.1, 0.3, 1.0, *(2.0,) * 9)
 LATER_OF_SEVERAL = (2.0,) * 150
 LONGEST_RETRY_AFTER = 60.0  # Some proxies ask for an hour during a restart of seconds.
+# A coordinator forgets an Idempotency-Key after a day, and would then run a submission twice.
+LONGEST_KEEP_TRYING = 12 * 3600
 # These uploads are idempotent without an Idempotency-Key, because their content identifies them.
 # With a key, an unwanted update would be rejected only after it had been sent in full.
 UPLOAD = re.compile(r"/(blobs|modules|fl/jobs/[^/]+/rounds/[^/]+/updates)")
@@ -55,7 +58,11 @@ class Api:
         token: str | None,
         ca_file: str | None,
         ca_fingerprint: str | None = None,
+        keep_trying: float = 0,
     ) -> None:
+        if not 0 <= keep_trying <= LONGEST_KEEP_TRYING:
+            raise ValueError(f"keep_trying must be between 0 and {LONGEST_KEEP_TRYING} seconds")
+        self._keep_trying = keep_trying
         connection = find_connection(server, token, ca_file, ca_fingerprint)
         self.ca_fingerprint = connection.ca_fingerprint
         self._trust = context = connection.trust()
@@ -138,7 +145,7 @@ class Api:
     ) -> httpx.Response:
         """Tries each coordinator in turn, and pauses after each round."""
         soon, later = (SOON_OF_SEVERAL, LATER_OF_SEVERAL) if self._several else (SOON, LATER)
-        rounds = 0
+        rounds, until = 0, time.monotonic() + self._keep_trying
         while True:
             reasons: dict[str, str] = {}
             wait = 0.0
@@ -154,7 +161,7 @@ class Api:
                     break
                 self._coordinators.turn_from(server)
             pauses = soon + later if self._met else soon
-            if rounds >= len(pauses) and not (endless and self._met):
+            if rounds >= len(pauses) and not (endless and self._met) and time.monotonic() >= until:
                 raise Unreachable(
                     "; ".join(f"no answer from {url}: {why}" for url, why in reasons.items())
                 )
