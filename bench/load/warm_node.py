@@ -5,8 +5,8 @@
     bench/load/warm_node.py --bin-dir build/release/bin
 
 Each figure is the processor time of one ephemeral node and its compiler, from start to exit.
-A cold node compiles the interpreter, a warm one finds it in --shared-dir, and the others download it
-and load installed machine code. Exits with 1 if a median is above its goal.
+A cold node compiles the interpreter, a warm one finds it in --shared-dir, and the others download
+it and load installed machine code. Exits with 1 if a median is above its goal.
 """
 
 import argparse
@@ -45,7 +45,7 @@ def first_task(daemon: Daemon, mesh: Mesh, folder: Path, *flags: object) -> floa
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--bin-dir", default="build/release/bin")
-    parser.add_argument("--rounds", type=int, default=5, help="how many nodes of each kind to start")
+    parser.add_argument("--rounds", type=int, default=5, help="how many nodes of each kind")
     options = parser.parse_args()
     programs = Programs(options.bin_dir)
     with tempfile.TemporaryDirectory(prefix="vcp-warm-") as name:

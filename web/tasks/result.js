@@ -93,6 +93,8 @@ function proofSection(id, task) {
 export function resultSections(task, result) {
   const log = result.log && logSection(result);
   const results = [
+    result.memory_refused &&
+      note("The program was refused memory and went on, which may have changed its result."),
     outputSection(task, result),
     filesSection(task),
     task.proof_id && proofSection(task.proof_id, task),

@@ -35,10 +35,12 @@ struct TaskResultInfo {
   bool log_truncated = false;
   LogCut log_cut;
   std::int64_t exit_code = 0;
+  bool memory_refused = false;
   std::string files_sha256;
   std::vector<TaskFile> files;
   void describe(auto visit) { visit("output", output, "log", log, "log_truncated", log_truncated,
-    "log_cut", log_cut, "exit_code", exit_code, "files_sha256", files_sha256, "files", files); }
+    "log_cut", log_cut, "exit_code", exit_code, "memory_refused", memory_refused, "files_sha256",
+    files_sha256, "files", files); }
 };
 
 struct TaskAnswer {

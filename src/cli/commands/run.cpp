@@ -17,6 +17,7 @@
 #include "tasks/submission.hpp"
 #include "tasks/task_files.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/requirements.hpp"
 #include "vcp/model/task_spec.hpp"
@@ -115,7 +116,12 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const RunArguments& a
       print_warning(kNoFilesKept);
     }
   }
-  if (outcome.status == RunStatus::ok) return Exit::success;
+  if (outcome.status == RunStatus::ok) {
+    if (has_cause(outcome.status, outcome.detail, FailureCause::memory_limit)) {
+      print_warning(kMemoryRefused);
+    }
+    return Exit::success;
+  }
   // No node is involved in a local run, so a fault of the machine has a different name here.
   const bool is_host_failure = outcome.status == RunStatus::node_error;
   const std::string_view reason = is_host_failure ? "host_failure" : to_string(outcome.status);

@@ -17,6 +17,7 @@
 #include "base/files/output_file.hpp"
 #include "base/output/warning.hpp"
 #include "creation.hpp"
+#include "tasks/advice.hpp"
 #include "tasks/results/result_files.hpp"
 #include "tasks/task_log.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -185,6 +186,13 @@ bool repeat_warning(const TaskInfo& task) {
   return warning.has_value();
 }
 
+/// Returns whether there was a reason to warn.
+bool warn_of_refused_memory(const TaskInfo& task) {
+  if (!task.result || !task.result->memory_refused) return false;
+  print_warning("task " + task.task_id + ", and perhaps others: " + std::string(kMemoryRefused));
+  return true;
+}
+
 /// Visits the items of one set, and returns how many have completed.
 using ReadItems = std::function<Result<std::uint64_t>(const VisitItem&)>;
 
@@ -300,10 +308,12 @@ Result<std::uint64_t> collect(Session& session, const std::string& set, const Se
   // The items of a failed batch may have completed singly.
   const std::string status = prints && info.failed == 0 ? "completed" : "";
   bool has_warned = false;
+  bool has_warned_of_memory = false;
   const ReadItems read_items = [&](const VisitItem& write) {
     return for_each_item(session, set, status, [&](const SetItem& item) -> Result<> {
       if (observe) VCP_TRY(observe(item));
       has_warned = has_warned || repeat_warning(item.task);
+      has_warned_of_memory = has_warned_of_memory || warn_of_refused_memory(item.task);
       return write(item);
     });
   };

@@ -9,6 +9,11 @@
 
 namespace vcp::cli {
 
+/// The warning for a program that has succeeded although it was refused memory.
+inline constexpr std::string_view kMemoryRefused =
+    "the program was refused memory and went on, which may have changed its result; to allow more, "
+    "use --memory-mb";
+
 [[nodiscard]] bool failed_with(const TaskInfo& task, FailureCause cause);
 
 /// Returns a clause that names the remedy for a failure, such as "; to allow more, use --gas", or

@@ -64,6 +64,7 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
                                             task.task_id + " -o FOLDER` fetches the files again");
     }
   }
+  if (task.result && task.result->memory_refused) print_warning(kMemoryRefused);
   if (is_completed(task)) return Exit::success;
   std::cerr << "vcp: task " << task.task_id << ' ' << outcome_of(task)
             << advice_for(task.failure, task.result ? shown_log(task) : "",

@@ -9,11 +9,12 @@ import pytest
 
 import ambient_vcp
 from ambient_vcp.base.released_words import failure_causes
-from harness import modules
+from harness import modules, tasks
 from harness.wait import eventually
 
 pytestmark = pytest.mark.usefixtures("real_node")
 
+GROWING = modules.command("(drop (memory.grow (i32.const 32)))")
 STRAY_ACCESS = "(drop (i32.load (i32.const -4)))"
 TABLE = Path(__file__).parents[2] / "lib/base/text/failure_causes.json"
 
@@ -25,6 +26,23 @@ def test_an_exit_after_refused_memory_names_the_limit(vcp: Any, wat: Any, comman
         b"exit_code: the program exited with code 2; it had hit its memory limit of 1048576 bytes "
         b"(limits.memory_mb); to allow more, use --memory-mb\n"
     ), run
+
+
+@pytest.mark.parametrize("command", [["submit"], ["run"], ["submit", "--checkpoints"]])
+def test_a_success_after_refused_memory_warns(vcp: Any, wat: Any, command: list[str]) -> None:
+    refused, granted = (vcp(*command, wat(GROWING), "--memory-mb", mb) for mb in (1, 8))
+    assert refused.returncode == granted.returncode == 0
+    assert b"refused memory" in refused.stderr and b"refused memory" not in granted.stderr
+
+
+def test_a_reused_result_still_tells_of_refused_memory(server: Any) -> None:
+    first, again, granted = (
+        tasks.completed(server.admin, GROWING, limits={"memory_mb": mb}, reuse=True)
+        for mb in (1, 1, 8)
+    )
+    assert "reused_from" in again
+    assert first["result"]["memory_refused"] is again["result"]["memory_refused"] is True
+    assert "memory_refused" not in granted["result"]
 
 
 def test_python_names_the_limit_too(server: Any) -> None:

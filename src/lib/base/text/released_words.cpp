@@ -45,6 +45,7 @@ std::vector<FailureCause> failure_causes(RunStatus status, std::string_view deta
       // This detail ends with the circuit's own message.
       if (detail.starts_with("the circuit rejects ")) return {};
       return shortages_in(detail);
+    case RunStatus::ok:
     case RunStatus::exit_code:
     case RunStatus::out_of_memory:
       return shortages_in(detail);

@@ -7,6 +7,12 @@ namespace vcp::wasm {
 
 std::string describe_shortages(const Shortages& shortages, RunStatus status,
                                const Invocation& invocation) {
+  const auto memory_clause = [&invocation] {
+    return fmt::format("; it had hit its memory limit of {} bytes (limits.memory_mb)",
+                       invocation.limits.memory_bytes);
+  };
+  // A program that catches the error may return another result than it would with more memory.
+  if (status == RunStatus::ok && shortages.memory) return "the program succeeded" + memory_clause();
   std::string text;
   const bool has_trapped = status == RunStatus::trap || status == RunStatus::out_of_memory;
   if (!has_trapped && status != RunStatus::exit_code) return text;
@@ -16,10 +22,7 @@ std::string describe_shortages(const Shortages& shortages, RunStatus status,
         "-C link-arg=-zstack-size=BYTES and in C with -Wl,-z,stack-size=BYTES";
   }
   // A trap for lack of memory has a status of its own.
-  if (shortages.memory && !has_trapped) {
-    text += fmt::format("; it had hit its memory limit of {} bytes (limits.memory_mb)",
-                        invocation.limits.memory_bytes);
-  }
+  if (shortages.memory && !has_trapped) text += memory_clause();
   if (shortages.scratch_space && invocation.scratch) {
     text += fmt::format("; it had filled its scratch space of {} bytes (limits.scratch_bytes)",
                         invocation.scratch->bytes);

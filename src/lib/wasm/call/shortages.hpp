@@ -8,7 +8,7 @@
 namespace vcp::wasm {
 
 /// The things that a running program lacked. It may cope with each of these, so they never decide
-/// an outcome, and only explain a failure to people.
+/// an outcome, and only explain it to people.
 struct Shortages {
   bool memory = false;
   bool stack = false;  ///< the stack that the program keeps in its own memory
@@ -18,7 +18,8 @@ struct Shortages {
 };
 
 /// Returns the clauses to append to the detail of a call that ended with `status`, or "". Clients
-/// recognise the names of the limits in them, and add their own way of raising each.
+/// recognise the names of the limits in them, and add their own way of raising each. After a
+/// success, only refused memory is reported, and the text is the whole detail.
 [[nodiscard]] std::string describe_shortages(const Shortages& shortages, RunStatus status,
                                              const Invocation& invocation);
 

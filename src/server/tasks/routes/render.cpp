@@ -23,6 +23,7 @@ namespace {
 struct RunResponse {
   const model::TaskResult* result = nullptr;
   const std::string* output = nullptr;
+  bool memory_refused = false;
 };
 
 template <class Visitor>
@@ -47,6 +48,12 @@ void describe(Visitor& visit, const RunResponse& r) {
   visit(run.exit_code, {.name = "exit_code"});
   visit(run.gas_used, {.name = "gas_used"});
   visit(run.execution_time_ms, {.name = "execution_time_ms"});
+  visit(r.memory_refused,
+        {.name = "memory_refused",
+         .help = "Present if the program succeeded although it was refused memory beyond "
+                 "`limits.memory_mb`, so that more memory may give another result. This is a "
+                 "node's statement, and is not verified. Nodes before 0.5.0 do not report it.",
+         .empty = Empty::left_out});
   const model::WrittenFiles* const written = run.written ? &*run.written : nullptr;
   visit(written ? &written->sha256 : nullptr,
         {.name = "files_sha256",
@@ -88,17 +95,30 @@ void describe(Visitor& visit, const ResultResponse& r) {
                   .schema = "TaskPart"});
 }
 
+/// Considers every accepted result, of one rank or of all, because some may be from older nodes.
+bool was_memory_refused(const Task& task, std::optional<std::uint32_t> rank = {}) {
+  return std::ranges::any_of(task.node_results, [rank](const model::NodeResult& answer) {
+    return !answer.detail.empty() && answer.outcome == RunStatus::ok &&
+           answer.judgement == model::Judgement::accepted &&
+           (!rank || answer.lease.rank == *rank) &&
+           has_cause(answer.outcome, answer.detail, FailureCause::memory_limit);
+  });
+}
+
 std::optional<ResultResponse> result_of(const Task& task, const Outputs* outputs) {
   const model::TaskResult* const run = task.last_run();
   if (!run) return std::nullopt;
-  ResultResponse result{.whole = {.result = run, .output = outputs ? &outputs->whole : nullptr}};
+  ResultResponse result{.whole = {.result = run,
+                                  .output = outputs ? &outputs->whole : nullptr,
+                                  .memory_refused = was_memory_refused(task)}};
   for (std::uint32_t rank = 0; task.assembled && rank < task.spec->requirements.min_nodes; ++rank) {
     const model::NodeResult* const answer = task.accepted(rank);
     if (!answer) continue;
     result.parts.push_back({.rank = rank,
                             .node = answer->lease.node.value,
                             .run = {.result = answer->result.get(),
-                                    .output = outputs ? &outputs->parts.at(rank) : nullptr}});
+                                    .output = outputs ? &outputs->parts.at(rank) : nullptr,
+                                    .memory_refused = was_memory_refused(task, rank)}});
   }
   return result;
 }
