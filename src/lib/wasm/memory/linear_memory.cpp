@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include <algorithm>
+#include <cstring>
 #include <memory>
 #include <utility>
 
@@ -18,9 +19,13 @@ namespace {
 constexpr std::size_t kSlotBytes = reserved_bytes_per_memory(MemoryLayout::reserved);
 constexpr std::size_t kMaxFreeSlots = 64;
 
-/// The part of a free slot that stays accessible, to speed up the next call of a small module. Kept
-/// small because accessible pages count against the commit limit when overcommit is disabled.
-constexpr std::size_t kKeptBytes = std::size_t{1} << 20;
+/// The part of a free slot that may stay accessible, which suffices for a small program with a
+/// stack of 8 MiB. Accessible pages count against the commit limit when overcommit is disabled.
+constexpr std::size_t kKeptBytes = std::size_t{10} << 20;
+
+/// A small program's data, the top of its stack and the start of its heap lie within this distance
+/// from the end of its initial memory, whether the linker puts the stack or the data first.
+constexpr std::size_t kBusyBytes = std::size_t{128} << 10;
 
 /// Memory left free for the rest of a memory-limited process, which could not survive a failed
 /// allocation.
@@ -45,17 +50,38 @@ bool resize_reserved(MemoryPool::Slot& slot, std::size_t bytes) {
   return true;
 }
 
-/// Zeroes a reserved slot from the address `from` on, and frees those pages.
-bool discard(const MemoryPool::Slot& slot, std::size_t from) {
-  return from == slot.accessible ||
-         madvise(slot.base + from, slot.accessible - from, MADV_DONTNEED) == 0;
+/// Zeroes a range of a reserved slot, and frees its pages.
+bool discard(const MemoryPool::Slot& slot, std::size_t from, std::size_t to) {
+  return from == to || madvise(slot.base + from, to - from, MADV_DONTNEED) == 0;
 }
 
 /// Zeroes a reserved slot, which removes its image. Returns false on failure.
 bool clear_slot(MemoryPool::Slot& slot) {
-  if (std::exchange(slot.image_id, 0) == 0) return discard(slot, 0);
+  if (std::exchange(slot.image_id, 0) == 0) return discard(slot, 0, slot.accessible);
   return mmap(slot.base, slot.accessible, PROT_READ | PROT_WRITE,
               MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS, -1, 0) != MAP_FAILED;
+}
+
+/// Frees the pages of a reserved slot above `bytes`, and makes them inaccessible.
+bool shrink_slot(MemoryPool::Slot& slot, std::size_t bytes) {
+  return discard(slot, bytes, slot.accessible) && resize_reserved(slot, bytes);
+}
+
+/// Removes all that a call has written to a reserved slot. Returns false on failure.
+bool reset_slot(MemoryPool::Slot& slot, const MemoryImage* image) {
+  // Under a limit on memory, whatever is kept would take room from the next call.
+  if (spare_memory_bytes()) return clear_slot(slot) && resize_reserved(slot, 0);
+  if (slot.image_id != 0) {
+    const std::size_t restored = image->restore({slot.base, slot.accessible});
+    if (restored > 0) return shrink_slot(slot, restored);
+  } else if (slot.is_recurring && slot.initial <= kKeptBytes) {
+    // Overwriting the busy pages is cheaper than freeing them, which interrupts the other cores
+    // and costs the next call a page fault for each.
+    const std::size_t busy_from = slot.initial - std::min(slot.initial, kBusyBytes);
+    std::memset(slot.base + busy_from, 0, slot.initial - busy_from);
+    return discard(slot, 0, busy_from) && shrink_slot(slot, slot.initial);
+  }
+  return clear_slot(slot) && resize_reserved(slot, std::min(slot.initial, kKeptBytes));
 }
 
 /// Returns the size to map. Even an empty memory needs an address.
@@ -204,14 +230,17 @@ MemoryPool::Slot MemoryPool::acquire(std::size_t bytes, const MemoryImage* image
     return grow(slot, bytes) && (image == nullptr || image->place(slot.base)) ? slot : Slot{};
   }
   const std::uint64_t image_id = image == nullptr ? 0 : image->id();
-  slot = take_free(image_id);
+  slot = take_free(bytes, image_id);
   if (slot.base == nullptr) {
     void* base = mmap(nullptr, kSlotBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (base == MAP_FAILED) return {};
     slot.base = static_cast<std::uint8_t*>(base);
   }
+  slot.is_recurring = std::exchange(slot.initial, bytes) == bytes;
   const bool has_image = image_id != 0 && slot.image_id == image_id;
-  if ((has_image || slot.image_id == 0 || clear_slot(slot)) && resize_reserved(slot, bytes) &&
+  // Pages that were kept for another module are freed, so that they do not accumulate.
+  const bool is_suitable = has_image || (slot.image_id == 0 && slot.is_recurring);
+  if ((is_suitable || clear_slot(slot)) && resize_reserved(slot, bytes) &&
       (has_image || image == nullptr || image->place(slot.base))) {
     slot.image_id = image_id;
     return slot;
@@ -220,11 +249,17 @@ MemoryPool::Slot MemoryPool::acquire(std::size_t bytes, const MemoryImage* image
   return {};
 }
 
-/// Prefers the latest slot with this image, and otherwise takes the one that was free the longest.
-MemoryPool::Slot MemoryPool::take_free(std::uint64_t image_id) {
+/// Prefers the latest slot with this image and size, then the latest with this image, and otherwise
+/// takes the one that was free the longest.
+MemoryPool::Slot MemoryPool::take_free(std::size_t bytes, std::uint64_t image_id) {
   const MutexLock lock(mutex_);
   if (free_.empty()) return {};
-  const auto after = std::ranges::find(free_.rbegin(), free_.rend(), image_id, &Slot::image_id);
+  auto after = std::find_if(free_.rbegin(), free_.rend(), [&](const Slot& each) {
+    return each.image_id == image_id && each.initial == bytes;
+  });
+  if (after == free_.rend()) {
+    after = std::ranges::find(free_.rbegin(), free_.rend(), image_id, &Slot::image_id);
+  }
   const auto found = after == free_.rend() ? free_.begin() : std::prev(after.base());
   const Slot slot = *found;
   free_.erase(found);
@@ -236,12 +271,7 @@ void MemoryPool::release(Slot slot, const MemoryImage* image) {
     munmap(slot.base, mapped_bytes(slot.accessible));
     return;
   }
-  // Under a limit on memory, a kept image would take room from the next call.
-  const bool may_keep = slot.image_id != 0 && !spare_memory_bytes();
-  const std::size_t restored = may_keep ? image->restore({slot.base, slot.accessible}) : 0;
-  const bool is_clean = restored > 0 ? discard(slot, restored) : clear_slot(slot);
-  const std::size_t kept = restored > 0 ? restored : std::min(slot.accessible, kKeptBytes);
-  if (is_clean && resize_reserved(slot, kept)) {
+  if (reset_slot(slot, image)) {
     const MutexLock lock(mutex_);
     if (free_.size() < kMaxFreeSlots) {
       free_.push_back(slot);

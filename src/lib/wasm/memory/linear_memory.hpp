@@ -62,6 +62,8 @@ class MemoryPool {
     std::uint8_t* base = nullptr;
     std::size_t accessible = 0;
     std::uint64_t image_id = 0;  ///< the image that is mapped in it, or 0
+    std::size_t initial = 0;     ///< the size at which its latest memory began
+    bool is_recurring = false;   ///< the memory before that one began at the same size
   };
 
   /// Returns a slot with exactly `bytes` accessible, which hold the image, if any, and otherwise
@@ -80,7 +82,7 @@ class MemoryPool {
   [[nodiscard]] MemoryLayout layout() const { return layout_; }
 
  private:
-  [[nodiscard]] Slot take_free(std::uint64_t image_id);
+  [[nodiscard]] Slot take_free(std::size_t bytes, std::uint64_t image_id);
 
   MemoryLayout layout_;
   Mutex mutex_;

@@ -56,11 +56,16 @@ bool MemoryImage::write_file(std::span<const MemoryPiece> pieces) {
         pwrite(file.get(), bytes.data(), bytes.size(), static_cast<off_t>(address - begin_));
     if (std::cmp_not_equal(written, bytes.size())) return false;
   }
+  void* contents = mmap(nullptr, size(), PROT_READ, MAP_SHARED, file.get(), 0);
+  if (contents == MAP_FAILED) return false;
+  contents_ = {static_cast<std::uint8_t*>(contents), Unmap{size()}};
   static std::atomic<std::uint64_t> last_id = 0;
   id_ = ++last_id;
   file_ = std::move(file);
   return true;
 }
+
+void MemoryImage::Unmap::operator()(std::uint8_t* start) const { munmap(start, bytes); }
 
 bool MemoryImage::place(std::uint8_t* base) const {
   for (const auto& [address, bytes] : copied_) {
@@ -79,19 +84,17 @@ std::size_t MemoryImage::restore(std::span<std::uint8_t> memory) const {
   for (const std::span<std::uint8_t> run : *runs) written += run.size();
   if (written > kMaxWrittenBytes) return 0;
   for (const std::span<std::uint8_t> run : *runs) {
-    if (!read_into(run, static_cast<std::size_t>(run.data() - memory.data()))) return 0;
+    copy_into(run, static_cast<std::size_t>(run.data() - memory.data()));
   }
   return bytes;
 }
 
 /// Gives the part of a memory that begins at `address` its initial contents.
-bool MemoryImage::read_into(std::span<std::uint8_t> part, std::size_t address) const {
+void MemoryImage::copy_into(std::span<std::uint8_t> part, std::size_t address) const {
   const std::size_t from = std::max(address, begin_);
   const std::size_t to = std::min(address + part.size(), end_);
   if (to != from + part.size()) std::memset(part.data(), 0, part.size());
-  if (from >= to) return true;
-  const auto offset = static_cast<off_t>(from - begin_);
-  return std::cmp_equal(pread(file_.get(), &part[from - address], to - from, offset), to - from);
+  if (from < to) std::memcpy(&part[from - address], contents_.get() + (from - begin_), to - from);
 }
 
 }  // namespace vcp::wasm

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <utility>
@@ -36,11 +37,17 @@ class MemoryImage {
   [[nodiscard]] std::size_t size() const { return end_ - begin_; }
 
  private:
+  struct Unmap {
+    std::size_t bytes;
+    void operator()(std::uint8_t* start) const;
+  };
+
   [[nodiscard]] bool is_mapped() const { return file_.get() >= 0; }
   bool write_file(std::span<const MemoryPiece> pieces);
-  [[nodiscard]] bool read_into(std::span<std::uint8_t> part, std::size_t address) const;
+  void copy_into(std::span<std::uint8_t> part, std::size_t address) const;
 
   Descriptor file_{-1};
+  std::unique_ptr<std::uint8_t, Unmap> contents_;  ///< a read-only mapping of the file
   std::uint64_t id_ = 0;
   std::size_t begin_ = 0;  ///< the range of addresses that the file covers, or 0 and the size
   std::size_t end_ = 0;

@@ -99,10 +99,10 @@ TEST(InitialMemory, NoCallSeesWhatAnotherWrote) {
   EXPECT_EQ(call(module, "swap", "[500000, 7]").output, "[120]");
 }
 
-/// A module with an image from 1 MiB to 3 MiB. `step` grows the memory and returns the sum of one
-/// byte in every 4 KiB. Then it changes every `stride`-th of those bytes.
-std::string scribbler(char letter) {
-  return "(module (memory 49)" + segment(1 << 20, std::string(2 << 20, letter)) + R"(
+/// A module whose `step` grows the memory and returns the sum of one byte in every 4 KiB. Then it
+/// changes every `stride`-th of those bytes.
+std::string scribbler(int pages, const std::string& segments) {
+  return fmt::format("(module (memory {})", pages) + segments + R"(
     (func (export "step") (param $pages i32) (param $stride i32) (result i32)
       (local $at i32) (local $sum i32)
       (drop (memory.grow (local.get $pages)))
@@ -116,7 +116,8 @@ std::string scribbler(char letter) {
 }
 
 TEST(InitialMemory, AReusedMemoryIsAsGoodAsNew) {
-  const std::array modules = {scribbler('a'), scribbler('b')};
+  const std::array modules = {scribbler(49, segment(1 << 20, std::string(2 << 20, 'a'))),
+                              scribbler(49, segment(1 << 20, std::string(2 << 20, 'b')))};
   std::mt19937 random(1);
   for (int round = 0; round < 200; ++round) {
     const std::size_t which = random() % 4 / 3;
@@ -126,6 +127,29 @@ TEST(InitialMemory, AReusedMemoryIsAsGoodAsNew) {
     ASSERT_EQ(call(modules[which], "step", arguments).output,
               fmt::format("[{}]", 512 * ('a' + which)))
         << "in round " << round;
+  }
+}
+
+TEST(InitialMemory, SmallProgramsSeeNothingOfEarlierCalls) {
+  // The first calls of each size get cleared memories, and later ones get overwritten memories.
+  for (const int pages : {1, 129, 2, 3, 200, 1}) {
+    const std::string with_data = scribbler(pages, segment(4'096, "a"));
+    const std::string without_data = scribbler(pages, "");
+    for (const char* arguments : {"[0, 1]", "[2, 1]", "[2, 1]", "[0, 1]"}) {
+      ASSERT_EQ(call(with_data, "step", arguments).output, "[97]") << pages << " pages";
+      ASSERT_EQ(call(without_data, "step", arguments).output, "[0]") << pages << " pages";
+    }
+  }
+}
+
+TEST(InitialMemory, AReusedMemoryEndsAtItsInitialSize) {
+  constexpr std::string_view kReader = R"((module (memory 2)
+    (func (export "read") (param $pages i32) (result i32)
+      (drop (memory.grow (local.get $pages)))
+      (i32.load (i32.const 131072)))))";
+  for (int round = 0; round < 3; ++round) {
+    EXPECT_EQ(call(kReader, "read", "[1]").output, "[0]");
+    EXPECT_EQ(call(kReader, "read", "[0]").status, RunStatus::trap);
   }
 }
 
