@@ -27,6 +27,11 @@ constexpr std::chrono::milliseconds kShortBatchingDelay{1};
 /// Results are sent without delay once they occupy this fraction of the slots.
 constexpr std::uint32_t kManyDivisor = 4;
 
+/// While leases are queued, results wait for at most this fraction of them, and at most this long.
+/// Each request costs the coordinator a write to disk, and both sides as much as a short task.
+constexpr double kAwaitedFraction = 0.25;
+constexpr Load::Seconds kLongestBatchingDelay{0.02};
+
 /// With fewer leases, a second concurrent request for results costs more than it saves.
 constexpr std::uint32_t kManyLeases = 64;
 
@@ -48,6 +53,15 @@ double starts_within_horizon(const Load& load) {
 
 std::chrono::milliseconds short_pause(const Load& load) {
   return std::chrono::floor<std::chrono::milliseconds>(kShortPause * load.round_trip);
+}
+
+/// Returns how long results can wait for queued leases without leaving a thread short of work.
+std::chrono::milliseconds delay_for_queue(const Load& load, Load::Seconds per_task) {
+  const auto between_results = per_task / load.threads;
+  const auto delay =
+      std::min(kAwaitedFraction * load.waiting * between_results, kLongestBatchingDelay);
+  if (delay <= per_task) return {};  // Another result may not be ready by then.
+  return std::chrono::floor<std::chrono::milliseconds>(delay);
 }
 
 }  // namespace
@@ -78,9 +92,9 @@ std::chrono::milliseconds batching_delay(const Load& load) {
     if (left > kLongestPause * load.round_trip) return pause;
     return std::max(pause, std::chrono::ceil<std::chrono::milliseconds>(left));
   }
-  const bool many = load.finished >= load.slots / kManyDivisor;
-  const bool more = load.waiting > 0 && !many && *load.per_task <= kShortTask;
-  return more ? kShortBatchingDelay : std::chrono::milliseconds(0);
+  if (load.waiting == 0 || load.finished >= load.slots / kManyDivisor) return {};
+  const auto delay = delay_for_queue(load, *load.per_task);
+  return *load.per_task <= kShortTask ? std::max(delay, kShortBatchingDelay) : delay;
 }
 
 std::chrono::milliseconds lease_request_delay(const Load& load, std::uint32_t wanted) {

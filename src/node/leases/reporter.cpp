@@ -21,6 +21,9 @@ using std::chrono::seconds;
 /// The delay before retrying a result with files.
 constexpr seconds kFilesPause{2};
 
+/// A delay for more results is reconsidered this often, because tasks may end sooner than expected.
+constexpr milliseconds kGatheringStep{2};
+
 /// The maximum number and total size of the results in one request.
 constexpr std::size_t kMaxReports = 1024;
 constexpr std::size_t kMaxReportBytes = 4 << 20;
@@ -64,6 +67,21 @@ void Reporter::spawn(Async<void> work) {
   });
 }
 
+/// Waits for more results. Returns false at once if another coroutine is doing so, because that one
+/// will send them all.
+Async<bool> Reporter::gather(milliseconds delay) {
+  if (delay.count() == 0) co_return true;
+  if (is_gathering_.exchange(true)) co_return false;
+  const auto end = std::chrono::steady_clock::now() + delay;
+  while (delay.count() > 0) {
+    co_await pause_for(executor_, std::min(delay, kGatheringStep));
+    const auto left = std::chrono::floor<milliseconds>(end - std::chrono::steady_clock::now());
+    delay = std::min(left, batching_delay(hooks_.load()));
+  }
+  is_gathering_ = false;
+  co_return true;
+}
+
 Async<void> Reporter::send_groups() {
   Backoff backoff(random_, milliseconds(100), seconds(2));
   std::size_t max_reports = kMaxReports;
@@ -71,8 +89,10 @@ Async<void> Reporter::send_groups() {
   while (true) {
     std::vector<Report> reports;
     if (const Load now = hooks_.load(); sending_groups_ == 0 || is_worth_second_request(now)) {
-      if (auto time = batching_delay(now); time.count() > 0) co_await pause_for(executor_, time);
-      if (pausing_groups_ == 0) reports = lease_table_.take_finished(max_reports, kMaxReportBytes);
+      const bool is_own_group = co_await gather(batching_delay(now));
+      if (is_own_group && pausing_groups_ == 0) {
+        reports = lease_table_.take_finished(max_reports, kMaxReportBytes);
+      }
     }
     send_files_separately(reports);
     if (reports.empty()) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -54,6 +55,7 @@ class Reporter {
 
  private:
   void spawn(Async<void> work);
+  [[nodiscard]] Async<bool> gather(std::chrono::milliseconds delay);
   [[nodiscard]] Async<void> send_groups();
   void send_files_separately(std::vector<Report>& reports);
   [[nodiscard]] bool queue_upload(Report report);
@@ -72,6 +74,7 @@ class Reporter {
   Wakeup finished_;
 
   std::atomic<bool> stopped_{false};
+  std::atomic<bool> is_gathering_{false};
   std::atomic<unsigned> retry_now_calls_{0};  ///< number of calls to retry_now()
   std::atomic<int> coroutines_{0};
   std::atomic<int> sending_groups_{0};

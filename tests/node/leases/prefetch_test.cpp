@@ -86,6 +86,18 @@ TEST(TimeToGather, ResultsOfShortTasksWaitForThoseThatAreAboutToEnd) {
   EXPECT_EQ(batching_delay(load).count(), 0) << "the last one waits for nothing";
 }
 
+TEST(TimeToGather, ResultsWaitForAPartOfTheQueue) {
+  Load load{.slots = 1024, .threads = 2, .waiting = 100, .finished = 1, .per_task = Seconds(0.001)};
+  EXPECT_EQ(batching_delay(load).count(), 12);
+  load.waiting = 900;
+  EXPECT_EQ(batching_delay(load).count(), 20) << "the delay has a limit";
+  load.waiting = 4;
+  EXPECT_EQ(batching_delay(load).count(), 0) << "the last results are sent at once";
+  load.waiting = 100;
+  load.per_task = Seconds(0.05);
+  EXPECT_EQ(batching_delay(load).count(), 0) << "results of longer tasks are sent at once";
+}
+
 TEST(TimeToGather, BeforeALongJourneyResultsWaitForLonger) {
   Load load{.slots = 2,
             .threads = 2,
