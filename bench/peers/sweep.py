@@ -29,6 +29,7 @@ from harness.programs import Daemon, NodeAgent, Programs  # noqa: E402
 WORKERS = 2
 SLOTS = 1024  # a node's default
 WARM_UP_TASKS = 20
+STACK = "-Wl,-z,stack-size=8388608,--stack-first"  # as vcp-build and wasi-cc lay out programs
 JOBS = ["plain", "out", "hyperqueue"]
 
 Seconds = dict[str, float]  # the wall time, and the processor time of each program
@@ -46,7 +47,7 @@ def check(outputs: Iterable[str], tasks: int) -> None:
 
 
 def sweep_on_mesh(work: Path, options: argparse.Namespace) -> Seconds:
-    program = compile_square(work / "square.wasm", "--target=wasm32-wasi")
+    program = compile_square(work / "square.wasm", "--target=wasm32-wasi", STACK)
     programs = Programs(options.bin_dir)
     daemon = Daemon(programs, work / "vcpd").start()
     node = NodeAgent(programs, work / "node", daemon, threads=WORKERS, slots=SLOTS).start()
