@@ -34,7 +34,10 @@ std::uint32_t stretch_time_limit_sec(const Task& task) {
   const std::ptrdiff_t timeouts =
       std::ranges::count(task.failures, RunStatus::timeout, &Attempt::outcome);
   const std::uint64_t whole = task.spec->requirements.max_execution_time_sec * 1'000ULL;
-  const std::uint64_t left = whole - std::min(whole, stretches.verified.time_used_ms);
+  std::uint64_t left = whole - std::min(whole, stretches.verified.time_used_ms);
+  // That is the time of the fastest replica. A slow one must still reach its next checkpoint.
+  if (!stretches.slow_nodes.empty())
+    left = std::max(left, kIntervalsPerTimeLimit * stretches.interval_ms);
   const std::uint64_t limit =
       std::min(measured << std::min(timeouts, kMaxTimeLimitDoublings), left);
   return static_cast<std::uint32_t>(std::max<std::uint64_t>((limit + 999) / 1'000, 1));
@@ -61,6 +64,12 @@ StretchToRun stretch_to_rerun(const Task& task) {
           .until_gas = rerun.until_gas,
           .time_limit_sec = stretch_time_limit_sec(task),
           .first_task = task.stretches->first_task};
+}
+
+std::optional<Digest> verified_state_file(const Task& task) {
+  if (!task.stretches || !task.stretches->verified.state) return std::nullopt;
+  const Payload& file = task.stretches->verified.state->file;
+  return file.content ? std::optional(*file.content) : std::nullopt;
 }
 
 std::vector<const Payload*> kept_states(const Task& task) {

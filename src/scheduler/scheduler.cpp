@@ -55,14 +55,15 @@ struct Scheduler::Parts {
   Candidates candidates{{random, queues, nodes, polls, presence, draws}};
   Gangs gangs{{settings, clock, nodes, polls, tasks, candidates}};
   Backlog backlog{{settings, clock, queues, nodes, tasks, presence, draws, gangs}};
-  Refusals refusals{clock, nodes, tasks, backlog};
+  Refusals refusals{settings, clock, nodes, tasks, backlog};
   Dependencies dependencies{successors, sets, tasks, backlog};
   Stragglers stragglers{clock, nodes, sets, tasks};
   Lottery lottery{random, nodes, leases, draws, backlog};
 
   Placement placement{
       {queues, nodes, tasks, leases, planner, draws, candidates, gangs, backlog, dependencies}};
-  Waits waits{{clock, queues, nodes, polls, leases, presence, draws, gangs, backlog, dependencies}};
+  Waits waits{{settings, clock, queues, nodes, polls, leases, presence, draws, gangs, backlog,
+               dependencies}};
   Lifecycle lifecycle{{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
                        refusals, dependencies}};
   Segments segments{sets, tasks, backlog};
@@ -208,6 +209,11 @@ Result<HeartbeatReply> Scheduler::heartbeat(Time now, const NodeId& id, const Te
     if (!parts.leases.renew(*node, named)) reply.cancelled.push_back(named);
   }
   return reply;
+}
+
+void Scheduler::wait_for_storage(Time now, const NodeId& id, StorageDelay delay) {
+  Parts& parts = at(now);
+  if (const auto node = parts.nodes.find(id)) parts.leases.wait_for_storage(*node, delay);
 }
 
 Result<> Scheduler::poll(PollId poll, const NodeId& id, std::uint32_t max, Time until) {

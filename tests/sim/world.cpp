@@ -76,6 +76,7 @@ scheduler::Settings make_settings(bool fair) {
   settings.lease_ttl = Duration(8'000);
   settings.heartbeat_interval = Duration(3'000);
   settings.max_retry_backoff = Duration(4'000);
+  settings.fit_node_wait = Duration(20'000);
   settings.trusted_after = 3;
   settings.audit_budget = 0.3;
   settings.owners["ada"] = {.weight = 1};

@@ -163,6 +163,10 @@ struct Stretches {
   std::uint32_t planned_teams = 0;  ///< For `automatic`: how many teams the task has had.
   double wrong = 0;                 ///< For `automatic`: the sum of their plans' risks.
 
+  std::optional<Time> unfit_since = {};  ///< When it began to wait for a node that can continue it.
+  std::vector<NodeId> slow_nodes = {};   ///< They held up the other replicas when they last ran.
+  std::uint32_t lost_states = 0;  ///< How often the coordinator could not load one of its states.
+
   /// Set if the task was resumed: the task that began the run, and gave it its random numbers.
   std::optional<TaskId> first_task = {};
   /// The progress from which a retry can continue. It is set only in the cycle in which the task
@@ -175,6 +179,9 @@ void describe(Visitor& visit, Is<Stretches> auto& r) {
   visit(r.verified, r.until_gas, r.interval_ms, r.started_before, r.seats, r.rerun, r.team,
         r.rollback_point, r.planned_teams, r.wrong);
   visit(r.first_task, {.since = 7});
+  visit(r.unfit_since, {.since = 7});
+  visit(r.slow_nodes, {.since = 7});
+  visit(r.lost_states, {.since = 7});
 }
 
 struct Task;
@@ -193,6 +200,9 @@ struct StretchToRun {
 /// Returns the stretch that the coordinator must run for a task with checkpoints in verification.
 /// If its time runs out after a checkpoint, the run may pause there, and is then asked to go on.
 [[nodiscard]] StretchToRun stretch_to_rerun(const Task& task);
+
+/// Returns the content that holds the task's verified state, if it has one.
+[[nodiscard]] std::optional<Digest> verified_state_file(const Task& task);
 
 /// Returns the state files that the record holds apart from those in its results. A file appears
 /// once for each reference.

@@ -24,6 +24,8 @@ struct Report {
   TaskResult result;
   bool unfit = false;       ///< The node handed the task back and can never run it.
   bool over_quota = false;  ///< The owner's storage quota caused `output_too_large`.
+  /// The coordinator has found its own copy of the lease's starting state damaged or missing.
+  bool is_state_lost = false;
 };
 
 /// Handles a report whose lease is no longer live. Returns the task if the report duplicates one
@@ -37,6 +39,9 @@ struct LeaseRef {
   std::optional<double> progress = {};  ///< From 0 to 1, as reported by the node.
   bool preparing = false;               ///< The node is still downloading or compiling.
 };
+
+/// The reason why the coordinator has not stored a result that a node has offered.
+enum class StorageDelay : std::uint8_t { under_way, failed };
 
 struct HeartbeatReply {
   NodePtr node;
@@ -54,7 +59,8 @@ struct Verdict {
   std::string undecided = {};                   ///< Why no decision was possible, or empty.
   std::shared_ptr<const TaskResult> assembled;  ///< The combined result of a gang.
   std::vector<CoordinatorRun> runs = {};        ///< One run for each rank in `ranks_to_run`.
-  Duration wasted_time{0};  ///< If undecided: time spent on runs that timed out.
+  Duration wasted_time{0};     ///< If undecided: time spent on runs that timed out.
+  bool is_state_lost = false;  ///< If undecided: the starting state is damaged or missing.
 };
 
 /// Returns the ranks that the coordinator must run itself to verify the task. Of a task with

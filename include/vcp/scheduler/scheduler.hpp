@@ -70,6 +70,10 @@ class Scheduler {
                                                  const Telemetry& telemetry,
                                                  std::span<const LeaseRef> leases);
 
+  /// Lets a node renew its leases beyond their time limits, because one of its results is waiting
+  /// for the coordinator's storage and the others may be queued behind it.
+  void wait_for_storage(Time now, const NodeId& id, StorageDelay delay);
+
   /// Opens a poll for up to `max` leases. The response appears in `Changes::polls` by `until`.
   [[nodiscard]] Result<> poll(PollId poll, const NodeId& id, std::uint32_t max, Time until);
 

@@ -34,6 +34,8 @@ struct Settings {
   Duration prefer_other_node{2'000};   ///< How long a retry avoids nodes where the task failed.
   std::uint32_t max_placements = 100;  ///< Limit per task, regardless of how its leases ended.
   std::uint32_t poison_nodes = 3;      ///< A task fails once its lease was lost on this many nodes.
+  /// How long a task with a verified state waits for a node that can continue from it.
+  Duration fit_node_wait = std::chrono::hours(24);
   std::optional<Duration> forget_nodes_after = {};  ///< If set, nodes silent this long are removed.
   Strategy strategy = Strategy::weighted;           ///< Default for tasks that do not specify one.
   Duration gang_patience{2'000};     ///< How long a gang waits before it reserves nodes.

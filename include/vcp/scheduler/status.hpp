@@ -96,8 +96,10 @@ struct WaitStatus {
   std::optional<Time> until = {};              ///< The end of the back-off.
   std::uint64_t nodes_reserved = 0;            ///< Nodes reserved for this gang so far.
   std::vector<Epoch> preparing = {};  ///< Leases whose nodes are still downloading or compiling.
-  std::vector<TaskId> tasks_before = {};  ///< Tasks that must end first.
-  std::vector<SetId> sets_before = {};    ///< Sets that must end first.
+  std::vector<TaskId> tasks_before = {};    ///< Tasks that must end first.
+  std::vector<SetId> sets_before = {};      ///< Sets that must end first.
+  std::vector<NodeId> unstored = {};        ///< Its nodes whose results the storage does not take.
+  std::optional<Time> fit_node_until = {};  ///< The end of its wait for a fit node.
 
   std::uint32_t nodes_needed = 0;  ///< How many more nodes the task needs at once.
   /// How many nodes have each Obstacle.

@@ -92,6 +92,31 @@ bool Backlog::avoid_relatives(const Task& task, QueueKey& key) const {
   return true;
 }
 
+/// Excludes the nodes that have held up a task with checkpoints, if another is free. Returns
+/// whether it did. Among several parties, a fast colluder could use that to force a new draw.
+bool Backlog::avoid_slow_nodes(const Task& task, QueueKey& key) const {
+  const std::vector<NodeId>& slow = task.stretches->slow_nodes;
+  if (slow.empty() || is_fetching_state(task)) return false;
+  // Absent nodes count too, because a colluder can choose its moment.
+  std::optional<std::string> party;
+  const auto is_second_party = [&party](const Node& node) {
+    if (!party) party = node.party();
+    return node.party() != *party;
+  };
+  if (parts_.nodes.has_eligible(*task.spec, 1, is_second_party)) return false;
+  QueueKey without = key;
+  without.excluded.insert(without.excluded.end(), slow.begin(), slow.end());
+  sort_unique(without.excluded);
+  const auto is_free = [&](const Node& node) {
+    return !without.excludes(node) && accepts_work(node) && has_room(node, *task.spec) &&
+           !node.is_on_probation() &&
+           parts_.presence.is_present(parts_.nodes.find(node.id()).value());
+  };
+  if (!parts_.nodes.has_eligible(*task.spec, key.width, is_free)) return false;
+  key = std::move(without);
+  return true;
+}
+
 /// Restricts a task with checkpoints to the nodes that have a seat, if it is waiting for any. A new
 /// draw for each stretch would give colluders another chance of holding the whole quorum.
 bool Backlog::keep_seats(const TaskEntry& entry, QueueKey& key) const {
@@ -154,6 +179,7 @@ std::optional<Time> Backlog::offer_second_chances(const TaskEntry& entry, QueueK
 /// those that have taken part. Returns until when.
 std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const {
   const Task& task = *entry.record;
+  const bool avoids_slow_nodes = task.stretches && avoid_slow_nodes(task, key);
   if (task.stretches && keep_seats(entry, key)) return parts_.clock.now() + kSeatCheckInterval;
   std::optional<Time> until;
   if (!task.node_results.empty()) until = offer_second_chances(entry, key);
@@ -169,6 +195,7 @@ std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey&
     }
   }
   if (avoid_relatives(task, key)) until = parts_.clock.now() + kOtherNodesCheckInterval;
+  if (avoids_slow_nodes) until = parts_.clock.now() + kSeatCheckInterval;
   const Time preference_end = entry.not_before + parts_.settings.prefer_other_node;
   if (preference_end <= parts_.clock.now() || (task.failures.empty() && !task.handed_back_by)) {
     return until;

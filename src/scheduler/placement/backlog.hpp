@@ -91,6 +91,7 @@ class Backlog {
   [[nodiscard]] std::optional<Time> avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const;
   [[nodiscard]] std::optional<Time> offer_second_chances(const TaskEntry& entry,
                                                          QueueKey& key) const;
+  [[nodiscard]] bool avoid_slow_nodes(const Task& task, QueueKey& key) const;
   [[nodiscard]] bool keep_seats(const TaskEntry& entry, QueueKey& key) const;
   [[nodiscard]] bool is_worth_waiting_for(const TaskEntry& entry, const Seat& seat) const;
   [[nodiscard]] bool avoid_relatives(const Task& task, QueueKey& key) const;

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "setbacks.hpp"
+#include "stretches/progress.hpp"
 #include "vcp/model/replication.hpp"
 #include "verification/rules/claims.hpp"
 #include "verification/rules/quorum.hpp"
@@ -22,6 +24,20 @@ constexpr Duration kConfirmationCheckInterval{6'000};
 bool refuses(const Task& task, const NodeId& node) {
   return task.refusals &&
          std::ranges::find(*task.refusals, node, &Attempt::node) != task.refusals->end();
+}
+
+void add_refusal(Task& task, Attempt refusal) {
+  if (refuses(task, refusal.node)) return;
+  std::vector<Attempt> refusals = task.refusals ? *task.refusals : std::vector<Attempt>();
+  refusals.push_back(std::move(refusal));
+  task.refusals = std::move(refusals);
+}
+
+void erase_refusals(Task& task, auto is_obsolete) {
+  std::vector<Attempt> refusals = *task.refusals;
+  std::erase_if(refusals, is_obsolete);
+  task.refusals.reset();
+  if (!refusals.empty()) task.refusals = std::move(refusals);
 }
 
 Refusals::Unschedulable explain_unschedulable(TaskEntry& entry) {
@@ -47,17 +63,58 @@ Refusals::Unschedulable explain_unschedulable(TaskEntry& entry) {
 std::uint32_t Refusals::note_hand_back(TaskEntry& entry, const Report& report) {
   Task& task = tasks_.edit(entry);
   task.handed_back_by = report.node;
-  if (report.unfit && !refuses(task, report.node)) {
-    std::vector<Attempt> refusals = task.refusals ? *task.refusals : std::vector<Attempt>();
-    refusals.push_back({report.node, report.epoch, report.outcome, report.detail});
-    task.refusals = std::move(refusals);
-  }
+  if (report.unfit) add_refusal(task, {report.node, report.epoch, report.outcome, report.detail});
   if (task.refusals) watch(task.id);
   return hand_backs_[task.id]++;
 }
 
+std::uint32_t Refusals::note_error(TaskEntry& entry, const Attempt& error) {
+  wait_for_fit_node(entry);
+  Task& task = tasks_.edit(entry);
+  task.handed_back_by = error.node;
+  const auto keeps_failing = [&error](const Drop& drop) {
+    return drop.node == error.node && drop.count >= setbacks::kMaxErrorsPerNode;
+  };
+  if (std::ranges::any_of(*task.drops, keeps_failing)) {
+    add_refusal(task, error);
+    watch(task.id);
+  }
+  return hand_backs_[task.id]++;
+}
+
+bool Refusals::wait_for_fit_node(TaskEntry& entry) {
+  const Time now = clock_.wall_clock();
+  if (!setbacks::may_wait_for_fit_node(*entry.record, now, settings_)) return false;
+  if (!entry.record->stretches->unfit_since) {
+    edit_stretches(tasks_.edit(entry), [now](Stretches& each) { each.unfit_since = now; });
+  }
+  return true;
+}
+
+/// Gives the nodes that kept failing another try, because their trouble may have passed. The
+/// pauses grow with the wait.
+void Refusals::retry_failed_nodes(TaskEntry& entry) {
+  const Task& task = *entry.record;
+  const auto is_error = [](const Attempt& each) { return each.outcome == RunStatus::node_error; };
+  if (!task.stretches || !task.refusals || std::ranges::none_of(*task.refusals, is_error)) return;
+  const Time now = clock_.wall_clock();
+  const Duration pause = (now - task.stretches->unfit_since.value_or(now)) / 4;
+  if (task.status != TaskStatus::pending || now < task.not_before + pause) return;
+  erase_refusals(tasks_.edit(entry), is_error);
+  backlog_.update_queue(entry);
+}
+
+void Refusals::note_progress(const TaskId& id) {
+  hand_backs_.erase(id);
+  if (TaskEntry& entry = tasks_.at(id); entry.record->stretches->unfit_since) {
+    edit_stretches(tasks_.edit(entry), [](Stretches& each) { each.unfit_since.reset(); });
+  }
+}
+
 void Refusals::note_drop(TaskEntry& entry, const NodeId& node, bool is_loss) {
-  if (!is_loss && !replication_of(*entry.record).is_verified()) return;
+  if (!is_loss && !verified_state_file(*entry.record) &&
+      !replication_of(*entry.record).is_verified())
+    return;
   Task& task = tasks_.edit(entry);
   std::vector<Drop> drops = *task.drops;
   auto drop = std::ranges::find(drops, node, &Drop::node);
@@ -91,12 +148,8 @@ void Refusals::forget_node(const NodeId& node) {
     TaskEntry& entry = tasks_.at(*at++);
     if (!refuses(*entry.record, node)) continue;
     Task& task = tasks_.edit(entry);
-    std::vector<Attempt> refusals = *task.refusals;
-    std::erase_if(refusals, [&node](const Attempt& each) { return each.node == node; });
-    task.refusals.reset();
-    if (!refusals.empty()) {
-      task.refusals = std::move(refusals);
-    } else if (!needs_watching(task)) {
+    erase_refusals(task, [&node](const Attempt& each) { return each.node == node; });
+    if (!needs_watching(task)) {
       watched_.erase(task.id);
       timeouts_.drop(task.id);
     }
@@ -109,7 +162,8 @@ std::optional<Refusals::Unschedulable> Refusals::take_unschedulable() {
     TaskEntry& entry = tasks_.at(*id);
     const Task& task = *entry.record;
     if (!needs_watching(task)) continue;  // Later results resolved the disagreement.
-    if (!has_hope(entry)) return explain_unschedulable(entry);
+    if (!has_hope(entry) && !wait_for_fit_node(entry)) return explain_unschedulable(entry);
+    retry_failed_nodes(entry);
     watch(*id);
   }
   return std::nullopt;

@@ -13,6 +13,7 @@
 #include "records/tasks.hpp"
 #include "timers.hpp"
 #include "vcp/scheduler/reports.hpp"
+#include "vcp/scheduler/settings.hpp"
 
 namespace vcp::scheduler {
 
@@ -30,8 +31,9 @@ class Refusals {
     std::string detail;
   };
 
-  Refusals(const StepClock& clock, const Nodes& nodes, Tasks& tasks, Backlog& backlog)
-      : clock_(clock), nodes_(nodes), tasks_(tasks), backlog_(backlog) {}
+  Refusals(const Settings& settings, const StepClock& clock, const Nodes& nodes, Tasks& tasks,
+           Backlog& backlog)
+      : settings_(settings), clock_(clock), nodes_(nodes), tasks_(tasks), backlog_(backlog) {}
 
   /// Records that a node handed the task back. Returns how many times this had happened before.
   [[nodiscard]] std::uint32_t note_hand_back(TaskEntry& entry, const Report& report);
@@ -40,14 +42,22 @@ class Refusals {
   /// transient node that could not finish the run. The caller must requeue the task.
   void note_drop(TaskEntry& entry, const NodeId& node, bool is_loss);
 
+  /// Treats an error that uses up no retry as a hand-back, after `note_drop`. A node that keeps
+  /// failing refuses the task for a while. Returns the same as `note_hand_back`.
+  [[nodiscard]] std::uint32_t note_error(TaskEntry& entry, const Attempt& error);
+
+  /// Begins the task's wait for a fit node, unless it is under way. Returns false if the task may
+  /// not wait, or no longer.
+  bool wait_for_fit_node(TaskEntry& entry);
+
   /// Returns whether the task is one that `watch` is for.
   [[nodiscard]] static bool needs_watching(const Task& task);
 
   /// Starts or restarts the time that a refused or stalled task waits for a suitable node.
   void watch(const TaskId& id);
 
-  /// Forgets the hand-backs of a task that has reached a verified state.
-  void note_progress(const TaskId& id) { hand_backs_.erase(id); }
+  /// Forgets the hand-backs and the wait of a task that has reached a verified state.
+  void note_progress(const TaskId& id);
 
   /// Forgets a task that has ended.
   void forget(const TaskId& id);
@@ -61,9 +71,11 @@ class Refusals {
   [[nodiscard]] std::optional<Time> next_event() const { return timeouts_.next(); }
 
  private:
+  void retry_failed_nodes(TaskEntry& entry);
   [[nodiscard]] bool has_hope(const TaskEntry& entry) const;
   [[nodiscard]] bool has_willing_nodes(const Task& task) const;
 
+  const Settings& settings_;
   const StepClock& clock_;
   const Nodes& nodes_;
   Tasks& tasks_;

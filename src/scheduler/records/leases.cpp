@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "counter.hpp"
+#include "setbacks.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/model/history.hpp"
 #include "vcp/scheduler/constraints.hpp"
@@ -105,6 +106,7 @@ bool Leases::renew(Handle node, const LeaseRef& named) {
   LiveLease& lease = found->second;
   if (lease.node != node || lease.task.record->id != named.task) return false;
   lease.preparing = named.preparing;
+  lease.shares_outage = false;
   if (named.preparing) {  // The time limit has not started yet.
     const Time begins = std::min(clock_.now(), lease.prepared_until);
     const Time ends = begins + time_limit(*lease.task.record);
@@ -117,6 +119,24 @@ bool Leases::renew(Handle node, const LeaseRef& named) {
     tasks_.edit(lease.task, false).progress = named.progress;
   }
   return true;
+}
+
+void Leases::wait_for_storage(Handle node, StorageDelay delay) {
+  for (const Epoch epoch : by_node_[node]) {
+    LiveLease& lease = live_.at(epoch);
+    const Time latest =
+        lease.prepared_until + time_limit(*lease.task.record) + setbacks::extra_time_for(delay);
+    // A write that is under way is noted again with each heartbeat.
+    const bool has_failed = delay == StorageDelay::failed;
+    const Duration wait = has_failed ? setbacks::kTimeToOfferAgain : settings_.heartbeat_interval;
+    lease.limit =
+        std::max(lease.limit, std::min(clock_.now() + wait, latest) + settings_.lease_ttl);
+    lease.awaits_storage = lease.awaits_storage || has_failed;
+  }
+}
+
+void Leases::note_outage(const Task& task) {
+  for (const Lease& lease : task.leases) live_.at(lease.epoch).shares_outage = true;
 }
 
 void Leases::end(Epoch epoch) {

@@ -29,6 +29,9 @@ struct LiveLease {
   Time prepared_until;  ///< Preparation can postpone `limit` until this time.
   std::uint64_t memory_mb = 0;
   bool preparing = false;  ///< As last reported by the node.
+  /// The task has paid for another lease that expired, and this one has not been renewed since.
+  bool shares_outage = false;
+  bool awaits_storage = false;  ///< The storage has failed to take a result of its node.
 };
 
 /// See the members of Lease with these names.
@@ -55,6 +58,12 @@ class Leases {
 
   /// Renews a lease from a heartbeat. Returns false if the node does not hold it.
   [[nodiscard]] bool renew(Handle node, const LeaseRef& named);
+
+  /// See Scheduler::wait_for_storage.
+  void wait_for_storage(Handle node, StorageDelay delay);
+
+  /// Sets `shares_outage` for all live leases of the task.
+  void note_outage(const Task& task);
 
   /// Ends a live lease.
   void end(Epoch epoch);

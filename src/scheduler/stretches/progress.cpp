@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "logs.hpp"
+#include "setbacks.hpp"
 #include "vcp/base/check.hpp"
 #include "verification/rules/claims.hpp"
 
@@ -20,12 +21,32 @@ constexpr std::uint64_t kUsualGasPerMs = 4'000'000;
 /// A stretch is at most this many times as long as the one before.
 constexpr std::uint64_t kMaxStretchGrowth = 2;
 
-/// The fastest replica's time counts, so that a slow one cannot use up the task's limit. But a
-/// node that understates its time extends the limit by no more than this factor.
-constexpr std::uint64_t kMaxTimeDiscount = 8;
-
 /// Ends even a task whose nodes all claim to take no time.
-constexpr std::uint64_t kMaxLeasedMs = kMaxTimeDiscount * kMaxRunSeconds * 1'000;
+constexpr std::uint64_t kMaxLeasedMs = setbacks::kMaxTimeDiscount * kMaxRunSeconds * 1'000;
+
+/// The most slow nodes that a task remembers.
+constexpr std::size_t kMaxSlowNodes = 16;
+
+setbacks::ReplicaTime replica_time(const NodeResult& claim, std::size_t intervals) {
+  const std::size_t all = intervals_of(claim);
+  const auto leased =
+      static_cast<std::uint64_t>((claim.reported_at - claim.lease.granted_at).count());
+  return {.claimed_ms = time_for(claim, intervals),
+          .leased_ms = leased * std::min(intervals, all) / all};
+}
+
+/// Returns how long a usual machine takes for the first `intervals` of a claim.
+std::uint64_t usual_time_for(const NodeResult& claim, std::size_t intervals,
+                             std::uint64_t from_gas) {
+  const std::size_t passed = std::min(intervals, checkpoints_of(claim).size());
+  return passed == 0 ? 0 : (checkpoints_of(claim)[passed - 1].gas - from_gas) / kUsualGasPerMs;
+}
+
+void note_pace(std::vector<NodeId>& slow_nodes, const NodeId& node, bool is_slow) {
+  std::erase(slow_nodes, node);
+  if (is_slow) slow_nodes.push_back(node);
+  if (slow_nodes.size() > kMaxSlowNodes) slow_nodes.erase(slow_nodes.begin());
+}
 
 }  // namespace
 
@@ -58,16 +79,23 @@ std::uint64_t time_for(const NodeResult& claim, std::size_t intervals) {
 void note_time(Stretches& stretches, std::span<const NodeResult> claims, std::size_t intervals) {
   VCP_CHECK(intervals > 0);
   if (claims.empty()) return;
-  std::uint64_t fastest = UINT64_MAX;
+  setbacks::ReplicaTime least{.claimed_ms = UINT64_MAX, .leased_ms = UINT64_MAX};
   std::uint64_t slowest = 0;
   Duration leased{1};
   for (const NodeResult& claim : claims) {
-    fastest = std::min(fastest, time_for(claim, intervals));
-    slowest = std::max(slowest, time_for(claim, intervals));
+    const setbacks::ReplicaTime time = replica_time(claim, intervals);
+    least.claimed_ms = std::min(least.claimed_ms, time.claimed_ms);
+    least.leased_ms = std::min(least.leased_ms, time.leased_ms);
+    slowest = std::max(slowest, time.claimed_ms);
     if (intervals_of(claim) > intervals) continue;
     leased = std::max(leased, claim.reported_at - claim.lease.granted_at);
   }
-  stretches.verified.time_used_ms += std::max(fastest, slowest / kMaxTimeDiscount);
+  for (const NodeResult& claim : claims) {
+    note_pace(stretches.slow_nodes, claim.lease.node,
+              setbacks::is_slow(replica_time(claim, intervals), least));
+  }
+  const std::uint64_t usual = usual_time_for(claims.front(), intervals, stretches.verified.gas());
+  stretches.verified.time_used_ms += setbacks::counted_ms(least, slowest, usual);
   stretches.verified.leased_ms += static_cast<std::uint64_t>(leased.count());
   // The slowest replica decides. No node can then make a stretch longer than the others can run,
   // and one that wants to make it shorter has to be that slow.

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes the steps that rules/checkpointed.hpp chooses.
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "rules/checkpointed.hpp"
 #include "rules/quorum.hpp"
+#include "setbacks.hpp"
 #include "stretches/logs.hpp"
 #include "stretches/progress.hpp"
 #include "vcp/base/check.hpp"
@@ -160,6 +162,22 @@ NextStep Verifier::take(TaskEntry& entry, const step::RepeatStretch& repeat) {
     return step::CountVotes{};
   }
   return checkpointed::after_convictions(task, parts_.lifecycle.retries_exhausted(entry));
+}
+
+NextStep Verifier::take(TaskEntry& entry, const step::ReplaceLostState&) {
+  const std::string cause = "the coordinator's copy of its state was damaged or missing";
+  Task& task = parts_.tasks.edit(entry);
+  if (task.stretches->lost_states >= setbacks::kMaxLostStates) {
+    return step::Fail{.reason = RunStatus::node_error,
+                      .detail = cause + " too often; check the coordinator's storage"};
+  }
+  edit_stretches(task, [](Stretches& stretches) { ++stretches.lost_states; });
+  if (task.stretches->rerun && rerun_of(task).from) return step::RerunFromVerifiedState{};
+  work_.give_up_state(task);
+  parts_.leases.end_all(entry, cause);
+  parts_.refusals.note_progress(task.id);
+  parts_.backlog.back_off(entry, parts_.clock.now());  // The wait for its seats begins.
+  return step::CountVotes{};
 }
 
 }  // namespace vcp::scheduler

@@ -192,6 +192,24 @@ void VerifiedWork::roll_back(Task& task) {
   task.stretches = std::move(stretches);
 }
 
+void VerifiedWork::give_up_state(Task& task) {
+  edit_stretches(task, [&](Stretches& stretches) {
+    const auto keep_seat = [&](const Lease& lease) {
+      if (std::ranges::count(stretches.seats, lease.node, &Seat::node) > 0) return;
+      stretches.seats.push_back(nodes_.seat_of(lease));
+    };
+    for (const Lease& lease : task.leases) keep_seat(lease);
+    for (const NodeResult& claim : open_claims(task)) keep_seat(claim.lease);
+    if (!stretches.rollback_point || stretches.rollback_point->state == stretches.verified.state) {
+      stretches.rollback_point = VerifiedPart();
+    }
+    stretches.rerun.reset();
+    stretches.started_before = task.started;
+  });
+  std::erase_if(task.node_results, [](const NodeResult& each) { return each.is_viable(); });
+  roll_back(task);
+}
+
 void VerifiedWork::publish(Changes& changes) {
   if (!verified_.empty()) changes.checkpoints.swap(verified_);
 }

@@ -27,6 +27,10 @@ class VerifiedWork {
   /// Returns to the task's rollback point. It must have no open claims.
   void roll_back(Task& task);
 
+  /// Returns to the rollback point, or else to the beginning, and discards the open claims. The
+  /// task's nodes keep their seats, so that nobody gains a draw. The caller must end the leases.
+  void give_up_state(Task& task);
+
   void publish(Changes& changes);
 
  private:

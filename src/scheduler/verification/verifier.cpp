@@ -57,6 +57,10 @@ Result<TaskPtr> Verifier::report(const Report& report) {
 
 /// Ends a live lease as a hand-back, a failed attempt or a result, according to the report.
 void Verifier::end_lease(TaskEntry& entry, Lease lease, const Report& report) {
+  // If a rerun is waiting for this lease, the rerun finds the damage too.
+  if (report.is_state_lost && !is_fetching_state(*entry.record)) {
+    return run(entry, step::ReplaceLostState{});
+  }
   const Handle node = parts_.leases.at(lease.epoch).node;
   const bool trial = parts_.nodes.is_trial(node, lease.epoch);
   parts_.leases.end(lease.epoch);

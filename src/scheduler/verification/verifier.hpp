@@ -112,6 +112,7 @@ class Verifier {
   NextStep take(TaskEntry& entry, const step::Advance& to);
   NextStep take(TaskEntry& entry, const step::AcceptEnding& ending);
   NextStep take(TaskEntry& entry, const step::RepeatStretch& repeat);
+  NextStep take(TaskEntry& entry, const step::ReplaceLostState&);
 
   const Parts parts_;
   VerifiedWork work_{parts_.clock, parts_.nodes};

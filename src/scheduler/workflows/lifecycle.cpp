@@ -4,13 +4,11 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "stretches/progress.hpp"
 #include "stretches/resumption.hpp"
-#include "vcp/base/text/released_words.hpp"
 #include "vcp/model/history.hpp"
 #include "vcp/model/node_defaults.hpp"
 #include "verification/rules/claims.hpp"
@@ -34,9 +32,12 @@ void keep_disagreements(Task& task) {
   }
 }
 
-/// Returns whether a node may have failed because the state that it got was forged.
-bool may_be_due_to_state(const Task& task, RunStatus outcome) {
-  return outcome == RunStatus::node_error && task.stretches && task.stretches->verified.state;
+/// Lets a loss stand for its outage, if the one that does so now is on a node that had lost the
+/// task before. A task that keeps killing the same nodes then still reaches `poison_nodes`.
+void prefer_new_node(std::vector<Attempt>& failures, const Attempt& loss) {
+  if (failures.empty() || failures.back().outcome != loss.outcome) return;
+  if (std::ranges::count(failures, failures.back().node, &Attempt::node) > 1)
+    failures.back() = loss;
 }
 
 // --- Nodes that end during a task; see docs/internals/placement.md
@@ -151,48 +152,52 @@ void Lifecycle::end(TaskEntry& entry, TaskStatus status) {
 
 void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome,
                              std::string detail) {
+  charge(entry, lease, outcome, std::move(detail), /*shares_outage=*/false);
+}
+
+/// Makes a task and a node pay for a lease without a result, then retries or fails the task.
+setbacks::Charge Lifecycle::charge(TaskEntry& entry, const Lease& lease, RunStatus outcome,
+                                   std::string detail, bool shares_outage) {
+  using setbacks::Charge;
   parts_.leases.note_end(entry, lease, outcome, detail);
-  Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
-  // A full stack may be the program's fault, so it counts only if the task completes.
-  if (!is_deterministic(attempt.outcome) &&
-      !has_cause(attempt.outcome, attempt.detail, FailureCause::native_stack_full) &&
-      !may_be_due_to_state(*entry.record, outcome)) {
-    parts_.nodes.note_error(attempt.node);
-    // The time limit may be too short for any node, so a timeout counts only if the task completes.
-    if (attempt.outcome != RunStatus::timeout) parts_.nodes.note_failure(attempt.node);
-  }
-  const bool has_vanished = outcome == RunStatus::node_lost && is_on_transient_node(lease);
-  if (!is_deterministic(outcome)) parts_.credits.note_drop(entry, lease.node);
-  const bool is_excused =
-      has_vanished || (outcome == RunStatus::node_lost && excuse_loss(entry, lease));
-  if (is_excused) parts_.refusals.note_drop(entry, lease.node, /*is_loss=*/has_vanished);
-  if (is_excused || lease.copy || is_fetching_state(*entry.record)) return run_again(entry);
   Task& task = parts_.tasks.edit(entry);
-  task.failures.push_back(attempt);
-  if (retries_exhausted(entry)) return give_up(entry, attempt.outcome, std::move(attempt.detail));
-  retry(entry);
+  const Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
+  if (setbacks::is_error_of_node(task, attempt)) {
+    parts_.nodes.note_error(lease.node);
+    // The time limit may be too short for any node, so a timeout counts only if the task completes.
+    if (outcome != RunStatus::timeout) parts_.nodes.note_failure(lease.node);
+  }
+  if (!is_deterministic(outcome)) parts_.credits.note_drop(entry, lease.node);
+  const bool is_transient = is_on_transient_node(lease);
+  const setbacks::Circumstances circumstances{.now = parts_.clock.wall_clock(),
+                                              .is_transient = is_transient,
+                                              .was_cut_short = outcome == RunStatus::node_lost &&
+                                                               !is_transient &&
+                                                               note_if_cut_short(entry, lease),
+                                              .shares_outage = shares_outage};
+  const Charge due = setbacks::charge_for(task, lease, attempt, circumstances, parts_.settings);
+  if (due != Charge::retry && due != Charge::nothing) {
+    parts_.refusals.note_drop(entry, lease.node, /*is_loss=*/due == Charge::transient_loss);
+  }
+  if (due == Charge::retry) task.failures.push_back(attempt);
+  if (due == Charge::same_outage) prefer_new_node(task.failures, attempt);
+  if (due == Charge::preemption) ++task.excused_losses;
+
+  if ((due == Charge::retry || due == Charge::same_outage) && retries_exhausted(entry)) {
+    give_up(entry, outcome, attempt.detail);
+  } else if (due == Charge::retry) {
+    retry(entry);
+  } else if (due == Charge::unfit_node) {
+    requeue(entry, back_off(parts_.refusals.note_error(entry, attempt)));
+  } else {
+    run_again(entry);
+  }
+  return due;
 }
 
 bool Lifecycle::retries_exhausted(const TaskEntry& entry) const {
-  const Task& task = *entry.record;
-  const std::optional<std::uint32_t> max_retries = replication_of(task).max_retries;
-  if (!max_retries) return false;
-  std::set<NodeId> failed_on;
-  std::set<NodeId> lost_on;
-  for (const Attempt& attempt : task.failures) {
-    failed_on.insert(attempt.node);
-    if (attempt.outcome == RunStatus::node_lost) lost_on.insert(attempt.node);
-  }
-  if (lost_on.size() >= parts_.settings.poison_nodes) return true;
-  if (task.failures.size() <= *max_retries) return false;
-  // A single node must not be able to fail a verified task while other nodes could still try it.
-  // That holds even without retries, if the task would otherwise end on the node's mere word.
-  const bool was_checked = std::ranges::any_of(task.node_results, [&task](const NodeResult& each) {
-    return each.lease.epoch == task.failures.back().epoch;
-  });
-  const std::uint32_t spared_nodes = was_checked ? *max_retries : std::max(*max_retries, 1U);
-  return !is_past_retries(task) || failed_on.size() > spared_nodes ||
-         !parts_.backlog.has_other_nodes(entry);
+  return setbacks::retries_exhausted(*entry.record, parts_.settings,
+                                     [&] { return parts_.backlog.has_other_nodes(entry); });
 }
 
 void Lifecycle::retry(TaskEntry& entry) {
@@ -209,6 +214,9 @@ void Lifecycle::hand_back(TaskEntry& entry, const Lease& lease, const Report& re
                             /*is_loss=*/report.unfit && is_on_transient_node(lease));
   if (lease.copy) return run_again(entry);
   if (!report.unfit) note_if_cut_short(entry, lease);
+  if (setbacks::placements_exhausted(*entry.record, parts_.settings)) {
+    parts_.refusals.wait_for_fit_node(entry);
+  }
   // The delay doubles each time, because the cause may persist.
   requeue(entry, back_off(parts_.refusals.note_hand_back(entry, report)));
 }
@@ -230,14 +238,6 @@ bool Lifecycle::note_if_cut_short(TaskEntry& entry, const Lease& lease) {
   const Node& node = *parts_.nodes.find_record(lease.node);
   if (lease.copy || !has_reached_its_end(node, parts_.settings.heartbeat_interval)) return false;
   insist_on_more_time(parts_.tasks.edit(entry), lease, node, parts_.clock.wall_clock());
-  return true;
-}
-
-/// Returns whether an expired lease is put down to pre-emption, and uses no retry.
-bool Lifecycle::excuse_loss(TaskEntry& entry, const Lease& lease) {
-  const bool was_preempted = note_if_cut_short(entry, lease) || (lease.holder && !lease.copy);
-  if (!was_preempted || entry.record->excused_losses >= kMaxExcusedLosses) return false;
-  ++parts_.tasks.edit(entry).excused_losses;
   return true;
 }
 
@@ -275,12 +275,17 @@ void Lifecycle::expire_leases() {
     const LiveLease live = parts_.leases.at(*epoch);
     const Lease lease = parts_.leases.record_of(*epoch);
     parts_.leases.end(*epoch);
-    if (live.deadline >= live.limit) {
-      fail_attempt(live.task, lease, RunStatus::timeout,
-                   "the node had sent no result well after the time limit");
-    } else {
-      fail_attempt(live.task, lease, RunStatus::node_lost,
-                   "the lease expired without a heartbeat from the node");
+    const bool shares_outage = live.shares_outage || setbacks::was_granted_in_outage(
+                                                         *live.task.record, lease,
+                                                         parts_.nodes[live.node], parts_.settings);
+    const bool is_overdue = live.deadline >= live.limit;
+    const setbacks::Charge paid =
+        charge(live.task, lease, is_overdue ? RunStatus::timeout : RunStatus::node_lost,
+               is_overdue ? "the node had sent no result well after the time limit"
+                          : "the lease expired without a heartbeat from the node",
+               shares_outage);
+    if (paid == setbacks::Charge::retry || paid == setbacks::Charge::preemption) {
+      parts_.leases.note_outage(*live.task.record);
     }
   }
 }
@@ -290,10 +295,12 @@ void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
   Task& task = parts_.tasks.edit(entry);
   const Replication policy = replication_of(task);
   if (policy.is_gang() && !has_its_quorum(task)) restart_gang(entry);
-  const std::uint32_t placements = recent_leases(task);
-  if (placements - task.copies->started >= parts_.settings.max_placements * policy.runs) {
-    return give_up(entry, RunStatus::node_lost,
-                   "it was assigned " + std::to_string(placements) + " times without a result");
+  const bool awaits_fit_node =
+      setbacks::end_of_wait_for_fit_node(task, parts_.settings) > parts_.clock.wall_clock();
+  if (!awaits_fit_node && setbacks::placements_exhausted(task, parts_.settings)) {
+    return give_up(
+        entry, RunStatus::node_lost,
+        "it was assigned " + std::to_string(recent_leases(task)) + " times without a result");
   }
   if (seeks_confirmation(task) && !parts_.backlog.has_other_nodes(entry)) return spare(entry);
   parts_.backlog.back_off(entry, parts_.clock.now() + delay);

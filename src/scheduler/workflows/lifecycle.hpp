@@ -15,6 +15,7 @@
 #include "records/leases.hpp"
 #include "records/nodes.hpp"
 #include "records/tasks.hpp"
+#include "setbacks.hpp"
 #include "vcp/base/random.hpp"
 #include "vcp/scheduler/reports.hpp"
 #include "vcp/scheduler/settings.hpp"
@@ -58,8 +59,7 @@ class Lifecycle {
   // --- Retrying tasks
 
   /// Records that an ended lease produced no result, then either retries or fails its task.
-  /// A copy uses up no retry, and neither does a lease that was lost on a transient node or, up
-  /// to kMaxExcusedLosses times, to pre-emption.
+  /// setbacks.hpp decides whether that uses up a retry.
   void fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus outcome, std::string detail);
 
   /// Requeues a task if it needs another run, without a delay and without using up a retry.
@@ -89,11 +89,12 @@ class Lifecycle {
 
  private:
   void end(TaskEntry& entry, TaskStatus status);
+  setbacks::Charge charge(TaskEntry& entry, const Lease& lease, RunStatus outcome,
+                          std::string detail, bool shares_outage);
   void spare(TaskEntry& entry);
   void requeue(TaskEntry& entry, Duration delay);
   void restart_gang(TaskEntry& entry);
   bool note_if_cut_short(TaskEntry& entry, const Lease& lease);
-  [[nodiscard]] bool excuse_loss(TaskEntry& entry, const Lease& lease);
   [[nodiscard]] bool is_on_transient_node(const Lease& lease) const;
   [[nodiscard]] Duration back_off(std::size_t doublings) const;
 

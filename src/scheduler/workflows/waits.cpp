@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "setbacks.hpp"
 #include "vcp/scheduler/constraints.hpp"
 #include "verification/rules/quorum.hpp"
 
@@ -55,7 +56,9 @@ WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
     status.waiting_for =
         task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
     for (const Lease& lease : task.leases) {
-      if (parts_.leases.at(lease.epoch).preparing) status.preparing.push_back(lease.epoch);
+      const LiveLease& live = parts_.leases.at(lease.epoch);
+      if (live.preparing) status.preparing.push_back(lease.epoch);
+      if (live.awaits_storage) status.unstored.push_back(lease.node);
     }
     return status;
   }
@@ -63,6 +66,7 @@ WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
     status.waiting_for = WaitReason::other_tasks;
     return status;
   }
+  status.fit_node_until = setbacks::end_of_wait_for_fit_node(task, parts_.settings);
   status.position = status.drawn ? 0 : parts_.queues.position(task);
   if (back_off_end > parts_.clock.to_monotonic(now)) {
     status.waiting_for = WaitReason::back_off;

@@ -20,6 +20,7 @@ namespace vcp::scheduler {
 class Waits {
  public:
   struct Parts {
+    const Settings& settings;
     const StepClock& clock;
     const Queues& queues;
     const Nodes& nodes;

@@ -177,6 +177,10 @@ Result<scheduler::HeartbeatReply> Heartbeat::run(Transaction& transaction) const
   for (const TaskId& id : transaction.services.live_logs.unsaved(node)) {
     transaction.scheduler.touch(transaction.now, id);
   }
+  if (transaction.services.contents.arrivals().has_any_from(node)) {
+    transaction.scheduler.wait_for_storage(transaction.now, node,
+                                           scheduler::StorageDelay::under_way);
+  }
   return transaction.scheduler.heartbeat(transaction.now, node, telemetry, leases);
 }
 

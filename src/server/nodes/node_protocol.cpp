@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "claims.hpp"
+#include "result_storage.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/kept_log.hpp"
 #include "vcp/base/logging.hpp"
@@ -100,6 +101,24 @@ bool is_fault_of_bucket(const Contents& contents, const model::Task& task, RunSt
   return is_held_up;
 }
 
+/// Returns whether a report is a reason to check the coordinator's copy of the verified state. A
+/// browser tab hands back a state that it cannot load, but so does any node that is shut down.
+bool casts_doubt_on_state(const model::Task& task, const scheduler::Report& report) {
+  const bool is_refused =
+      report.outcome == RunStatus::handed_back && !report.over_quota &&
+      (report.unfit || std::ranges::count(*task.drops, report.node, &model::Drop::node) > 0);
+  return (is_refused || report.outcome == RunStatus::node_error) && verified_state_file(task);
+}
+
+/// A node's word never costs a task its state. If the pool is busy, the next report checks again.
+Async<bool> has_lost_state(const Core& core, const model::Task& task) {
+  const Digest state = verified_state_file(task).value();
+  if (core.contents.is_held_up_by_bucket(state)) co_return false;
+  const Result<bool> lost =
+      co_await core.pools.slow.run([&] { return Result<bool>(core.contents.is_lost(state)); });
+  co_return lost.value_or(false);
+}
+
 /// Checks what a report says about a stretch, and adds that to its result.
 Result<> take_claim(const model::Task& task, protocol::Report& sent,
                     const std::optional<ReceivedFiles>& files, scheduler::Report& report) {
@@ -125,9 +144,8 @@ Result<> take_claim(const model::Task& task, protocol::Report& sent,
 }
 
 /// Moves a payload's bytes from memory to the content store.
-Async<Result<Contents::Pin>> store(const Core& core, model::Payload& payload) {
-  auto pin =
-      co_await core.pools.for_content().run([&] { return core.contents.put(payload.bytes); });
+Async<Result<Contents::Pin>> store(const Core& core, const NodeId& node, model::Payload& payload) {
+  auto pin = co_await store_result(core, node, [&] { return core.contents.put(payload.bytes); });
   if (pin) {
     payload.content = pin->digest();
     payload.bytes.clear();
@@ -324,8 +342,11 @@ Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protoc
   for (model::Payload* const payload :
        {&result.output, result.proof ? &result.proof->document : nullptr}) {
     if (!payload || payload->size <= kMaxRecordBytes) continue;
-    VCP_CO_TRY_ASSIGN(auto pin, co_await store(core, *payload));
+    VCP_CO_TRY_ASSIGN(auto pin, co_await store(core, prepared.report.node, *payload));
     prepared.pins.push_back(std::move(pin));
+  }
+  if (casts_doubt_on_state(*task, prepared.report)) {
+    prepared.report.is_state_lost = co_await has_lost_state(core, *task);
   }
   co_return prepared;
 }

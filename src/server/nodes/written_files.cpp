@@ -6,6 +6,7 @@
 #include "claims.hpp"
 #include "engine/transaction.hpp"
 #include "node_protocol.hpp"
+#include "result_storage.hpp"
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
@@ -177,7 +178,9 @@ Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
   bool is_excused = false;
   if (!may) is_excused = co_await fits_if_refuted(core, *task, node, size);
   if (!may && !is_excused) co_return co_await refuse_over_quota(bytes, may.error());
-  VCP_CO_TRY(core.contents.has_room(size));
+  const Result<> disk = core.contents.has_room(size);
+  if (!disk) co_await excuse_if_disk_is_full(core, node);
+  VCP_CO_TRY(disk);
   auto kept =
       co_await core.pools.quick.run([&] { return PayloadSink::begin(core.contents, size); });
   VCP_CO_TRY(kept);
@@ -194,8 +197,10 @@ Async<Result<ReceivedFiles>> receive_files(const Core& core, const NodeId& node,
   if (!hasher.done()) co_return fail_field("/files", "have more bytes than were sent");
 
   ReceivedFiles received;
-  Pool& pool = size > kMaxRecordBytes ? core.pools.for_content() : core.pools.quick;
-  VCP_CO_TRY_ASSIGN(auto content, co_await pool.run([&] { return kept->finish(received.pin); }));
+  const auto finish = [&] { return kept->finish(received.pin); };
+  auto storing =
+      size > kMaxRecordBytes ? store_result(core, node, finish) : core.pools.quick.run(finish);
+  VCP_CO_TRY_ASSIGN(auto content, co_await std::move(storing));
   if (content.content) {
     const Result<> fits = views.may_store(spec.owner, StoredFile{*content.content, size});
     if (!fits) is_excused = co_await fits_if_refuted(core, *task, node, size);

@@ -259,9 +259,12 @@ void TaskVerifier::verify(Attempt attempt) {
   if (reruns.stop.stop_requested()) return;
   if (!done) {
     attempt.runs = std::move(verified.verdict.runs);
-    if (retry(attempt, done.error())) return;
+    const model::SavedState* const from = task.stretches ? stretch_to_rerun(task).from : nullptr;
+    const bool is_state_lost = from != nullptr && services_.contents.is_lost(*from->file.content);
+    if (!is_state_lost && retry(attempt, done.error())) return;
     spdlog::warn("cannot rerun task {}; giving up: {}", task.id.to_string(), done.error().message);
     verified.verdict = undecided_verdict(task, done.error());
+    verified.verdict.is_state_lost = is_state_lost;
   }
   queue_.send(std::move(verified));
 }

@@ -467,6 +467,28 @@ def test_an_object_that_cannot_be_read_stops_nothing_else(
     assert serves_blob(restored.start(), other)
 
 
+def test_a_result_waits_for_a_full_bucket_beyond_its_time_limit(mesh: Mesh, relay: Relay) -> None:
+    daemon = mesh.start("--lease-ttl-ms", "9000", "--heartbeat-interval-ms", "3000")
+    node, idler = FakeNode(daemon, "finished"), FakeNode(daemon, "idler")
+    lease, later = (each.leased(daemon.admin, max_retries=0,
+                                requirements=each.requirements(max_execution_time_sec=1))
+                    for each in (node, idler))
+    output = os.urandom(8_000)
+    relay.answer_some(b"/content/", s3_error(403, "QuotaExceeded"))
+    problem(node.result(lease, output), 507)
+
+    def has_later_lease_expired() -> bool:
+        assert not ok(node.heartbeat([lease]))["cancelled"]
+        return bool(ok(idler.heartbeat([later]))["cancelled"])
+
+    eventually(has_later_lease_expired, "the end of the lease without a result", timeout=30)
+    path = f"tasks/{lease['task_id']}"
+    assert "coordinator's storage" in ok(daemon.admin.get(f"{path}/explain"))["explanation"]
+    relay.answer_some(None, None)
+    ok(node.result(lease, output))
+    assert ok(daemon.admin.get(path))["status"] == "completed"
+
+
 def test_a_backup_fails_if_no_content_may_be_read(mesh: Mesh, relay: Relay) -> None:
     daemon = mesh.start()
     upload(daemon)

@@ -128,7 +128,9 @@ TEST(Stretches, CountLossesAndPlacementsFromTheLastVerifiedState) {
 
 TEST(Stretches, EndIfTheyMakeNoProgress) {
   for (const RunStatus outcome : {RunStatus::handed_back, RunStatus::node_error}) {
-    LongMesh mesh(100);
+    Settings settings;
+    settings.fit_node_wait = std::chrono::hours(1);
+    LongMesh mesh(100, settings);
     mesh.join("a");
     mesh.begin(LongMesh::spec_of());
     mesh.round();
@@ -323,7 +325,10 @@ TEST(Stretches, BlameNoNodeForAStateThatCannotBeResumed) {
   mesh.begin(LongMesh::spec_of());
   mesh.round();
   mesh.leave("forger");
-  mesh.join("honest", {.alters = [](Report& report) { report.outcome = RunStatus::node_error; }});
+  mesh.join("honest", {.alters = [](Report& report) {
+              report.outcome = RunStatus::node_error;
+              report.detail = "cannot continue from the state: it is malformed";
+            }});
   EXPECT_EQ(mesh.play()->reason, RunStatus::node_error);
   EXPECT_EQ(mesh.node("honest")->failed, 0U);
   EXPECT_EQ(mesh.node("honest")->consecutive_errors, 0U);

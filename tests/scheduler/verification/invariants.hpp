@@ -98,7 +98,8 @@ inline std::string_view broken_between(const Task& before, const Task& task) {
   if (before.stretches && task.stretches) {
     const VerifiedPart& old = before.stretches->verified;
     const VerifiedPart& now = task.stretches->verified;
-    if (now.gas() < old.gas() && now.checks.disputes <= old.checks.disputes) {
+    const bool has_lost_state = task.stretches->lost_states > before.stretches->lost_states;
+    if (now.gas() < old.gas() && now.checks.disputes <= old.checks.disputes && !has_lost_state) {
       return "verified work was given up without a conviction";
     }
   }

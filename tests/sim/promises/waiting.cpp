@@ -43,6 +43,7 @@ bool Promises::could_run(const Task& task, const NodeId& id) const {
   if (!task.time_need->is_met_by(node)) return false;
   // It may be waiting for the nodes that keep it, or for one that supplies a state.
   if (task.stretches && (!task.stretches->seats.empty() || task.stretches->rerun)) return false;
+  if (task.stretches && std::ranges::count(task.stretches->slow_nodes, id) > 0) return false;
   const bool compared = task.verification().mode == VerificationMode::quorum;
   // It may be the same machine as a node that has answered.
   if (compared && node.registration.ephemeral && !task.node_results.empty()) return false;

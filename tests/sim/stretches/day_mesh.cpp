@@ -28,6 +28,8 @@ constexpr Duration kInterval = minutes(1);
 constexpr std::uint64_t kIntervalsPerDay = 24ULL * 60;
 constexpr Duration kAway = minutes(30);
 constexpr Duration kLongestLease = minutes(14);
+constexpr std::uint64_t kTicksPerFeignedOutage = 240;
+constexpr std::uint64_t kTicksOfFeignedOutage = 15;
 constexpr std::uint32_t kNodesPerOpenTask = 5;
 
 /// The nodes first earn a track record with about this many short tasks each.
@@ -170,11 +172,17 @@ class Mesh final : EventLoop {
       if (peer.is_on) return leave(index);
       join(index, /*again=*/true);
     }
-    if (!peer.is_on) return;
+    if (!peer.is_on || feigns_outage(index)) return;
     if (peer.offer && now() >= peer.done_at) report(peer);
     if (ticks_ % kTicksPerHeartbeat == 0) {
       std::vector<LeaseRef> held;
-      if (peer.offer) held.push_back({peer.offer->task->id, peer.offer->lease.epoch});
+      if (peer.offer) {
+        const bool withholds = peer.done_at == Time::max();
+        held.push_back({.task = peer.offer->task->id,
+                        .epoch = peer.offer->lease.epoch,
+                        .preparing = withholds});
+        if (withholds) scheduler().wait_for_storage(now(), name(index), StorageDelay::under_way);
+      }
       const HeartbeatReply reply = scheduler().heartbeat(now(), name(index), {}, held).value();
       if (!reply.cancelled.empty()) peer.offer.reset();
     }
@@ -227,16 +235,29 @@ class Mesh final : EventLoop {
       lied_from_[task.id] = from;
       return prepare(peer, {.lie = Lie::forged_state});
     }
-    if (has_passed || task.stretches->rerun || cheats.alone == Alone::computes) {
-      return prepare(peer, {});
-    }
-    prepare(peer, {.most_checkpoints = 1});
-    if (cheats.alone == Alone::dawdles) peer.done_at = now() + kLongestLease;
-    const bool has_paused = std::ranges::count(task.stretches->team, offer.lease.node) > 0;
-    if (cheats.alone == Alone::hands_over && has_paused) {
+    if (has_passed || task.stretches->rerun) return prepare(peer, {});
+    act_alone(peer, offer);
+  }
+
+  void act_alone(Peer& peer, const Offer& offer) {
+    const Alone alone = scenario_.cheats.alone;
+    const bool pauses = alone == Alone::dawdles || alone == Alone::hands_over;
+    prepare(peer, {.most_checkpoints = pauses ? 1 : UINT64_MAX});
+    if (alone == Alone::dawdles) peer.done_at = now() + kLongestLease;
+    if (alone == Alone::withholds) peer.done_at = Time::max();
+    if (alone == Alone::rushes) peer.done_at = now();
+    const bool has_paused = std::ranges::count(offer.task->stretches->team, offer.lease.node) > 0;
+    if (has_paused && (alone == Alone::hands_over || alone == Alone::fails)) {
       peer.report = {};
-      peer.report.outcome = RunStatus::handed_back;
+      peer.report.outcome = alone == Alone::fails ? RunStatus::node_error : RunStatus::handed_back;
     }
+  }
+
+  [[nodiscard]] bool feigns_outage(std::size_t index) const {
+    const std::optional<Offer>& offer = peers_[index].offer;
+    return scenario_.cheats.alone == Alone::falls_silent && colludes(index) && offer &&
+           !lied_from_.contains(offer->task->id) &&
+           ticks_ % kTicksPerFeignedOutage < kTicksOfFeignedOutage;
   }
 
   [[nodiscard]] bool holds_all_replicas(const Task& task) const {

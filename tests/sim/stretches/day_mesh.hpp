@@ -18,6 +18,11 @@ enum class Alone : std::uint8_t {
   lies,
   hands_over,  ///< It pauses after one interval, and gives the next lease back to force a draw.
   dawdles,     ///< It takes a whole lease for each interval, so that more partners come and go.
+  // The following abuse the excuses for trouble with machines.
+  falls_silent,  ///< It lets its lease expire, together with the other colluders, every few hours.
+  fails,         ///< It reports an error, as if it could not load or store the state.
+  withholds,     ///< It keeps the storage busy with uploads, and never delivers a result.
+  rushes,        ///< It answers at once, so that its partner looks slow.
 };
 
 struct Cheats {
@@ -32,6 +37,10 @@ inline constexpr Cheats kStrategies[] = {
     {.name = "wait for a partner, then lie in each stretch", .lies_throughout = true},
     {.name = "hand over to force draws", .alone = Alone::hands_over},
     {.name = "dawdle until a partner comes", .alone = Alone::dawdles},
+    {.name = "feign outages", .alone = Alone::falls_silent},
+    {.name = "claim a damaged state or a full disk", .alone = Alone::fails},
+    {.name = "pretend to wait for the bucket", .alone = Alone::withholds},
+    {.name = "make the partner look slow", .alone = Alone::rushes},
 };
 
 struct Scenario {

@@ -75,6 +75,7 @@ NextStep after_verdict(const Task& task, const Verdict& verdict) {
   // A state from a node may have been forged so that nobody can run it.
   if (rerun.first > 0) return step::RerunFromVerifiedState{};
   if (rerun.purpose == RerunPurpose::audit) return accept(task, {.vouchers = open_claims(task)});
+  if (verdict.is_state_lost) return step::ReplaceLostState{};
   return step::FailUnchecked{verdict};
 }
 

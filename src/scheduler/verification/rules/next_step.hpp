@@ -114,6 +114,9 @@ struct RepeatStretch {
   bool rolls_back = false;  ///< The task first returns to its rollback point.
 };
 
+/// Repeats the work that led to a state whose file the coordinator cannot load.
+struct ReplaceLostState {};
+
 }  // namespace step
 
 using NextStep =
@@ -123,6 +126,6 @@ using NextStep =
                  step::AssembleOutputs, step::Retry, step::ApplyVerdict, step::RecordRejections,
                  step::CloseStretch, step::DrawRecheck, step::DrawAudit, step::AcceptMajority,
                  step::OpenRerun, step::RerunFrom, step::RerunFromVerifiedState, step::JudgeClaims,
-                 step::Advance, step::AcceptEnding, step::RepeatStretch>;
+                 step::Advance, step::AcceptEnding, step::RepeatStretch, step::ReplaceLostState>;
 
 }  // namespace vcp::scheduler

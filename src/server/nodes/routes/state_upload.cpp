@@ -6,6 +6,7 @@
 
 #include "nodes/claims.hpp"
 #include "nodes/node_protocol.hpp"
+#include "nodes/result_storage.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/checkpoints.hpp"
 
@@ -18,9 +19,11 @@ std::uint64_t max_state_bytes(const model::Limits& limits) {
          limits.scratch_bytes + wasm::kMaxStateExtraBytes;
 }
 
-Async<Result<server::Contents::Pin>> store_state(const server::Core& core, std::uint64_t size,
-                                                 server::IncomingBytes& bytes) {
-  VCP_CO_TRY(core.contents.has_room(size));
+Async<Result<server::Contents::Pin>> store_state(const server::Core& core, const NodeId& node,
+                                                 std::uint64_t size, server::IncomingBytes& bytes) {
+  const Result<> disk = core.contents.has_room(size);
+  if (!disk) co_await server::excuse_if_disk_is_full(core, node);
+  VCP_CO_TRY(disk);
   auto writer = co_await core.pools.quick.run([&] { return core.contents.create(); });
   VCP_CO_TRY(writer);
   for (std::uint64_t left = size;;) {
@@ -32,8 +35,8 @@ Async<Result<server::Contents::Pin>> store_state(const server::Core& core, std::
     left -= part.size();
     VCP_CO_TRY(writer->append(part));
   }
-  co_return co_await core.pools.for_content().run(
-      [&] { return core.contents.finish(std::move(*writer)); });
+  co_return co_await server::store_result(core, node,
+                                          [&] { return core.contents.finish(std::move(*writer)); });
 }
 
 Result<Checkpoint> check_stored_state(const store::ContentStore& files, const Digest& digest) {
@@ -61,7 +64,7 @@ Async<Result<server::ReceivedFiles>> receive_state(const server::Core& core, con
   if (!room) is_excused = co_await server::fits_if_refuted(core, *task, node, size);
   if (!room && !is_excused) co_return co_await server::refuse_over_quota(bytes, room.error());
 
-  VCP_CO_TRY_ASSIGN(auto pin, co_await store_state(core, size, bytes));
+  VCP_CO_TRY_ASSIGN(auto pin, co_await store_state(core, node, size, bytes));
   const auto check = [&] { return check_stored_state(core.contents.files(), pin.digest()); };
   VCP_CO_TRY_ASSIGN(const Checkpoint found, co_await core.pools.slow.run(check));
   if (found != report.checkpoints.back()) {

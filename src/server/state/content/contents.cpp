@@ -113,6 +113,20 @@ Result<Contents::Pin> Contents::adopt(const std::filesystem::path& file) {
   return add(digest, [&] { return files_.adopt(file, digest); });
 }
 
+bool Contents::is_lost(const Digest& digest) const {
+  const auto hash = [&]() -> Result<Digest> {
+    VCP_TRY_ASSIGN(const auto kept, files_.keep(digest));
+    return hash_file(files_.path(digest));
+  };
+  Result<Digest> found = hash();
+  if (found && *found != digest && files_.discard_copy(digest)) found = hash();
+  const bool lost =
+      found ? *found != digest
+            : found.error().code == Code::corrupt || found.error().code == Code::not_found;
+  if (lost) spdlog::warn("content {} is damaged or missing", digest.to_string());
+  return lost;
+}
+
 Result<std::uint64_t> Contents::size(const Digest& digest) const {
   const MutexLock lock(mutex_);
   VCP_TRY_ASSIGN(const ContentRecord counted, record(digest));

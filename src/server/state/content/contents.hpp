@@ -11,6 +11,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "arrivals.hpp"
 #include "bucket_contents.hpp"
 #include "fetches.hpp"
 #include "records/records.hpp"
@@ -88,6 +89,11 @@ class Contents {
 
   [[nodiscard]] const store::ContentStore& files() const { return files_; }
   [[nodiscard]] Fetches& fetches() { return fetches_; }
+  [[nodiscard]] Arrivals& arrivals() { return arrivals_; }
+
+  /// Reads all of the content, and returns whether it is certainly damaged or missing. A damaged
+  /// copy in the cache is replaced from the bucket instead.
+  [[nodiscard]] bool is_lost(const Digest& digest) const;
 
   /// Returns the size that the records give, without fetching the content. Fails with `not_found`
   /// if nothing refers to it.
@@ -166,6 +172,7 @@ class Contents {
   BucketContents* const bucket_;
   const std::uint64_t reserve_bytes_;
   Fetches fetches_;
+  Arrivals arrivals_;
   mutable std::atomic<bool> is_disk_full_ = false;  // as last logged
   std::atomic<std::uint64_t> reclaimable_ = 0;
   mutable std::atomic<std::uint64_t> shortfall_ = 0;

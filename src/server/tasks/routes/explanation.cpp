@@ -228,6 +228,28 @@ std::string put_off_because(const Task& task) {
   return last.outcome == RunStatus::handed_back && !last.detail.empty() ? ": " + last.detail : "";
 }
 
+/// Names the trouble with machines that has held up a task without counting against it.
+std::string trouble_remark(const Task& task, const scheduler::WaitStatus& wait_status) {
+  std::string text;
+  if (!wait_status.unstored.empty()) {
+    text += "; results of " + wait_status.unstored.front().value +
+            " have had to wait for the coordinator's storage";
+  }
+  if (!task.stretches) return text;
+  if (wait_status.fit_node_until) {
+    text += "; it waits until " + to_rfc3339(*wait_status.fit_node_until) +
+            " for a node that can continue it";
+  }
+  for (const NodeId& node : task.stretches->slow_nodes) {
+    if (!std::ranges::binary_search(task.stretches->team, node)) continue;
+    text += "; " + node.value + " is much slower than another replica, and sets the pace";
+  }
+  if (task.stretches->lost_states > 0) {
+    text += "; it has had to repeat work, because a saved state was damaged or missing";
+  }
+  return text;
+}
+
 std::string predecessors(const scheduler::WaitStatus& wait_status) {
   std::vector<std::string> names;
   for (const TaskId& id : wait_status.tasks_before) names.push_back("task " + id.to_string());
@@ -293,6 +315,7 @@ std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,
   std::string text = reason(task, wait_status, nodes);
   if (is_final(task.status)) return text;
   text += time_remark(task, nodes);
+  text += trouble_remark(task, wait_status);
   if (const auto gas = advised_checkpoint_gas(task, nodes)) {
     text += fmt::format(
         "; its nodes end before it can reach a checkpoint, so if it must outlast them, cancel it "
