@@ -23,6 +23,8 @@ pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
 
 STAND_INS = {it.name: f"{modules.echo().rstrip()[:-1]} (func (export \"{it.name}\")))"
              for it in interpreter.ALL}
+EMPTY_COMMAND = bytes.fromhex("0061736d01000000 010401600000 03020100 0503010001"
+                              "071302065f73746172740000066d656d6f72790200 0a040102000b")
 HELPER = "def helper():\n import scipy\n return 1\n"
 
 
@@ -247,6 +249,19 @@ def test_a_larger_interpreter_serves_when_the_usual_one_is_nowhere(connect, star
         mesh.function(python_version="3.11")(table).submit()
 
 
+def test_a_named_interpreter_is_reread_only_if_changed(start_daemon, load, tmp_path, monkeypatch):
+    daemon, file, reads, read_bytes = start_daemon(), tmp_path / "own.wasm", [], Path.read_bytes
+    monkeypatch.setattr(Path, "read_bytes", lambda path: reads.append(path) or read_bytes(path))
+    padding = bytes.fromhex("00 808040") + bytes(1 << 20)  # a custom section of 1 MiB
+    with Mesh(daemon.url, daemon.admin_token, ca_file=daemon.ca_file, python=file) as mesh:
+        function, ids = mesh.function(load("def f(): pass")), []
+        for size in (1, 2):
+            file.write_bytes(EMPTY_COMMAND + padding * size)
+            ids += [function.submit().info().data["module_id"] for _ in range(2)]
+    assert ids[0] == ids[1] != ids[2] == ids[3]
+    assert reads.count(file) == 2
+
+
 def test_an_interpreter_is_uploaded_once(start_daemon, load, tmp_path, monkeypatch):
     daemon, posts, send = start_daemon(), [], httpx.AsyncClient.send
 
@@ -259,8 +274,7 @@ def test_an_interpreter_is_uploaded_once(start_daemon, load, tmp_path, monkeypat
     monkeypatch.setattr(interpreter, "_checkouts", lambda: iter([tmp_path]))
     built = tmp_path / "src/ambient_vcp/python-scipy.wasm"
     built.parent.mkdir(parents=True)
-    built.write_bytes(bytes.fromhex("0061736d01000000 010401600000 03020100 0503010001"
-                                    "071302065f73746172740000066d656d6f72790200 0a040102000b"))
+    built.write_bytes(EMPTY_COMMAND)
     function = load("def f(): import scipy")
 
     def module_of(submit):

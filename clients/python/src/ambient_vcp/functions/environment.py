@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 from ..base.errors import MeshError, warn
@@ -25,6 +26,7 @@ from ..packages.bundle import FOLDER, INSTALLER
 from ..packages.remote import Packages
 from ..packages.resolver import WITH_PANDAS
 from ..tasks.submission import Program
+from ..tasks.uploads.content import file_version, is_large_file
 from ..tasks.work import Work
 from .delivery import Delivery
 from .habits.random_generators import SentGenerators
@@ -64,6 +66,7 @@ class Environments:
         self.generators = SentGenerators()
         self._packages = Packages(work)
         self._python = python
+        self._python_ids: dict[object, str] = {}  # by the version of its file
         self._version = checked_version(version)
         self._substitutes: dict[tuple[Interpreter, str | None], Interpreter] = {}
 
@@ -77,7 +80,7 @@ class Environments:
         """Returns the environment for calls with the option `packages`, whose code and arguments
         need the top-level modules `imports`. The caller reports those that are not provided.
         `requirements` and `version` are the calls' options `requirements` and `python_version`."""
-        named = None if self._python is None else await self.work.upload(self._python)
+        named = None if self._python is None else await self._upload_named(self._python)
         known = self.work.modules.interpreters.get(named or "")
         version = version or self._version
 
@@ -105,6 +108,16 @@ class Environments:
             installers=[INSTALLER],
             scratch_bytes=bundle.unpacked_mb << 20,
         )
+
+    async def _upload_named(self, python: Program) -> str:
+        """Returns the module of the user's interpreter. Its file is read only if it has changed,
+        because hashing it takes many times as long as a small call."""
+        if isinstance(python, bytes) or not is_large_file(Path(python)):
+            return await self.work.upload(python)
+        version = file_version(Path(python))
+        if version not in self._python_ids:
+            self._python_ids[version] = await self.work.upload(python)
+        return self._python_ids[version]
 
     async def _available(self, wanted: Interpreter, version: str | None) -> tuple[Interpreter, str]:
         """Returns an interpreter and its module. A larger one on the mesh serves only if the wanted

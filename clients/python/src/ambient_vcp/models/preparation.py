@@ -17,7 +17,7 @@ from ..interpreter import publishing_advice
 from ..tasks.answers import Answer
 from ..tasks.files import LocalPath
 from ..tasks.submission import Program
-from ..tasks.uploads.content import Content, is_large_file
+from ..tasks.uploads.content import Content, file_version, is_large_file
 from ..tasks.work import Work
 from .hub import check_download
 from .layout import LAYOUT
@@ -137,7 +137,7 @@ class Preparer:
         """Hashes and checks files. A large one is hashed again only if it has changed."""
         contents = {}
         for name, path in files.items():
-            key = _version_of(path)
+            key = file_version(path)
             contents[name] = self._contents.get(key) or await Content.load(path)
             check_download(path, contents[name].id)
             if is_large_file(path):
@@ -159,7 +159,7 @@ class Preparer:
         for _ in range(MAX_PLANS):
             on_disk = sorted(model.weights.keys() - model.missing(model.weights))
             hashes = {path: content.id for path, content in small.items()}
-            versions = [_version_of(model.folder / path) for path in on_disk]
+            versions = [file_version(model.folder / path) for path in on_disk]
             key = json.dumps([module, argv, options, hashes, model.weights, versions], default=str)
             plan = self._plans.get(key)
             if plan is None:
@@ -243,11 +243,6 @@ def _paths(model: Model, paths: list[str]) -> dict[str, Path]:
 def _outlines(model: Model, paths: list[str]) -> dict[str, bytes]:
     found = {path: outline_of(model.folder / path, LAYOUT.max_outline_bytes) for path in paths}
     return {f"outline/{path}": outline for path, outline in found.items() if outline is not None}
-
-
-def _version_of(file: Path) -> tuple[object, ...]:
-    status = file.stat()
-    return file.absolute(), status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
 
 
 def _remember(memory: dict[Any, Any], key: object, value: object) -> None:

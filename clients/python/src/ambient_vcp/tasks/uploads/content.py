@@ -110,6 +110,12 @@ class Content:
         return MeshError(f"an upload was stored as {id}, which is not its hash")
 
 
+def file_version(file: Path) -> tuple[object, ...]:
+    """Returns a value that changes when a file is written or replaced."""
+    status = file.stat()
+    return file.absolute(), status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
+
+
 def is_large_file(given: object) -> bool:
     """Returns whether an input is the path of a regular file that is not read into memory."""
     if not isinstance(given, os.PathLike):
