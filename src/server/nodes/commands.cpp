@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "attempts/on_commit.hpp"
 #include "engine/transaction.hpp"
 #include "tokens/commands.hpp"
 #include "vcp/base/logging.hpp"
@@ -217,6 +218,7 @@ Result<TaskPtr> ReportResult::run(Transaction& transaction) const {
   scheduler.note_late(transaction.now, report);
   VCP_TRY_ASSIGN(const TaskPtr ended, transaction.views.tasks.find(report.task));
   if (!ended) return fail(Code::not_found, "no such task");
+  VCP_TRY(keep_late_log(transaction, *ended, report));
   return handle_late_report(ended, report);
 }
 
