@@ -11,7 +11,7 @@ QUICK = ["SECURITY.md", "examples/README.md",
          *_in("docs", "README concepts release-notes tutorial"),
          *_in("docs/guides",
               "checkpoints command-line many-tasks receipts rest verification web-page"),
-         *_in("docs/operating", "browsers clusters installing security witnesses"),
+         *_in("docs/operating", "browsers clusters installing machine-code security witnesses"),
          *_in("docs/reference",
               """errors limits proof-formats python-interpreter python-pools receipts rest
                  round-receipts sandbox segments""")]

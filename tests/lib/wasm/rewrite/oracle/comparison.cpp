@@ -93,6 +93,9 @@ bool is_same_outcome(std::string_view binary, const Outcome& expected, const Out
     return actual.gas_used == expected.gas_used &&
            (actual.status == RunStatus::stack_overflow || actual.status == RunStatus::out_of_gas);
   }
+  if (expected.status == RunStatus::ok) {  // The oracle does not note that memory was refused.
+    return actual.status == RunStatus::ok && expected.gas_used == actual.gas_used;
+  }
   // The oracle looks for no stack pointer, which a random global can resemble.
   const std::string detail = actual.detail.substr(0, actual.detail.find("; stack overflow: "));
   return expected.status == actual.status && expected.gas_used == actual.gas_used &&
