@@ -117,8 +117,8 @@ struct TaskPage {
 };
 
 struct CancelledIds {
-  std::vector<std::string> ids;
-  void describe(auto visit) { visit("cancelled", ids); }
+  std::vector<std::string> cancelled;
+  void describe(auto visit) { visit("cancelled", cancelled); }
 };
 
 struct TimelineAttempt {
