@@ -2,6 +2,7 @@
 """Retries with options: kept states, higher limits, resumed runs and their receipts."""
 
 import json
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -57,20 +58,23 @@ def failing(server: Any, **changes: Any) -> str:
 # --- Kept states
 
 
-def test_a_resumed_run_outlives_restarts_and_its_first_task(
-    start_daemon: Any, recording: Recording
+def test_a_resumed_run_outlives_a_restore_a_crash_and_its_first_task(
+    start_daemon: Any, make_daemon: Any, recording: Recording, tmp_path: Path
 ) -> None:
     mesh = Mesh(start_daemon(), recording, "ann")
     first = cancelled(mesh)
-    mesh.daemon.crash()
+    restored = tmp_path / "restored"
+    restored.mkdir(mode=0o700)
+    with mesh.daemon.admin.download("backup") as archive:
+        subprocess.run(["tar", "-x", "-C", restored], input=archive.read(), check=True)
+    mesh.daemon.kill()
+    mesh.daemon = mesh.players[0].daemon = make_daemon(data_dir=restored).start()
     assert is_kept(mesh, first)
     again = retry(mesh, first, resume=True)
     assert (again["retry"], again["checkpoints"]["count"]) == (RESUMED, 4)
     status(mesh.client.delete(f"tasks/{first}"), 204)
     mesh.daemon.crash()
     assert mesh.client.get(f"tasks/{again['task_id']}/state").body == recording.answers[3].content
-    mesh.players.clear()
-    mesh.add()
     assert mesh.complete(again["task_id"])["checkpoints"]["resumed_from"] == first
 
 
@@ -103,7 +107,9 @@ def test_the_state_of_a_node_that_was_caught_later_is_not_used(mesh: Mesh) -> No
     assert reasons(retry(mesh, first, resume=True)) == ["suspect_state"]
 
 
-def test_bad_options_are_refused_and_other_bodies_ignored(mesh: Mesh) -> None:
+def test_bad_options_are_refused_and_other_bodies_ignored(
+    mesh: Mesh, monkeypatch: pytest.MonkeyPatch
+) -> None:
     path = f"tasks/{cancelled(mesh)}/retry"
     for pointer, body in {
         "/resume": {"resume": "yes"},
@@ -113,6 +119,8 @@ def test_bad_options_are_refused_and_other_bodies_ignored(mesh: Mesh) -> None:
         "/limits/files_bytes": {"limits": {"files_bytes": 0}},
     }.items():
         invalid(mesh.client.post(path, json=body), pointer)
+    # These requests are meant to differ from the OpenAPI document.
+    monkeypatch.setattr(mesh.client.document, "check_request", lambda *_: None)
     for text in (b"{}", b'{"seed": 1}', b"[1]", b"again"):
         again = ok(mesh.client.send("POST", path, "text/plain", text), 201)
         assert "retry" not in again and again["checkpoints"]["count"] == 0
@@ -157,11 +165,12 @@ def test_an_older_node_gets_no_run_whose_randomness_it_cannot_know(mesh: Mesh) -
 
 @pytest.mark.usefixtures("real_node")
 def test_a_run_that_was_resumed_twice_replays(
-    server: Any, vcp: Any, python: ambient_vcp.Mesh, tmp_path: Path
+    server: Any, vcp: Any, python: ambient_vcp.Mesh
 ) -> None:
     limits = {**SHORT_OF_GAS, "output_bytes": 36}
     first = failing(server, limits=limits, verification={"mode": "recheck"})
-    assert f"`vcp tasks retry {first} --resume --gas N`" in vcp("tasks", "wait", first).stderr.decode()
+    said = vcp("tasks", "wait", first).stderr.decode()
+    assert f"`vcp tasks retry {first} --resume --gas N`" in said
     run = vcp("tasks", "retry", first, "--resume", "--gas", "1e12", "--checkpoint-gas", "7e8")
     assert b"1 task resumes" in run.stderr, run
     second = run.stdout.decode().strip()
@@ -171,13 +180,11 @@ def test_a_run_that_was_resumed_twice_replays(
     assert len(third.result().bytes) == 48
 
     key = ("--key", server.anonymous.get("/log/key").body.decode().strip())
-    file = tmp_path / "receipt.json"
-    file.write_bytes(vcp("receipts", "get", *key, third.id).stdout)
-    receipt = json.loads(file.read_bytes())["receipt"]
+    receipt = json.loads(vcp("receipts", "get", *key, third.id).stdout)["receipt"]
     assert (receipt["version"], receipt["verification"]["rechecked"]) == (8, True)
     assert receipt["resumed"] == {"task_id": first, "intervals": [{"gas": INTERVAL, "last": 2}]}
     for flags in ((), ("--interval", "1"), ("--interval", "3")):
-        replayed = vcp("receipts", "replay", *key, file, *flags)
+        replayed = vcp("receipts", "replay", *key, third.id, *flags)
         assert replayed.returncode == 0 and b"the same" in replayed.stdout, replayed
 
 
@@ -187,7 +194,8 @@ def test_a_set_resumes(server: Any, vcp: Any, python: ambient_vcp.Mesh) -> None:
     set_id = ok(client.post("sets", json={"tasks": 2}), 201)["set_id"]
     failing(server, set_id=set_id)
     failing(server, set_id=set_id, limits={**LIMITS, "gas": 1000})
-    assert f"`vcp sets retry {set_id} --resume --gas N`" in vcp("sets", "wait", set_id).stderr.decode()
+    said = vcp("sets", "wait", set_id).stderr.decode()
+    assert f"`vcp sets retry {set_id} --resume --gas N`" in said
     with pytest.warns(Warning, match="1 task starts over, because no verified state"):
         python.sets.retry(set_id, resume=True, limits={"gas": 5 * INTERVAL})
     assert python.sets.wait(set_id).failed == 2
@@ -202,8 +210,8 @@ def test_a_set_resumes(server: Any, vcp: Any, python: ambient_vcp.Mesh) -> None:
 def test_clients_send_no_options_to_a_coordinator_that_would_ignore_them(mesh: Mesh) -> None:
     server, first = mesh.daemon, cancelled(mesh)
     with Relay(server.port) as relay:
-        health = b'HTTP/1.1 200 OK\r\nContent-Length: 19\r\n\r\n{"version":"0.4.0"}'
-        relay.answer_some(b"/health", health)
+        head = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 19\r\n\r\n"
+        relay.answer_some(b"/health", head + b'{"version":"0.4.0"}')
         url = f"http://127.0.0.1:{relay.port}"
         connection = ("--server", url, "--token-file", server.token_file())
         run = server.programs.run("vcp", *connection, "tasks", "retry", first, "--resume")

@@ -281,7 +281,7 @@ def test_a_task_that_has_ended_runs_again(page, server):
     page.sees("again", "[aria-label=Output]")
 
 
-def test_a_failed_task_resumes_or_says_why_not(page: Any, server: Any) -> None:
+def test_a_failed_task_resumes_or_says_why_not(page, server) -> None:
     module = tasks.upload(server.admin, program(2))
     limits = {**LIMITS, "gas": 3 * INTERVAL // 2}
     task = tasks.submit(server.admin, module, limits=limits, checkpoint_gas=INTERVAL)

@@ -43,8 +43,8 @@ from .tasks.arguments import rows, warn_of_replicates
 from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .tasks.result_folder import ResultFolder
-from .tasks.saving import save_files, url_of, warn_of_lost_files
 from .tasks.retries import retry_body, send_retry
+from .tasks.saving import save_files, url_of, warn_of_lost_files
 from .tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
 from .tasks.waiting import AsyncTask, events_of
 from .tasks.work import BATCH, Stream, Work
@@ -314,8 +314,8 @@ class AsyncMesh:
 
     async def retry_with_dependents(self, /, task_id: str, **options: Any) -> dict[str, str]:
         """Retries a failed or cancelled task, and the tasks and sets that were cancelled because of
-        it. Maps the id of each stage to the id to follow, which for a set is the same. `options` are
-        as for `retry`, and apply only to this task."""
+        it. Maps the id of each stage to the id to follow, which for a set is the same.
+        `options` are as for `retry`, and apply only to this task."""
         return await retry_stages(self._api, f"/tasks/{task_id}", options)
 
     async def retry_suspect(self, /) -> dict[str, str]:
