@@ -284,8 +284,7 @@ void declare_exit_codes(CLI::App& app, SetTarget& target) {
 Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
   VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
   warn_if_incomplete(info);
-  if (info.status == "completed" || (info.never_submitted > 0 && info.completed == info.tasks))
-    return {};
+  if (info.status == "completed") return {};
   const std::string unfinished =
       info.status == "running"
           ? ", " + std::to_string(info.tasks - info.completed - info.failed - info.cancelled) +
@@ -293,9 +292,9 @@ Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
           : "";
   print_warning("the set's status is " + info.status +
                 ", so outputs are missing: " + std::to_string(info.completed) + " of " +
-                std::to_string(info.tasks) + " tasks completed, " + std::to_string(info.failed) +
-                " failed, " + std::to_string(info.cancelled) + " cancelled" + unfinished +
-                "; see `vcp sets tasks " + set + "`");
+                std::to_string(info.tasks + info.never_submitted) + " tasks completed, " +
+                std::to_string(info.failed) + " failed, " + std::to_string(info.cancelled) +
+                " cancelled" + unfinished + "; see `vcp sets tasks " + set + "`");
   return {};
 }
 

@@ -137,32 +137,23 @@ bool should_give_up(const Task& task, const Error& failure, unsigned failures) {
          failures >= (timed_out ? max_timed_out_reruns(task) : kMaxFailedReruns);
 }
 
-/// Concatenates logs, each on a new line, and keeps the start and the end of the whole.
-void join_logs(std::span<const TaskResult* const> parts, TaskResult& whole) {
-  LogBuffer buffer(kKeptLogBytes);
-  std::size_t size = 0;
-  std::size_t cut_at = 0;
-  std::uint64_t omitted = 0;
-  bool is_line_open = false;
-  for (const TaskResult* const part : parts) {
-    if (part->log.empty()) continue;
-    if (std::exchange(is_line_open, !part->log.ends_with('\n'))) {
-      buffer.append("\n");
-      ++size;
-    }
-    if (part->log_cut) {
-      cut_at = size + part->log_cut->offset;
-      omitted += part->log_cut->omitted_bytes;
-    }
-    buffer.append(part->log);
-    size += part->log.size();
+/// Appends the log of a rank on a new line, and keeps the start and the end of the whole.
+void append_rank_log(TaskResult& whole, const TaskResult& part) {
+  if (part.log.empty()) return;
+  const bool is_truncated = whole.log_truncated || part.log_truncated;
+  const KeptLog next = protocol::kept_log(part.log, part.log_cut);
+  KeptLog log = protocol::kept_log(whole.log, whole.log_cut);
+  if (!log.text.empty() && !log.text.ends_with('\n')) log.text += '\n';
+  log.text.append(next.text, 0, next.cut_at);
+  if (next.omitted > 0) {
+    // A log has only one cut, so the text between two cuts is omitted as well.
+    if (log.omitted == 0) log.cut_at = log.text.size();
+    log.omitted += log.text.size() - log.cut_at + next.omitted;
+    log.text.resize(log.cut_at);
   }
-  // A part that was cut has the greatest size, so its cut lies within the cut of the whole.
-  KeptLog log = std::move(buffer).take();
-  if (log.omitted == 0) log.cut_at = cut_at;
-  log.omitted += omitted;
-  protocol::assign_log(whole, std::move(log));
-  whole.log_truncated |= std::ranges::any_of(parts, &TaskResult::log_truncated);
+  log.text.append(next.text, next.cut_at);
+  protocol::assign_log(whole, as_text(std::move(log)));
+  whole.log_truncated |= is_truncated;  // Older nodes truncate a log without a cut.
 }
 
 /// Joins the results of all ranks: concatenates their outputs and logs in rank order and sums their
@@ -172,7 +163,6 @@ Result<> assemble(const Task& task, Contents& contents, ApplyVerdict& verified) 
   VCP_TRY_ASSIGN(auto writer, contents.create());
   auto whole = std::make_shared<TaskResult>();
   Sha256 hash;
-  std::vector<const TaskResult*> parts;
   for (std::uint32_t rank = 0; rank < ranks; ++rank) {
     const model::NodeResult* node_result = task.accepted_or_open(rank);
     if (!node_result) return fail(Code::internal, "a rank has no result");
@@ -187,9 +177,8 @@ Result<> assemble(const Task& task, Contents& contents, ApplyVerdict& verified) 
     if (inlined) whole->output.bytes += bytes;
     whole->gas_used += part.gas_used;
     whole->execution_time_ms = std::max(whole->execution_time_ms, part.execution_time_ms);
-    parts.push_back(&part);
+    append_rank_log(*whole, part);
   }
-  join_logs(parts, *whole);
   whole->output_sha256 = hash.finish();
   if (whole->output.size > kMaxRecordBytes) {
     VCP_TRY_ASSIGN(auto pin, contents.finish(std::move(writer)));

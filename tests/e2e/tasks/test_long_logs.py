@@ -161,7 +161,8 @@ def test_a_run_that_timed_out_keeps_its_cut(client, node):
     assert_keeps_both_ends(ok(client.get(f"tasks/{lease['task_id']}"))["result"], LONG)
 
 
-def test_a_gang_joins_its_logs_and_each_part_has_its_own_cut(client, make_node, names, vcp):
+@pytest.mark.parametrize("start", ["short", "short\n" + LONG + "open"], ids=["one cut", "two cuts"])
+def test_a_gang_joins_its_logs_and_each_part_has_its_own_cut(client, make_node, names, vcp, start):
     labels = {"team": names("team")}
     mates = [make_node(labels=labels) for _ in range(2)]
     wanted = tasks.requirements(min_nodes=2, labels=labels)
@@ -169,12 +170,12 @@ def test_a_gang_joins_its_logs_and_each_part_has_its_own_cut(client, make_node, 
     with ThreadPoolExecutor(2) as pool:
         leases = list(pool.map(lambda mate: mate.lease_one(), mates))
     for mate, lease in zip(mates, leases, strict=True):
-        ok(mate.result(lease, rank=lease["rank"], log=LONG if lease["rank"] else "short"))
+        ok(mate.result(lease, rank=lease["rank"], log=LONG if lease["rank"] else start))
     whole = ok(client.get(f"tasks/{task_id}?wait=15"))["result"]
-    assert_keeps_both_ends(whole, "short\n" + LONG)
+    assert_keeps_both_ends(whole, start + "\n" + LONG)
     assert vcp("tasks", "log", task_id).stdout.startswith(b"short\n")
     first, second = whole["parts"]
-    assert "log_cut" not in first
+    assert ("log_cut" in first) == (LONG in start)
     assert_keeps_both_ends(second, LONG)
     assert END_IS_MISSING not in vcp("tasks", "wait", task_id).stderr.decode()
 
