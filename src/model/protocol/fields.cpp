@@ -60,7 +60,7 @@ Fields::Fields(Value value, const Fields& outer, std::string_view name,
                                   members_.begin());
 }
 
-[[gnu::flatten]] Fields::Member* Fields::find(std::string_view name) {
+[[gnu::flatten, gnu::always_inline]] inline Fields::Member* Fields::find(std::string_view name) {
   const std::size_t at = position(name);
   if (at == members_.size()) return nullptr;
   members_[at].read = true;
@@ -198,7 +198,7 @@ std::vector<std::string_view> Fields::unread() const {
   return names;
 }
 
-void Fields::fail(std::string_view name, std::string detail) {
+[[gnu::cold, gnu::noinline]] void Fields::fail(std::string_view name, std::string detail) {
   errors_.add(pointer(name), std::move(detail));
 }
 

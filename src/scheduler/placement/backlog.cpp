@@ -179,6 +179,7 @@ std::optional<Time> Backlog::offer_second_chances(const TaskEntry& entry, QueueK
 /// those that have taken part. Returns until when.
 std::optional<Time> Backlog::avoid_tried_nodes(const TaskEntry& entry, QueueKey& key) const {
   const Task& task = *entry.record;
+  if (task.started == 0 && !task.stretches) return std::nullopt;
   const bool avoids_slow_nodes = task.stretches && avoid_slow_nodes(task, key);
   if (task.stretches && keep_seats(entry, key)) return parts_.clock.now() + kSeatCheckInterval;
   std::optional<Time> until;

@@ -42,6 +42,12 @@ bool is_consistent(const model::Set& set) {
   return ended <= set.submitted && set.submitted <= set.spec.tasks;
 }
 
+bool needs_newest_version(const model::Task& task) {
+  if (task.stretches || task.checks.has_skipped_draw()) return true;
+  return task.spec && (task.spec->running_clock || !task.spec->success_codes.is_default() ||
+                       !task.spec->lineage->borrowed.empty());
+}
+
 /// Few tasks need this encoder, so it stays out of the flattened `append_task`.
 [[gnu::noinline]] void append_newest_task(std::string& out, const model::Task& task) {
   append_record<kRecordVersion>(out, task);
@@ -50,11 +56,7 @@ bool is_consistent(const model::Set& set) {
 }  // namespace
 
 [[gnu::flatten, gnu::noinline]] void append_task(std::string& out, const model::Task& task) {
-  if (task.spec && (task.spec->running_clock || !task.spec->lineage->borrowed.empty() ||
-                    !task.spec->success_codes.is_default())) {
-    return append_newest_task(out, task);
-  }
-  if (task.stretches || task.checks.has_skipped_draw()) return append_newest_task(out, task);
+  if (needs_newest_version(task)) return append_newest_task(out, task);
   append_record(out, task);
 }
 
