@@ -48,12 +48,6 @@ bool is_error_of_node(const Task& task, const Attempt& attempt) {
          !has_cause(attempt.outcome, attempt.detail, FailureCause::native_stack_full);
 }
 
-bool was_granted_in_outage(const Task& task, const Lease& lease, const Node& node,
-                           const Settings& settings) {
-  return !task.failures.empty() && task.failures.back().outcome == RunStatus::node_lost &&
-         lease.granted_at - node.last_seen > settings.heartbeat_interval * 3 / 2;
-}
-
 bool retries_exhausted(const Task& task, const Settings& settings,
                        const std::function<bool()>& has_other_nodes) {
   const std::optional<std::uint32_t> max_retries = replication_of(task).max_retries;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -39,10 +40,14 @@ struct Circumstances {
 /// Returns whether an attempt counts as an error of its node.
 [[nodiscard]] bool is_error_of_node(const Task& task, const Attempt& attempt);
 
-/// Returns whether a lease replaced a lost one on a node that had already fallen silent. The
-/// requests for work that nodes made before an outage stay open for a while.
-[[nodiscard]] bool was_granted_in_outage(const Task& task, const Lease& lease, const Node& node,
-                                         const Settings& settings);
+/// Returns whether a new lease replaces a lost one on a node that has fallen silent too. The polls
+/// that nodes opened before an outage stay open for a while.
+[[nodiscard]] inline bool is_granted_in_outage(const Task& task, Duration silence,
+                                               const Settings& settings) {
+  constexpr Duration kUsualStall{3'000};  // A busy machine can be silent for this long.
+  return !task.failures.empty() && task.failures.back().outcome == RunStatus::node_lost &&
+         silence > std::max(settings.heartbeat_interval * 3 / 2, kUsualStall);
+}
 
 [[nodiscard]] bool retries_exhausted(const Task& task, const Settings& settings,
                                      const std::function<bool()>& has_other_nodes);

@@ -74,6 +74,9 @@ void Leases::grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind 
   if (task.stretches) take_seat(task, nodes_[node].id());
   const Lease& lease = task.leases.back();
   const Time deadline = hold(entry, lease, node).deadline;
+  if (setbacks::is_granted_in_outage(task, nodes_.silence_of(node), settings_)) {
+    live_.at(lease.epoch).shares_outage = true;
+  }
   nodes_.note_grant(node, lease.epoch);
   polls_.offer(node, {entry.record.share(), lease, clock_.to_wall(deadline)});
 }

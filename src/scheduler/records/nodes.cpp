@@ -195,6 +195,7 @@ void Nodes::heartbeat(Handle node, const Telemetry& telemetry) {
 }
 
 void Nodes::note_poll(Handle node) {
+  by_handle_[node]->heard_at = clock_.now();
   if (by_handle_[node]->unseen) mark_seen(*by_handle_[node]);
   update_time_left(*by_handle_[node]);
 }
@@ -209,6 +210,7 @@ void Nodes::mark_seen(Entry& entry) {
   record.last_seen = seen;
   record.offline = false;
   entry.unseen = false;
+  entry.heard_at = clock_.now();
   update_time_left(entry);
   set_heartbeat_timeout(entry, settings_.missed_heartbeats);
 }

@@ -94,6 +94,11 @@ class Nodes {
   /// Counts a poll as a heartbeat if it is the node's first contact since the scheduler started,
   /// and updates the time that the node has left.
   void note_poll(Handle node);
+
+  /// Returns how long ago the node last sent a heartbeat or opened a poll.
+  [[nodiscard]] Duration silence_of(Handle node) const {
+    return clock_.now() - by_handle_[node]->heard_at;
+  }
   void set_offline(Handle node);
   void set_draining(Handle node, bool draining);
 
@@ -172,6 +177,7 @@ class Nodes {
     std::uint64_t version = 0;  ///< Changes whenever anything except the node's leases changes.
     Handle handle = 0;
     RegionId region = 0;
+    Time heard_at;                ///< Its last heartbeat or poll, on the monotonic clock.
     Time stored_last_seen;        ///< The value of `last_seen` in the store.
     Time offline_at;              ///< When the node goes offline without a heartbeat.
     Time cooldown_until;          ///< Only valid during a cooldown.

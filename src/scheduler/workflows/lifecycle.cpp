@@ -275,15 +275,12 @@ void Lifecycle::expire_leases() {
     const LiveLease live = parts_.leases.at(*epoch);
     const Lease lease = parts_.leases.record_of(*epoch);
     parts_.leases.end(*epoch);
-    const bool shares_outage = live.shares_outage || setbacks::was_granted_in_outage(
-                                                         *live.task.record, lease,
-                                                         parts_.nodes[live.node], parts_.settings);
     const bool is_overdue = live.deadline >= live.limit;
     const setbacks::Charge paid =
         charge(live.task, lease, is_overdue ? RunStatus::timeout : RunStatus::node_lost,
                is_overdue ? "the node had sent no result well after the time limit"
                           : "the lease expired without a heartbeat from the node",
-               shares_outage);
+               live.shares_outage);
     if (paid == setbacks::Charge::retry || paid == setbacks::Charge::preemption) {
       parts_.leases.note_outage(*live.task.record);
     }
