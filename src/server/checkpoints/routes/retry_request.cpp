@@ -72,6 +72,7 @@ Result<> RetryRequest::change(model::TaskSpec& spec) const {
     return fail_field("/limits/files_bytes",
                       "a retry cannot add or remove /out; submit a new task");
   }
+  const model::Limits before = spec.limits;
   const auto replace = [](auto& value, const auto& given) { value = given.value_or(value); };
   replace(spec.limits.gas, options_.limits.gas);
   replace(spec.limits.memory_mb, options_.limits.memory_mb);
@@ -79,6 +80,11 @@ Result<> RetryRequest::change(model::TaskSpec& spec) const {
   replace(spec.limits.files_bytes, options_.limits.files_bytes);
   replace(spec.limits.scratch_bytes, options_.limits.scratch_bytes);
   replace(spec.limits.dev_null, options_.limits.dev_null);
+  if (spec.lineage->previous && spec.limits != before) {
+    return fail_field("/limits",
+                      "after the first segment, only the time limit can change, because the "
+                      "receipts of a run must have equal limits; submit the run anew");
+  }
   replace(spec.requirements.max_execution_time_sec, options_.requirements.max_execution_time_sec);
   if (options_.checkpoint_gas) spec.checkpoint_gas = options_.checkpoint_gas;
   if (!spec.checkpoints && (options_.checkpoints || options_.checkpoint_gas)) {
