@@ -270,6 +270,18 @@ def test_loops_can_be_nested(run, joblib):
         run(lambda it: joblib.hash(it), [1])
 
 
+def test_a_nested_loop_that_expects_copies_warns_of_a_change(run, joblib):
+    def inner(choice):
+        with joblib.parallel_config(backend=choice[0]):
+            return joblib.Parallel(2)(map(joblib.delayed(choice[1]), [[1]] * 2))
+
+    with warnings.catch_warnings(record=True) as shown:
+        assert run(inner, [("loky", sum), (None, double)]) == [[1, 1], [2, 4]]
+    assert not [it for it in shown if it.category is RuntimeWarning]
+    with pytest.warns(RuntimeWarning, match="nested Parallel changed its argument"):
+        run(inner, [("loky", double)])
+
+
 def set_offset(value):
     global offset
     offset = value
@@ -279,6 +291,17 @@ def test_the_initializer_runs_before_the_calls(run):
     options = {"initializer": set_offset, "initargs": (5,)}
     assert run(lambda n: n + offset, [1, 2], options) == [6, 7]
     assert run(lambda n: n + offset, [1, 2], **options) == [6, 7]
+
+
+def test_text_on_the_line_of_a_warning_is_kept(run, capsys):
+    def chat(n):
+        print("step", n, end="")
+        warnings.warn("slow", RuntimeWarning, stacklevel=1)
+        print(" done")
+
+    with pytest.warns(RuntimeWarning):
+        run(chat, [1])
+    assert capsys.readouterr().err == "step 1 done\n"
 
 
 def test_printed_text_reaches_standard_error_escaped(run, capsys):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The mesh in place of `multiprocessing.Pool`."""
 
+import decimal
 import itertools
 import multiprocessing
 import random
@@ -111,7 +112,18 @@ def test_equal_draws_after_an_initializer_are_reported(mesh, initializer, draw):
             pool.map(draw, range(2))
 
 
+@pytest.mark.parametrize("method", [Pool.map, Pool.imap])
+def test_a_lost_setting_of_the_callers_thread_is_reported(mesh, method):
+    with Pool(mesh=mesh) as pool, decimal.localcontext(decimal.Context(prec=6)):
+        with pytest.warns(ambient_vcp.MeshWarning, match="default decimal context"):
+            list(method(pool, lambda n: decimal.Decimal(1) / n, [3]))
+
+
 def test_mistakes_are_named(mesh):
+    with pytest.raises(TypeError, match="initargs must be a tuple, not int"):
+        Pool(1, set_scale, 3, mesh=mesh)
+    with pytest.warns(ambient_vcp.MeshWarning, match="out must be a folder"):
+        mesh.function(out=__file__)(abs)
     with Pool(1, halve, [1], mesh=mesh) as pool, pytest.raises(Odd):
         pool.apply(abs, [1])
     with Pool(mesh=mesh) as pool:

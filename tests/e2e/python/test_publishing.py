@@ -42,6 +42,7 @@ def has(daemon, name, content):
 def test_a_release_is_published_for_everyone(publish, daemon, tmp_path):
     assert "lacks python.wasm" in publish()[1]
     (tmp_path / "infer.wasm").write_bytes(module(b"a"))
+    assert "is not a folder" in publish("--from", str(tmp_path / "infer.wasm"))[1]
     with zipfile.ZipFile(tmp_path / "ambient_vcp-0.5.0-py3-none-any.whl", "w") as wheel:
         wheel.writestr("ambient_vcp/python.wasm", module(b"b"))
     for _ in range(2):

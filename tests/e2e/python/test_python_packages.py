@@ -3,6 +3,7 @@
 
 import json
 import os
+import warnings
 
 import pytest
 
@@ -181,3 +182,9 @@ def either():
         call("plot")
     with pytest.warns(ambient_vcp.MeshWarning, match=r"went on without plots 1\.0"):
         call("either")
+    with ambient_vcp.Pool(mesh=mesh, packages=["study"]) as pool:
+        with warnings.catch_warnings(), pytest.raises(ModuleNotFoundError):
+            warnings.simplefilter("error", ambient_vcp.MeshWarning)
+            pool.apply(call.__wrapped__, ["plot"])
+        with pytest.warns(ambient_vcp.MeshWarning, match="went on without plots"):
+            pool.apply(call.__wrapped__, ["either"])

@@ -172,6 +172,9 @@ def main() -> int:
     options = parser.parse_intermixed_args()
     if unknown := [it for it in options.names if it not in NAMES]:
         parser.error(f"{unknown[0]!r} is not one of {', '.join(NAMES)}; a folder needs --from")
+    if options.folder is not None and not options.folder.is_dir():
+        _say(f"{options.folder} is not a folder; give --from the folder of a release or a checkout")
+        return 1
     try:
         return asyncio.run(_publish(options))
     except (MeshError, OSError, ValueError, zipfile.BadZipFile) as error:

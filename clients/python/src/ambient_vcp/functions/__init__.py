@@ -74,6 +74,8 @@ class AsyncFunction(Generic[P, T]):
         if not isinstance(out, (str, os.PathLike, type(None))):
             raise TypeError(f"out is the folder for the files that calls write, not {out!r}")
         self._out = None if out is None else Path(out).absolute()
+        if out is not None and os.path.isfile(out):
+            warn(f"out must be a folder, but {out} is a file, so no written file can be saved")
         limits = options.get("limits") or {}
         if out is not None:
             size = limits.get("scratch_bytes") or limits.get("files_bytes")
@@ -106,7 +108,7 @@ class AsyncFunction(Generic[P, T]):
         If its result has classes that only its arguments brought, pass such arguments too."""
         calls = Calls(self, options, is_shared=False)
         calls._definition.call(args)  # This finds the classes that the result may have.
-        return await self._work.waiting.find(task_id, calls.result)
+        return await self._work.waiting.find(task_id.strip(), calls.result)
 
     def map(
         self, *each: Iterable[Any] | AsyncIterable[Any], progress: bool | None = None, **same: Any
@@ -165,6 +167,10 @@ class Calls:
     @property
     def sent_classes(self) -> list[Any]:
         return self._definition.sent_classes
+
+    @property
+    def source_files(self) -> list[str]:
+        return self._definition.source_files
 
     async def start(self) -> None:
         """Decides how the shared parts travel. This must precede `prepare`."""
@@ -253,13 +259,8 @@ class Calls:
         log = task.shown_log
         answer = Answer.read(task)
         continued = self._reports.read(log, answer.bytes)
-        if self._function._packages and (native := sorted(set(FAILED_IMPORT.findall(log)))):
-            warn_of_difference(
-                f"{self._definition.name} went on without {', '.join(native[:10])}, whose native "
-                "code cannot be imported on nodes, so its results may differ"
-            )
         if not self.are_batches:
-            self.check_memory(task)
+            self.warn_of_caught_errors(task)
         # Programs written for the default version may turn new warnings into errors.
         versions = {found.version for found, _ in self._submissions.values()}
         if not self.are_batches and versions != {DEFAULT_VERSION}:
@@ -281,8 +282,14 @@ class Calls:
 
         return asyncio.create_task(save())
 
-    def check_memory(self, task: TaskInfo) -> None:
-        """Warns once if a call has returned a result although it was refused memory."""
+    def warn_of_caught_errors(self, task: TaskInfo) -> None:
+        """Warns if a call has returned a result although it was refused an import or memory."""
+        log = task.shown_log if self._function._packages else ""
+        if native := sorted(set(FAILED_IMPORT.findall(log))):
+            warn_of_difference(
+                f"{self._definition.name} went on without {', '.join(native[:10])}, whose native "
+                "code cannot be imported on nodes, so its results may differ"
+            )
         if task.data["result"].get("memory_refused") and not self._has_warned_of_memory:
             self._has_warned_of_memory = True
             warn_of_difference(

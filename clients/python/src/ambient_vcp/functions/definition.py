@@ -183,6 +183,10 @@ class Definition:
     def sent_classes(self) -> list[Any]:
         return list(self._context.returnable.values())
 
+    @property
+    def source_files(self) -> list[str]:
+        return list(self._context.source_files)
+
     def _examine(self, layer: Layer, imports: frozenset[str]) -> None:
         """Warns of the habits of a layer's code, unless they are those of the previous call."""
         habits, env = layer.habits, self._context.terms.env

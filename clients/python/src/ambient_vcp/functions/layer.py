@@ -63,6 +63,7 @@ class Context:
     files: Collection[str]  # top-level modules that the caller sends with `files`
     terms: Terms
     returnable: dict[str, Any] = field(default_factory=dict)  # classes and sentinels, by key
+    source_files: set[str] = field(default_factory=set)  # as nodes name them in warnings
 
     def key_of(self, value: object, prefix: str = "") -> str:
         """Returns the key by which results name a class, a sentinel or an estimator's function. It

@@ -60,7 +60,9 @@ def send_function(layer: Layer, function: FunctionType) -> Any:
         used = {name: cells[name] for name in source.code.co_freevars}
         keys = {name: layer.name(cell)[0] for name, cell in used.items()}
         module = send_namespace(layer, function.__globals__)
-        layer.step("create", "function", key, module, _literal(keys), _described(function, source))
+        described = _described(function, source)
+        layer.context.source_files.add(described["file"])
+        layer.step("create", "function", key, module, _literal(keys), described)
         layer.later(lambda: _send_parts(layer, tree, function, source, used))
     return tree
 

@@ -159,10 +159,10 @@ class Batches:
                 completed = task._task._completed
                 if len(sent.items) > 1 and completed.data["result"].get("memory_refused"):
                     return []  # A call may have caught the error, and have enough memory alone.
-                self._reports.show(completed, shown, sent.calls.sent_classes)
+                self._reports.show(completed, shown, sent.calls)
                 if error is not None:
                     raise recreate(error, sent.calls.sent_classes, task.id)
-                sent.calls.check_memory(completed)
+                sent.calls.warn_of_caught_errors(completed)
                 if notes:
                     self._reports.warn(_name(sent.items), expect(dict, notes[0]))
                 if 0 < len(results) <= len(sent.items):

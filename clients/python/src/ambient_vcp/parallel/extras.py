@@ -38,7 +38,7 @@ def replace_joblib(layer: Layer) -> None:
     used = (it.partition("(")[0] for it in layer.habits.references if top_level(it) == "joblib")
     if {it.rpartition(".")[2] for it in used} <= {*nested.MEMBERS, "joblib"}:
         if layer.required.pop("joblib", None) is not None:
-            run_first(layer, nested.install)
+            run_first(layer, nested.install, worker.checksum)
 
 
 def _nodes(tree: Any) -> Iterator[Node]:

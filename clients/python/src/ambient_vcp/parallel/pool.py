@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import atexit
+import contextvars
 import threading
 import weakref
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -47,7 +48,8 @@ class Pool:
         if options.get("files") is not None:
             options["files"] = repeatable(options["files"])
         self._mesh = mesh or default_mesh()
-        self._options = {**options, "initializer": initializer, "initargs": tuple(initargs)}
+        initargs = _arguments("initargs", initargs)
+        self._options = {**options, "initializer": initializer, "initargs": initargs}
         self._reports = Reports()
         self._is_open = True
         self._is_terminated = False
@@ -79,7 +81,7 @@ class Pool:
     ) -> AsyncResult:
         """Starts `apply` without waiting for its result."""
         self._check(func)
-        future = self._applied.submit([(func, tuple(args), dict(kwds or {}))])
+        future = self._applied.submit([(func, _arguments("args", args), dict(kwds or {}))])
         result = AsyncResult(future, is_single=True)
         return self._track(result, self._applied, callback, error_callback)
 
@@ -134,7 +136,7 @@ class Pool:
 
         whole.add_done_callback(lambda _: batches.cancel())  # After an error, the rest is useless.
         result = self._track(AsyncResult(whole), batches, callback, error_callback)
-        threading.Thread(target=feed, name="mesh pool", daemon=True).start()
+        _start_thread(feed)
         return result
 
     def imap(self, func: Work, iterable: Iterable[Any], chunksize: int = 1) -> Results:
@@ -178,7 +180,7 @@ class Pool:
         batches, results = self._new_batches(), Results(is_ordered)
         parts = self._submit(batches, func, zip(items), chunksize)
         self._track(AsyncResult(results._finished), batches, None, None)
-        threading.Thread(target=results._fill, args=[parts], name="mesh pool", daemon=True).start()
+        _start_thread(lambda: results._fill(parts))
         return results
 
     def _submit(
@@ -219,6 +221,23 @@ class Pool:
         self._unfinished[result] = batches
         result._future.add_done_callback(finish)
         return result
+
+
+def _arguments(name: str, given: Iterable[Any]) -> tuple[Any, ...]:
+    try:
+        items = iter(given)
+    except TypeError:
+        raise TypeError(
+            f"{name} must be a tuple, not {type(given).__name__}; write one argument as (value,)"
+        ) from None
+    return tuple(items)
+
+
+def _start_thread(work: Callable[[], None]) -> None:
+    """Runs `work` in the caller's context, because decimal and numpy keep their settings there,
+    and sending a call warns of those that nodes lack."""
+    run = contextvars.copy_context().run
+    threading.Thread(target=run, args=[work], name="mesh pool", daemon=True).start()
 
 
 _POOLS: weakref.WeakSet[Pool] = weakref.WeakSet()

@@ -10,11 +10,13 @@ from typing import Any
 
 from ..base.errors import warn_of_difference
 from ..calls.decoding import expect
+from ..functions import Calls
 from ..functions.riders import batch
+from ..packages.repairs import FAILED_IMPORT
 from ..tasks.answers import TaskInfo
 from .exceptions import recreate_warning
 
-OUR_LINES = re.compile(r"ambient_vcp: .*\n")
+OUR_LINES = re.compile(rf"(ambient_vcp: |{FAILED_IMPORT.pattern}).*\n")
 MAX_STATES = 100  # With more checksums, two could be equal by chance.
 MAX_WARNING_CHARACTERS = 4096
 
@@ -26,12 +28,12 @@ class Reports:
         self._shown: set[object] = set()
         self._states: set[int] = set()  # those of generators, before a task's first draw
 
-    def show(self, task: TaskInfo, described: list[Any], sent_classes: list[Any]) -> None:
+    def show(self, task: TaskInfo, described: list[Any], calls: Calls) -> None:
         """Shows printed text, and each warning that passed a node's filters once."""
         text = OUR_LINES.sub("", task.shown_log)
         for each in described[: batch.WARNINGS]:
-            warning = recreate_warning(each, sent_classes, task.id)
-            text = _without_warning(text, each[1][:MAX_WARNING_CHARACTERS])
+            warning = recreate_warning(each, calls.sent_classes, task.id)
+            text = _without_warning(text, each[1][:MAX_WARNING_CHARACTERS], calls.source_files)
             if self._is_new((type(warning), str(warning))):
                 warnings.showwarning(warning, type(warning), f"task {task.id}", 0, line="")
         if text:
@@ -62,7 +64,11 @@ class Reports:
         return is_new
 
 
-def _without_warning(log: str, message: str) -> str:
-    """Removes a warning from a log. Only a library's file, whose path is absolute, is quoted."""
-    place = r"^(/)?.{1,300}:\d{1,9}: \w{1,100}: "
+def _without_warning(log: str, message: str, sent_files: list[str]) -> str:
+    """Removes a warning from a log. Only a library's file, whose path is absolute, is quoted.
+
+    A warning may continue a line that a call printed, so the file's name must match exactly.
+    """
+    files = r"^(/)\S{1,300}", r"<[\w .]{1,300}>", r"ambient_vcp[\w.]{1,100}"
+    place = "(?:" + "|".join([*files, *map(re.escape, sent_files)]) + r"):\d{1,9}: \w{1,100}: "
     return re.sub(rf"{place}{re.escape(message)}\n(?(1)(  \S.*\n)?)", "", log, flags=re.MULTILINE)

@@ -110,6 +110,11 @@ def wrap(*args: Any) -> Worker:
     return Worker(*args)
 
 
+def checksum(value: Any) -> int:
+    """Offers checksums to the rider `nested`."""
+    return Checksum(value).sum
+
+
 def _global_generators() -> dict[Any, Any]:
     found = {}
     if module := sys.modules.get("random"):
