@@ -157,6 +157,27 @@ void print_automatic_days(std::uint32_t tasks) {
   }
 }
 
+/// The coordinator runs whole stretches, and gives second chances, only where nodes are scarce.
+void print_caught_nodes(std::uint32_t tasks) {
+  std::puts(
+      "| tasks of a day, 4 of 5 nodes | verification | days | wrong | failed "
+      "|\n|---|---|---|---|---|");
+  const Verification sampled{.mode = VerificationMode::recheck, .probability = 0.9};
+  for (const Verification& verification : {kRefereed, sampled}) {
+    for (const day_mesh::Cheats& cheats : day_mesh::kStrategiesOfCaughtNodes) {
+      const day_mesh::Figures all = day_mesh::simulate({.nodes = 5,
+                                                        .colluders = 4,
+                                                        .cheats = cheats,
+                                                        .tasks = tasks,
+                                                        .verification = verification});
+      std::printf("| %s | %s | %.1f | %.1f %% | %u |\n", std::string(cheats.name).c_str(),
+                  verification.referee ? "refereed" : "recheck of 90 %",
+                  all.days / static_cast<double>(all.completed), percent(all.wrong, all.completed),
+                  tasks - static_cast<std::uint32_t>(all.completed));
+    }
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -175,7 +196,7 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(20, 1'000'000))
       ->capture_default_str();
   app.add_option("--only", only, "print one table")
-      ->check(CLI::IsMember({"refereed", "auto", "costs", "days", "auto-days"}));
+      ->check(CLI::IsMember({"refereed", "auto", "costs", "days", "auto-days", "caught"}));
   CLI11_PARSE(app, argc, argv);
 
   if (only.empty() || only == "refereed") print_refereed(seeds, many);
@@ -187,5 +208,7 @@ int main(int argc, char** argv) {
   if (only.empty() || only == "days") print_refereed_days(days);
   if (only.empty()) std::puts("");
   if (only.empty() || only == "auto-days") print_automatic_days(days);
+  if (only.empty()) std::puts("");
+  if (only.empty() || only == "caught") print_caught_nodes(days);
   return 0;
 }

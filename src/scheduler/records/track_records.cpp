@@ -52,10 +52,10 @@ void Nodes::note_accepted(const Lease& lease, bool confirmed) {
   if (record.offences() > 0) families_.put(*node, record);
 }
 
-/// One wrong result may be a flipped bit. A node with more of them has to complete whole tasks.
+/// A node that was caught itself has to complete whole tasks, or it could lie again much sooner.
 void Nodes::note_confirmed_stretch(const Lease& lease) {
   const std::optional<Handle> node = find_holder(lease);
-  if (!node || !(*this)[*node].is_on_probation() || (*this)[*node].contradicted() > 1) return;
+  if (!node || !(*this)[*node].is_on_probation() || (*this)[*node].contradicted() > 0) return;
   Node& record = edit(*by_handle_[*node], true);
   ++record.confirmed_stretches;
   families_.put(*node, record);

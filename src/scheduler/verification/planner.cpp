@@ -159,7 +159,7 @@ std::pair<std::size_t, std::size_t> Planner::sample_for_recheck(const Task& task
       (probability > 0 && rests_on_probation(task))) {
     return {0, intervals};
   }
-  // A second chance stays fully checked, even once the node's probation has ended.
+  // A second chance stays fully checked, even if other tasks end the node's probation.
   if (std::ranges::count(second_chances(task), best_result(task).lease.node) > 0) {
     return {0, intervals};
   }

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Submitting tasks with checkpoints: defaults, limits, and what is refused."""
 
+import json
 from typing import Any
 
 import pytest
 
+from ambient_vcp.tasks import submission
 from harness import modules, tasks
 from harness.expect import invalid, ok, problem
 from harness.node import FakeNode
@@ -118,3 +120,23 @@ def test_an_old_node_never_gets_the_task_which_says_so(start_daemon: Any) -> Non
     assert old.lease() == []
     told = ok(client.get(f"tasks/{task['task_id']}/explain"))
     assert "too old for tasks with checkpoints" in told["explanation"]
+
+
+@pytest.mark.parametrize(("verification", "checkpoints", "warns"), [
+    ({"mode": "auto"}, True, True),
+    ({"mode": "auto"}, False, False),
+    ({"mode": "auto", "max_wrong": 0.1}, True, False),
+    ({"mode": "recheck"}, True, False),
+])
+def test_both_clients_warn_that_auto_repeats_a_long_task(
+        vcp: Any, wat: Any, monkeypatch: pytest.MonkeyPatch, verification: dict[str, Any],
+        checkpoints: bool, warns: bool) -> None:
+    flags = ["--verify", json.dumps(verification), *(["--checkpoints"] if checkpoints else [])]
+    done = vcp("submit", wat(modules.echo()), "--no-wait", *flags)
+    assert vcp("tasks", "cancel", done.stdout.decode().strip()).returncode == 0
+    assert (b"the coordinator repeats" in done.stderr) == warns
+    said: list[str] = []
+    monkeypatch.setattr(submission, "warn", said.append)
+    options = {"verification": verification, "checkpoints": checkpoints}
+    submission.submission("module", None, [], 60, options)
+    assert ("the coordinator repeats" in "".join(said)) == warns

@@ -170,3 +170,44 @@ def test_audits_sample_intervals(start_daemon: Any, recording: Recording) -> Non
     mesh.complete(begin_with_two(mesh, (Player, Player), REFEREED))
     assert mesh.disputed() == [0, 0, 0, 0]
     assert 0 < referee_gas(mesh.daemon) < 4 * INTERVAL
+
+
+def test_an_early_stretch_of_a_node_on_probation_makes_the_result_suspect(mesh: Mesh) -> None:
+    caught = mesh.add()
+    catch(caught)
+    task_id = mesh.submit()
+    caught.run_stretch()
+    status(mesh.daemon.admin.delete(f"nodes/{mesh.players.pop().node_id}"), 204)
+    mesh.players.append(Player(mesh.daemon, f"{mesh.name}-sound", mesh.recording, mesh.name))
+    assert mesh.complete(task_id)["suspect"]
+    assert "suspect" not in mesh.complete(mesh.submit())
+
+
+def test_the_token_of_a_departed_node_answers_for_its_stretches(mesh: Mesh) -> None:
+    admin = mesh.daemon.admin
+    token = ok(admin.post("tokens", json={"role": "join", "ephemeral": True}), 201)["token"]
+
+    def start_job(name: str) -> Player:
+        node_id = f"{mesh.name}-{name}"
+        return Player(mesh.daemon, node_id, mesh.recording, mesh.name, token, ephemeral=True)
+
+    job, first = start_job("gone"), mesh.submit(reuse=True)
+    job.run_stretch()
+    ok(job.register(leaving=True))
+    mesh.add()
+    mesh.complete(first)
+    assert mesh.complete(mesh.submit(reuse=True))["reused_from"] == first
+    sibling = start_job("liar")
+    catch(sibling)
+    ok(sibling.register(leaving=True))
+    assert "reused_from" not in mesh.complete(mesh.submit(reuse=True))
+
+
+def test_a_task_shows_that_its_quorum_was_not_drawn(mesh: Mesh, vcp: Any) -> None:
+    mesh.add()
+    mesh.add()
+    for _ in range(2):  # The second task reuses the result.
+        task = mesh.complete(mesh.submit(verification=REFEREED, reuse=True))
+        assert task["quorum_not_drawn"]
+    assert b"quorum_not_drawn" in vcp("tasks", "show", task["task_id"]).stdout
+    assert "quorum_not_drawn" not in mesh.complete(mesh.submit(verification=RECHECK))

@@ -148,9 +148,6 @@ def test_a_bad_state_is_not_the_fault_of_the_task(start: Start) -> None:
 def test_states_stay_within_the_disk_limit(start: Start) -> None:
     mesh = start("--disk-mb", 16, mib=6)
     state = state_of(mesh.run(INTERVAL))
-    # A state keeps its space until the node knows that it has arrived.
-    beats = mesh.daemon.beats
-    eventually(lambda: mesh.daemon.beats > beats + 1 and not mesh.daemon.held, "the lease's end")
     state = state_of(mesh.run(2 * INTERVAL, state))  # Both would not fit at once.
     huge = {**state, "hash": "sha256:" + "0" * 64, "size": 9 * MIB}
     for result in [mesh.run(FAR, huge), start("--disk-mb", 16, mib=9).run(INTERVAL)]:

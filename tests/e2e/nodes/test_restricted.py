@@ -7,12 +7,14 @@ import shlex
 import signal
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 from harness import modules, tasks
 from harness.expect import ok
+from harness.fakes.relay import Relay
 from harness.programs import Daemon, NodeAgent, Programs
 from harness.wait import eventually
 
@@ -128,6 +130,23 @@ def test_coordinator_and_node_work(
     tasks.failed(daemon.admin, modules.recursing(), "stack_overflow")
     assert node.terminate() == 0
     assert daemon.terminate() == 0
+
+
+def test_tiny_tasks_with_files_do_not_use_up_a_nodes_descriptors(
+    restricted: Restricted, start_daemon: StartDaemon, tmp_path: Path
+) -> None:
+    daemon = start_daemon()
+    module = tasks.upload(daemon.admin, modules.writing("a"))
+    body = tasks.body(module, limits={"files_bytes": MIB}, max_retries=0)
+    lines = tasks.batch(daemon.admin, tasks.lines(*[body] * 300))
+    # The latency lets results pile up behind their uploads.
+    with closing(Relay(daemon.port, delay=0.03)) as relay:
+        NodeAgent(restricted("RLIMIT_NOFILE=64"), tmp_path / "node", daemon, url=relay.url,
+                  slots=300).start()
+        for line in lines:
+            task = ok(daemon.admin.get(f"tasks/{line['task_id']}?wait=60", timeout=90))
+            assert task["status"] == "completed", task["failure"]
+            assert task["result"]["files"]
 
 
 @pytest.mark.parametrize("restrictions", ["mremap=EINVAL", SMALL_ADDRESS_SPACE])

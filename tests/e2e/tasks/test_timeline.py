@@ -10,6 +10,7 @@ from harness import modules, tasks
 from harness.events import Stream
 from harness.expect import invalid_parameter, ok, problem, status
 from harness.node import FakeNode
+from harness.stretches.program import stored_bytes
 from harness.wait import eventually
 
 Json = dict[str, Any]
@@ -44,6 +45,45 @@ def test_a_cancelled_task_keeps_the_log_that_was_watched(client: Any, node: Any,
     shown = vcp("tasks", "show", task).stdout.decode()
     assert shown.startswith("MEMBER") and node.node_id in shown and "  stuck in row 7\n" in shown
     problem(node.client.get(f"tasks/{task}/timeline"), 403)
+
+
+def test_a_cancelled_task_takes_its_log_once_from_its_own_node(start_daemon: Any) -> None:
+    daemon = start_daemon()
+    node, other = FakeNode(daemon, "own"), FakeNode(daemon, "other")
+    lease = node.leased(daemon.admin)
+    task = lease["task_id"]
+    ok(daemon.admin.post(f"tasks/{task}/cancel"))
+    before = stored_bytes(daemon.admin)
+    for sender, log in [(other, "forged"), (node, "row 7"), (node, "a second log")]:
+        problem(sender.result(lease, status="handed_back", log=log), 409)
+    assert stored_bytes(daemon.admin) == before + len("row 7")
+    assert [each["log"] for each in attempts(daemon.admin, task)] == ["row 7"]
+    daemon.kill()
+    daemon.start()
+    assert [each["log"] for each in attempts(daemon.admin, task)] == ["row 7"]
+    status(daemon.admin.delete(f"tasks/{task}"), 204)
+    assert stored_bytes(daemon.admin) == before
+
+
+@pytest.mark.parametrize("checkpoints", [False, True])
+def test_a_node_sends_the_whole_log_of_a_cancelled_task(
+    start_daemon: Any, start_node: Any, checkpoints: bool
+) -> None:
+    daemon = start_daemon()
+    start_node(daemon, args=["--heartbeat-sec", 1])
+    # Followers get only the first 32 KiB, but they show that the program has written its log.
+    text = "x" * 40_000
+    module = tasks.upload(daemon.admin, modules.printing(text, 2, "(loop (br 0))"))
+    limits = {"gas": 10**13}
+    task = tasks.submit(daemon.admin, module, checkpoints=checkpoints, limits=limits)["task_id"]
+
+    def log() -> str:
+        with Stream(daemon.admin, f"tasks/{task}/events") as stream:
+            return str(stream.next().data["text"])
+
+    assert len(log()) < len(text)
+    ok(daemon.admin.post(f"tasks/{task}/cancel"))
+    eventually(lambda: log() == text, "the whole log")
 
 
 def test_each_attempt_keeps_its_own_log(client: Any, node: Any) -> None:

@@ -267,6 +267,41 @@ TEST_F(LeaseTableTest, ACancelledLeaseThatRunsIsStoppedAndItsResultDropped) {
   EXPECT_EQ(lease_table_.size(), 0U);
 }
 
+TEST_F(LeaseTableTest, TheLogOfACancelledRunIsOfferedOnce) {
+  accept_ready(1);
+  const LeaseEntryPtr held = lease_table_.take();
+  lease_table_.cancel(Epoch{1});
+  EXPECT_TRUE(lease_table_.finish(held, {.status = RunStatus::cancelled, .log = "row 7"}, kQuick));
+  std::vector<Report> reports = finished();
+  EXPECT_THAT(reports, ElementsAre(Field(&Report::log, "row 7")));
+  lease_table_.requeue(std::move(reports));
+  EXPECT_EQ(lease_table_.size(), 0U);
+}
+
+TEST_F(LeaseTableTest, TheNextLeaseOfATaskFreesTheStateOfAnUnansweredUpload) {
+  const auto accept_stretch = [this](std::uint64_t epoch, const std::string& task) {
+    Lease lease = sized_lease(epoch);
+    lease.task_id = task;
+    lease.stretch.emplace();
+    return lease_table_.accept(std::move(lease));
+  };
+  lease_table_.ready(accept_stretch(1, "long"));
+  const auto disk = std::make_shared<int>();
+  Report paused{.epoch = Epoch{1}, .status = RunStatus::paused};
+  paused.state_size = paused.file_bytes.size = 1;
+  paused.file_bytes.read = [disk](std::uint64_t, std::span<char>) {
+    return Result<std::size_t>(1);
+  };
+  lease_table_.finish(lease_table_.take(), std::move(paused), kQuick);
+  const std::vector<Report> in_flight = finished();
+
+  accept_stretch(2, "other");
+  EXPECT_TRUE(in_flight.at(0).file_bytes.read(0, {}));
+  accept_stretch(3, "long");
+  EXPECT_EQ(disk.use_count(), 1);
+  EXPECT_FALSE(in_flight.at(0).file_bytes.read(0, {}));
+}
+
 TEST_F(LeaseTableTest, AFinishedResultIsNotCancelled) {
   accept_ready(1);
   LeaseEntryPtr held = lease_table_.take();

@@ -282,9 +282,26 @@ TEST(SecondChance, LetsTheOnlyNodeFinishWithAllItsWorkRechecked) {
     mesh.play_until([&] { return !mesh.caught().empty(); });
     mesh.conducts["only"] = {};
     mesh.expect_true_result();
-    EXPECT_FALSE(mesh.node("only")->is_on_probation());
+    EXPECT_EQ(mesh.node("only")->confirmed_stretches, 0U);
     EXPECT_TRUE(mesh.current()->checks.is_confirmed_by_rerun());
   }
+}
+
+TEST(SecondChance, IsAlsoGivenWithoutCheckpoints) {
+  LongMesh mesh(0);
+  mesh.join("only");
+  TaskSpec spec;
+  spec.verification = {.mode = VerificationMode::recheck};
+  mesh.begin(spec);
+  ASSERT_TRUE(mesh.report(mesh.offers().at(0), RunStatus::trap).has_value());
+  Verdict verdict;
+  verdict.runs.push_back({.result = std::make_shared<const TaskResult>()});
+  mesh.scheduler().verified(mesh.now(), mesh.current()->id, verdict);
+  std::vector<Offer> again;
+  for (int i = 0; i < 20 && again.empty(); ++i) again = mesh.offers();
+  EXPECT_EQ(mesh.caught(), Names{"only"});
+  ASSERT_TRUE(mesh.report(again.at(0), RunStatus::ok).has_value());
+  EXPECT_EQ(mesh.current()->status, TaskStatus::verifying);
 }
 
 TEST(SecondChance, EndsWithTheRetriesOfTheTask) {
@@ -308,7 +325,7 @@ TEST(SecondChance, DoesNotLetALiarEndTheWorkOfANodeThatIsAway) {
   mesh.join("liar", {.lies_from = 1});
   const std::size_t tries = mesh.current()->spec->max_retries + 1U;
   mesh.play_until([&] { return mesh.caught().size() == tries; });
-  for (int i = 0; i < 100; ++i) mesh.round();
+  for (int i = 0; i < 400; ++i) mesh.round();
   mesh.join("sound");
   mesh.expect_true_result();
   EXPECT_EQ(mesh.caught().size(), tries);

@@ -224,6 +224,10 @@ class Mesh final : EventLoop {
     const Offer offer = peer.offer.value();
     const Task& task = *offer.task;
     const Cheats& cheats = scenario_.cheats;
+    if (cheats.on_probation != OnProbation::carries_on &&
+        scheduler().find_node(offer.lease.node)->is_on_probation()) {
+      return serve_probation(peer, task);
+    }
     const std::uint64_t from = task.stretches->verified.gas();
     const auto lie = lied_from_.find(task.id);
     // A task that has gone back to before the lie needs another.
@@ -258,6 +262,16 @@ class Mesh final : EventLoop {
     return scenario_.cheats.alone == Alone::falls_silent && colludes(index) && offer &&
            !lied_from_.contains(offer->task->id) &&
            ticks_ % kTicksPerFeignedOutage < kTicksOfFeignedOutage;
+  }
+
+  void serve_probation(Peer& peer, const Task& task) {
+    const OnProbation way = scenario_.cheats.on_probation;
+    const bool is_asked_for_state = task.stretches->rerun.has_value();
+    const bool pauses = way == OnProbation::pauses && !is_asked_for_state;
+    prepare(peer, {.most_checkpoints = pauses ? 1 : UINT64_MAX});
+    if (way != OnProbation::withholds || !is_asked_for_state) return;
+    peer.report = {};
+    peer.report.outcome = RunStatus::handed_back;
   }
 
   [[nodiscard]] bool holds_all_replicas(const Task& task) const {

@@ -25,10 +25,19 @@ enum class Alone : std::uint8_t {
   rushes,        ///< It answers at once, so that its partner looks slow.
 };
 
+/// What a colluder does with a stretch while it is on probation.
+enum class OnProbation : std::uint8_t {
+  carries_on,
+  computes,
+  pauses,     ///< It pauses after each interval, so that the coordinator confirms more claims.
+  withholds,  ///< It refuses to supply states, so that the coordinator runs whole stretches.
+};
+
 struct Cheats {
   std::string_view name;
   Alone alone = Alone::computes;
   bool lies_throughout = false;  ///< They forge a state in each stretch.
+  OnProbation on_probation = OnProbation::carries_on;
 };
 
 inline constexpr Cheats kStrategies[] = {
@@ -41,6 +50,14 @@ inline constexpr Cheats kStrategies[] = {
     {.name = "claim a damaged state or a full disk", .alone = Alone::fails},
     {.name = "pretend to wait for the bucket", .alone = Alone::withholds},
     {.name = "make the partner look slow", .alone = Alone::rushes},
+};
+
+/// These abuse the credit for confirmed stretches, and the second chance after a recheck.
+inline constexpr Cheats kStrategiesOfCaughtNodes[] = {
+    {.name = "serve the probation, then lie again", .on_probation = OnProbation::computes},
+    {.name = "serve it in short claims", .on_probation = OnProbation::pauses},
+    {.name = "serve it, and withhold states", .on_probation = OnProbation::withholds},
+    {.name = "lie at every second chance", .alone = Alone::lies, .lies_throughout = true},
 };
 
 struct Scenario {

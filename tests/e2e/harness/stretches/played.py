@@ -73,9 +73,10 @@ class Recording:
 class Player(FakeNode):
     """Answers truly, unless a subclass overrides `change`."""
 
-    def __init__(self, daemon: Any, node_id: str, recording: Recording, group: str) -> None:
-        super().__init__(daemon, node_id, labels={"node": node_id, "group": group},
-                         features=FEATURES, engine="played/rules-1")
+    def __init__(self, daemon: Any, node_id: str, recording: Recording, group: str,
+                 *token: str, **changes: Any) -> None:
+        super().__init__(daemon, node_id, *token, labels={"node": node_id, "group": group},
+                         features=FEATURES, engine="played/rules-1", **changes)
         self.recording = recording
         self.leases: list[Json] = []
 
