@@ -5,8 +5,8 @@
 
 # A plain scripts/test runs these: the main path of each feature that needs no database, browser,
 # bucket or interpreter. `manual` follows the tutorial and the guides.
-set(quick circuits demand fl_nodes fl_training invitations manual model_clients pipelines proven
-          python_maps quickstart reuse sets stretches tasks tokens upgrade verification webhooks)
+set(quick circuits demand fl_nodes fl_training invitations manual model_clients pairs pipelines
+          proven python_maps quickstart reuse sets stretches tasks tokens upgrade verification webhooks)
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
          page_history page_operator page_submitter page_views

@@ -27,7 +27,7 @@ def pytest_addoption(parser):
                      help="each vcpd has a database in place of its own store")
     parser.addoption("--s3", choices=SERVERS, default="minio", help="the server of the buckets")
     parser.addoption("--kills", type=int, default=25, help="kills of the kill test")
-    parser.addoption("--seed", type=int, default=None, help="seed of the kill test")
+    parser.addoption("--seed", type=int, default=None, help="seed of the kill and pair tests")
 
 
 @pytest.fixture(scope="session")
