@@ -34,8 +34,7 @@ Result<bool> cancel_pages(Session& session, const std::string& list,
       found_any = true;
       VCP_TRY_ASSIGN(const auto response, session.post("/tasks/cancel?ids=" + ids, {}, {}));
       VCP_TRY_ASSIGN(const auto done, parse_response<CancelledIds>(response));
-      const auto& [of_page] = done;
-      cancelled.insert(cancelled.end(), of_page.begin(), of_page.end());
+      cancelled.insert(cancelled.end(), done.cancelled.begin(), done.cancelled.end());
     }
     if (page.next_cursor.empty()) return found_any;
     target = first_page + "&cursor=" + client::percent_encode(page.next_cursor);
