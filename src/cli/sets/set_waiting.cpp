@@ -57,7 +57,7 @@ std::string ask_for_obstacle(Session& session, const std::string& set, const std
   if (!page || !page->items || page->items->empty()) return {};
   const std::string task = client::percent_encode(page->items->front().task_id);
   const auto explanation = fetch<TaskExplanation>(session, "/tasks/" + task + "/explain");
-  if (explanation) warn_of_rare_checkpoints(*explanation, "vcp sets retry " + set);
+  if (explanation) warn_of_rare_checkpoints(*explanation, "vcp sets retry " + set + " --resume");
   if (!explanation || (!lacks_nodes(*explanation) && !explanation->preparing)) return {};
   return reason_of(*explanation);
 }

@@ -67,7 +67,9 @@ void show_reason(Session& session, const TaskInfo& task, Progress& progress,
   const TaskExplanation explanation =
       fetch<TaskExplanation>(session, "/tasks/" + task.task_id + "/explain")
           .value_or(TaskExplanation());
-  warn_of_rare_checkpoints(explanation, "vcp tasks retry " + task.task_id);
+  const bool has_state = task.checkpoints && task.checkpoints->count > 0;
+  warn_of_rare_checkpoints(explanation,
+                           "vcp tasks retry " + task.task_id + (has_state ? " --resume" : ""));
   const std::string reason = reason_of(explanation);
   if (progress.visible() || without_position(reason) != without_position(last_reason))
     last_reason = reason;

@@ -319,8 +319,8 @@ std::string explain(const Task& task, const scheduler::WaitStatus& wait_status,
   if (const auto gas = advised_checkpoint_gas(task, nodes)) {
     text += fmt::format(
         "; its nodes end before it can reach a checkpoint, so if it must outlast them, cancel it "
-        "and retry it with --checkpoint-gas {}",
-        *gas);
+        "and retry it with {}--checkpoint-gas {}",
+        task.stretches->verified.state ? "--resume " : "", *gas);
   }
   if (task.stretches && task.stretches->verified.state) {
     text += "; its work is safe up to " + std::to_string(task.stretches->verified.gas()) + " gas";
