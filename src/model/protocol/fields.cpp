@@ -60,11 +60,13 @@ Fields::Fields(Value value, const Fields& outer, std::string_view name,
                                   members_.begin());
 }
 
-[[gnu::flatten, gnu::always_inline]] inline Fields::Member* Fields::find(std::string_view name) {
-  const std::size_t at = position(name);
-  if (at == members_.size()) return nullptr;
-  members_[at].read = true;
-  return &members_[at];
+[[gnu::always_inline]] inline Fields::Member* Fields::find(std::string_view name) {
+  for (Member& member : members_) {
+    if (member.name != name) continue;
+    member.read = true;
+    return &member;
+  }
+  return nullptr;
 }
 
 std::optional<Value> Fields::value(std::string_view name) {
