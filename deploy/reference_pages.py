@@ -36,7 +36,7 @@ INTRODUCTIONS = {
     "vcp": """\
 See the [guide to the command line](../guides/command-line.md).
 
-The exit status is 0 on success, 1 after a failure, and 2 for wrong usage.
+The exit status is 0 on success, 1 after a failure, 2 for wrong usage, and 124 after `--timeout`.
 
 ## Environment
 
