@@ -26,7 +26,7 @@ enum class Charge : std::uint8_t {
   unfit_node,      ///< It begins or continues the task's wait for a fit node.
 };
 
-/// What the coordinator knows about the end of a lease, apart from its outcome.
+/// The facts about the end of a lease, apart from its outcome.
 struct Circumstances {
   Time now;                    ///< On the wall clock.
   bool is_transient = false;   ///< The node may vanish at any moment.

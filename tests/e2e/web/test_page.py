@@ -11,9 +11,9 @@ from harness.expect import ok, problem, status
 from harness.models import Job, model
 from harness.node import FakeNode
 from harness.runs import completed_run
+from harness.stretches.program import INTERVAL, LIMITS, program
 from harness.tlog import witnessed
 from harness.tlog.witness import Witness
-from harness.stretches.program import INTERVAL, LIMITS, program
 from harness.tools.browser import Page, start_browser
 
 VECTORS = pathlib.Path(__file__).parents[2] / "lib/tlog/vectors"

@@ -22,7 +22,7 @@ inline constexpr FieldSpec kNextRetryCursor{
     .help = "Only from a retry with `partial` that has tasks left: the `cursor` that continues it.",
     .empty = Empty::left_out};
 
-/// The progress of a retry that may need several requests, because its owner can have only so many
+/// The progress of a retry that may need several requests, because its owner has a limit on
 /// pending tasks. The client holds it between the requests, as a cursor.
 class RetryProgress {
  public:
