@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A second run into the same folder of `--out`."""
 
+import fcntl
 import hashlib
 import json
 import os
@@ -167,6 +168,24 @@ def test_inputs_of_the_run_stay(write: Write, out: Path, command: str) -> None:
     write("x")
     assert "not from this run: 'x'" in write("y", command=(command, "--file", "old=out"))
     assert names(out) == {"x", "y"}
+
+
+def test_only_what_a_killed_run_left_is_removed(write: Write, out: Path, tmp_path: Path) -> None:
+    left = [".vcp-part-1", "7/a/.vcp-part-2", "7/b/.vcp-part-3"]
+    others = [".vcp-part-notes", "busy/.vcp-part-4", "../outside/.vcp-part-5"]
+    for path in left + others:
+        (out / path).parent.mkdir(parents=True, exist_ok=True)
+        (out / path).touch()
+    (out / "empty").mkdir()
+    (out / "link").symlink_to(tmp_path / "outside")
+    busy = os.open(out / "busy", os.O_RDONLY)
+    try:
+        fcntl.flock(busy, fcntl.LOCK_EX)
+        assert "'7'" not in write("x")
+    finally:
+        os.close(busy)
+    assert set(os.listdir(out)) == {RECORD, "x", ".vcp-part-notes", "busy", "empty", "link"}
+    assert all((out / path).exists() for path in others)
 
 
 def test_a_failed_run_removes_nothing(write: Write, here: Write, out: Path, tmp_path: Path) -> None:

@@ -20,6 +20,8 @@ namespace vcp::cli {
 
 namespace {
 
+constexpr std::string_view kReplacingFilePrefix = ".vcp-part-";
+
 OwnedDescriptor open_entry(const OwnedDescriptor& folder, const std::string& name, int flags) {
   constexpr mode_t kNewFileMode = 0666;
   return OwnedDescriptor(
@@ -133,8 +135,14 @@ ReplacingFile::~ReplacingFile() {
   if (cleanup_) ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0);
 }
 
+bool ReplacingFile::is_temporary_name(std::string_view name) {
+  return name.starts_with(kReplacingFilePrefix) &&
+         name.find_first_not_of("0123456789", kReplacingFilePrefix.size()) ==
+             std::string_view::npos;
+}
+
 bool ReplacingFile::create() {
-  temporary_ = ".vcp-part-" + std::to_string(SystemRandom().next());
+  temporary_ = std::string(kReplacingFilePrefix) + std::to_string(SystemRandom().next());
   // A signal can arrive as soon as the file exists.
   cleanup_.emplace([this] { ::unlinkat(entry_.folder.get(), temporary_.c_str(), 0); });
   file_ = open_entry(entry_.folder, temporary_, O_WRONLY | O_CREAT | O_EXCL);

@@ -89,6 +89,8 @@ class ReplacingFile {
 
   [[nodiscard]] const FolderEntry& entry() const { return entry_; }
 
+  [[nodiscard]] static bool is_temporary_name(std::string_view name);
+
   /// Creates the file, with the mode and owner of the regular file that it will replace.
   [[nodiscard]] bool create();
 

@@ -152,7 +152,11 @@ Result<> ResultFolder::finish(EarlierResults earlier) {
     print_warning(path_ +
                   ": replaced files that no earlier run had recorded: " + list_names(overwritten_));
   }
-  if (const std::vector<std::string> others = leftovers(); !others.empty()) {
+  std::vector<std::string> others = leftovers();
+  if (earlier == EarlierResults::remove) {
+    std::erase_if(others, [this](const std::string& path) { return remove_unfinished(path); });
+  }
+  if (!others.empty()) {
     print_warning(path_ + " also holds files that are not from this run: " + list_names(others));
   }
   return {};
@@ -273,6 +277,35 @@ bool ResultFolder::remove_if_unchanged(const FolderEntry& entry, const std::stri
   const auto content = entry.content();
   if (!content || !recorded->second.contains(*content) || !entry.remove_file()) return false;
   removed_.push_back(path);
+  return true;
+}
+
+/// Removes the temporary files that a killed run left at or below `path`, and returns whether that
+/// path is gone. The search ends at the first other file, because the user's folders may be huge.
+bool ResultFolder::remove_unfinished(const std::string& path) const {
+  if (remove_if_temporary(path)) return true;
+  const auto is_idle_folder = [](const fs::path& place) {
+    std::error_code ignored;
+    // Another run may have this subfolder as its `--out`.
+    return fs::is_directory(fs::symlink_status(place, ignored)) &&
+           lock_folder(open_named_folder(place.string()), std::chrono::seconds(0));
+  };
+  const fs::path top = fs::path(path_) / path;
+  if (!is_idle_folder(top)) return false;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(top, error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string below = path + at->path().native().substr(top.native().size());
+    if (!is_idle_folder(at->path()) && !remove_if_temporary(below)) return false;
+  }
+  return !fs::exists(top, error);
+}
+
+bool ResultFolder::remove_if_temporary(const std::string& path) const {
+  if (!ReplacingFile::is_temporary_name(fs::path(path).filename().native())) return false;
+  const auto entry = FolderEntry::find(root_, path);
+  if (!entry || earlier_.files.contains(path) || !entry->remove_file()) return false;
+  remove_empty_parents(*entry, path);
   return true;
 }
 

@@ -74,6 +74,8 @@ class ResultFolder {
                                std::string_view why) const;
   void remove_earlier(const std::string& prefix);
   [[nodiscard]] bool remove_if_unchanged(const FolderEntry& entry, const std::string& path);
+  [[nodiscard]] bool remove_unfinished(const std::string& path) const;
+  [[nodiscard]] bool remove_if_temporary(const std::string& path) const;
   [[nodiscard]] std::vector<std::string> leftovers() const;
   [[nodiscard]] std::unexpected<Error> failed(const std::string& path) const;
 
