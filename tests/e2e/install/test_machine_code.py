@@ -3,6 +3,7 @@
 
 import os
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -83,3 +84,17 @@ def test_an_invalid_module_leaves_nothing(programs: Programs, wat: Any, tmp_path
     done = programs.run("vcp", "modules", "compile", module, "--out", tmp_path / "code")
     assert done.returncode == 1 and b"type mismatch" in done.stderr
     assert not (tmp_path / "code").exists()
+
+
+def test_compiling_into_an_untrusted_folder_warns(programs: Programs, wat: Any, code: Path) -> None:
+    code.parent.chmod(0o777)
+    done = programs.run("vcp", "modules", "compile", wat(HELLO), "--out", code.parent)
+    assert done.returncode == 0 and b"will not load code from this folder" in done.stderr
+
+
+def test_several_jobs_compile_into_one_folder(programs: Programs, wat: Any, code: Path) -> None:
+    command = ["modules", "compile", wat(HELLO), "--out", code.parent]
+    with ThreadPoolExecutor(6) as pool:
+        for done in pool.map(lambda _: programs.run("vcp", *command), range(6)):
+            assert (done.returncode, done.stderr) == (0, b"")
+    assert list(code.parent.iterdir()) == [code]

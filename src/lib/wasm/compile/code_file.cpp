@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <system_error>
 
+#include "vcp/base/random.hpp"
 #include "vcp/base/system/file.hpp"
 #include "vcp/base/system/trusted_folder.hpp"
 #include "vcp/base/try.hpp"
@@ -67,7 +68,9 @@ Result<Artifact> decode_code_file(std::string_view bytes, const Digest& module,
   }
   if (const std::string_view name = content.substr(0, name_end); name != engine) {
     return fail(Code::invalid,
-                fmt::format("it was made for the engine {}, not for {}", name, engine));
+                fmt::format("it was made for the engine {}, not for {}; compile it again with this "
+                            "release, and under `ulimit -v` only if this program has that limit",
+                            name, engine));
   }
   return read_artifact(content.substr(name_end + 1));
 }
@@ -97,9 +100,15 @@ Result<std::string> read_code_file(const fs::path& path) {
 
 Result<> write_code_file(const fs::path& path, std::string_view bytes) {
   VCP_TRY(make_public_folder(path.parent_path()));
-  VCP_TRY(replace_file(path, bytes));
-  if (::chmod(path.c_str(), 0644) != 0) return code_file_error(path);
-  return {};
+  // The name is unique, because several batch jobs may compile into one folder at once.
+  const fs::path unfinished = fmt::format("{}.{}", path.string(), SystemRandom().next());
+  VCP_TRY_ASSIGN(File file, File::open(unfinished, O_WRONLY | O_CREAT | O_EXCL));
+  Result<> done = file.write(bytes);
+  if (done && ::chmod(unfinished.c_str(), 0644) != 0) done = code_file_error(unfinished);
+  if (done) done = file.sync();
+  if (done) done = rename_durably(unfinished, path);
+  if (!done) ::unlink(unfinished.c_str());
+  return done;
 }
 
 }  // namespace vcp::wasm
