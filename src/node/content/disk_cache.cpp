@@ -32,8 +32,9 @@ Result<T> with_cache_error(Result<T> result) {
 }
 
 std::unexpected<Error> larger_than_cache(std::uint64_t max_bytes) {
-  return fail(Code::too_large,
-              "it is larger than this node's cache of " + std::to_string(max_bytes >> 20) + " MB");
+  return fail(Code::too_large, "it is larger than this node's cache of " +
+                                   std::to_string(max_bytes >> 20) +
+                                   " MB, which grows with its --disk-mb");
 }
 
 }  // namespace

@@ -59,7 +59,13 @@ void StateKeeper::keep(Transaction& transaction, model::Task& task) {
   task.stretches = std::move(rest);
   const std::string bytes = encode(record);
   ResumableState state = summary_of(record, bytes.size());
-  if (state.bytes > limits_.bytes || limits_.time == Duration::zero()) return;
+  if (limits_.bytes == 0 || limits_.time == Duration::zero()) return;
+  if (state.bytes > limits_.bytes) {
+    spdlog::warn(
+        "task {} cannot be resumed, because its state of {} bytes exceeds retain_states_mb",
+        task.id.to_string(), state.bytes);
+    return;
+  }
   transaction.batch.put(store::Table::meta, resumable_key(task.id), bytes);
   for (const auto& [digest, size] : state.files) {
     services_.contents.refer(transaction.batch, transaction.commit, digest, size);

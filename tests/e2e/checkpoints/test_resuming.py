@@ -15,6 +15,7 @@ from harness.expect import invalid, ok, problem, status
 from harness.fakes.relay import Relay
 from harness.stretches.played import Liar, Mesh, Recording
 from harness.stretches.program import INTERVAL, LIMITS, Json, completed, program, shown
+from harness.wait import eventually
 
 SHORT_OF_GAS = {**LIMITS, "gas": 7 * INTERVAL // 2}
 RESUMED = {"tasks": 1, "resumed": 1, "started_over": []}
@@ -83,6 +84,15 @@ def test_the_oldest_state_goes_at_the_cap(start_daemon: Any, recording: Recordin
     ended = [cancelled(mesh) for _ in range(4)]
     assert [is_kept(mesh, each) for each in ended] == [False, True, True, True]
     assert reasons(retry(mesh, ended[0], resume=True)) == ["no_state"]
+
+
+def test_a_state_above_the_cap_is_logged(start_daemon: Any) -> None:
+    daemon = start_daemon(args=["--retain-states-mb", 1, "--local-slots", 1])
+    module = tasks.upload(daemon.admin, """(module (memory (export "memory") 32)
+        (func (export "_start")
+          (memory.fill (i32.const 0) (i32.const 1) (i32.const 2097152)) (loop (br 0))))""")
+    task = tasks.submit(daemon.admin, module, checkpoint_gas=10**7, limits={"gas": 15 * 10**6})
+    eventually(lambda: f"task {task['task_id']} cannot be resumed" in daemon.log(), "the warning")
 
 
 # --- The body

@@ -156,6 +156,14 @@ def fill_quota(mesh: Mesh) -> str:
     return str(ok(answer, 201)["blob_id"])
 
 
+def test_the_explanation_quotes_a_node_that_is_unfit(own: Mesh) -> None:
+    node, task_id = own.add(), own.submit()
+    status(node.result(node.lease_one(), status="handed_back", unfit=True, detail="no room"), 200)
+    quote = f"{node.node_id} said: no room"
+    eventually(lambda: quote in ok(own.client.get(f"tasks/{task_id}/explain"))["explanation"],
+               "the node's reason")
+
+
 def test_a_task_waits_for_room_for_its_state(own: Mesh) -> None:
     node, task_id = own.add(), own.submit(max_retries=0)
     blob = fill_quota(own)

@@ -152,7 +152,7 @@ def test_states_stay_within_the_disk_limit(start: Start) -> None:
     huge = {**state, "hash": "sha256:" + "0" * 64, "size": 9 * MIB}
     for result in [mesh.run(FAR, huge), start("--disk-mb", 16, mib=9).run(INTERVAL)]:
         assert (result["status"], result["unfit"]) == ("handed_back", True)
-        assert "larger than this node's cache of 8 MB" in result["detail"]
+        assert "this node's cache of 8 MB, which grows with its --disk-mb" in result["detail"]
 
 
 @pytest.mark.parametrize("cause", ["SIGTERM", "SIGUSR1", "drained"])

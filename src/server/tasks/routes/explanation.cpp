@@ -236,6 +236,10 @@ std::string trouble_remark(const Task& task, const scheduler::WaitStatus& wait_s
             " have had to wait for the coordinator's storage";
   }
   if (!task.stretches) return text;
+  if (task.refusals && wait_status.waiting_for == WaitReason::eligible_nodes) {
+    const model::Attempt& last = task.refusals->back();
+    if (!last.detail.empty()) text += "; " + last.node.value + " said: " + last.detail;
+  }
   if (wait_status.fit_node_until) {
     text += "; it waits until " + to_rfc3339(*wait_status.fit_node_until) +
             " for a node that can continue it";
