@@ -1,12 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads any text as the query of a task list, and as the file name of a download.
+// Reads any text as the query of a task list, as the cursor of a retry, and as the file name of a
+// download.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <string>
 #include <string_view>
 
 #include "rest/responses.hpp"
+#include "sets/routes/retry_progress.hpp"
 #include "tasks/routes/filter.hpp"
+#include "vcp/base/text/encoding.hpp"
+
+namespace {
+
+/// Returns the cursor as the coordinator would write it after reading it.
+vcp::Result<std::string> rewrite_cursor(const std::string& cursor) {
+  using namespace vcp;
+  const std::string query = "cursor=" + cursor;
+  http::Request request;
+  request.query = query;
+  const rest::QueryRules rules{.known = {"partial", "cursor"}, .repeatable = ""};
+  const auto progress = rest::RetryProgress::read(rest::Query(request, rules), Time());
+  if (!progress) return std::unexpected(progress.error());
+  return progress->cursor();
+}
+
+void check_cursor(std::string_view text) {
+  const auto cursor = rewrite_cursor(vcp::to_hex(text));
+  if (!cursor && cursor.error().code != vcp::Code::invalid) std::abort();
+  if (cursor && !text.empty() && rewrite_cursor(*cursor).value_or("") != *cursor) std::abort();
+}
+
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace vcp;
@@ -21,6 +47,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                .repeatable = "tag"};
   const auto filter = rest::task_filter_of(rest::Query(request, rules));
   if (!filter && filter.error().code != Code::invalid) std::abort();
+
+  check_cursor(text);
+  // A valid id lets the fuzzer reach the cursors that are accepted.
+  check_cursor(std::string(text).insert(size / 2, ".0194f3a2-0000-7000-8000-000000000000."));
 
   http::Response response;
   rest::mark_as_attachment(response, text);
