@@ -3,6 +3,7 @@
 
 import { path } from "../api.js";
 import { make, makeButton, note, section, shortId, show, state, unseen } from "../dom.js";
+import { retryNotes } from "../tasks/retry.js";
 import { hasEnded, idOf, kindOf, nameOf, outcomeOf, workLink } from "../tasks/table.js";
 import { shape } from "../ui/chart.js";
 import { inform } from "../ui/dialogs.js";
@@ -97,8 +98,11 @@ function graph(pipeline, current) {
 
 /** @param {Work} work */
 async function retryFrom(work) {
+  const target = path(kindOf(work), idOf(work), "retry", "dependents");
+  /** @type {HTMLElement[]} */
+  const notes = [];
   /** @type {{stages: Api.RetriedStage[]} | null} */
-  const response = await retryInSteps(path(kindOf(work), idOf(work), "retry", "dependents"));
+  const response = await retryInSteps(target, undefined, (each) => notes.push(...retryNotes(each)));
   if (!response) return;
   const { stages } = response;
   const refusals = stages
@@ -106,7 +110,8 @@ async function retryFrom(work) {
     .map(({ id, is_set, refusal }) =>
       make("p", {}, itemLink(is_set ? "sets" : "tasks", id, shortId(id)), `: ${refusal}`),
     );
-  if (refusals.length > 0) inform("Some stages were not run again", refusals);
+  if (refusals.length > 0) inform("Some stages were not run again", [refusals, notes]);
+  else if (notes.length > 0) inform("Retried with warnings", notes);
   else goTo(kindOf(work), stages[0].retry_id ?? idOf(work));
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Retries a set or a pipeline, in steps if the owner may not have all of its tasks pending at once.
 
-import { post } from "../api.js";
+import { Problem, post } from "../api.js";
 import { make } from "../dom.js";
-import { restartNotes } from "../tasks/retry.js";
+import { retryNotes } from "../tasks/retry.js";
 import { closeDialogs, inform } from "../ui/dialogs.js";
 
 const kStepIntervalMs = 1_000;
@@ -17,7 +17,11 @@ const kStepIntervalMs = 1_000;
 export async function retryInSteps(target, options, onReport) {
   /** @param {string} [cursor] */
   const step = async (cursor) => {
-    const answer = await post(target, options, { query: { partial: "true", cursor } });
+    const query = { partial: "true", cursor };
+    const answer = await post(target, options, { query }).catch((error) => {
+      // Only the whole message, and not the list of fields, says how far the retry has come.
+      throw error instanceof Problem ? new Problem(error.status, error.message) : error;
+    });
     onReport?.(answer.retry);
     return answer;
   };
@@ -43,12 +47,12 @@ export async function retryInSteps(target, options, onReport) {
 }
 
 /**
- * Retries a set with options, and says which of its tasks started over.
- * @type {(target: string, options: object) => Promise<void>}
+ * Retries a set, and says which of its tasks started over or kept old files.
+ * @type {(target: string, options?: object) => Promise<void>}
  */
-export async function retryWithOptions(target, options) {
+export async function retrySet(target, options) {
   /** @type {HTMLElement[]} */
   const notes = [];
-  await retryInSteps(target, options, (report) => notes.push(...restartNotes(report)));
-  if (notes.length > 0) inform("Not all tasks were resumed", notes);
+  await retryInSteps(target, options, (report) => notes.push(...retryNotes(report)));
+  if (notes.length > 0) inform("Retried with warnings", notes);
 }

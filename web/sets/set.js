@@ -34,7 +34,7 @@ import { filterForm, pagedList } from "../ui/lists.js";
 import { pipelineSection } from "./pipeline.js";
 import { setName, setProgress, timeLeft } from "./progress.js";
 import { saveResults } from "./results.js";
-import { retryInSteps, retryWithOptions } from "./retry.js";
+import { retrySet } from "./retry.js";
 
 /**
  * @param {Api.Set} set
@@ -82,10 +82,10 @@ function changes(set) {
   return [
     set.completed < set.tasks &&
       makeButton(`Run the ${retried || "remaining"} tasks again`, () =>
-        retryInSteps(`${target}/retry`),
+        retrySet(`${target}/retry`),
       ),
     set.completed < set.tasks &&
-      retryOptionsButton(true, (options) => retryWithOptions(`${target}/retry`, options)),
+      retryOptionsButton(true, (options) => retrySet(`${target}/retry`, options)),
     dangerButton("Delete", {
       title: `Delete ${setName(set)}`,
       text: `This deletes the set and its ${plural(set.tasks, "task")}, with all results and receipts.`,

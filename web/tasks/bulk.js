@@ -4,6 +4,7 @@
 import { messageOf, path, post, remove } from "../api.js";
 import { count, make, makeButton, plural } from "../dom.js";
 import { ask } from "../ui/dialogs.js";
+import { retryNotes } from "./retry.js";
 import { hasEnded, idOf, isSet, kCancelsLaterStages, kindOf, workLink } from "./table.js";
 
 /** @typedef {import("../ui/dialogs.js").Progress} Progress */
@@ -17,24 +18,25 @@ function counted(rows) {
 }
 
 /**
- * Applies a request to each row, and reports those that the server refused.
- * @type {(rows: Work[], send: (target: string) => Promise<unknown>, past: string, progress: Progress) => Promise<Content>}
+ * Applies a request to each row, and reports those that the server refused or warned about.
+ * @type {(rows: Work[], send: (target: string) => Promise<{retry?: Api.RetryReport} | null>, past: string, progress: Progress) => Promise<Content>}
  */
 export async function applyToEach(rows, send, past, { tell, signal }) {
   const done = [];
-  const refusals = [];
+  const remarks = [];
   for (const work of rows) {
     signal.throwIfAborted();
     try {
-      await send(path(kindOf(work), idOf(work)));
+      const notes = retryNotes((await send(path(kindOf(work), idOf(work))))?.retry);
+      if (notes.length > 0) remarks.push(make("li", {}, workLink(work), notes));
       tell(`${done.push(work)} of ${rows.length}…`);
     } catch (error) {
-      refusals.push(make("li", {}, workLink(work), `: ${messageOf(error)}`));
+      remarks.push(make("li", {}, workLink(work), `: ${messageOf(error)}`));
     }
   }
   return [
     make("p", {}, `${past} ${counted(done)}.`),
-    refusals.length > 0 && make("ul", {}, refusals),
+    remarks.length > 0 && make("ul", {}, remarks),
   ];
 }
 
@@ -45,7 +47,7 @@ export async function applyToEach(rows, send, past, { tell, signal }) {
  * @property {string} text
  * @property {boolean} destroys
  * @property {(work: Work) => boolean} appliesTo
- * @property {(target: string) => Promise<unknown>} send
+ * @property {(target: string) => Promise<{retry?: Api.RetryReport} | null>} send
  */
 
 /** @type {Change[]} */
@@ -72,7 +74,7 @@ const kChanges = [
     text: "Their results and receipts are deleted too.",
     destroys: true,
     appliesTo: hasEnded,
-    send: remove,
+    send: (target) => remove(target).then(() => null),
   },
 ];
 

@@ -30,13 +30,20 @@ function optionsOf(values) {
 }
 
 /**
- * Returns a paragraph for each reason why tasks start over.
+ * Returns a paragraph for each reason why tasks start over, and one if any keep old files.
  * @param {Api.RetryReport} [report]
  */
-export const restartNotes = (report) =>
-  (report?.started_over ?? []).map(({ tasks, detail }) =>
-    make("p", { class: "warning" }, `${plural(tasks, "task")} started over, because ${detail}.`),
+export function retryNotes(report) {
+  const notes = (report?.started_over ?? []).map(
+    ({ tasks, detail }) => `${plural(tasks, "task")} started over, because ${detail}.`,
   );
+  if (report?.with_old_files) {
+    notes.push(
+      `${plural(report.with_old_files, "task")} kept the old files of a task that did not complete, even if that task has been retried. To read new files, submit the run anew.`,
+    );
+  }
+  return notes.map((text) => make("p", { class: "warning" }, text));
+}
 
 /**
  * Creates a button that asks for the options of a retry. The dialog then shows what `send` returns.

@@ -32,7 +32,7 @@ import { address, goTo, itemLink, programName, viewLink, withCommas } from "../u
 import { redraw } from "../ui/redraw.js";
 import { readRequest } from "./request.js";
 import { growingLog, resultSections, savedLogSection } from "./result.js";
-import { restartNotes, retryOptionsButton } from "./retry.js";
+import { retryNotes, retryOptionsButton } from "./retry.js";
 import { findOtherView, isAmbiguous, readByShortId } from "./search.js";
 import {
   hasEnded,
@@ -201,14 +201,15 @@ function failure({ reason, detail }) {
   );
 }
 
-/** @type {(target: string, options?: object) => Promise<Content>} */
+/** @type {(target: string, options?: object) => Promise<void>} */
 async function retry(target, options) {
   try {
     /** @type {Api.TaskInfo} */
     const again = await post(`${target}/retry`, options);
-    const notes = restartNotes(again.retry);
-    if (notes.length > 0) return [notes, itemLink("tasks", again.task_id, "Open the new task")];
-    goTo("tasks", again.task_id);
+    const notes = retryNotes(again.retry);
+    const link = itemLink("tasks", again.task_id, "Open the new task");
+    if (notes.length > 0) inform("Retried with warnings", [notes, link]);
+    else goTo("tasks", again.task_id);
   } catch (error) {
     if (!(error instanceof Problem && error.errors[0]?.pointer.startsWith("/after/"))) throw error;
     inform(

@@ -209,7 +209,9 @@ struct Restarts {
 struct RetryReport {
   std::uint64_t resumed = 0;
   std::vector<Restarts> started_over;
-  void describe(auto visit) { visit("resumed", resumed, "started_over", started_over); }
+  std::uint64_t with_old_files = 0;
+  void describe(auto visit) { visit("resumed", resumed, "started_over", started_over,
+    "with_old_files", with_old_files); }
 };
 
 struct RetryResponse {

@@ -11,6 +11,7 @@
 #include "command.hpp"
 #include "sets/creation.hpp"
 #include "tasks/retry_options.hpp"
+#include "tasks/run_ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
@@ -35,7 +36,7 @@ struct RetryArguments : CommonArguments {
 Result<std::string> post_retry(Session& session, const std::string& target,
                                const std::string& body) {
   auto response = session.post(target, body, body.empty() ? "" : "application/json", kRetryTimeout);
-  if (response && !body.empty()) VCP_TRY(print_retry_report(*response));
+  if (response) VCP_TRY(print_retry_report(*response, !body.empty()));
   return response;
 }
 
@@ -130,9 +131,12 @@ Result<Exit> retry_suspect_tasks(Session& session, const std::string& body, bool
 Result<Exit> retry(Session& session, const RetryArguments& arguments) {
   VCP_TRY_ASSIGN(const std::string body, retry_body(session, arguments.options));
   if (arguments.suspect) return retry_suspect_tasks(session, body, arguments.json);
-  const std::string target = arguments.path() + "/retry";
+  const bool is_set = arguments.collection == "/sets";
+  VCP_TRY_ASSIGN(const std::string id,
+                 is_set ? run_or_same(session, arguments.id) : Result<std::string>(arguments.id));
+  const std::string target = arguments.collection + '/' + client::percent_encode(id) + "/retry";
   if (arguments.dependents) return retry_with_dependents(session, target, body, arguments.json);
-  if (arguments.collection == "/sets") {
+  if (is_set) {
     VCP_TRY_ASSIGN(const auto set, retry_in_steps(session, target, body));
     warn_if_incomplete(parse_response<SetInfo>(set).value_or(SetInfo()));
     return print_object(set, arguments.json);

@@ -69,11 +69,11 @@ std::string fetch_last_line(Session& session, const std::string& task) {
 }
 
 /// Prints why the first tasks with this status have not completed. Leaves out a cancelled task if
-/// the one before it has the same reason.
-Result<> print_reasons(Session& session, const std::string& id, const std::string& status) {
+/// the one before it has the same reason. Sets `retry`, if it is empty, to any advice on a retry.
+Result<> print_reasons(Session& session, const std::string& id, const std::string& status,
+                       std::string& retry) {
   std::size_t seen = 0;
   std::string previous;
-  std::string retry;
   const auto name = [&](const TaskInfo& task) -> Result<> {
     if (++seen > kMaxListedFailures) return fail(Code::conflict, "");  // Stops the iteration.
     const std::string outcome = outcome_of(task);
@@ -89,42 +89,45 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
     return {};
   };
   const Result<> printed = for_each_task(session, id, status, name);
-  std::cerr << retry;
   return seen > kMaxListedFailures ? Result<>() : printed;
 }
 
 /// Names the command that resumes a set which was stopped, if one of its first tasks has a state.
-void print_way_to_resume(Session& session, const std::string& id) {
+std::string find_way_to_resume(Session& session, const std::string& id) {
   const auto page = fetch<TaskPage>(
       session, "/sets/" + client::percent_encode(id) + "/tasks?status=cancelled&outputs=false");
-  if (!page || !page->items) return;
+  if (!page || !page->items) return {};
   std::string retry;
   for (const TaskInfo& task : *page->items) {
     if (retry.empty()) retry = advice_on_retry(task, "vcp sets retry " + id);
   }
-  std::cerr << retry;
+  return retry;
 }
 
-void print_summary(const std::string& id, const SetInfo& set) {
+/// Advice in `retry` replaces that of a plain retry, which would not use the saved work.
+void print_summary(const std::string& id, const SetInfo& set, const std::string& retry = {}) {
   warn_if_incomplete(set);
   if (set.never_submitted > 0 && set.completed == set.tasks) return;  // No task is left to retry.
   std::cerr << "vcp: set " << id << ' ' << set.status << ": " << set.completed << " of "
             << set.tasks << " tasks completed, " << set.failed << " failed, " << set.cancelled
-            << " cancelled; `vcp sets retry " << id << "` runs the others again\n";
+            << " cancelled"
+            << (retry.empty() ? "; `vcp sets retry " + id + "` runs the others again\n"
+                              : '\n' + retry);
 }
 
 /// Prints the first failed and cancelled tasks and a summary of the set to standard error.
 Result<> print_failures(Session& session, const std::string& id, const SetInfo& set) {
+  std::string retry;
   if (set.failed > 0) {
-    VCP_TRY(print_reasons(session, id, "failed"));
+    VCP_TRY(print_reasons(session, id, "failed", retry));
   }
   // If the whole set was stopped, the reason for its cancelled tasks is evident.
   if (set.cancelled > 0 && set.given_up.empty()) {
-    VCP_TRY(print_reasons(session, id, "cancelled"));
-  } else if (set.cancelled > 0) {
-    print_way_to_resume(session, id);
+    VCP_TRY(print_reasons(session, id, "cancelled", retry));
+  } else if (set.cancelled > 0 && retry.empty()) {
+    retry = find_way_to_resume(session, id);
   }
-  print_summary(id, set);
+  print_summary(id, set, retry);
   return {};
 }
 

@@ -68,14 +68,20 @@ Result<std::string> retry_body(Session& session, const RetryOptions& options) {
   return body.dump();
 }
 
-Result<> print_retry_report(const std::string& response) {
+Result<> print_retry_report(const std::string& response, bool has_options) {
   VCP_TRY_ASSIGN(const auto retried, parse_response<RetryResponse>(response));
   if (!retried.retry) {
+    if (!has_options) return {};
     return fail(Code::conflict, "the coordinator ignored the options, and made a plain retry");
   }
   if (retried.retry->resumed > 0) {
     std::cerr << "vcp: " << tasks_with_verb(retried.retry->resumed, "resume")
               << " from the last verified state\n";
+  }
+  if (const std::uint64_t count = retried.retry->with_old_files; count > 0) {
+    print_warning(tasks_with_verb(count, "keep") +
+                  " the old files of a task that did not complete, even if that task has been "
+                  "retried; to read new files, submit the run anew");
   }
   for (const Restarts& each : retried.retry->started_over) {
     print_warning(tasks_with_verb(each.tasks, "start") + " over, because " +

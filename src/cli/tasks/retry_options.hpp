@@ -20,8 +20,8 @@ void declare(CLI::App& app, RetryOptions& options);
 /// so old that it would ignore the body.
 [[nodiscard]] Result<std::string> retry_body(Session& session, const RetryOptions& options);
 
-/// Says on standard error which tasks resume, and why others start over. `response` is the answer
-/// to a request with a body.
-[[nodiscard]] Result<> print_retry_report(const std::string& response);
+/// Says on standard error which tasks resume, why others start over, and which keep old files.
+/// Fails if the coordinator ignored the options of the request.
+[[nodiscard]] Result<> print_retry_report(const std::string& response, bool has_options);
 
 }  // namespace vcp::cli

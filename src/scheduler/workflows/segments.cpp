@@ -49,7 +49,9 @@ TaskSpec next_segment(const Task& ended) {
           ? SetPosition{.set = place.set, .index = place.index, .segment = *place.segment + 1}
           : SetPosition{.set = place.set};
   next.after = BoxedDefault<After>();
-  next.lineage = Lineage{.previous = Link{.task = ended.id}};  // Its receipt is not issued yet.
+  // The receipt is not issued yet. `borrowed` lets a retry warn that the files may be incomplete.
+  next.lineage =
+      Lineage{.previous = Link{.task = ended.id}, .borrowed = ended.spec->lineage->borrowed};
   return next;
 }
 

@@ -30,7 +30,7 @@ std::string engine_of_result(const model::Task& task, const NodeRegistry& nodes)
 
 void link_to_previous(model::Task& segment, const model::Link& previous) {
   auto spec = std::make_shared<model::TaskSpec>(*segment.spec);
-  spec->lineage = model::Lineage{.previous = previous};
+  spec->lineage = model::Lineage{.previous = previous, .borrowed = spec->lineage->borrowed};
   segment.spec = std::move(spec);
 }
 

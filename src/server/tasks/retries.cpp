@@ -149,7 +149,7 @@ Result<> borrow_again(const Views& views, model::TaskSpec& spec) {
   if (spec.borrowed && spec.after->on_failure == model::AfterFailure::run) {
     return follow_retries(views, spec);
   }
-  if (spec.lineage->borrowed.empty() || !spec.files) return {};
+  if (spec.lineage->borrowed.empty() || !spec.files || keeps_incomplete_files(spec)) return {};
   VCP_TRY_ASSIGN(const bool is_outdated, may_have_retried_source(views, spec));
   if (!is_outdated) return {};
   model::Lineage lineage = *spec.lineage;

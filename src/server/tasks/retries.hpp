@@ -52,6 +52,12 @@ void replace_predecessor(model::TaskSpec& spec, const model::WorkId& from, const
 /// has been retried since. It keeps the files of tasks and sets that have been deleted.
 [[nodiscard]] Result<> borrow_again(const Views& views, model::TaskSpec& spec);
 
+/// Returns whether the task is a later segment of a run that read an unsuccessful task's files. Its
+/// retry cannot collect them anew, because the run's state was computed from them.
+[[nodiscard]] inline bool keeps_incomplete_files(const model::TaskSpec& spec) {
+  return spec.lineage->previous && !spec.lineage->borrowed.empty();
+}
+
 /// A stage that was cancelled because of its predecessors.
 struct StoppedStage {
   model::WorkId id = {};      ///< the set, or the last attempt of the task that was cancelled so

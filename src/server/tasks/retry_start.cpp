@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/transaction.hpp"
+#include "retries.hpp"
 #include "state/tasks/checkpoint_list.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
@@ -120,6 +121,7 @@ Result<> RetryStart::try_to_resume(const Views& views, Contents& contents, model
 model::TaskPtr RetryStart::apply(Transaction& transaction, model::TaskPtr task) {
   if (!report_) return task;
   ++report_->tasks;
+  if (keeps_incomplete_files(*task->spec)) ++report_->with_old_files;
   if (task->reused) return task;
   if (restart_) count_restart(report_->started_over, *restart_);
   if (!ended_) return task;

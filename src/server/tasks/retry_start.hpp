@@ -35,22 +35,28 @@ struct RetryReport {
   std::uint64_t tasks = 0;
   std::uint64_t resumed = 0;
   std::vector<Restarts> started_over = {};
+  std::uint64_t with_old_files = 0;
 };
 
 template <class Visitor>
 void describe(Visitor& visit, const RetryReport& r) {
-  visit(r.tasks, {.name = "tasks", .help = "How many tasks were submitted with the options."});
+  visit(r.tasks, {.name = "tasks", .help = "How many tasks were submitted."});
   visit(r.resumed, {.name = "resumed", .help = "How many of them continue from a kept state."});
   visit(r.started_over,
         {.name = "started_over",
          .help = "Those that start over although they were asked to resume, or had a state.",
          .schema = "Restarts"});
+  visit(r.with_old_files > 0 ? std::optional(r.with_old_files) : std::nullopt,
+        {.name = "with_old_files",
+         .help = "How many continue a run in segments that read the files of a failed or cancelled "
+                 "task. They keep those files, even if that task has been retried.",
+         .empty = Empty::left_out});
 }
 
 /// The point from which one retried task begins.
 class RetryStart {
  public:
-  /// Creates the start of a plain retry.
+  /// Creates a start from the beginning, which is not reported.
   RetryStart() = default;
   explicit RetryStart(std::shared_ptr<RetryReport> report) : report_(std::move(report)) {}
 

@@ -206,6 +206,7 @@ def test_a_set_resumes(server: Any, vcp: Any, python: ambient_vcp.Mesh) -> None:
     failing(server, set_id=set_id, limits={**LIMITS, "gas": 1000})
     said = vcp("sets", "wait", set_id).stderr.decode()
     assert f"`vcp sets retry {set_id} --resume --gas N`" in said
+    assert "runs the others again" not in said
     with pytest.warns(Warning, match="1 task starts over, because no verified state"):
         python.sets.retry(set_id, resume=True, limits={"gas": 5 * INTERVAL})
     assert python.sets.wait(set_id).failed == 2
@@ -215,6 +216,24 @@ def test_a_set_resumes(server: Any, vcp: Any, python: ambient_vcp.Mesh) -> None:
     # Their randomness is that of other tasks, which the receipt of a reused result cannot say.
     equal = failing(server, limits={**LIMITS, "gas": 10**12}, reuse=True)
     assert "reused_from" not in completed(client, equal)
+
+
+def test_a_refused_retry_of_a_set_says_how_far_it_came(
+    server: Any, vcp: Any, python: ambient_vcp.Mesh
+) -> None:
+    client = server.submitter()
+    set_id = ok(client.post("sets", json={"tasks": 17}), 201)["set_id"]
+    early = [failing(server, set_id=set_id, limits={**LIMITS, "gas": 1000}) for _ in range(16)]
+    last = failing(server, set_id=set_id)
+    assert python.sets.wait(set_id).failed == 17
+    with pytest.raises(ambient_vcp.MeshError, match="no task of the set was retried"):
+        python.sets.retry(set_id, limits={"files_bytes": 0})
+    refused = vcp("sets", "retry", set_id, "--resume", "--gas", "2000")
+    assert refused.returncode == 1 and last in refused.stderr.decode()
+    assert b"from index 16 on still need a retry" in refused.stderr
+    python.sets.wait(set_id)
+    current = {task["task_id"] for task in client.items(f"sets/{set_id}/tasks")}
+    assert current & {*early, last} == {last}
 
 
 def test_clients_send_no_options_to_a_coordinator_that_would_ignore_them(mesh: Mesh) -> None:

@@ -18,7 +18,7 @@ KEPT = {"files_bytes": 1 << 20}
 
 @pytest.fixture
 def node(make_node: Callable[..., Any]) -> Any:
-    return make_node(features=["files", "output_files", "seed"])
+    return make_node(features=["files", "output_files", "seed", "segments"])
 
 
 def new_set(client: Any, size: int, **terms: Any) -> str:
@@ -52,8 +52,10 @@ def test_a_set_that_lacks_tasks_never_completes(server: Any, node: Any, vcp: Any
     assert waited.returncode == 1 and missing in waited.stderr.decode()
     assert missing in vcp("sets", "output", of).stderr.decode()
     mesh = Mesh(server.url, server.admin_token, ca_file=server.ca_file)
-    with mesh, pytest.warns(Warning, match=missing):
-        mesh.sets.table(of)
+    with mesh:
+        for call in (mesh.sets.table, mesh.sets.retry_with_dependents):
+            with pytest.warns(Warning, match=missing):
+                call(of)
 
 
 def test_a_set_without_any_task_stays_cancelled_after_a_restart(start_daemon: Any) -> None:
@@ -144,12 +146,12 @@ def test_the_clients_wait_for_room(
 # --- The files of a failed source
 
 
-def write_next(node: Any, name: str, exit_code: int = 0) -> str:
+def write_next(node: Any, name: str, exit_code: int = 0, **members: Any) -> str:
     """Ends the next task with one file, and returns its id."""
     lease = node.lease_one()
     status = "exit_code" if exit_code else "ok"
     files = [{"path": name, "size": 1}]
-    body = node.result_body(lease, b"", status, exit_code=exit_code, files=files)
+    body = node.result_body(lease, b"", status, exit_code=exit_code, files=files, **members)
     path = f"tasks/{lease['task_id']}/result/files"
     content = json.dumps(body).encode() + b"\nx"
     ok(node.client.send("POST", path, "application/octet-stream", content))
@@ -214,6 +216,31 @@ def test_a_retry_of_a_set_repairs_a_source_and_its_reader_together(client: Any, 
     ok(client.post(f"sets/{of}/retry"))
     write_next(node, "whole")
     assert paths_in(end_next(node)) == ["in/whole"]
+
+
+@pytest.mark.parametrize("kind", ["tasks", "sets"])
+def test_the_retry_of_a_later_segment_warns_of_old_files(
+    server: Any, node: Any, vcp: Any, kind: str
+) -> None:
+    client = server.admin
+    source = submit_stage(client, node, "tasks", limits=KEPT)
+    write_next(node, "half", exit_code=1)
+    files = [{"path": "in", "from": source}]
+    run = submit_stage(client, node, kind, files=files, after_failure="run", segments=5)
+    first, _ = (write_next(node, "n", exit_code=75, clock_ns=clock) for clock in (1, 2))
+    end_next(node, "trap")
+    assert "retry" not in ok(client.post(f"tasks/{source}/retry"), 201)
+    write_next(node, "whole")
+
+    warning = "1 task keeps the old files"
+    assert warning in vcp("sets", "retry", first if kind == "tasks" else run).stderr.decode()
+    assert paths_in(end_next(node, "trap")) == ["in/half", "state/n"]
+    mesh = Mesh(server.url, server.admin_token, ca_file=server.ca_file)
+    with mesh, pytest.warns(Warning, match=warning):
+        mesh.sets.retry_with_dependents(run)
+    last = end_next(node, "trap")["task_id"]
+    assert ok(client.post(f"tasks/{last}/retry"), 201)["retry"]["with_old_files"] == 1
+    end_next(node, "trap")
 
 
 def test_own_files_cannot_lie_among_borrowed_ones(client: Any) -> None:

@@ -54,12 +54,12 @@ Result<RetryRequest> RetryRequest::read(std::string_view body) {
     return request;
   }
   VCP_TRY_ASSIGN(request.options_, protocol::read_message<RetryOptions>(*given));
-  request.report_ = std::make_shared<server::RetryReport>();
+  request.has_options_ = true;
   return request;
 }
 
 std::string RetryRequest::with_report(std::string task) const {
-  if (report_) {
+  if (report() != nullptr) {
     task.insert(task.size() - 1, R"(,"retry":)" + protocol::to_json(*report_, Empty::written));
   }
   return task;
@@ -67,7 +67,7 @@ std::string RetryRequest::with_report(std::string task) const {
 
 Result<> RetryRequest::change(model::TaskSpec& spec) const {
   if (spec.has_checkpoints()) server::set_resume_feature(spec, /*is_required=*/false);
-  if (!report_) return {};
+  if (!has_options_) return {};
   if (options_.limits.files_bytes && (*options_.limits.files_bytes > 0) != spec.keeps_files()) {
     return fail_field("/limits/files_bytes",
                       "a retry cannot add or remove /out; submit a new task");

@@ -36,8 +36,8 @@ struct RetryOptions {
 inline constexpr FieldSpec kRetryReportField{
     .name = "retry",
     .help =
-        "Only in the response to a retry with options. Releases before 0.5.0 ignore the "
-        "options, and leave this out.",
+        "Only in the response to a retry with options, or with tasks that keep old files. Releases "
+        "before 0.5.0 ignore the options, and leave this out.",
     .empty = Empty::left_out,
     .schema = "RetryReport"};
 
@@ -47,10 +47,14 @@ class RetryRequest {
   /// Reads a body. One that has none of the options is ignored, even if it is not JSON.
   [[nodiscard]] static Result<RetryRequest> read(std::string_view body);
 
+  [[nodiscard]] bool has_options() const { return has_options_; }
   [[nodiscard]] bool resumes() const { return options_.resume; }
 
-  /// Returns the report on the tasks submitted so far, or null for a plain retry.
-  [[nodiscard]] const server::RetryReport* report() const { return report_.get(); }
+  /// Returns the report on the tasks submitted so far, or null for a plain retry that needs no
+  /// warning.
+  [[nodiscard]] const server::RetryReport* report() const {
+    return has_options_ || report_->with_old_files > 0 ? report_.get() : nullptr;
+  }
 
   /// Adds that report to the JSON of a task.
   [[nodiscard]] std::string with_report(std::string task) const;
@@ -64,7 +68,8 @@ class RetryRequest {
 
  private:
   RetryOptions options_;
-  std::shared_ptr<server::RetryReport> report_;
+  bool has_options_ = false;
+  std::shared_ptr<server::RetryReport> report_ = std::make_shared<server::RetryReport>();
 };
 
 void define_retry_schemas(Endpoints& endpoints);

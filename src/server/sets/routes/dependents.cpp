@@ -102,7 +102,7 @@ Async<Result<WorkId>> retry_task_stage(State& api, const Principal& who, WorkId 
   VCP_CO_TRY_ASSIGN(const auto named, api.views.tasks.find(TaskId{id.bytes}));
   if (!named) co_return not_found("task");
   VCP_CO_TRY_ASSIGN(const auto task, server::latest_attempt(api.views, named));
-  if (asked.report() != nullptr && !server::is_unsuccessful(*task) && !progress.is_continued()) {
+  if (asked.has_options() && !server::is_unsuccessful(*task) && !progress.is_continued()) {
     co_return fail(Code::conflict,
                    "the options cannot apply, because the task has already been "
                    "retried as " +

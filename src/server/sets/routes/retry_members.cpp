@@ -2,6 +2,7 @@
 #include "retry_members.hpp"
 
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "rest/authorization.hpp"
@@ -51,6 +52,15 @@ Async<Result<model::SetPtr>> open_for_retry(State& api, model::SetId id, bool is
   co_return co_await api.coordinator.send(reopen);
 }
 
+/// Adds to an error how far the retry has come, because earlier pages stay committed.
+std::unexpected<Error> stopped_retry(Error error, bool has_begun, std::uint32_t index) {
+  error.message += has_begun ? "; the retry stopped partway: the tasks that it submitted keep "
+                               "running, but those from index " +
+                                   std::to_string(index) + " on still need a retry"
+                             : "; no task of the set was retried";
+  return std::unexpected(std::move(error));
+}
+
 }  // namespace
 
 Async<Result<>> retry_members(State& api, const http::Principal& who, model::SetId id,
@@ -59,6 +69,7 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
   if (set->failed + set->cancelled == 0) co_return Result<>();
   RetrySetTasks::Replacements replacements;
   Result<> outcome;
+  bool has_begun = progress.is_continued();
   const std::size_t together = asked.resumes() ? kResumedTogether : kRetriedTogether;
   for (std::optional<std::uint32_t> next = progress.first_index(id); next;) {
     const std::uint32_t first = *next;
@@ -68,12 +79,15 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
     RetrySetTasks command;
     for (const model::TaskPtr& task : page.tasks) {
       if (!is_retried(*task, kind) || progress.is_new(*task)) continue;
-      VCP_CO_TRY_ASSIGN(auto submit, co_await prepare_set_retry(api, who, *task, kind, asked));
-      VCP_CO_TRY_ASSIGN(auto start, co_await asked.find_start(api, task, submit.spec));
+      auto submit = co_await prepare_set_retry(api, who, *task, kind, asked);
+      if (!submit) co_return stopped_retry(submit.error(), has_begun, first);
+      auto start = co_await asked.find_start(api, task, submit->spec);
+      if (!start) co_return stopped_retry(start.error(), has_begun, first);
       command.tasks.push_back(
-          {.replaced = task->id, .submit = std::move(submit), .start = std::move(start)});
+          {.replaced = task->id, .submit = std::move(*submit), .start = std::move(*start)});
     }
     if (command.tasks.empty()) continue;
+    has_begun = true;
     command.replacements = std::exchange(replacements, {});
     auto sent = co_await api.coordinator.send(std::move(command), token_of(who));
     if (sent) {

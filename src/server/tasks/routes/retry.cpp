@@ -122,7 +122,9 @@ Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who, 
     co_return fail(Code::conflict, "a training task can only be retried by its job");
   }
   if (task->next) {
-    co_return fail(Code::conflict, "the run has continued, so this segment cannot be repeated");
+    co_return fail(Code::conflict,
+                   "the run has continued, so this segment cannot be repeated; if a later one "
+                   "failed, retry the run's set");
   }
   VCP_CO_TRY_ASSIGN(auto submission, co_await submission_of(api, *task));
   submission.spec.set.reset();  // the original task keeps its place in the set

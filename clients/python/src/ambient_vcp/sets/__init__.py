@@ -10,7 +10,7 @@ from datetime import timedelta
 from itertools import islice
 from typing import Any
 
-from ..base.errors import ApiError, MeshError, logger, warn
+from ..base.errors import ApiError, MeshError, logger
 from ..base.tables import Row, Table
 from ..net.transport import once
 from ..receipts.claims import Request
@@ -26,7 +26,7 @@ from ..tasks.work import BATCH, Stream, Work
 from .batches import items_of_set
 from .parameters import Parameters
 from .results import result_rows, warn_of_items
-from .stages import retry_in_steps, retry_stages
+from .stages import retry_in_steps, retry_stages, warn_if_incomplete
 from .tasks import Sweep, SweepTask
 
 Rows = list[dict[str, Any]]  # An alias, because AsyncSets has a method named `list`.
@@ -77,14 +77,6 @@ class SetInfo(Row):
             "failed": self.failed,
             "seconds left": self.data["seconds_left"],
         }
-
-
-def _warn_if_incomplete(info: SetInfo) -> None:
-    if missing := info.never_submitted:
-        warn(
-            f"the set is incomplete: {missing} of {info.tasks + missing} tasks were never "
-            "submitted, and a retry cannot add them; submit the set again"
-        )
 
 
 def _terms(name: str | None, tasks: int, on_failure: str, copies: bool) -> dict[str, Any]:
@@ -230,7 +222,7 @@ class AsyncSets:
         the limit of pending tasks, waits until there is room for the rest. `options` are as for
         `Mesh.retry`."""
         info = SetInfo.read(await retry_in_steps(self._api, f"/sets/{id}/retry", options))
-        _warn_if_incomplete(info)
+        warn_if_incomplete(info.data)
         return info
 
     async def retry_with_dependents(self, /, id: str, **options: Any) -> dict[str, str]:
@@ -244,7 +236,7 @@ class AsyncSets:
         object, its members. A model's batch has a row for each item. With `exit_codes`, each row
         also has the program's `exit_code`."""
         info = await self.wait(id)
-        _warn_if_incomplete(info)
+        warn_if_incomplete(info.data)
         items = [item async for item in items_of_set(self._api, info.id)]
         warn_of_items((f"item {item.index}", item.details) for item in items)
         warn_of_discarded(item.task for item in items)

@@ -35,7 +35,7 @@ async def retry_body(api: Api, options: dict[str, Any]) -> dict[str, Any] | None
 async def send_retry(
     api: Api, path: str, body: dict[str, Any] | None, query: dict[str, str] | None = None
 ) -> dict[str, Any]:
-    """Returns the response, and warns about the tasks that start over against expectation."""
+    """Returns the response, and warns about the tasks that start over or keep old files."""
     content = {"json": body} if body else {}
     answer = await api.request(
         "POST", path, params=query, headers=once(), timeout=RETRY_SECONDS, **content
@@ -43,7 +43,14 @@ async def send_retry(
     response: dict[str, Any] = answer.json()
     if body and "retry" not in response:
         raise MeshError("the coordinator ignored the options, and made a plain retry")
-    for each in response["retry"]["started_over"] if body else ():
+    report = response.get("retry", {})
+    if count := report.get("with_old_files"):
+        tasks = "1 task keeps" if count == 1 else f"{count} tasks keep"
+        warn(
+            f"{tasks} the old files of a task that did not complete, even if that task has been "
+            "retried; to read new files, submit the run anew"
+        )
+    for each in report.get("started_over", ()):
         tasks = "1 task starts" if each["tasks"] == 1 else f"{each['tasks']} tasks start"
         warn(f"{tasks} over, because {each['detail']}")
     return response
