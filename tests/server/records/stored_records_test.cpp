@@ -109,7 +109,16 @@ TYPED_TEST(OldRecords, KeepTheirBytesUnlessTheyUseANewerField) {
   const auto [first, last] = samples.equal_range(TypeParam::kName);
   ASSERT_NE(first, last);
   for (auto sample = first; sample != last; ++sample) {
-    EXPECT_EQ(encode(TypeParam::decode(sample->second).value()), sample->second);
+    const auto record = TypeParam::decode(sample->second).value();
+    // A task with checkpoints may use newer fields at any depth, so it always gets the new version.
+    if constexpr (requires { record.stretches; }) {
+      if (record.stretches) {
+        EXPECT_EQ(encode(record).front(), kRecordVersion);
+        EXPECT_EQ(encode_record(TypeParam::decode(encode(record)).value()), sample->second);
+        continue;
+      }
+    }
+    EXPECT_EQ(encode(record), sample->second);
   }
 }
 

@@ -595,12 +595,15 @@ def resumptions() -> Iterator[Json]:
         ("with intervals out of order", "receipt", [[earlier, [{"gas": 5, "last": 2}] * 2]]),
         ("after its end", "receipt", [[earlier, [{"gas": 5, "last": 10}]]]),
     ]
-    resumed: Patch = [["/version", 8], ["/resumed", {"task_id": task_id(1), "intervals": []}]]
+
+    def resumed() -> Patch:  # Later steps of a patch change these values in place.
+        return [["/version", 8], ["/resumed", {"task_id": task_id(1), "intervals": []}]]
+
     for name, expected, patch in rows:
-        yield signed(f"resumed {name}", "checkpoints", expected, [*resumed, *patch])
+        yield signed(f"resumed {name}", "checkpoints", expected, [*resumed(), *patch])
     for pointer, value in ((first, task_id(2)), (earlier, [{"gas": 5, "last": 2}])):
-        yield signed(pointer, "checkpoints", PASSES, [*resumed, [pointer, value]])
-        forged = signed(pointer, "checkpoints", "evidence", resumed, [RECEIPT + pointer, value])
+        yield signed(pointer, "checkpoints", PASSES, [*resumed(), [pointer, value]])
+        forged = signed(pointer, "checkpoints", "evidence", resumed(), [RECEIPT + pointer, value])
         yield {**forged, "name": f"unsigned {pointer}"}
 
 
