@@ -83,23 +83,36 @@ std::uint32_t Refusals::note_error(TaskEntry& entry, const Attempt& error) {
 }
 
 bool Refusals::wait_for_fit_node(TaskEntry& entry) {
+  follow_clock(entry);
   const Time now = clock_.wall_clock();
   if (!setbacks::may_wait_for_fit_node(*entry.record, now, settings_)) return false;
   if (!entry.record->stretches->unfit_since) {
     edit_stretches(tasks_.edit(entry), [now](Stretches& each) { each.unfit_since = now; });
+    unfit_since_[entry.record->id] = clock_.now();
   }
   return true;
+}
+
+void Refusals::follow_clock(TaskEntry& entry) {
+  const Task& task = *entry.record;
+  if (!task.stretches || !task.stretches->unfit_since) return;
+  const Time stored = *task.stretches->unfit_since;
+  const Time after_restart = std::min(clock_.to_monotonic(stored), clock_.now());
+  const Time since = clock_.to_wall(unfit_since_.try_emplace(task.id, after_restart).first->second);
+  if (since == stored) return;
+  edit_stretches(tasks_.edit(entry), [since](Stretches& each) { each.unfit_since = since; });
 }
 
 /// Gives the nodes that kept failing another try, because their trouble may have passed. The
 /// pauses grow with the wait.
 void Refusals::retry_failed_nodes(TaskEntry& entry) {
+  follow_clock(entry);
   const Task& task = *entry.record;
   const auto is_error = [](const Attempt& each) { return each.outcome == RunStatus::node_error; };
   if (!task.stretches || !task.refusals || std::ranges::none_of(*task.refusals, is_error)) return;
   const Time now = clock_.wall_clock();
   const Duration pause = (now - task.stretches->unfit_since.value_or(now)) / 4;
-  if (task.status != TaskStatus::pending || now < task.not_before + pause) return;
+  if (task.status != TaskStatus::pending || clock_.now() < entry.not_before + pause) return;
   erase_refusals(tasks_.edit(entry), is_error);
   backlog_.update_queue(entry);
 }
@@ -141,6 +154,7 @@ void Refusals::forget(const TaskId& id) {
   watched_.erase(id);
   timeouts_.drop(id);
   if (!hand_backs_.empty()) hand_backs_.erase(id);
+  if (!unfit_since_.empty()) unfit_since_.erase(id);
 }
 
 void Refusals::forget_node(const NodeId& node) {

@@ -50,6 +50,9 @@ class Refusals {
   /// not wait, or no longer.
   bool wait_for_fit_node(TaskEntry& entry);
 
+  /// Moves the stored start of that wait if the wall clock was set, so that its length is kept.
+  void follow_clock(TaskEntry& entry);
+
   /// Returns whether the task is one that `watch` is for.
   [[nodiscard]] static bool needs_watching(const Task& task);
 
@@ -83,6 +86,7 @@ class Refusals {
   std::set<TaskId> watched_;
   KeyedTimers<TaskId> timeouts_;
   std::unordered_map<TaskId, std::uint32_t> hand_backs_;
+  std::unordered_map<TaskId, Time> unfit_since_;  // On the monotonic clock.
 };
 
 }  // namespace vcp::scheduler

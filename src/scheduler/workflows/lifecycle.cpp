@@ -159,6 +159,7 @@ void Lifecycle::fail_attempt(TaskEntry& entry, const Lease& lease, RunStatus out
 setbacks::Charge Lifecycle::charge(TaskEntry& entry, const Lease& lease, RunStatus outcome,
                                    std::string detail, bool shares_outage) {
   using setbacks::Charge;
+  parts_.refusals.follow_clock(entry);
   parts_.leases.note_end(entry, lease, outcome, detail);
   Task& task = parts_.tasks.edit(entry);
   const Attempt attempt{lease.node, lease.epoch, outcome, std::move(detail)};
@@ -292,6 +293,7 @@ void Lifecycle::requeue(TaskEntry& entry, Duration delay) {
   Task& task = parts_.tasks.edit(entry);
   const Replication policy = replication_of(task);
   if (policy.is_gang() && !has_its_quorum(task)) restart_gang(entry);
+  parts_.refusals.follow_clock(entry);
   const bool awaits_fit_node =
       setbacks::end_of_wait_for_fit_node(task, parts_.settings) > parts_.clock.wall_clock();
   if (!awaits_fit_node && setbacks::placements_exhausted(task, parts_.settings)) {

@@ -126,6 +126,24 @@ TEST(Stretches, CountLossesAndPlacementsFromTheLastVerifiedState) {
   mesh.expect_true_result();
 }
 
+TEST(Stretches, WaitEquallyLongForAFitNodeIfTheClockIsSet) {
+  for (const int hours : {-48, 48}) {
+    Settings settings;
+    settings.fit_node_wait = std::chrono::hours(1);
+    LongMesh mesh(100, settings);
+    mesh.join("a");
+    mesh.begin(LongMesh::spec_of());
+    mesh.round();
+    mesh.conducts["a"].alters = [](Report& report) { report.outcome = RunStatus::node_error; };
+    mesh.round();
+    mesh.set_clock(std::chrono::hours(hours));
+    for (int i = 0; i < 60; ++i, mesh.pass(std::chrono::seconds(20))) mesh.round();
+    EXPECT_NE(mesh.current()->status, TaskStatus::failed);
+    for (int i = 0; i < 600; ++i, mesh.pass(std::chrono::seconds(20))) mesh.round();
+    EXPECT_EQ(mesh.current()->status, TaskStatus::failed);
+  }
+}
+
 TEST(Stretches, EndIfTheyMakeNoProgress) {
   for (const RunStatus outcome : {RunStatus::handed_back, RunStatus::node_error}) {
     Settings settings;
