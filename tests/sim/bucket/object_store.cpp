@@ -125,12 +125,12 @@ void ObjectStore::stored(const store::Batch& batch, const Durable& durable) {
     Digest digest;
     if (write.table != store::Table::content || write.key.size() != digest.bytes.size()) return;
     // The submitters' modules are only records, of size 0, and are never uploaded.
-    if (!write.erase && server::decode_content(write.value).value().size == 0) return;
+    const std::optional<std::string> record = durable.records.get(write.table, write.key).value();
+    if (record && server::decode_content(*record).value().size == 0) return;
     std::ranges::copy(write.key, digest.bytes.begin());
     const std::optional<ContentObject> object =
         ContentObject::read(durable.records, digest).value();
-    const bool is_used = durable.records.get(write.table, write.key).value().has_value();
-    promises_.require(is_used == object.has_value(),
+    promises_.require(record.has_value() == object.has_value(),
                       "content and its object are not recorded together");
     recorded_.erase(digest);
     if (!object) return;
