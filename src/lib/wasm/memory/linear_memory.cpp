@@ -12,6 +12,7 @@
 #include "file_pages.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/wasm/process_limits.hpp"
+#include "written_pages.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -79,7 +80,10 @@ bool reset_slot(MemoryPool::Slot& slot, const MemoryImage* image) {
     // and costs the next call a page fault for each.
     const std::size_t busy_from = slot.initial - std::min(slot.initial, kBusyBytes);
     std::memset(slot.base + busy_from, 0, slot.initial - busy_from);
-    return discard(slot, 0, busy_from) && shrink_slot(slot, slot.initial);
+    // With the stack first, the C library still touches the first page when it starts.
+    const std::size_t idle_from = std::min(busy_from, system_page_bytes());
+    std::memset(slot.base, 0, idle_from);
+    return discard(slot, idle_from, busy_from) && shrink_slot(slot, slot.initial);
   }
   return clear_slot(slot) && resize_reserved(slot, std::min(slot.initial, kKeptBytes));
 }
