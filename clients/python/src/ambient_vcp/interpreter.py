@@ -139,9 +139,15 @@ PLAIN_313 = _pinned("python313", "f309b4d4b889d255000437aaa5ccb79490092ddb24a7e1
 NUMPY_313 = _pinned(
     "python313-numpy", "c0af2a72ebb41994098ee19ac28d98395533e851f3a81538362e0c2dfef66b7e"
 )
-SCIPY = _pinned("python-scipy", "f248d6aa40df935eb6577f605b54c6f77167a95ead5e0da5d92ef0e4342e0ef9")
+SCIPY = _pinned(
+    "python-scipy",
+    "3d95584a058ee4c8e70a13ebfd1795084337e1e41a865c9f79b63cb3814432c5",
+    "f248d6aa40df935eb6577f605b54c6f77167a95ead5e0da5d92ef0e4342e0ef9",
+)
 SKLEARN = _pinned(
-    "python-sklearn", "83993332ed92bed9d5fb678c8854d4567178c8f3509bc418150f6592e4d974c8"
+    "python-sklearn",
+    "c2902cb01a516005524db8aa900f331cb4a841629939f1d3f771a7f98c51d6ba",
+    "83993332ed92bed9d5fb678c8854d4567178c8f3509bc418150f6592e4d974c8",
 )
 ALL = (PLAIN, NUMPY, PANDAS, PLAIN_313, NUMPY_313, SCIPY, SKLEARN)  # in the order of preference
 MODULES_WITH_SCIPY = LINKED_MODULES - PANDAS.provides  # The default version has none of these.
