@@ -32,15 +32,22 @@ class DiskFile final : public BackingFile {
   File file_;
 };
 
-}  // namespace
-
-Result<std::shared_ptr<Storage>> Storage::create(const std::filesystem::path& directory) {
+Result<File> create_unnamed_file(const std::filesystem::path& directory) {
+  if (auto file = File::open(directory, O_RDWR | O_TMPFILE)) return file;
+  // Some file systems, such as NFS, need a name at first. A kill can then leave an empty file.
   static std::atomic<std::uint64_t> created = 0;
   const std::filesystem::path path =
       directory / fmt::format(".written-{}-{}-{}", ::getpid(), ++created,
                               std::chrono::steady_clock::now().time_since_epoch().count());
   VCP_TRY_ASSIGN(auto file, File::open(path, O_RDWR | O_CREAT | O_EXCL));
   ::unlink(path.c_str());
+  return file;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<Storage>> Storage::create(const std::filesystem::path& directory) {
+  VCP_TRY_ASSIGN(auto file, create_unnamed_file(directory));
   return std::shared_ptr<Storage>(new Storage(std::make_unique<DiskFile>(std::move(file))));
 }
 
