@@ -6,6 +6,7 @@ This belongs to the step `science` of `scripts/test --long`, because the build t
 
 import hashlib
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -61,7 +62,8 @@ def output_of(run_python, interpreter):
 
     def run(code, *options):
         ran = run_python(interpreter, "-c", code, options=["--memory-mb", 512, *options])
-        assert (ran.returncode, ran.stderr.decode()) == (0, "")
+        said = re.sub(r"\Avcp: compiling a program .*\n", "", ran.stderr.decode())
+        assert (ran.returncode, said) == (0, "")
         return ran.stdout.decode()
 
     return run
