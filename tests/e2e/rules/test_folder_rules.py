@@ -2,6 +2,7 @@
 """Saving a task's files in a folder that is not empty."""
 
 import json
+import re
 from hashlib import sha256
 from pathlib import Path
 
@@ -92,3 +93,20 @@ def test_a_task_that_keeps_no_files_says_so(either: Client) -> None:
     either.run(["tasks", "files", answer.task.id, "-o", "out"],
                lambda: either.mesh.save(answer, "out"))
     assert "no files" in either.said
+
+
+def test_a_failed_row_that_loses_its_earlier_result_gets_a_warning(either: Client) -> None:
+    mesh, program = either.mesh, modules.reading("in", to="out/x").encode()
+
+    def run(*names: str) -> str:
+        id = mesh.request("POST", "/sets", json={"tasks": 2}).json()["set_id"]
+        for name in names:
+            mesh.submit(program, files={name: "1"}, limits={"files_bytes": 100}, set_id=id)
+        return mesh.sets.wait(id).id
+
+    assert either.vcp("sets", "output", run("in", "in"), "--out", "out", cwd=".").returncode == 0
+    again = run("in", "misnamed")
+    either.run(["sets", "output", again, "--out", "out"],
+               lambda: mesh.save(*mesh.sets.tasks(again, "completed"), "out", remove_earlier=True))
+    assert len(list(Path("out").rglob("x"))) == 1
+    assert re.search("los.* earlier result", either.said), either.said

@@ -4,7 +4,15 @@
 from . import old_paths, parallel  # noqa: F401
 from .blocking import Blobs, Function, Mesh, Models, Sets, Task
 from .blocking.executor import Executor
-from .errors import ApiError, MeshError, MeshWarning, ReceiptError, TaskFailed, Unreachable
+from .errors import (
+    ApiError,
+    MeshError,
+    MeshWarning,
+    ReceiptError,
+    RepairFailed,
+    TaskFailed,
+    Unreachable,
+)
 from .functions import AsyncFunction
 from .functions.sent_paths import send
 from .mesh import AsyncMesh
@@ -25,6 +33,7 @@ from .receipts.checks.check import ReceiptCheck
 from .sets import AsyncSets, SetInfo
 from .storage import AsyncBlobs, BlobInfo
 from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
+from .tasks.retries import RepairReport
 from .tasks.waiting import AsyncTask
 
 __all__ = [
@@ -54,6 +63,8 @@ __all__ = [
     "Receipt",
     "ReceiptCheck",
     "ReceiptError",
+    "RepairFailed",
+    "RepairReport",
     "Score",
     "SetInfo",
     "Sets",

@@ -1,11 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """The exceptions of this package, under the names that tracebacks and pickles give them."""
 
-from .base.errors import ApiError, MeshError, MeshWarning, ReceiptError, Unreachable, WrongFile
+from .base.errors import (
+    ApiError,
+    MeshError,
+    MeshWarning,
+    ReceiptError,
+    RepairFailed,
+    Unreachable,
+    WrongFile,
+)
 from .tasks.answers import TaskFailed
 
 __all__ = [
-    "ApiError", "MeshError", "MeshWarning", "ReceiptError", "TaskFailed", "Unreachable", "WrongFile"
+    "ApiError", "MeshError", "MeshWarning", "ReceiptError", "RepairFailed", "TaskFailed",
+    "Unreachable", "WrongFile",
 ]  # fmt: skip
 
 for _name in __all__:

@@ -36,17 +36,19 @@ from .net.transport import Api
 from .receipts import Keys, Receipt
 from .receipts.checks.basics import described
 from .sets import AsyncSets
-from .sets.stages import retry_stages
+from .sets.stages import find_successor, ids_to_follow, retry_stage
 from .storage import AsyncBlobs, before, delete_many, delete_one
 from .tasks.answers import Answer, Event, NodeInfo, TaskInfo
 from .tasks.arguments import rows, warn_of_replicates
+from .tasks.doubt import warn_of_task
+from .tasks.events import events_of
 from .tasks.logs import LiveLog
 from .tasks.receipt_source import ReceiptSource, read_log_key, read_witnesses
 from .tasks.result_folder import ResultFolder
-from .tasks.retries import retry_body, send_retry
-from .tasks.saving import save_files, url_of, warn_of_lost_files
+from .tasks.retries import RepairReport
+from .tasks.saving import save_files, url_of, warn_of_failed_rows, warn_of_lost_files
 from .tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
-from .tasks.waiting import AsyncTask, events_of
+from .tasks.waiting import AsyncTask
 from .tasks.work import BATCH, Stream, Work
 
 P = ParamSpec("P")
@@ -216,14 +218,17 @@ class AsyncMesh:
             for each, input in warn_of_replicates(rows(args, inputs), options)
         )
         tasks: list[AsyncTask[Answer]] = []
+        group = self._work.waiting.group("the job")
+        group.has_futures = True
         try:
             while batch := list(islice(bodies, BATCH)):
-                tasks += await self._work.submit(batch, self._answer)
+                tasks += await self._work.submit(batch, self._answer, group=group)
         except BaseException as error:
             if isinstance(error, ApiError) and error.index is not None:
                 error.index += len(tasks)
             await self._work.cancel(tasks)
             raise
+        group.is_closed = True
         return tasks
 
     def map(
@@ -306,17 +311,26 @@ class AsyncMesh:
 
         `time_limit`, `limits`, `checkpoints` and `checkpoint_gas` replace the task's values. With
         `resume=True`, it continues from its last verified checkpoint. If it must start over, as
-        with more memory, a warning says why.
+        with more memory, a warning says why. `dependents=True` also retries the tasks and sets that
+        were cancelled because of it.
+
+        With `suspect=True, dependents=True`, it repairs a suspect task and the stages that read its
+        files, and waits for them. The returned task's `repair` counts the results that changed.
         """
-        body = await retry_body(self._api, options)
-        answer = await send_retry(self._api, f"/tasks/{task_id}/retry", body)
-        return await self.task(answer["task_id"])
+        response = await retry_stage(self._api, task_id, False, options)
+        if not options.get("dependents"):
+            return await self.task(response["task_id"])
+        task = await self.task(await find_successor(self._api, task_id, response))
+        if "repair" in response:
+            task.repair = RepairReport.read(response["repair"])
+        return task
 
     async def retry_with_dependents(self, /, task_id: str, **options: Any) -> dict[str, str]:
         """Retries a failed or cancelled task, and the tasks and sets that were cancelled because of
         it. Maps the id of each stage to the id to follow, which for a set is the same.
         `options` are as for `retry`, and apply only to this task."""
-        return await retry_stages(self._api, f"/tasks/{task_id}", options)
+        options["dependents"] = True
+        return ids_to_follow(await retry_stage(self._api, task_id, False, options))
 
     async def retry_suspect(self, /) -> dict[str, str]:
         """Runs the tasks again whose results rest on a node that was caught later, unless that has
@@ -391,6 +405,8 @@ class AsyncMesh:
             # A receipt must be compared with the result that the caller has read, if there is one.
             has_result = "output" in (answer.data.get("result") or {})
             if answer.status == "completed" and has_result:
+                if "set_id" not in answer.data:  # `sets.tasks` warns once for all rows.
+                    warn_of_task(answer.data)
                 return self._answer(answer)
             answer = answer.id
         if isinstance(answer, str):
@@ -432,7 +448,8 @@ class AsyncMesh:
         request = answer.task._request
         results = ResultFolder.at(folder, request.digests() if request else ())
         paths = await save_files(self._api, answer, results)
-        results.finish(paths, remove_earlier)
+        if results.finish(paths, remove_earlier):
+            await warn_of_failed_rows(self._api, answer, folder)
         await warn_of_lost_files(self._api, answer)
         return [Path(folder, path) for path in paths]
 

@@ -64,6 +64,10 @@ class Unreachable(MeshError):
     """The coordinator could not be reached."""
 
 
+class RepairFailed(MeshError):
+    """A call with `repair=True` could not remove all doubt about its results."""
+
+
 def _advice_on_limits(fields: dict[str, str]) -> str:
     if "/timeout" in fields:
         return "; use time_limit=SECONDS"

@@ -73,6 +73,16 @@ def discarded_result_warning(log: str) -> str | None:
     return found[1] if found else None
 
 
+def reports_returned_path(log: str) -> bool:
+    """Returns whether an interpreter says that a function failed because it returned a path."""
+    return re.search(r"^TypeError: a [\w.]*Path cannot be returned", log, re.MULTILINE) is not None
+
+
+def reports_set_global(warning: str, function: str) -> bool:
+    """Returns whether a warning about sent code says that this function sets a global variable."""
+    return warning.startswith(f"{function} sets the ")
+
+
 def reports_changed_type(changes: str) -> bool:
     """Returns whether an interpreter says that part of a function's result changed its type."""
     return "arrives as" in changes

@@ -17,7 +17,7 @@ from ..sets import AsyncSets, SetInfo
 from ..storage import AsyncBlobs, BlobInfo
 from ..tasks.answers import TaskInfo
 from ..tasks.files import repeatable
-from ..tasks.submission import TIME_LIMIT, Program
+from ..tasks.submission import TIME_LIMIT, Program, refuse_repair
 from .executor import Executor
 from .futures import Function, Task, submit_many, submit_one
 from .loop import Loop
@@ -74,6 +74,7 @@ class Sets(_Blocking[AsyncSets]):
     sweep = _blocking(AsyncSets.sweep)
     list: Callable[..., Table[SetInfo]] = _blocking(AsyncSets.list)
     get = _blocking(AsyncSets.get)
+    summary = _blocking(AsyncSets.summary)
     wait = _blocking(AsyncSets.wait)
     cancel = _blocking(AsyncSets.cancel)
     retry = _blocking(AsyncSets.retry)
@@ -82,9 +83,12 @@ class Sets(_Blocking[AsyncSets]):
     delete = _blocking(AsyncSets.delete)
     delete_many = _blocking(AsyncSets.delete_many)
 
-    def tasks(self, /, id: str, status: str | None = None) -> Iterator[TaskInfo]:
-        """Yields a set's tasks and their results in order, optionally filtered by status."""
-        return self._loop.iterate(self._async.tasks(id, status))
+    def tasks(
+        self, /, id: str, status: str | None = None, *, repair: bool = False
+    ) -> Iterator[TaskInfo]:
+        """Yields a set's tasks and their results in order, optionally filtered by status. With
+        `repair`, it first waits as `wait` does, and raises RepairFailed if new doubt arises."""
+        return self._loop.iterate(self._async.tasks(id, status, repair=repair))
 
 
 class Blobs(_Blocking[AsyncBlobs]):
@@ -229,6 +233,7 @@ class Mesh(_Blocking[AsyncMesh]):
     def executor(self, /, *, time_limit: int = TIME_LIMIT, **options: Any) -> Executor:
         """Returns a `concurrent.futures.Executor` that runs functions on nodes. The options are as
         for `function`. A function that is already decorated keeps its own options."""
+        refuse_repair(options)
         if options.get("files") is not None:
             options["files"] = repeatable(options["files"])
 

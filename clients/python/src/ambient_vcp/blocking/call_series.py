@@ -8,16 +8,17 @@ from typing import Any
 
 from ..functions import Calls
 from ..functions.definition import Call
+from ..tasks.task_group import TaskGroup
 from .futures import Function, Task
 
 
 class CallSeries:
     """Calls of one function that share its definition, and can be cancelled together."""
 
-    def __init__(self, function: Function[Any, Any]) -> None:
+    def __init__(self, function: Function[Any, Any], group: TaskGroup) -> None:
         self._function = function
         self._unfinished: set[Any] = set()
-        self.calls: Calls = function._start_calls()
+        self.calls: Calls = function._start_calls(group)
 
     def submit(self, call: Call, content: bytes) -> Task[Any]:
         """Submits what `calls.prepare` has returned."""

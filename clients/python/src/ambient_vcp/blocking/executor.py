@@ -16,8 +16,9 @@ from typing import Any, ParamSpec, TypeVar
 from ..functions import Calls
 from ..many.items import name_item, shown
 from ..tasks.answers import TaskFailed
+from ..tasks.task_group import TaskGroup
 from ..tasks.work import BATCH, Work
-from .futures import Function, Task
+from .futures import Function, Task, submit_one
 from .loop import Loop
 from .waits import SLICE_SECONDS
 
@@ -40,12 +41,15 @@ class Executor(concurrent.futures.Executor):
         self._is_shut_down = False
         self._submitting = 0  # the number of threads that are submitting tasks
         self._unfinished: set[Task[Any]] = set()
+        self._group = work.waiting.group("the executor")  # Each map has its own.
+        self._group.has_futures = True
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Task[T]:
         """Calls a function without waiting for its result. The coordinator has stored the call
         when this returns."""
         with self._submission() as tasks:
-            tasks.append(self._remote(fn).submit(*args, **kwargs))
+            submit = self._remote(fn)._function._submit
+            tasks.append(submit_one(self._loop, lambda: submit(args, kwargs, self._group)))
         return tasks[0]
 
     def map(
@@ -63,12 +67,17 @@ class Executor(concurrent.futures.Executor):
         deadline = None if timeout is None else time.monotonic() + timeout
         rows = zip(*iterables, strict=False)
         function = self._remote(fn)
-        submit = functools.partial(self._submit_rows, function, function._start_calls(), rows)
-        return self._results(deque(submit(buffersize)), submit if buffersize else None, deadline)
+        group = self._work.waiting.group("the map")
+        submit = functools.partial(self._submit_rows, function, function._start_calls(group), rows)
+        calls = deque(submit(buffersize))
+        return self._results(calls, submit if buffersize else None, deadline, group)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Refuses further calls, and by default waits for the unfinished ones. `cancel_futures`
         cancels those that no node has started. The mesh stays open."""
+        self._shut_down(wait, cancel_futures, has_failed=False)
+
+    def _shut_down(self, wait: bool, cancel_futures: bool, has_failed: bool) -> None:
         with self._changed:
             self._is_shut_down = True
             while self._submitting:
@@ -81,11 +90,13 @@ class Executor(concurrent.futures.Executor):
                 with suppress(concurrent.futures.CancelledError):
                     task.exception()
             self._loop.callbacks.catch_up()
+            self._loop.report(self._group, has_failed)
+        self._group.is_closed = True
 
     def __exit__(self, *error: Any) -> None:
         if isinstance(error[1], KeyboardInterrupt):
             self._cancel(list(self._unfinished))
-        self.shutdown()
+        self._shut_down(wait=True, cancel_futures=False, has_failed=error[1] is not None)
 
     @contextmanager
     def _submission(self) -> Iterator[list[Task[Any]]]:
@@ -136,10 +147,12 @@ class Executor(concurrent.futures.Executor):
         calls: deque[tuple[Task[T], str]],
         submit_more: Callable[[int], list[tuple[Task[T], str]]] | None,
         deadline: float | None,
+        group: TaskGroup,
     ) -> Iterator[T]:
         try:
             for index in count():
                 if not calls:
+                    self._loop.report(group)
                     return
                 task, values = calls[0]
                 try:
@@ -153,6 +166,7 @@ class Executor(concurrent.futures.Executor):
                 yield result
         finally:
             self._cancel([task for task, _ in calls])
+            self._loop.report(group, is_abandoned=True)
 
     def _cancel(self, tasks: list[Task[Any]]) -> None:
         if tasks:

@@ -14,6 +14,7 @@ from typing import Any, Generic, ParamSpec, TypeVar
 from ..functions import AsyncFunction, Calls
 from ..functions.definition import Call
 from ..tasks.answers import TaskInfo
+from ..tasks.task_group import TaskGroup
 from ..tasks.waiting import AsyncTask
 from .loop import Loop, pass_on
 from .waits import slices
@@ -32,6 +33,7 @@ class Task(concurrent.futures.Future[T]):
     def __init__(self, loop: Loop, task: AsyncTask[T]) -> None:
         super().__init__()
         self.id = task.id
+        self.repair = task.repair
         self._loop = loop
         self._task = task
         self._has_callbacks = False
@@ -98,6 +100,15 @@ class Task(concurrent.futures.Future[T]):
         """Returns the task's current state."""
         return self._loop.run(self._task.info())
 
+    def partial_output(self) -> bytes:
+        """Returns the incomplete output in the last verified checkpoint of a task that is running,
+        has failed or was cancelled. No receipt covers it. Raises ApiError if there is no state."""
+        return self._loop.run(self._task.partial_output())
+
+    def partial_files(self, *paths: str) -> dict[str, bytes]:
+        """Like `partial_output`, for these files below `/out`, or for all of them."""
+        return self._loop.run(self._task.partial_files(*paths))
+
     def cancel(self) -> bool:
         """Cancels the task, even if it is running. Returns whether it is cancelled now, which is
         False if it had already completed or failed."""
@@ -162,8 +173,9 @@ class Function(Generic[P, T]):
         If its result has classes that only its arguments brought, pass such arguments too."""
         return submit_one(self._loop, lambda: self._function.task(task_id, *args, **options))
 
-    def _start_calls(self) -> Calls:
+    def _start_calls(self, group: TaskGroup) -> Calls:
         calls = Calls(self._function, {}, is_shared=True)
+        calls.group = group
         self._loop.call(calls.start)
         return calls
 

@@ -15,6 +15,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from ..base.errors import CLOSED, FORKED, MeshError
 from ..many.maps import Map, Reader
+from ..tasks.task_group import TaskGroup
 from ..tasks.work import Stream
 from .callbacks import Callbacks
 from .waits import join, slices
@@ -114,6 +115,16 @@ class Loop:
         finally:
             self.clean_up(window.close)
             del map, reader  # Otherwise a traceback would keep a map that feeds this one running.
+
+    def report(self, group: TaskGroup, is_abandoned: bool = False) -> None:
+        """Warns of a job's doubtful results. For an abandoned job, it is as safe as `clean_up`."""
+        if group.is_checked:
+            return
+        if is_abandoned or self.is_current:
+            self.clean_up(group.abandon)
+        else:
+            with suppress(MeshError):  # A mesh that is closed has reported already.
+                self.call(group.report)
 
     def clean_up(self, cleanup: Callable[[], Coroutine[Any, Any, None]]) -> None:
         """Runs a cleanup, and waits for it where that is possible. It is safe to call this in any

@@ -19,7 +19,7 @@ from ..base.released_words import reports_changed_type
 from ..calls.runtime import arguments, preamble
 from ..interpreter import DEFAULT_VERSION, checked_version
 from ..many.copies import with_copy_group
-from ..many.maps import Map, Plan, Prepare, take_return_exceptions
+from ..many.maps import Map, Plan, Prepare, accepts, take_return_exceptions
 from ..packages.repairs import FAILED_IMPORT
 from ..tasks.answers import ADVICE_ON_CAUSES, Answer, TaskInfo
 from ..tasks.arguments import side_by_side, warn_of_replicates
@@ -28,7 +28,8 @@ from ..tasks.node_warnings import NodeWarnings
 from ..tasks.result_folder import ResultFolder
 from ..tasks.saving import save_files
 from ..tasks.scratch import preferred
-from ..tasks.submission import Prepared, submission
+from ..tasks.submission import Prepared, refuse_repair, submission
+from ..tasks.task_group import TaskGroup
 from ..tasks.uploads.uploader import for_each
 from ..tasks.waiting import AsyncTask
 from . import returning_paths
@@ -60,6 +61,7 @@ class AsyncFunction(Generic[P, T]):
             raise TypeError(f"mesh.function needs a function, not a {type(function).__name__}")
         if options.get("success_codes"):
             raise TypeError("success_codes= is for programs; a function returns its result")
+        refuse_repair(options)
         functools.update_wrapper(self, function)
         self._function = function
         self._time_limit = time_limit
@@ -98,7 +100,13 @@ class AsyncFunction(Generic[P, T]):
 
     async def submit(self, *args: P.args, **options: P.kwargs) -> AsyncTask[T]:
         """Calls the function without waiting for its result."""
-        calls = Calls(self, options, is_shared=False)
+        return await self._submit(args, options, None)
+
+    async def _submit(
+        self, args: tuple[Any, ...], keywords: Mapping[str, Any], group: TaskGroup | None
+    ) -> AsyncTask[T]:
+        calls = Calls(self, keywords, is_shared=False)
+        calls.group = group
         await calls.start()
         [task] = await calls.submit([calls.prepare(args)])
         return task
@@ -119,6 +127,8 @@ class AsyncFunction(Generic[P, T]):
             raise TypeError("map needs at least one iterable")
         if progress is not None and isinstance(self._function, FunctionType):
             _warn_of_progress(self._function.__code__, len(each))
+        if "repair" in same and not accepts(self._function, len(each), "repair"):
+            refuse_repair(same)
         return_exceptions = take_return_exceptions(self._function, len(each), same)
         calls = Calls(self, same, is_shared=True)
 
@@ -163,6 +173,7 @@ class Calls:
         self._warnings = NodeWarnings(self._definition.name)
         self._has_warned_of_memory = False
         self.are_batches = False  # A batch returns its warnings and its exception in its result.
+        self.group: TaskGroup | None = None  # the job to which `submit` adds its tasks
 
     @property
     def sent_classes(self) -> list[Any]:
@@ -215,7 +226,8 @@ class Calls:
 
     async def submit(self, batch: Iterable[tuple[Call, bytes]]) -> list[AsyncTask[Any]]:
         """Submits prepared calls together."""
-        return await self._function._work.submit(await self.finish(batch), self.result, self.repair)
+        prepared = await self.finish(batch)
+        return await self._function._work.submit(prepared, self.result, self.repair, self.group)
 
     def repair(self, failed: TaskInfo, body: dict[str, Any]) -> dict[str, Any] | None:
         """Returns the submission that replaces a call which could not return a path."""

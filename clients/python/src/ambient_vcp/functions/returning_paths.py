@@ -9,18 +9,17 @@ documents cannot be written again by then: their values may have changed.
 from __future__ import annotations
 
 import inspect
-import re
 from typing import Any
 
+from ..base.released_words import reports_returned_path
 from ..tasks.answers import TaskInfo
 from .riders import paths
 
 INSTALLER = "vcp_paths"
-FAILURE = re.compile(r"^TypeError: a [\w.]*Path cannot be returned", re.MULTILINE)
 
 
 def needs_rider(failed: TaskInfo, body: dict[str, Any]) -> bool:
-    return INSTALLER not in body["argv"] and FAILURE.search(failed.shown_log) is not None
+    return INSTALLER not in body["argv"] and reports_returned_path(failed.shown_log)
 
 
 def with_rider(body: dict[str, Any]) -> dict[str, Any]:

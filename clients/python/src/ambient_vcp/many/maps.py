@@ -56,15 +56,22 @@ class Map(Stream[T]):
         self.plan = plan
 
 
+def accepts(function: Any, positional: int, keyword: str) -> bool:
+    """Returns whether a function is known to take a keyword after that many other arguments."""
+    try:
+        signature = inspect.signature(function, follow_wrapped=False)
+        signature.bind_partial(*[None] * positional, **{keyword: None})
+    except (TypeError, ValueError):
+        return False
+    return True
+
+
 def take_return_exceptions(function: Any, positional: int, keywords: dict[str, Any]) -> bool:
     """Removes the option `return_exceptions` from the keyword arguments of a map, and returns it.
     Leaves it to a function that accepts it, as release 0.2.0 did."""
     if "return_exceptions" not in keywords:
         return False
-    try:
-        signature = inspect.signature(function, follow_wrapped=False)
-        signature.bind_partial(*[None] * positional, return_exceptions=None)
-    except (TypeError, ValueError):
+    if not accepts(function, positional, "return_exceptions"):
         return bool(keywords.pop("return_exceptions"))
     warn(
         f"{getattr(function, '__name__', 'the function')} accepts `return_exceptions`, so map "

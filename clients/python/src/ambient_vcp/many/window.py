@@ -58,6 +58,7 @@ class Window(Generic[T]):
         self._unflushed_bytes = 0
         self._is_cancelled = False
         self._copies = CopyCounts()
+        self._group = work.waiting.group("the map")
         work.waiting.open_maps.add(self._cancel)
 
     # --- In the thread that reads the input
@@ -107,9 +108,10 @@ class Window(Generic[T]):
 
     async def take(self) -> list[Any]:
         """Waits for the next result, and returns it with those after it that are also ready.
-        Returns none if the window is empty."""
+        Returns none if the window is empty, which ends the map."""
         await self.flush()
         if not self._tasks:
+            await self._group.report()
             return []
         await asyncio.wait({self._tasks[0]})
         ready: list[Any] = []
@@ -128,13 +130,16 @@ class Window(Generic[T]):
         if self._sending is not None:
             await asyncio.wait({self._sending})
         await self._work.waiting.cancelled()
+        await self._group.abandon()
 
     async def _send(self) -> None:
         try:
             while self._unsent and self._error is None and not self._is_cancelled:
                 batch = [self._unsent.popleft() for _ in range(min(len(self._unsent), BATCH))]
                 finished = batch if self._finish is None else await self._finish(batch)
-                tasks = await self._work.submit(finished, self._count_and_read, self._repair)
+                tasks = await self._work.submit(
+                    finished, self._count_and_read, self._repair, self._group
+                )
                 self._tasks += tasks
                 for task in tasks:
                     task.add_done_callback(self._progress.count)

@@ -15,7 +15,7 @@ from ..base.shared_lists import DEFAULT_MODELS
 from ..sets.doubts import about_fixed_options
 from ..tasks.answers import Answer, TaskInfo
 from ..tasks.files import LocalPath
-from ..tasks.submission import Input, Program
+from ..tasks.submission import Input, Program, refuse_repair
 from ..tasks.work import Work
 from .inputs import Item, Items, as_text, convert, prepare_output
 from .jobs import MODELS_PREFIX, TEXTS_PER_TASK, Job, Jobs
@@ -67,6 +67,7 @@ class AsyncModels:
     Items run as a set, with up to `per_task` in a task, which does not affect the results. If an
     item fails, the call raises TaskFailed, whose `results` has those of all items. With
     `return_exceptions=True`, errors stay in the list instead. An interrupted call cancels its set.
+    With `repair=True`, suspect results are repaired before the call returns, as in `sets.wait`.
     """
 
     def __init__(
@@ -220,6 +221,7 @@ class AsyncModels:
             )
         argv = _generating(max_tokens, temperature, system, date, raw)
         job = Job.of(argv, model, program, options)
+        refuse_repair(options)
         if job.column or job.encoding or job.per_task or job.return_exceptions:
             raise TypeError(
                 "column, encoding, per_task and return_exceptions are for generate_many"
@@ -305,9 +307,11 @@ class AsyncModels:
         for line in lines:
             if not line.error:
                 groups[line.command, line.model].append(line)
-        for (command, name), group in groups.items():
-            job = Job.of([command], name, program, options)
-            await self._jobs.answer_requests(job, group, is_chosen=model is not None)
+        jobs = [
+            (Job.of([command], name, program, options), group)
+            for (command, name), group in groups.items()
+        ]
+        await self._jobs.answer_requests(jobs, is_chosen=model is not None)
         responses = [line.response() for line in lines]
         if output is not None:
             Path(output).write_text("".join(json.dumps(each) + "\n" for each in responses))

@@ -11,14 +11,16 @@ from itertools import islice
 from typing import Any
 
 from ..base.errors import MeshError, logger, warn
+from ..sets.reading import Reading, require_repairs
 from ..tasks.answers import Answer, TaskInfo
+from ..tasks.doubt import Doubt
 from ..tasks.files import LocalPath
 from ..tasks.submission import Program, _Default
 from ..tasks.work import Work
 from .inputs import Item, Items, as_content, convert, read_items
 from .openai import ApiRequest
 from .preparation import Call, PreparedModel, Preparer
-from .running import Computed, ItemSet
+from .running import Computed, ItemSet, cancelled_if_interrupted
 
 # The texts in a task of `embed`, unless a plan chooses their number.
 TEXTS_PER_TASK: int = _Default(32)
@@ -41,6 +43,7 @@ class Job:
     encoding: str | None
     per_task: int | None
     return_exceptions: bool
+    repair: bool
 
     @staticmethod
     def of(argv: list[str], model: LocalPath, program: Program, given: dict[str, Any]) -> Job:
@@ -52,12 +55,13 @@ class Job:
         if per_task is not None and per_task < 1:
             raise ValueError("per_task must be at least 1")
         return_exceptions = bool(options.pop("return_exceptions", False))
+        repair = bool(options.pop("repair", False))
         weights, ignored = options.pop("weights", None), options.pop("ignore_settings", ())
         if argv[0] != "generate":  # Nothing else is random. A fixed seed gives equal tasks.
             options.setdefault("seed", 0)
         names = [ignored] if isinstance(ignored, str) else list(ignored)
         call = Call(argv, model, program, options, weights, names, options.pop("labels", None))
-        return Job(call, column, encoding, per_task, return_exceptions)
+        return Job(call, column, encoding, per_task, return_exceptions, repair)
 
     def items(self, given: Items) -> list[Item]:
         return read_items(given, self.column, self.encoding, self.call.argv[0] == "run")
@@ -81,6 +85,8 @@ class Jobs:
         self._read = read
 
     async def outcomes(self, job: Job, items: list[Item]) -> list[Computed | Exception]:
+        if job.repair:
+            await require_repairs(self._work.api)
         model = await self.preparer.prepare(job.call)
         command, per_task = job.call.argv[0], job.per_task
         takes_files = model.plan.takes_files
@@ -97,27 +103,50 @@ class Jobs:
             logger.info("with limits or reuse, per_task is %d; more can be faster", per_task)
         runner = ItemSet(self._work, self._read, model, items, job.return_exceptions)
         if not model.can_batch or (is_old_call and 1 in (per_task, len(items))):
-            return await runner.singly()
-        return await runner.in_batches(per_task)
+            await runner.singly()
+        else:
+            await runner.in_batches(per_task)
+        return await self._collect([runner], job.repair)
 
-    async def answer_requests(self, job: Job, requests: list[ApiRequest], is_chosen: bool) -> None:
-        """Runs requests that have the job's model and command. An error becomes theirs.
-        `is_chosen` says that the caller named the model."""
-        advice = "" if is_chosen else "; model= replaces the model of all requests"
+    async def answer_requests(
+        self, groups: list[tuple[Job, list[ApiRequest]]], is_chosen: bool
+    ) -> None:
+        """Runs each group of requests with its job's model and command. An error becomes theirs,
+        unless a repair fails. `is_chosen` says that the caller named the model."""
+        if repair := any(job.repair for job, _ in groups):
+            await require_repairs(self._work.api)
+        runners, started = [], []
+        for job, requests in groups:
+            advice = "" if is_chosen else "; model= replaces the model of all requests"
+            try:
+                model = await self.preparer.prepare(job.call)
+                advice = ""
+                items = [item for request in requests for item in request.items]
+                runner = ItemSet(self._work, self._read, model, items, keeps_errors=True)
+                await runner.in_batches(job.per_task)
+            except (MeshError, OSError, ValueError) as error:
+                _fail(requests, error, advice)
+            else:
+                runners.append(runner)
+                started += requests
         try:
-            model = await self.preparer.prepare(job.call)
-            advice = ""
-            items = [item for request in requests for item in request.items]
-            runner = ItemSet(self._work, self._read, model, items, keeps_errors=True)
-            outcomes = await runner.in_batches(job.per_task)
+            rest = iter(await self._collect(runners, repair))
         except (MeshError, OSError, ValueError) as error:
-            warn(f"{error}{advice}")
-            for request in requests:
-                request.fail(error)
-            return
-        rest = iter(outcomes)
-        for request in requests:
+            if repair:
+                raise
+            return _fail(started, error, "")
+        for request in started:
             request.complete(list(islice(rest, len(request.items))))
+
+    async def _collect(self, runners: list[ItemSet], repair: bool) -> list[Computed | Exception]:
+        """Returns the outcomes of all items of these runs, which count as one job."""
+
+        async def read(seen: Doubt) -> list[Computed | Exception]:
+            return [outcome for runner in runners for outcome in await runner.collect(seen)]
+
+        ids = [id for runner in runners for id in runner.ids]
+        async with cancelled_if_interrupted(runners if repair else []):
+            return await Reading(self._work.api, ids, repair).collect(read)
 
     async def _embed_lines(
         self, job: Job, model: PreparedModel, items: list[Item]
@@ -129,7 +158,8 @@ class Jobs:
         model = replace(model, argv=[*model.argv[:after], "--lines", *model.argv[after:]])
         tasks = [Item("".join(group).encode()) for group in groups]
         runner = ItemSet(self._work, self._read, model, tasks, job.return_exceptions)
-        ended = await runner.singly()
+        await runner.singly()
+        ended = await self._collect([runner], job.repair)
         found: list[Computed | Exception] = []
         for group, outcome in zip(groups, ended, strict=True):
             if isinstance(outcome, Exception):
@@ -139,3 +169,9 @@ class Jobs:
             found += [Computed(outcome.answer, {"line": line}) for _, line in printed]
         rest = iter(found)
         return [item.error or next(rest) for item in items]
+
+
+def _fail(requests: list[ApiRequest], error: Exception, advice: str) -> None:
+    warn(f"{error}{advice}")
+    for request in requests:
+        request.fail(error)

@@ -4,8 +4,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Any
@@ -24,8 +24,11 @@ from ..sets.batches import (
     needs_splitting,
     split_tag,
 )
+from ..sets.reading import wait_for_end
 from ..tasks import waiting
 from ..tasks.answers import Answer, TaskFailed, TaskInfo
+from ..tasks.doubt import Doubt
+from ..tasks.retry_advice import ask_for_retries
 from ..tasks.submission import TIME_LIMIT, Prepared, read_input, submission
 from ..tasks.work import Work
 from .inputs import Item
@@ -86,14 +89,19 @@ class ItemSet:
         self._keeps_errors = keeps_errors
         self._requests: dict[str, list[Request]] = {}  # of each set
 
-    async def singly(self) -> list[Computed | Exception]:
+    @property
+    def ids(self) -> list[str]:
+        """The run's set, followed by those of the items of failed batches."""
+        return list(self._requests)
+
+    async def singly(self) -> None:
         """Runs an ordinary task for each item."""
         self._refuse_oversized(lambda item: item.size)
         stops_at_failure = not self._model.can_batch and not self._keeps_errors
         spans = [range(index, index + 1) for index in range(len(self._items))]
-        return await self._run(spans, False, "cancel" if stops_at_failure else "continue")
+        await self._run(spans, False, "cancel" if stops_at_failure else "continue")
 
-    async def in_batches(self, per_task: int | None) -> list[Computed | Exception]:
+    async def in_batches(self, per_task: int | None) -> None:
         """Runs batches of up to `per_task` items, or as many as suit the model and the mesh."""
         self._refuse_oversized(_frame_size)
         most = min(per_task or await self._default_per_task(), LAYOUT.max_batch_items)
@@ -109,7 +117,7 @@ class ItemSet:
                 room = list(limits)
             room = [left - need for need, left in zip(needs, room, strict=True)]
         spans = [range(*ends) for ends in pairwise([*starts, len(self._items)])]
-        return await self._run(spans, True, "continue")
+        await self._run(spans, True, "continue")
 
     def _refuse_oversized(self, size_of: Callable[[Item], int]) -> None:
         for index, item in enumerate(self._items):
@@ -128,25 +136,14 @@ class ItemSet:
         readable = sum(not item.error for item in self._items)
         return min(self._model.plan.per_task, -(-readable // max(nodes, 1)))
 
-    async def _run(
-        self, spans: list[range], as_batches: bool, on_failure: str
-    ) -> list[Computed | Exception]:
+    async def _run(self, spans: list[range], as_batches: bool, on_failure: str) -> None:
         if all(item.error for item in self._items):
-            return [item.error for item in self._items if item.error]
+            return
         options = await self._work.with_files(self._model.options)
-        try:
+        async with cancelled_if_interrupted([self]):
             id = await self._submit(spans, as_batches, options, on_failure)
-            if (await self._sets.wait(id)).failed and as_batches:
+            if (await wait_for_end(self._work.api, id))["failed"] and as_batches:
                 await self._split_failed(id, options)
-        except asyncio.CancelledError:
-            with suppress(asyncio.TimeoutError, MeshError):
-                cancelling = asyncio.gather(*map(self._sets.cancel, self._requests))
-                await asyncio.wait_for(cancelling, waiting.CANCEL_SECONDS)
-            raise
-        found = await self._collect(id)
-        if found.keys() != set(range(len(self._items))):
-            raise MeshError("the set does not have a task for each item")
-        return [item.error or found[index] for index, item in enumerate(self._items)]
 
     async def _submit(
         self, spans: list[range], as_batches: bool, options: dict[str, Any], on_failure: str
@@ -187,7 +184,8 @@ class ItemSet:
         """Runs the items of failed batches again singly, in further sets."""
         tags = dict(options.get("tags", {}))
         further = []
-        for task in [task async for task in self._sets.tasks(id, "failed")]:
+        failed = self._work.api.items(f"/sets/{id}/tasks", {"status": "failed"}, None)
+        for task in [TaskInfo.read(it) async for it in failed]:
             if needs_splitting(task):
                 logger.warning("task %s failed: %s; its items run singly", task.id, task.reason)
                 if len(tags) == LAYOUT.max_tags:
@@ -199,20 +197,31 @@ class ItemSet:
                 tagged = {**options, "tags": {**tags, SPLIT_TAG: split_tag(task)}}
                 further.append(await self._submit(spans, True, tagged, "continue"))
         for singles in further:
-            await self._sets.wait(singles)
+            await wait_for_end(self._work.api, singles)
 
-    async def _collect(self, id: str) -> dict[int, Computed | Exception]:
+    async def collect(self, seen: Doubt) -> list[Computed | Exception]:
+        """Returns the outcome of each item after a run, and adds the tasks to `seen`."""
+        if not self.ids:
+            return [item.error for item in self._items if item.error]
         found: dict[int, Computed | Exception] = {}
-        whole = None
-        async for item in items_of_set(self._work.api, id):
+        whole, advice = None, {}
+        async for item in items_of_set(self._work.api, self.ids[0], seen):
             if not item.is_completed:
-                found[item.index] = TaskFailed(item.as_task())
+                task, id = item.as_task(), item.task.data["set_id"]
+                # Only saved work makes a retry of the set better than another call of the model.
+                if task.checkpoints and not item.reason:
+                    if id not in advice:
+                        advice[id] = await ask_for_retries(self._work.api, f"/sets/{id}")
+                    task = replace(task, _retries=advice[id])
+                found[item.index] = TaskFailed(task)
                 continue
             if whole is None or whole.task.id != item.task.id:
                 whole = self._answer_of(item)
             answer = whole._part(item.place) if item.place else whole
             found[item.index] = Computed(answer, item.details)
-        return found
+        if found.keys() != set(range(len(self._items))):
+            raise MeshError("the set does not have a task for each item")
+        return [item.error or found[index] for index, item in enumerate(self._items)]
 
     def _answer_of(self, item: SetItem) -> Answer:
         """Attaches a task's request, so that its receipt is compared with the input and model."""
@@ -220,3 +229,14 @@ class ItemSet:
         if (requests := self._requests.get(task.data["set_id"])) is None:
             raise MeshError(f"task {task.id} claims to have run items of this call")
         return self._read(replace(task, _request=requests[task.data["set_index"]]))
+
+
+@asynccontextmanager
+async def cancelled_if_interrupted(runs: Sequence[ItemSet]) -> AsyncIterator[None]:
+    try:
+        yield
+    except asyncio.CancelledError:
+        with suppress(asyncio.TimeoutError, MeshError):
+            cancelling = asyncio.gather(*(run._sets.cancel(id) for run in runs for id in run.ids))
+            await asyncio.wait_for(cancelling, waiting.CANCEL_SECONDS)
+        raise

@@ -79,7 +79,11 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
     def start_call(self) -> None:
         ignored = {"mesh", *JOBLIBS_OPTIONS}
         options = {name: it for name, it in self._options.items() if name not in ignored}
-        self._batches = Batches(self._mesh, options, Reports())
+        self._reports = Reports(self._mesh, "the loop")
+        self._batches = Batches(self._mesh, options, self._reports)
+
+    def stop_call(self) -> None:
+        self._reports.warn_of_doubt()
 
     def submit(self, func: Any, callback: Callable[[Future], None]) -> Future:
         """Never raises, because joblib also calls this from the callbacks of earlier batches."""
@@ -105,3 +109,4 @@ class MeshBackend(ParallelBackendBase):  # type: ignore[misc]
 
     def abort_everything(self, ensure_ready: bool = True) -> None:
         self._batches.cancel()
+        self._reports.warn_of_doubt(is_abandoned=True)

@@ -29,6 +29,7 @@ from ..functions.riders import batch
 from ..tasks.answers import TaskFailed
 from ..tasks.arguments import SAME_NUMBERS
 from ..tasks.files import repeatable
+from ..tasks.submission import refuse_repair
 from .exceptions import recreate
 from .extras import Item, add_worker, replace_joblib
 from .reports import Reports
@@ -57,6 +58,7 @@ class Batches:
     `initargs`."""
 
     def __init__(self, mesh: Mesh, options: Mapping[str, Any], reports: Reports) -> None:
+        refuse_repair(options)
         own = {**options, "exact": True}
         own.update((name, it.copy()) for name, it in options.items() if type(it) is dict)
         self._initializer = own.pop("initializer", None)
@@ -188,7 +190,7 @@ class Batches:
             function = self._remote(run)
             inner = function._function
             inner._terms = dataclasses.replace(inner._terms, stores_large_values=True)
-            self._series[name] = CallSeries(function)
+            self._series[name] = CallSeries(function, self._reports.group)
             self._series[name].calls.are_batches = True
         return self._series[name]
 

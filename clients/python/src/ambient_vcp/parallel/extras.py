@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from ..base.released_words import reports_set_global
 from ..calls.encoding import Node
 from ..functions.layer import Layer
 from ..functions.origins import top_level
@@ -26,7 +27,7 @@ def add_worker(layer: Layer, items: list[Item], initializer: Any, reports_change
         reports_changes = bool(list(_mutable(layer, parts)))
     if initializer is not None:  # Setting globals is its purpose.
         name = getattr(getattr(initializer, "func", initializer), "__name__", "")
-        layer.warnings = [it for it in layer.warnings if not it.startswith(f"{name} sets the ")]
+        layer.warnings = [it for it in layer.warnings if not reports_set_global(it, name)]
     if shared or reports_changes or initializer is not None:
         args = batch.run, shared, initializer is not None, reports_changes
         run = layer.reduce(worker.wrap, args)

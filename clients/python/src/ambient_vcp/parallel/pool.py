@@ -50,7 +50,7 @@ class Pool:
         self._mesh = mesh or default_mesh()
         initargs = _arguments("initargs", initargs)
         self._options = {**options, "initializer": initializer, "initargs": initargs}
-        self._reports = Reports()
+        self._reports = Reports(self._mesh, "the pool")
         self._is_open = True
         self._is_terminated = False
         self._in_callback = threading.RLock()
@@ -62,8 +62,9 @@ class Pool:
         self._check()
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.terminate()
+    def __exit__(self, *error: object) -> None:
+        self._cancel()
+        self._reports.warn_of_doubt(is_abandoned=any(error))
 
     def apply(
         self, func: Work, args: Iterable[Any] = (), kwds: Mapping[str, Any] | None = None
@@ -82,7 +83,7 @@ class Pool:
         """Starts `apply` without waiting for its result."""
         self._check(func)
         future = self._applied.submit([(func, _arguments("args", args), dict(kwds or {}))])
-        result = AsyncResult(future, is_single=True)
+        result = AsyncResult(future, self._warn_after_apply, is_single=True)
         return self._track(result, self._applied, callback, error_callback)
 
     def map(self, func: Work, iterable: Iterable[Any], chunksize: int | None = None) -> list[Any]:
@@ -135,7 +136,8 @@ class Pool:
             gather(parts, whole)
 
         whole.add_done_callback(lambda _: batches.cancel())  # After an error, the rest is useless.
-        result = self._track(AsyncResult(whole), batches, callback, error_callback)
+        result = AsyncResult(whole, self._reports.warn_of_doubt)
+        self._track(result, batches, callback, error_callback)
         _start_thread(feed)
         return result
 
@@ -153,6 +155,10 @@ class Pool:
 
     def terminate(self) -> None:
         """Closes the pool and cancels its unfinished calls, whose results raise CancelledError."""
+        self._cancel()
+        self._reports.warn_of_doubt(is_abandoned=True)
+
+    def _cancel(self) -> None:
         self._is_open, self._is_terminated = False, True
         for batches in set(self._unfinished.copy().values()):
             batches.cancel()
@@ -163,6 +169,12 @@ class Pool:
             raise ValueError("Pool is still running")
         for result in () if self._is_terminated else self._unfinished.copy():
             result.wait()
+        self._reports.warn_of_doubt()
+
+    def _warn_after_apply(self, has_failed: bool) -> None:
+        """Leaves the question to the pool's end, unless the pool is idle and knows of a doubt."""
+        if self._reports.group.unreported and all(it.ready() for it in self._unfinished.copy()):
+            self._reports.warn_of_doubt(has_failed)
 
     def _check(self, func: Work | None = None, chunksize: int | None = None) -> None:
         if not self._is_open:
@@ -177,9 +189,9 @@ class Pool:
 
     def _imap(self, func: Work, items: Iterable[Any], chunksize: int, is_ordered: bool) -> Results:
         self._check(func, chunksize)
-        batches, results = self._new_batches(), Results(is_ordered)
+        batches, results = self._new_batches(), Results(is_ordered, self._reports.warn_of_doubt)
         parts = self._submit(batches, func, zip(items), chunksize)
-        self._track(AsyncResult(results._finished), batches, None, None)
+        self._track(AsyncResult(results._finished, results._warn_of_doubt), batches, None, None)
         _start_thread(lambda: results._fill(parts))
         return results
 

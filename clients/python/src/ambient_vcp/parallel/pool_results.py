@@ -6,18 +6,21 @@ from __future__ import annotations
 import multiprocessing
 import threading
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from concurrent.futures import CancelledError
 from typing import Any
 
 from ..blocking.waits import slices
 from .batches import Future
 
+WarnOfDoubt = Callable[[bool], None]  # Its argument says whether the job has failed.
+
 
 class AsyncResult:
     """The result of `apply_async`, `map_async` or `starmap_async`."""
 
-    def __init__(self, future: Future, is_single: bool = False) -> None:
+    def __init__(self, future: Future, warn_of_doubt: WarnOfDoubt, is_single: bool = False) -> None:
+        self._warn_of_doubt = warn_of_doubt
         self._future = future
         self._is_single = is_single
         self._ready = threading.Event()  # The pool sets it after the callback.
@@ -38,6 +41,7 @@ class AsyncResult:
         self.wait(timeout)
         if not self.ready():
             raise multiprocessing.TimeoutError
+        self._warn_of_doubt(not self.successful())
         return self._value()
 
     def _value(self) -> Any:
@@ -48,7 +52,8 @@ class AsyncResult:
 class Results:
     """The iterator of `imap` or `imap_unordered`. It can continue after a call's exception."""
 
-    def __init__(self, is_ordered: bool) -> None:
+    def __init__(self, is_ordered: bool, warn_of_doubt: WarnOfDoubt) -> None:
+        self._warn_of_doubt = warn_of_doubt
         self._is_ordered = is_ordered
         self._changed = threading.Condition()
         self._parts: deque[Future] = deque()
@@ -63,11 +68,12 @@ class Results:
         with self._changed:
             if not any(self._changed.wait_for(self._is_ready, it) for it in slices(timeout)):
                 raise multiprocessing.TimeoutError
-            if not self._values:
-                if not self._parts:
-                    raise StopIteration
+            if not self._values and self._parts:
                 self._values += _results_of(self._parts.popleft())
-            return self._values.popleft()
+            if self._values:
+                return self._values.popleft()
+        self._warn_of_doubt(False)
+        raise StopIteration
 
     __next__ = next
 

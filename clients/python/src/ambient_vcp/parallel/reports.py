@@ -9,6 +9,7 @@ import warnings
 from typing import Any
 
 from ..base.errors import warn_of_difference
+from ..blocking import Mesh
 from ..calls.decoding import expect
 from ..functions import Calls
 from ..functions.riders import batch
@@ -24,9 +25,15 @@ MAX_WARNING_CHARACTERS = 4096
 class Reports:
     """The reports on the batches of one `Parallel` loop or one pool."""
 
-    def __init__(self) -> None:
+    def __init__(self, mesh: Mesh, name: str) -> None:
+        self._loop = mesh._loop
+        self.group = mesh._async._work.waiting.group(name)
         self._shown: set[object] = set()
         self._states: set[int] = set()  # those of generators, before a task's first draw
+
+    def warn_of_doubt(self, is_abandoned: bool = False) -> None:
+        """Asks the coordinator about the results so far, and warns of the doubtful ones."""
+        self._loop.report(self.group, is_abandoned)
 
     def show(self, task: TaskInfo, described: list[Any], calls: Calls) -> None:
         """Shows printed text, and each warning that passed a node's filters once."""

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
 from itertools import islice
@@ -12,21 +12,25 @@ from typing import Any
 
 from ..base.errors import ApiError, MeshError, logger
 from ..base.tables import Row, Table
+from ..net.releases import get_since
 from ..net.transport import once
 from ..receipts.claims import Request
 from ..storage import before, delete_many, delete_one
 from ..tasks import waiting
 from ..tasks.answers import TaskInfo
 from ..tasks.arguments import rows, warn_of_replicates
-from ..tasks.obstacles import CHECK_SECONDS, Obstacles
+from ..tasks.doubt import Doubt
+from ..tasks.retries import RepairReport
+from ..tasks.retry_advice import ask_for_retries, describe_retry
 from ..tasks.saving import warn_of_discarded
-from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, submission
+from ..tasks.submission import TIME_LIMIT, Input, Prepared, Program, refuse_repair, submission
 from ..tasks.uploads.uploader import for_each
 from ..tasks.work import BATCH, Stream, Work
-from .batches import items_of_set
+from .batches import SetItem, items_of_set
 from .parameters import Parameters
+from .reading import Reading
 from .results import result_rows, warn_of_items
-from .stages import retry_in_steps, retry_stages, warn_if_incomplete
+from .stages import ids_to_follow, retry_stage, warn_if_incomplete
 from .tasks import Sweep, SweepTask
 
 Rows = list[dict[str, Any]]  # An alias, because AsyncSets has a method named `list`.
@@ -68,6 +72,21 @@ class SetInfo(Row):
         """How many tasks got their result from their copies."""
         return int(self.data.get("copies_won", 0))
 
+    @property
+    def suspect(self) -> int:
+        """How many rows of an ended set rest on a caught node. `list` does not count them."""
+        return int(self.data.get("suspect", 0))
+
+    @property
+    def suspect_inputs(self) -> int:
+        """Like `suspect`, for other rows that were computed from the files of a suspect task."""
+        return int(self.data.get("suspect_inputs", 0))
+
+    @property
+    def repair(self) -> RepairReport | None:
+        """The outcome of the `retry(suspect=True)` that returned this snapshot."""
+        return RepairReport.read(self.data["repair"]) if "repair" in self.data else None
+
     def cells(self) -> dict[str, object]:
         return {
             "set": self.id,
@@ -91,6 +110,7 @@ class AsyncSets:
     def __init__(self, work: Work) -> None:
         self._api = work.api
         self._work = work
+        self._advised: dict[str, Any] | None = None  # the set about which advice was last asked
 
     async def submit(
         self,
@@ -109,6 +129,7 @@ class AsyncSets:
         """Submits a task for each pair of `args` and `inputs`, as one set. With
         `on_failure="cancel"`, the first failure cancels the other tasks. With `copies`, a task that
         takes much longer than the others is copied to idle nodes."""
+        refuse_repair(options)
         module = await self._work.upload(program)
         options = await self._work.with_files(options)
         tasks = list(rows(args, inputs))
@@ -141,6 +162,7 @@ class AsyncSets:
         that script is sent too, with the Python modules beside it that it imports. `on_failure` and
         `copies` are as for `submit`.
         """
+        refuse_repair(options)
         settings = {**options, "name": name, "function": function}
         sweep = Sweep(program, parameters, args, input, settings)
         module = await self._work.upload(program)
@@ -197,21 +219,34 @@ class AsyncSets:
         """Returns a set's current state."""
         return SetInfo.read((await self._api.request("GET", f"/sets/{id}")).json())
 
-    async def wait(self, /, id: str) -> SetInfo:
+    async def summary(self, /, id: str) -> dict[str, Any]:
+        """Counts a set's rows, also while it runs: by the `levels` at which they were really
+        verified, the modes that were `requested`, the causes of `failures`, and more."""
+        response = await get_since(self._api, "0.6.0", "a summary", f"/sets/{id}/summary")
+        return {"suspect": 0, "suspect_inputs": 0, "suspect_sources": [], **response.json()}
+
+    async def wait(self, /, id: str, *, repair: bool = False) -> SetInfo:
         """Waits until a set has ended. Logs a warning if it stands still for lack of nodes, or
-        while they compile."""
-        obstacles = Obstacles(self._api)
-        ended_before = 0
-        while True:
-            answer = await self._api.request(
-                "GET", f"/sets/{id}", params={"wait": CHECK_SECONDS}, timeout=CHECK_SECONDS + 30
-            )
-            if (info := SetInfo.read(answer.json())).ended:
-                return info
-            if info.completed + info.failed == ended_before:
-                statuses = [it for it in ("pending", "running") if info.data[it]]
-                await obstacles.check_set(info.id, statuses or ["running"])
-            ended_before = info.completed + info.failed
+        while they compile, and logs the calls that retry its failures.
+
+        Warns of results that are suspect or have suspect inputs. With `repair`, it repairs them
+        instead, in up to three rounds, and raises RepairFailed if any are left.
+        """
+        reading = Reading(self._api, [id], repair)
+        await reading.wait()
+        await self._log_advice(reading.sets[0])
+        reading.warn()
+        return SetInfo.read(reading.sets[0])
+
+    async def _log_advice(self, info: dict[str, Any]) -> None:
+        """Uses the log, because scripts that expect failed rows may turn warnings into errors."""
+        if info["completed"] == info["tasks"] or info == self._advised:
+            return
+        self._advised = info
+        for retry in await ask_for_retries(self._api, f"/sets/{info['set_id']}") or ():
+            # A user who has cancelled a set needs advice only if more is at stake.
+            if info["failed"] or retry["resumed"] or retry["dependents"]:
+                logger.warning("%s: %s", retry["cause"], describe_retry(retry))
 
     async def cancel(self, /, id: str) -> SetInfo:
         """Cancels all tasks of a set."""
@@ -220,24 +255,36 @@ class AsyncSets:
     async def retry(self, /, id: str, **options: Any) -> SetInfo:
         """Runs a set's failed and cancelled tasks again. The new tasks take their places. At
         the limit of pending tasks, waits until there is room for the rest. `options` are as for
-        `Mesh.retry`."""
-        info = SetInfo.read(await retry_in_steps(self._api, f"/sets/{id}/retry", options))
-        warn_if_incomplete(info.data)
-        return info
+        `Mesh.retry`. `indexes=[3, 7]` and `causes=["out_of_gas"]` choose among the tasks.
+
+        With `suspect=True`, it runs the suspect rows again instead, and waits for them. The set
+        then has the new results, and `repair` in the returned snapshot counts those that changed.
+        `dependents=True` also repairs the later stages that read them.
+        """
+        response = await retry_stage(self._api, id, True, options)
+        if options.get("dependents") or options.get("suspect"):
+            reports = response.keys() & {"retry", "repair", "stages"}
+            response = {**(await self.get(id)).data, **{it: response[it] for it in reports}}
+        return SetInfo.read(response)
 
     async def retry_with_dependents(self, /, id: str, **options: Any) -> dict[str, str]:
         """Like `retry`, but also retries the tasks and sets that were cancelled because of this
         set. Maps the id of each stage to the id to follow, which for a set is the same."""
-        return await retry_stages(self._api, f"/sets/{id}", options)
+        return ids_to_follow(await retry_stage(self._api, id, True, options | {"dependents": True}))
 
-    async def table(self, /, id: str, *, exit_codes: bool = False) -> Rows:
+    async def table(self, /, id: str, *, exit_codes: bool = False, repair: bool = False) -> Rows:
         """Waits for a set, and returns a row for each task, as `pandas.DataFrame` accepts them: the
         index, the parameters as text, the status, the failure, the output and, if that is a JSON
         object, its members. A model's batch has a row for each item. With `exit_codes`, each row
-        also has the program's `exit_code`."""
-        info = await self.wait(id)
-        warn_if_incomplete(info.data)
-        items = [item async for item in items_of_set(self._api, info.id)]
+        also has the program's `exit_code`. `repair` is as for `wait`."""
+        reading = Reading(self._api, [id], repair)
+
+        async def read(seen: Doubt) -> Sequence[SetItem]:
+            return [it async for it in items_of_set(self._api, reading.sets[0]["set_id"], seen)]
+
+        items = await reading.collect(read)
+        await self._log_advice(reading.sets[0])
+        warn_if_incomplete(reading.sets[0])
         warn_of_items((f"item {item.index}", item.details) for item in items)
         warn_of_discarded(item.task for item in items)
         return result_rows([item.as_task() for item in items], exit_codes)
@@ -256,12 +303,10 @@ class AsyncSets:
         query = {"all": all, **before("ended_before", older_than), **filters}
         return await delete_many(self._api, "sets", query)
 
-    def tasks(self, /, id: str, status: str | None = None) -> Stream[TaskInfo]:
-        """Yields a set's tasks and their results in order, optionally filtered by status."""
-
-        async def groups() -> AsyncGenerator[Sequence[TaskInfo], None]:
-            filters = {} if status is None else {"status": status}
-            async for item in self._api.items(f"/sets/{id}/tasks", filters, None):
-                yield [TaskInfo.read(item)]
-
-        return Stream(groups())
+    def tasks(
+        self, /, id: str, status: str | None = None, *, repair: bool = False
+    ) -> Stream[TaskInfo]:
+        """Yields a set's tasks and their results in order, optionally filtered by status. With
+        `repair`, it first waits as `wait` does, and raises RepairFailed if new doubt arises."""
+        filters = {} if status is None else {"status": status}
+        return Stream(Reading(self._api, [id], repair).stream(filters))

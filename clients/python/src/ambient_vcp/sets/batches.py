@@ -15,6 +15,7 @@ from typing import Any
 from ..base.released_words import failure_causes, reports_unreadable_batch
 from ..net.transport import Api
 from ..tasks.answers import TaskInfo
+from ..tasks.doubt import Doubt
 
 BATCH = "vcp.batch"  # FIRST/COUNT/TOTAL
 UNREAD = "vcp.unread"  # the items without a frame, counted from FIRST
@@ -86,16 +87,20 @@ def split_tag(task: TaskInfo) -> str:
     return f"{task.data['set_id']}/{task.data['set_index']}"
 
 
-async def items_of_set(api: Api, id: str, may_be_split: bool = True) -> AsyncIterator[SetItem]:
-    """Yields the items of a set in order. Those of a failed batch may have run again singly."""
+async def items_of_set(
+    api: Api, id: str, seen: Doubt, may_be_split: bool = True
+) -> AsyncIterator[SetItem]:
+    """Yields the items of a set in order, and adds its tasks to `seen`. The items of a failed batch
+    may have run again singly."""
     async for data in api.items(f"/sets/{id}/tasks", {}, None):
         task = TaskInfo.read(data)
+        seen.add_task(data)
         singles = []
         if may_be_split and needs_splitting(task):
             tagged = api.items("/tasks", {"tag": f"{SPLIT_TAG}={split_tag(task)}"}, 1)
             singles = [each["set_id"] async for each in tagged if each.get("set_id")]
         if singles:
-            async for item in items_of_set(api, singles[0], may_be_split=False):
+            async for item in items_of_set(api, singles[0], seen, may_be_split=False):
                 yield item
         else:
             for item in _expanded(task):

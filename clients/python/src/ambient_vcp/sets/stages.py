@@ -3,16 +3,14 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from ..base.errors import MeshError, logger, warn
+from ..base.errors import MeshError, warn
 from ..net.transport import Api
-from ..tasks.retries import retry_body, send_retry
-
-STEP_INTERVAL_SECONDS = 1.0
+from ..tasks.doubt import give_warning
+from ..tasks.retries import RepairReport, send_retry, stage_name
 
 
 def warn_if_incomplete(info: Mapping[str, Any]) -> None:
@@ -24,33 +22,37 @@ def warn_if_incomplete(info: Mapping[str, Any]) -> None:
         )
 
 
-async def retry_in_steps(api: Api, path: str, options: dict[str, Any]) -> dict[str, Any]:
-    """Sends a retry, in steps if the owner may not have all of its tasks pending at once. Returns
-    the last response. Older coordinators ignore the query."""
-    query = {"partial": "true"}
-    body = await retry_body(api, options)
-    while True:
-        response = await send_retry(api, path, body, query)
-        if "next_cursor" not in response:
-            return response
-        if "cursor" not in query:
-            logger.warning("the limit of pending tasks is reached; the retry waits for room")
-        query["cursor"] = response["next_cursor"]
-        await asyncio.sleep(STEP_INTERVAL_SECONDS)
-
-
-async def retry_stages(api: Api, path: str, options: dict[str, Any]) -> dict[str, str]:
-    """Retries the task or set at `path` with its dependents. Maps the id of each retried stage to
-    the id to follow from now on, and warns about the stages that were refused or lack tasks."""
-    answer = await retry_in_steps(api, f"{path}/retry/dependents", options)
-    retried = {}
-    for stage in answer["stages"]:
+async def retry_stage(api: Api, id: str, is_set: bool, options: dict[str, Any]) -> dict[str, Any]:
+    """Retries a task or a set, and returns the last response. Warns about the stages that were
+    refused, lack tasks or stay in doubt."""
+    first = {"id": id, "is_set": is_set}
+    response = await send_retry(api, first, options)
+    warn_if_incomplete(response)
+    for stage in response.get("stages", ()):
         if stage["is_set"]:
             with suppress(MeshError):  # The retry has happened, so the caller needs its ids.
                 warn_if_incomplete((await api.request("GET", f"/sets/{stage['id']}")).json())
-        if stage["refusal"] is None:
-            retried[stage["id"]] = stage["retry_id"]
-        else:
-            kind = "set" if stage["is_set"] else "task"
-            warn(f"{kind} {stage['id']} cannot be retried: {stage['refusal']}")
-    return retried
+        if stage["refusal"] is not None:
+            warn(f"{stage_name(stage)} cannot be retried: {stage['refusal']}")
+    if "repair" in response:
+        report = RepairReport.read(response["repair"])
+        if report.left or report.obstacles:
+            why = "; ".join(report.obstacles) or "another repair may help"
+            give_warning(
+                f"the repair of {stage_name(first)} leaves {report.left} of the results suspect or "
+                f"with suspect inputs: {why}"
+            )
+    return response
+
+
+def ids_to_follow(response: dict[str, Any]) -> dict[str, str]:
+    """Maps the id of each stage that was retried or repaired to the id to follow from now on."""
+    stages = [*response.get("repair", {}).get("stages", ()), *response.get("stages", ())]
+    return {it["id"]: it["retry_id"] for it in stages if it["refusal"] is None}
+
+
+async def find_successor(api: Api, task_id: str, response: dict[str, Any]) -> str:
+    """Returns the task that stands for this one after a retry or a repair with dependents."""
+    task = (await api.request("GET", f"/tasks/{task_id}")).json()
+    id: str = task["task_id"]
+    return task.get("repaired_as") or ids_to_follow(response).get(id, id)

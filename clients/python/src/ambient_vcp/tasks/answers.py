@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from functools import cached_property
-from importlib import resources
 from typing import Any, ClassVar
 
 from ..base.errors import MeshError, WrongFile, warn
@@ -20,21 +19,12 @@ from ..receipts import Receipt
 from ..receipts.checks.basics import entry
 from ..receipts.claims import Request
 from .logs import with_cut_shown
+from .retry_advice import CAUSES, Retries, advice_on_failure
 
 Content = bytes  # An alias, because Answer has a field named `bytes`.
 
 NEWER_SYNTAX = 'For newer syntax, use python_version="3.13"'
-# Advice for the user, keyed by the reason or a cause of a failure. `vcp` embeds the same file.
-ADVICE_FILE = resources.files("ambient_vcp") / "tasks" / "advice.json"
-ADVICE_ON_CAUSES: dict[str, str] = {
-    cause: texts["python"]
-    for cause, texts in json.loads(ADVICE_FILE.read_bytes()).items()
-}
-RETRY_OPTIONS: dict[str, dict[str, Any]] = {
-    cause: texts["retry"]
-    for cause, texts in json.loads(ADVICE_FILE.read_bytes()).items()
-    if "retry" in texts
-}
+ADVICE_ON_CAUSES: dict[str, str] = {cause: texts["python"] for cause, texts in CAUSES.items()}
 # Advice for the user, keyed by how the last line of a Python traceback begins.
 ADVICE = {
     r"[\w.]*MemoryError\b": ADVICE_ON_CAUSES["memory_limit"],
@@ -89,6 +79,8 @@ class TaskInfo(Row):
     # The request that this client sent, and the task id that it first waited for.
     _request: Request | None = field(default=None, repr=False, compare=False)
     _first_id: str | None = field(default=None, repr=False, compare=False)
+    # The coordinator's advice after a failure, if it has given any.
+    _retries: Retries | None = field(default=None, repr=False, compare=False)
 
     @staticmethod
     def read(data: dict[str, Any]) -> TaskInfo:
@@ -113,6 +105,17 @@ class TaskInfo(Row):
     def suspect(self) -> bool:
         """Whether the result rests on the word of a node that was caught later."""
         return bool(self.data.get("suspect"))
+
+    @property
+    def suspect_inputs(self) -> bool:
+        """Whether the result was computed, directly or not, from the files of a suspect task."""
+        return bool(self.data.get("suspect_inputs"))
+
+    @property
+    def verification_level(self) -> str | None:
+        """How the result was really verified: "unchecked", "quorum", "refereed", "rechecked" or
+        "proof". It is None unless the task has completed, and before release 0.6.0."""
+        return self.data.get("verification_level")
 
     @property
     def quorum_not_drawn(self) -> bool:
@@ -203,26 +206,8 @@ class TaskFailed(MeshError):
         causes = self.causes if "storage_quota" in self.causes else (self.reason, *self.causes)
         advice = [text for cause, text in ADVICE_ON_CAUSES.items() if cause in causes]
         advice += advice_on_traceback(self.log)
-        advice += self._advice_on_retry()
+        advice += advice_on_failure(self.task.data, self.task._retries)
         return "".join(f"\n{text}" for text in dict.fromkeys(advice))
-
-    def _advice_on_retry(self) -> list[str]:
-        """Names the call that retries a task with checkpoints, unless that would not help."""
-        data = self.task.data
-        if "checkpoints" not in data:
-            return []
-        causes = (self.reason, *self.causes)
-        remedy = next((each for cause, each in RETRY_OPTIONS.items() if cause in causes), {})
-        kept = remedy.get("resumes", True) and data["checkpoints"].get("resumable")
-        if not remedy and (not kept or self.reason in ("exit_code", "trap")):
-            return []
-        method = "mesh.sets.retry" if "set_id" in data else "mesh.retry"
-        target = data.get("set_id", self.task.id)
-        arguments = filter(None, (f'"{target}"', kept and "resume=True", remedy.get("python")))
-        call = f"{method}({', '.join(arguments)})"
-        if not kept:
-            return [f"{call} starts over."]
-        return [f"{call} continues from the state that is kept until {kept['until']}."]
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.task,), {"args": self.args, "index": self.index}
@@ -269,6 +254,21 @@ class Answer(Row):
     def shown_log(self) -> str:
         """The log for display, with a line that marks any omitted part."""
         return self.task.shown_log
+
+    @property
+    def suspect(self) -> bool:
+        """As in TaskInfo, at the time when the answer arrived."""
+        return self.task.suspect
+
+    @property
+    def suspect_inputs(self) -> bool:
+        """As in TaskInfo, at the time when the answer arrived."""
+        return self.task.suspect_inputs
+
+    @property
+    def verification_level(self) -> str | None:
+        """How the result was really verified, as in TaskInfo."""
+        return self.task.verification_level
 
     @property
     def listed_files(self) -> list[dict[str, Any]]:

@@ -13,7 +13,7 @@ CHECK_SECONDS = 2  # how often a client that waits asks for the reason
 FIRST_TIME = "this can take minutes the first time, and does not count towards the time limit"
 RARE_CHECKPOINTS = (
     "the nodes of task %s end before it can reach a checkpoint; if it must outlast them, cancel it "
-    "and retry it with checkpoint_gas=%s"
+    "and retry it with resume=True, checkpoint_gas=%s"
 )
 
 

@@ -84,9 +84,10 @@ class ResultFolder:
                     "give each call its own file"
                 )
 
-    def finish(self, saved: Collection[str], remove_earlier: bool) -> None:
+    def finish(self, saved: Collection[str], remove_earlier: bool) -> bool:
         """With `remove_earlier`, removes the unchanged results of earlier runs. Then warns once
-        about all files except the paths that were just `saved`."""
+        about all files except the paths that were just `saved`. Returns whether it removed any."""
+        recorded = len(self._recorded)
         if remove_earlier and not self._is_cleaned:
             self._is_cleaned = True
             self._remove_earlier(self._recorded)
@@ -95,6 +96,7 @@ class ResultFolder:
         if not self._has_warned and (others := self._leftovers(saved)):
             self._has_warned = True
             warn(f"{self._root} also holds files that are not from this task: {_named(others)}")
+        return len(self._recorded) < recorded
 
     def _make_parents(self, path: str) -> Path:
         names = _names_in(path)

@@ -38,6 +38,19 @@ async def warn_of_lost_files(api: Api, answer: Answer) -> None:
                 warn("no files were kept: what a program writes outside /out is discarded")
 
 
+async def warn_of_failed_rows(api: Api, answer: Answer, folder: object) -> None:
+    """Warns, after earlier results were removed, if rows of the answer's set have no new ones."""
+    if (id := answer.task.data.get("set_id")) is None:
+        return
+    with suppress(MeshError):  # The files are saved, and their removal had its own warning.
+        info = (await api.request("GET", f"/sets/{id}")).json()
+        if lost := info["failed"] + info["cancelled"]:
+            warn(
+                f"{lost} of the rows of set {id} failed or were cancelled, and have lost any "
+                f"earlier result that they had in {folder}"
+            )
+
+
 async def save_files(
     api: Api,
     answer: Answer,

@@ -102,6 +102,14 @@ def submission(
     }
 
 
+def refuse_repair(options: Mapping[str, Any]) -> None:
+    if options.get("repair"):
+        raise TypeError(
+            "repair=True is for calls that wait for a set: mesh.sets.wait, table and tasks, and "
+            "mesh.models except generate. Other calls only warn of suspect results"
+        )
+
+
 def _warn_of_costly_auto(verification: object) -> None:
     if not isinstance(verification, Mapping) or verification.get("mode") != "auto":
         return
@@ -115,7 +123,9 @@ def _warn_of_costly_auto(verification: object) -> None:
 
 def _members(options: Mapping[str, Any]) -> dict[str, Any]:
     """Translates convenience options into the API's form."""
+    refuse_repair(options)
     members = {**options}
+    members.pop("repair", None)
     if (mode := members.pop("verify", None)) is not None:
         if "verification" in members:
             raise TypeError("give either verify or verification")

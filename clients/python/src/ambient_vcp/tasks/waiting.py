@@ -7,7 +7,7 @@ import asyncio
 import json
 import re
 import time
-from collections.abc import AsyncGenerator, Callable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from itertools import chain, islice
@@ -15,13 +15,18 @@ from typing import Any, TypeVar
 
 import httpx
 
-from ..base.errors import CLOSED, FORKED, ApiError, MeshError, logger
+from ..base.errors import CLOSED, FORKED, ApiError, MeshError, MeshWarning, logger
 from ..net.transport import Api
 from ..receipts.claims import Request
-from .answers import Event, TaskFailed, TaskInfo
+from .answers import TaskFailed, TaskInfo
+from .doubt import warn_of_task
+from .events import events_of
 from .obstacles import CHECK_SECONDS, Obstacles
+from .partial import read_partial_files, read_partial_output
+from .retries import RepairReport
+from .retry_advice import ADVICE_SECONDS, ask_for_retries
+from .task_group import CLOSING_SECONDS, TOGETHER, TaskGroup
 
-TOGETHER = 200  # tasks that are read or cancelled with one request
 IDLE_SECONDS = 10  # how long the connection stays open without pending tasks
 SILENCE_SECONDS = 40  # read timeout; the coordinator sends a keep-alive every 15 seconds
 CANCEL_SECONDS = 20  # how long a caller waits for a cancellation to be confirmed
@@ -52,10 +57,21 @@ class AsyncTask(asyncio.Future[T]):
         # Gets the failed task, and returns whether another takes its place.
         self._repeat: Callable[[AsyncTask[T], TaskInfo], bool] | None = None
         self._stops = 0  # the number of calls of `stop` in progress
+        self._group: TaskGroup | None = None  # None if the task is a job by itself
+        self.repair: RepairReport | None = None  # set by `retry(suspect=True)`
 
     async def info(self) -> TaskInfo:
         """Returns the task's current state."""
         return TaskInfo.read((await self._waiting.api.request("GET", f"/tasks/{self.id}")).json())
+
+    async def partial_output(self) -> bytes:
+        """Returns the incomplete output in the last verified checkpoint of a task that is running,
+        has failed or was cancelled. No receipt covers it. Raises ApiError if there is no state."""
+        return await read_partial_output(self._waiting.api, self.id)
+
+    async def partial_files(self, *paths: str) -> dict[str, bytes]:
+        """Like `partial_output`, for these files below `/out`, or for all of them."""
+        return await read_partial_files(self._waiting.api, self.id, paths)
 
     def cancel(self, msg: Any = None) -> bool:
         """Cancels the task unless it has ended. `stop` also waits until the coordinator has done
@@ -76,6 +92,26 @@ class AsyncTask(asyncio.Future[T]):
         finally:
             self._stops -= 1
         return self.cancelled()
+
+    async def _announce(self, info: TaskInfo, advice_until: float) -> TaskInfo:
+        """Warns of doubt before the outcome is delivered, and adds advice to a failure."""
+        if self.done() or (self._stops and info.status == "cancelled"):
+            return info
+        is_completed = info.status == "completed"
+        try:
+            if self._group is None:
+                warn_of_task(info.data, may_raise=is_completed)
+            else:
+                self._group.receive(self, info)
+                if self._group.is_due:
+                    await self._group.report(may_raise=is_completed)
+        except MeshWarning as error:
+            self.fail(error)
+        # Among many tasks, only saved work is worth a request for each.
+        wants_advice = self._group is None or "resumable" in (info.checkpoints or {})
+        if is_completed or not wants_advice or time.monotonic() > advice_until:
+            return info
+        return replace(info, _retries=await ask_for_retries(self._waiting.api, f"/tasks/{info.id}"))
 
     def settle(self, info: TaskInfo) -> None:
         """Completes this future with the task's outcome."""
@@ -137,6 +173,11 @@ class Waiting:
         self._cancelling: asyncio.Future[None] | None = None
         self._cancellation_overdue = False
         self.open_maps: set[Callable[[], None]] = set()  # each cancels the tasks of one `map`
+        self._unchecked: set[TaskGroup] = set()
+
+    def group(self, name: str) -> TaskGroup:
+        """Starts a job. If it never reports, it does so when the mesh or the program ends."""
+        return TaskGroup(self.api, name, self._unchecked)
 
     @contextmanager
     def making(self) -> Iterator[int]:
@@ -196,11 +237,12 @@ class Waiting:
     @property
     def needs_cleanup(self) -> bool:
         """Returns whether `cancel_maps` has anything to do."""
-        return bool(self.open_maps or self._to_cancel)
+        return bool(self.open_maps or self._to_cancel or self._unchecked)
 
     async def cancel_maps(self) -> None:
         """Cancels the tasks of all unfinished maps, because their answers will never be read. Logs
-        a warning and abandons any cancellation that the coordinator does not confirm."""
+        a warning and abandons any cancellation that the coordinator does not confirm. Then
+        reports the doubtful results of all jobs that have not done so."""
         while self.open_maps:
             self.open_maps.pop()()
         await self.cancelled()
@@ -208,6 +250,9 @@ class Waiting:
             _warn_of(self._to_cancel, f"no answer from {self.api.server}")
             self._to_cancel.clear()
             self._cancelling.cancel()
+        end = time.monotonic() + CLOSING_SECONDS
+        for group in list(self._unchecked):
+            await group.report(may_raise=False, seconds=end - time.monotonic())
 
     async def cancelled(self) -> None:
         """Waits until the coordinator has confirmed all cancellations. If it is silent for
@@ -382,9 +427,10 @@ class Waiting:
                 for task in self._tasks.pop(ids[0], []):
                     task.fail(error)
         else:
-            self._settle(ids, json.loads(page.content))
+            await self._settle(ids, json.loads(page.content))
 
-    def _settle(self, ids: list[str], page: dict[str, Any]) -> None:
+    async def _settle(self, ids: list[str], page: dict[str, Any]) -> None:
+        advice_until = time.monotonic() + ADVICE_SECONDS
         infos = {info.id: info for info in map(TaskInfo.read, page["items"])}
         for id in ids:
             if id not in infos and page["next_cursor"] is not None:
@@ -398,8 +444,10 @@ class Waiting:
                     self._tasks.setdefault(next, []).append(task)
                 self._read_soon(next)
             elif infos[id].ended:
-                for task in self._tasks.pop(id, []):
-                    task.settle(infos[id])
+                # The futures stay listed meanwhile, so that closing the mesh still ends them.
+                for task in self._tasks.get(id, []):
+                    task.settle(await task._announce(infos[id], advice_until))
+                self._tasks.pop(id, None)
 
 
 def _has_not_started(task: TaskInfo) -> bool:
@@ -409,23 +457,3 @@ def _has_not_started(task: TaskInfo) -> bool:
 
 def _warn_of(ids: list[str], reason: str) -> None:
     logger.warning("could not cancel %d tasks, such as %s: %s", len(ids), ids[0], reason)
-
-
-async def events_of(
-    answer: httpx.Response, wanted: re.Pattern[bytes] = re.compile(b"")
-) -> AsyncGenerator[list[Event], None]:
-    """Yields the stream's events that match `wanted`, in groups as they arrive. An empty group
-    shows that the connection is alive."""
-    rest = b""
-    async for part in answer.aiter_bytes():
-        *blocks, rest = (rest + part).split(b"\n\n")
-        events = [_event(block) for block in blocks if wanted.search(block)]
-        yield [event for event in events if event is not None]
-
-
-def _event(block: bytes) -> Event | None:
-    fields = dict(line.partition(b": ")[::2] for line in block.split(b"\n"))
-    if b"data" not in fields:
-        return None
-    number = int(fields.get(b"id", 0))
-    return Event(number, fields[b"event"].decode(), json.loads(fields[b"data"]))

@@ -29,6 +29,7 @@ from .answers import TaskFailed, TaskInfo
 from .arguments import names_a_file
 from .files import listed
 from .submission import INLINE_BYTES, Input, batches, encoded, with_input
+from .task_group import TaskGroup
 from .uploads.content import Content
 from .uploads.modules import IdFromServer, Modules
 from .uploads.shared_files import SharedFiles
@@ -110,11 +111,12 @@ class Work:
         batch: Sequence[Submitted],
         read: Callable[[TaskInfo], T],
         repair: Repair | None = None,
+        group: TaskGroup | None = None,
     ) -> list[AsyncTask[T]]:
         """Submits tasks in a batch. If one is refused, cancels the others and raises an ApiError
         whose `index` is its position in the batch."""
         ready = await self.with_inputs(batch)
-        return await self._finish(self._create(ready, read, repair)) if ready else []
+        return await self._finish(self._create(ready, read, repair, group)) if ready else []
 
     def _repeat(self, repair: Repair, task: AsyncTask[Any], failed: TaskInfo) -> bool:
         """Starts to submit a failed task again, if it can be repaired."""
@@ -173,7 +175,11 @@ class Work:
         return Request(body, input.described() if input and input.size else None, knows_module)
 
     async def _create(
-        self, ready: list[Ready], read: Callable[[TaskInfo], T], repair: Repair | None
+        self,
+        ready: list[Ready],
+        read: Callable[[TaskInfo], T],
+        repair: Repair | None,
+        group: TaskGroup | None,
     ) -> list[AsyncTask[T]]:
         tasks: list[AsyncTask[T]] = []
         repeat = partial(self._repeat, repair) if repair else None
@@ -185,6 +191,9 @@ class Work:
                         if "task_id" in outcome:
                             tasks.append(self.waiting.add(outcome["task_id"], read, connection))
                             tasks[-1]._request, tasks[-1]._repeat = ready[index][1], repeat
+                            tasks[-1]._group = group
+                            if group is not None:
+                                group.expect(tasks[-1])
                     _raise_if_refused(outcomes, first)
         except Exception:
             await self.cancel(tasks)

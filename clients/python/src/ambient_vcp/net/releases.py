@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks the coordinator's release before a request that an older one would misread."""
+
+from __future__ import annotations
+
+import re
+
+import httpx
+
+from ..base.errors import ApiError, MeshError
+from .transport import Api
+
+
+async def require_release(api: Api, release: str, start: str, end: str = "") -> None:
+    """Raises MeshError if the coordinator is older than `release`. `start` and `end` enclose the
+    message, which begins with words such as "a summary needs"."""
+    version = (await api.request("GET", "/health")).json()["version"]
+    if _numbers(version) < _numbers(release):
+        raise MeshError(f"{start} a coordinator of release {release} or later{end}")
+
+
+async def get_since(api: Api, release: str, feature: str, path: str) -> httpx.Response:
+    """Reads a route that `release` added, and says so if the coordinator is too old for it."""
+    try:
+        return await api.request("GET", path)
+    except ApiError as refused:
+        if refused.status == 404:
+            await require_release(api, release, f"{feature} needs")
+        raise
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)[:3]]
