@@ -51,7 +51,8 @@ std::string Node::host_of_party() const {
 
 std::uint32_t Node::probation_left() const {
   if (offences() == 0) return 0;
-  const std::uint32_t length = kFirstProbation << std::min(offences() - 1, kMaxProbationDoublings);
+  const std::uint64_t earlier = offences() + served_offences - 1;
+  const std::uint32_t length = kFirstProbation << std::min(earlier, kMaxProbationDoublings);
   return length - std::min(length, valid_in_a_row + confirmed_stretches);
 }
 

@@ -36,7 +36,7 @@ class Mesh {
   /// Shows the changes of every turn to `observer`.
   void observe(std::function<void(const Changes&)> observer) { observer_ = std::move(observer); }
 
-  /// Replaces the scheduler with one that has only the records of the nodes and active tasks.
+  /// Replaces the scheduler with one that has only the records of nodes, sets and active tasks.
   void restart() {
     scheduler_ = std::make_unique<Scheduler>(settings_, random_);
     for (const auto& [id, record] : nodes_) {
@@ -45,6 +45,12 @@ class Mesh {
       node->reserved_mb = node->largest_mb = 0;
       node->in_cooldown = false;
       scheduler_->restore(std::move(node));
+    }
+    for (const NodePtr& gone : offenders_) scheduler_->restore_offender(*gone);
+    for (const auto& [id, record] : sets_) {
+      auto set = std::make_shared<Set>(*record);
+      set->running = 0;
+      scheduler_->restore(std::move(set));
     }
     for (const auto& [id, record] : tasks_) {
       if (!is_final(record->status)) scheduler_->restore(std::make_shared<Task>(*record));
@@ -202,6 +208,9 @@ class Mesh {
     last_epoch_ = changes.last_epoch.value_or(last_epoch_);
     for (const NodeId& id : changes.removed_nodes) nodes_.erase(id);
     for (const auto& change : changes.nodes) nodes_[change.record->id()] = change.record;
+    for (const NodePtr& gone : changes.removed_offenders) offenders_.push_back(gone);
+    for (const auto& change : changes.sets) sets_[change.record->id] = change.record;
+    for (const SetId& id : changes.removed_sets) sets_.erase(id);
     offences_.insert(offences_.end(), changes.offences.begin(), changes.offences.end());
     for (const auto& change : changes.tasks) {
       auto& known = tasks_[change.record->id];
@@ -224,6 +233,8 @@ class Mesh {
   std::map<PollId, std::vector<Offer>> answers_;
   std::map<TaskId, TaskPtr> tasks_;
   std::map<NodeId, NodePtr> nodes_;
+  std::map<SetId, SetPtr> sets_;
+  std::vector<NodePtr> offenders_;
   std::vector<Offence> offences_;
 };
 

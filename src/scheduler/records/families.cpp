@@ -4,7 +4,14 @@
 #include <algorithm>
 #include <ranges>
 
+#include "vcp/model/served_offences.hpp"
+
 namespace vcp::scheduler {
+
+void Families::Family::note_offender(const Node& node) {
+  had_offender = true;
+  served = std::max(served, model::lasting_offences(node));
+}
 
 void Families::Family::add(Handle handle, Standing standing) {
   nodes.emplace(handle, standing);
@@ -33,7 +40,7 @@ void Families::put(Handle handle, const Node& node) {
   const std::optional<TokenId>& credential = node.registration.credential();
   if (!credential) return;
   Family& family = families_[*credential];
-  if (node.contradicted() > 0) family.had_offender = true;
+  if (node.contradicted() > 0) family.note_offender(node);
   const Standing standing = standing_of(node);
   const auto known = family.nodes.find(handle);
   if (known != family.nodes.end() && known->second == standing) return;
@@ -56,7 +63,7 @@ void Families::remember_offender(const Node& node) {
   const std::optional<TokenId>& credential = node.registration.credential();
   if (!credential) return;
   Family& family = families_[*credential];
-  family.had_offender = true;
+  family.note_offender(node);
   family.left_behind.offences = std::max(family.left_behind.offences, standing_of(node).offences);
 }
 
@@ -76,6 +83,14 @@ void Families::pass_on_standing(Node& fresh) const {
   }
   fresh.credit = -worst.debt;
   fresh.shared_offences = worst.offences;
+}
+
+void Families::pass_on_served_offences(Node& caught) const {
+  const std::optional<TokenId>& credential = caught.registration.credential();
+  const Family* const family = credential ? find(*credential) : nullptr;
+  // The node's own and shared offences may be among the served ones, and must not count twice.
+  if (family == nullptr || family->served <= caught.offences() + caught.served_offences) return;
+  caught.served_offences = family->served - caught.offences();
 }
 
 std::uint64_t Families::size_of(const TokenId& credential) const {

@@ -31,6 +31,9 @@ class Families {
   /// Gives a new node the worst probation and debt in its family, so that a new name gains nothing.
   void pass_on_standing(Node& fresh) const;
 
+  /// Lets a node that is about to be charged count on from the offences that its family has served.
+  void pass_on_served_offences(Node& caught) const;
+
   [[nodiscard]] std::uint64_t size_of(const TokenId& credential) const;
   [[nodiscard]] std::vector<Handle> nodes_of(const TokenId& credential) const;
 
@@ -51,7 +54,9 @@ class Families {
     std::multiset<std::uint64_t> offences;  ///< One for each of `nodes`.
     Standing left_behind;
     bool had_offender = false;
+    std::uint64_t served = 0;  ///< The most `lasting_offences` that any of its nodes has had.
 
+    void note_offender(const Node& node);
     void add(Handle handle, Standing standing);
     void remove(Handle handle);
     [[nodiscard]] bool is_blank() const {

@@ -63,6 +63,7 @@ void Nodes::note_confirmed_stretch(const Lease& lease) {
 
 void Nodes::note_offence(const Lease& lease, Offence offence) {
   const auto charge = [&](Node& record) {
+    families_.pass_on_served_offences(record);
     ++(offence.is_doubt ? record.doubted : record.disputed);
     if (!offence.is_doubt) ++record.failed;
     record.valid_in_a_row = record.confirmed_stretches = 0;
@@ -93,7 +94,9 @@ std::uint64_t Nodes::share_offences(const Node& offender) {
     const Node& sibling = (*this)[node];
     if (sibling.valid_in_a_row > 0 || sibling.offences() >= offender.offences()) continue;
     Node& record = edit(*by_handle_[node], true);
-    record.shared_offences = offender.offences() - record.contradicted();
+    const std::uint64_t added = offender.offences() - record.offences();
+    record.shared_offences += added;
+    record.served_offences -= std::min(record.served_offences, added);  // None counts twice.
     families_.put(node, record);
     ++siblings;
   }

@@ -41,7 +41,8 @@ struct Cheats {
   std::uint32_t honest_first = 0;  ///< Each computes this many results before it ever lies.
   bool poll_together = false;      ///< They ask for work at the same instants.
   bool rename_after_lie = false;
-  bool is_ephemeral = false;  ///< An old name is removed at once, with its record.
+  bool rename_after_probation = false;  ///< A caught one works honestly until then.
+  bool is_ephemeral = false;            ///< An old name is removed at once, with its record.
 
   /// They declare this much time and the host of the honest nodes, which have little time left.
   std::optional<std::uint32_t> life_sec = {};
@@ -76,6 +77,7 @@ inline constexpr Cheats kStrategies[] = {
      .alone = Alone::renames,
      .is_ephemeral = true,
      .life_sec = 1},
+    {.name = "serve the probation, then take a new name", .rename_after_probation = true},
 };
 
 inline const Verification kRefereed{
@@ -367,6 +369,9 @@ class Simulation final : EventLoop {
     if (!holds(peer, offer)) return;
     if (lied_about_.contains(offer.task->id)) return lie(peer, offer);
     if (!is_ready_to_lie(peer)) return work(peer, offer);
+    if (cheats.rename_after_probation && scheduler().find_node(name(peer))->contradicted() > 0) {
+      return rename(peer);
+    }
     if (lie_together(*offer.task)) return;
     const bool is_worker = peers_[peer].colluder <= cheats.workers;
     const auto later = [&](Duration delay, auto action) {
@@ -396,7 +401,11 @@ class Simulation final : EventLoop {
     }
   }
 
-  [[nodiscard]] bool is_ready_to_lie(std::size_t peer) const {
+  [[nodiscard]] bool is_ready_to_lie(std::size_t peer) {
+    if (scenario_.cheats.rename_after_probation &&
+        scheduler().find_node(name(peer))->is_on_probation()) {
+      return false;
+    }
     return peers_[peer].computed >= scenario_.cheats.honest_first;
   }
 

@@ -219,6 +219,76 @@ TEST_F(Probation, DoesNotApplyToLeasesOfEarlierReleases) {
   EXPECT_EQ(upgraded.task(task)->status, TaskStatus::completed);
 }
 
+// --- Served offences
+
+/// The node "a" of token 1 has been caught once, and has served its probation.
+class ServedOffences : public Probation {
+ protected:
+  ServedOffences() {
+    refute("a");
+    mesh_.add_node_of("lab", "sharer", 1);
+    serve("a");
+    serve("sharer");
+  }
+
+  std::uint32_t left(const std::string& node) { return mesh_.node(node)->probation_left(); }
+
+  void serve(const std::string& node) {
+    for (std::uint32_t i = left(node); i > 0; --i) recheck(node, "truth");
+  }
+
+  void remove(const std::string& node) {
+    ASSERT_TRUE(mesh_.scheduler().remove_node(mesh_.now(), NodeId{node}).has_value());
+    mesh_.turn();
+  }
+};
+
+TEST_F(ServedOffences, LengthenTheProbationOfEachNewNameButStartNone) {
+  for (const std::uint32_t length : {40U, 80U, 160U}) {
+    mesh_.restart();
+    EXPECT_FALSE(mesh_.add_node_of("lab", "renamed", 1)->is_on_probation());
+    refute("renamed");
+    ASSERT_EQ(left("renamed"), length);
+    serve("renamed");
+    remove("renamed");
+  }
+}
+
+TEST_F(ServedOffences, CountOnceAndOnlyForTheirToken) {
+  refute("sharer");
+  EXPECT_EQ(left("sharer"), 40U);
+  refute("b");
+  EXPECT_EQ(left("b"), 20U);
+}
+
+TEST_F(ServedOffences, DoNotLengthenASharedProbationButKeepGrowing) {
+  mesh_.add_node_of("lab", "spare", 1);
+  mesh_.add_node_of("lab", "second", 1);
+  refute("second");
+  EXPECT_EQ(left("spare"), 20U);
+  remove("second");
+  mesh_.restart();
+  EXPECT_EQ(mesh_.add_node_of("lab", "third", 1)->probation_left(), 20U);
+  refute("third");
+  EXPECT_EQ(left("third"), 80U);
+}
+
+TEST_F(ServedOffences, GrowWhenAnEphemeralNodeIsCaughtAfterItHasLeft) {
+  Registration brief = mesh_.node("a")->registration;
+  brief.id.value = "brief";
+  brief.ephemeral = true;
+  mesh_.add_node(std::move(brief));
+  const TaskPtr task = submit({.mode = VerificationMode::recheck});
+  answer("brief", "lie");
+  remove("brief");
+  mesh_.run_again(task, RunStatus::ok, "truth");
+  ASSERT_TRUE(mesh_.scheduler().cancel(mesh_.now(), task->id).has_value());
+  mesh_.turn();
+  mesh_.restart();
+  refute("a");
+  EXPECT_EQ(left("a"), 80U);
+}
+
 // --- Audits
 
 /// A mesh that audits every quorum of newcomers.
