@@ -2,30 +2,28 @@
 #include "retention.hpp"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "deletion.hpp"
 #include "records/keys.hpp"
 #include "records/read_table.hpp"
-#include "vcp/base/big_endian.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/served_offences.hpp"
 
 namespace vcp::server {
 
-using model::Task;
 using store::Table;
 
 namespace {
 
-constexpr std::size_t kMaxDeletedPerScan = 1'000;
-constexpr std::size_t kMaxExaminedPerScan = 10'000;
-
-/// Returns a task's creation time, which is the first 48 bits of its version 7 UUID (RFC 9562).
-Time made_at(std::string_view id) {
-  return Time(Duration(static_cast<std::int64_t>(read_u64(id) >> 16)));
+/// Returns whether the task or set cannot be deleted yet.
+bool is_deletion_blocked(const Transaction& transaction, const ExpiryQueue::Entry& entry) {
+  if (transaction.scheduler.is_awaited({entry.id})) return true;
+  const model::SetPtr set = entry.is_set ? transaction.scheduler.find_set({entry.id}) : nullptr;
+  return set && !set->has_ended();
 }
 
 /// Returns when the oldest stored task was made, or `now` if there is none.
@@ -72,13 +70,24 @@ Result<> forget_offenders(const store::Backend& backend, store::Batch& batch, Of
   VCP_TRY(read_table(backend, Table::meta, decode_node, gone, kOffenderKeys, kOffenderKeysEnd));
   if (gone.empty()) return {};
   VCP_TRY_ASSIGN(const Time oldest, oldest_task_time(backend, now));
-  std::ranges::sort(gone, std::ranges::greater(), [](const model::Node& node) {
+  const auto unserved = [](const model::Node& node) {
     return node.is_on_probation() ? node.offences() : 0;
-  });
-  std::set<std::optional<TokenId>> kept_for;
+  };
+  struct Worst {
+    const model::Node* unserved;
+    const model::Node* served;
+  };
+  std::map<std::optional<TokenId>, Worst> by_token;
   for (const model::Node& node : gone) {
-    const bool is_worst = kept_for.insert(node.registration.credential()).second;
-    if (is_worst || !node.registration.ephemeral) continue;
+    Worst& worst =
+        by_token.try_emplace(node.registration.credential(), Worst{&node, nullptr}).first->second;
+    if (unserved(node) > unserved(*worst.unserved)) worst.unserved = &node;
+    const std::uint64_t most = worst.served ? model::lasting_offences(*worst.served) : 0;
+    if (model::lasting_offences(node) > most) worst.served = &node;
+  }
+  for (const model::Node& node : gone) {
+    const Worst& worst = by_token.at(node.registration.credential());
+    if (&node == worst.unserved || &node == worst.served || !node.registration.ephemeral) continue;
     if (std::max(node.last_seen, node.caught_at) + kMargin >= oldest) continue;
     batch.erase(Table::meta, offender_key(node));
     offenders.forget(node);
@@ -86,58 +95,11 @@ Result<> forget_offenders(const store::Backend& backend, store::Batch& batch, Of
   return {};
 }
 
-/// One scan over part of the table of ended tasks.
-struct Retention::Scan {
-  Time ended_before;      ///< tasks that ended by this time have expired
-  std::uint64_t surplus;  ///< how many of the oldest tasks to delete regardless of age
-  std::string reached;    ///< the key at which the scan resumes
-  const SetRegistry& sets;
-  Time last_expired_set;  ///< tasks created up to this time may belong to a deleted set
-  bool more = false;      ///< whether the scan stopped at a limit
-  std::vector<EndedTask> found = {};
-  std::set<model::SetId> expired_sets = {};  ///< the sets to delete
-  std::uint64_t expired_set_tasks = 0;       ///< the number of tasks in those sets
-
-  /// Examines one task, and returns whether the scan should continue.
-  bool visit(std::string_view key, std::string_view bytes) {
-    const bool too_many = found.size() + expired_set_tasks < surplus;
-    // A task created after the cutoff cannot have ended before it.
-    if (!too_many && made_at(key) > std::max(ended_before, last_expired_set)) return false;
-    reached = std::string(key) + '\0';
-    auto task = decode_task(bytes);
-    if (!task) {
-      spdlog::warn("keeping an ended task that cannot be read: {}", task.error().message);
-    } else if (const model::SetPtr set = set_of(*task)) {
-      const bool expired = set->has_ended() && (too_many || set->updated_at <= ended_before);
-      if (expired && expired_sets.insert(set->id).second) expired_set_tasks += set->submitted;
-    } else if (too_many || task->spec->set || task->updated_at <= ended_before) {
-      found.emplace_back(*task);
-    }
-    return true;
-  }
-
-  /// Returns the set that the task is retained with, or null.
-  [[nodiscard]] model::SetPtr set_of(const Task& task) const {
-    return task.spec->set ? sets.find(task.spec->set->set) : nullptr;
-  }
-
-  [[nodiscard]] Result<> run(const store::Backend& backend) {
-    std::size_t examined = 0;
-    const std::string first = reached;
-    return backend.scan(Table::finished, first, "", store::Order::ascending,
-                        [&](std::string_view key, std::string_view bytes) {
-                          more = ++examined > kMaxExaminedPerScan ||
-                                 found.size() == kMaxDeletedPerScan;
-                          return !more && visit(key, bytes);
-                        });
-  }
-};
-
 struct Retention::DeleteExpired {
   Retention& retention;
-  Scan scan;
+  Result<ExpiryQueue::Expired> expired;
 
-  void run(Transaction& transaction) const { retention.delete_expired(transaction, scan); }
+  void run(Transaction& transaction) const { retention.finish_scan(transaction, expired); }
 };
 
 void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
@@ -146,6 +108,7 @@ void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
   }
   if (cycle.transaction.has_forgotten_checkpoints)
     cycle.follow_up([this] { delete_checkpoints(); });
+  note_late_endings(changes);
   if (is_scan_due()) start_scan(cycle);
 }
 
@@ -160,7 +123,8 @@ void Retention::sweep(Transaction& transaction) {
     const BlobDeletion unused({.used_before = transaction.now - *keep_.unused_blobs_for});
     queue_.send(ContinueDeletion<BlobDeletion>{queue_, gate_, unused});
   }
-  restart_scan();
+  // Starting again puts the tasks whose states have lapsed back in their places.
+  next_.restart = scan_again_ = true;
 }
 
 /// Returns the number of retained ended tasks in excess of the limit.
@@ -174,56 +138,86 @@ bool Retention::is_scan_due() const {
   if (scan_again_) return true;
   // A scan costs the same for one task as for many.
   const std::uint64_t slack =
-      std::min<std::uint64_t>(keep_.ended_tasks.value_or(0) / 10, kMaxDeletedPerScan);
-  // All tasks of a running set are retained, so avoid rescanning a large one repeatedly.
+      std::min<std::uint64_t>(keep_.ended_tasks.value_or(0) / 10, kMaxExpiredPerScan);
+  // All tasks of a running set are retained, so a large one must not cause a scan in every cycle.
   return surplus() > slack && ended_.kept() > kept_at_empty_scan_ + kept_at_empty_scan_ / 10;
 }
 
+/// Notes the tasks that end behind the position of the scans. A running scan may pass any task.
+void Retention::note_late_endings(const scheduler::Changes& changes) {
+  if (!scanning_ && scanned_to_ == TaskId()) return;
+  for (const auto& [task, durable] : changes.tasks) {
+    if (is_final(task->status) && (scanning_ || task->id <= scanned_to_)) {
+      next_.ended_late.push_back(task->id);
+    }
+  }
+}
+
+/// Examines a bounded number of the blocked entries, in turn.
+void Retention::return_unblocked(const Transaction& transaction) {
+  for (std::size_t left = std::min(blocked_.size(), kMaxExpiredPerScan); left > 0; --left) {
+    const ExpiryQueue::Entry entry = blocked_.front();
+    blocked_.pop_front();
+    if (is_deletion_blocked(transaction, entry)) {
+      blocked_.push_back(entry);
+    } else {
+      next_.returned.push_back(entry);
+    }
+  }
+}
+
 void Retention::start_scan(CommitCycle& cycle) {
+  const Transaction& transaction = cycle.transaction;
   scanning_ = true;
   scan_again_ = false;
-  Scan scan{
-      .ended_before = keep_.ended_for ? cycle.transaction.now - *keep_.ended_for : Time::min(),
-      .surplus = surplus(),
-      .reached = scanned_to_,
-      .sets = services_.views.sets,
-      .last_expired_set = last_expired_set_};
-  auto job = [this, scan = std::move(scan)]() mutable {
-    if (const Result<> scanned = scan.run(services_.views.store); !scanned) {
-      spdlog::warn("cannot look for expired tasks: {}", scanned.error().message);
-    }
-    queue_.send(DeleteExpired{*this, std::move(scan)});
+  if (next_.restart) blocked_.clear();
+  return_unblocked(transaction);
+  if (keep_.ended_for) next_.ended_before = transaction.now - *keep_.ended_for;
+  next_.surplus = surplus();
+  // A cycle that writes nothing leaves its number to the next.
+  next_.commit = transaction.commit - (transaction.batch.empty() ? 1 : 0);
+  kept_at_empty_scan_ = next_.surplus > 0 ? ended_.kept() : 0;  // until the scan finds something
+  auto job = [this, request = std::exchange(next_, {})] {
+    queue_.send(DeleteExpired{*this, expiry_.scan(request)});
   };
-  // Until the last deletions are durable, the scan would find their tasks again.
+  // Until this cycle is durable, the store lacks its ended tasks and still has its deleted ones.
   cycle.follow_up(
       [this, job = std::move(job)]() mutable { services_.pools.quick.post(std::move(job)); });
 }
 
-/// Requests another scan, starting from the first task.
-void Retention::restart_scan() {
-  scan_again_ = true;
-  scanned_to_.clear();
+void Retention::finish_scan(Transaction& transaction, const Result<ExpiryQueue::Expired>& expired) {
+  scanning_ = false;
+  const Result<> deleted =
+      expired ? delete_expired(transaction, *expired) : std::unexpected(expired.error());
+  if (!deleted) {
+    next_.restart = true;
+    return spdlog::warn("cannot delete expired tasks: {}", deleted.error().message);
+  }
+  scanned_to_ = expired->reached;
+  std::erase_if(next_.ended_late, [this](const TaskId& id) { return id > scanned_to_; });
+  blocked_.insert(blocked_.end(), expired->running_sets.begin(), expired->running_sets.end());
+  if (expired->more || !expired->sets.empty()) scan_again_ = true;
+  if (!expired->tasks.empty()) kept_at_empty_scan_ = 0;
 }
 
-void Retention::delete_expired(Transaction& transaction, const Scan& scan) {
-  scanning_ = false;
-  if (!scan_again_) scanned_to_ = scan.reached;  // unless the scan was restarted in the meantime
-  if (scan.more) {
-    scan_again_ = true;
-  } else if (scan.found.size() < scan.surplus) {
-    scanned_to_.clear();
+Result<> Retention::delete_expired(Transaction& transaction, const ExpiryQueue::Expired& expired) {
+  for (const ExpiryQueue::Entry& entry : expired.sets) {
+    if (is_deletion_blocked(transaction, entry)) {
+      blocked_.push_back(entry);
+      continue;
+    }
+    // Since the scan, the set may have been retried and have ended again.
+    const model::SetPtr set = transaction.scheduler.find_set({entry.id});
+    if (set && set->updated_at <= entry.ended_at) transaction.scheduler.forget_set(set->id);
+    next_.returned.push_back(entry);
   }
-  for (const model::SetId& id : scan.expired_sets) {
-    const model::SetPtr set = transaction.scheduler.find_set(id);
-    if (!set || !set->has_ended() || transaction.scheduler.is_awaited({id.bytes})) continue;
-    transaction.scheduler.forget_set(id);
-    last_expired_set_ = std::max(last_expired_set_, set->updated_at);
-    restart_scan();  // to delete the set's tasks
+  VCP_TRY_ASSIGN(const DeletedTasks counts, delete_tasks(transaction, expired.tasks));
+  if (counts.needed == 0) return {};
+  for (const EndedTask& task : expired.tasks) {
+    const ExpiryQueue::Entry entry{.ended_at = task.ended_at, .id = task.id.bytes};
+    if (is_deletion_blocked(transaction, entry)) blocked_.push_back(entry);
   }
-  // Tasks that others still need are kept until a later scan.
-  const Result<DeletedTasks> counts = delete_tasks(transaction, scan.found);
-  if (!counts) spdlog::warn("cannot delete expired tasks: {}", counts.error().message);
-  kept_at_empty_scan_ = counts && counts->deleted > 0 ? 0 : ended_.kept();
+  return {};
 }
 
 /// Deletes the remaining tasks of deleted sets. Tasks remain if a request or a crash interrupted

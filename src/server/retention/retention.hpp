@@ -2,13 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "engine/command_queue.hpp"
 #include "engine/consumer.hpp"
 #include "engine/gate.hpp"
+#include "expiry_queue.hpp"
 #include "state/nodes/offenders.hpp"
 
 namespace vcp::server {
@@ -21,33 +22,40 @@ struct RetentionOptions {
 };
 
 /// Deletes the records of caught ephemeral nodes that left before every remaining task was made.
-/// The worst of each token stays, because later nodes inherit its probation.
+/// The worst of each token stay, because later nodes inherit their probation and served offences.
 [[nodiscard]] Result<> forget_offenders(const store::Backend& backend, store::Batch& batch,
                                         Offenders& offenders, Time now);
 
-/// Deletes expired tasks and unused blobs. A pool job scans the ended tasks in creation order, one
-/// batch at a time, and queues a command that deletes the expired ones. A set's tasks are kept as
-/// long as the set: when the set expires, it is deleted first and its tasks follow.
+/// Deletes expired tasks and unused blobs. A pool job takes one batch at a time from the
+/// ExpiryQueue, and queues a command that deletes it. A set's tasks are kept as long as the set:
+/// when the set expires, it is deleted first and its tasks follow.
 class Retention final : public Consumer {
  public:
   /// `ended` must outlive the object, and be current whenever `on_commit` is called.
   Retention(Services& services, CommandQueue& queue, DurableGate& gate, const EndedCounts& ended,
             const RetentionOptions& options)
-      : services_(services), queue_(queue), gate_(gate), ended_(ended), keep_(options) {}
+      : services_(services),
+        queue_(queue),
+        gate_(gate),
+        ended_(ended),
+        keep_(options),
+        expiry_(services.views.store, services.views.sets, services.views.resumable) {}
 
   void start(const scheduler::Changes& /*changes*/) override { finish_set_deletions(); }
   void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
   void sweep(Transaction& transaction) override;
 
  private:
-  struct Scan;
   struct DeleteExpired;
 
   [[nodiscard]] std::uint64_t surplus() const;
   [[nodiscard]] bool is_scan_due() const;
   void start_scan(CommitCycle& cycle);
-  void restart_scan();
-  void delete_expired(Transaction& transaction, const Scan& scan);
+  void note_late_endings(const scheduler::Changes& changes);
+  void return_unblocked(const Transaction& transaction);
+  void finish_scan(Transaction& transaction, const Result<ExpiryQueue::Expired>& expired);
+  [[nodiscard]] Result<> delete_expired(Transaction& transaction,
+                                        const ExpiryQueue::Expired& expired);
   void finish_set_deletions(std::string_view only = {});
   void delete_checkpoints();
 
@@ -57,11 +65,13 @@ class Retention final : public Consumer {
   const EndedCounts& ended_;
   const RetentionOptions keep_;
 
+  ExpiryQueue expiry_;                      ///< used only by the one scan that is running
+  ExpiryQueue::Request next_;               ///< what the next scan must be told
+  std::deque<ExpiryQueue::Entry> blocked_;  ///< running sets, and whatever unfinished tasks need
+  TaskId scanned_to_;
   bool scanning_ = false;
   bool scan_again_ = false;
-  std::string scanned_to_;                ///< the key at which the next scan begins
-  std::uint64_t kept_at_empty_scan_ = 0;  ///< tasks retained when a scan last deleted none
-  Time last_expired_set_;                 ///< the latest end time of any expired set
+  std::uint64_t kept_at_empty_scan_ = 0;  ///< tasks retained when a scan last found none to delete
 };
 
 }  // namespace vcp::server

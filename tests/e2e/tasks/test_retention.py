@@ -77,3 +77,16 @@ def test_0_keeps_any_number(start_daemon):
     daemon = start_daemon(args=["--retain-ended-tasks", 0, "--retain-ended-days", 0])
     ids = run_tasks(daemon, 12)
     assert kept(daemon.admin) == ids[::-1]
+
+
+def test_a_long_task_is_kept_by_the_time_of_its_ending_also_after_a_restart(start_daemon):
+    daemon = start_daemon(args=["--retain-ended-tasks", KEPT])
+    client = daemon.submitter()
+    long = tasks.park(client)["task_id"]
+    ids = run_tasks(daemon, KEPT)
+    ok(client.post(f"tasks/{long}/cancel"))
+    eventually(lambda: set(kept(client)) == {long, *ids[1:]}, "the first to end is deleted")
+    daemon.restart()
+    last = tasks.park(client)["task_id"]
+    ok(client.post(f"tasks/{last}/cancel"))
+    eventually(lambda: set(kept(client)) == {long, last, *ids[2:]}, "the second to end is deleted")

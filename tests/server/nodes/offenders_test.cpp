@@ -109,12 +109,14 @@ TEST(DepartedOffenders, AreForgottenWithTheirTasksExceptTheWorstOfTheToken) {
   store::MemoryBackend backend;
   Offenders offenders;
   store::Batch records;
-  const auto depart = [&](const char* name, std::uint64_t offences, int day, bool is_ephemeral) {
+  const auto depart = [&](const char* name, std::uint64_t offences, int day, bool is_ephemeral,
+                          std::uint32_t confirmed = 0) {
     model::Node node;
     node.registration.id = {name};
     node.registration.joined_with = TokenId();
     node.registration.ephemeral = is_ephemeral;
     node.disputed = offences;
+    node.valid_in_a_row = confirmed;
     node.caught_at = Time(days(1));
     node.last_seen = Time(days(day));
     offenders.add(node);
@@ -124,6 +126,8 @@ TEST(DepartedOffenders, AreForgottenWithTheirTasksExceptTheWorstOfTheToken) {
   depart("lasting", 1, 1, false);
   depart("recent", 1, 10, true);
   depart("worst", 2, 1, true);
+  depart("served less", 1, 1, true, 20);
+  depart("served most", 3, 1, true, 80);
   const TaskId oldest{};  // Its id says that it was made before all of them.
   records.put(store::Table::finished, oldest.view(), "task");
   ASSERT_TRUE(backend.commit(records));
@@ -137,11 +141,12 @@ TEST(DepartedOffenders, AreForgottenWithTheirTasksExceptTheWorstOfTheToken) {
                              [&count](std::string_view, std::string_view) { return ++count > 0; }));
     return count;
   };
-  EXPECT_EQ(count_after_sweep(), 4);
+  EXPECT_EQ(count_after_sweep(), 6);
   store::Batch expiry;
   expiry.erase(store::Table::finished, oldest.view());
   ASSERT_TRUE(backend.commit(expiry));
-  EXPECT_EQ(count_after_sweep(), 3);
+  EXPECT_EQ(count_after_sweep(), 4);
+  EXPECT_TRUE(offenders.any_of([](const NodeId& id) { return id.value == "served most"; }));
   EXPECT_FALSE(offenders.any_of([](const NodeId& id) { return id.value == "early"; }));
 }
 

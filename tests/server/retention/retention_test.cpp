@@ -24,6 +24,18 @@ class Retention : public CoordinatorTest {
     return await(report(offers.at(0), RunStatus::trap)).value();
   }
 
+  TaskPtr end_later(const TaskPtr& task) {
+    pass(Duration(10));
+    return await(cancel(task->id)).value();
+  }
+
+  /// Ends a new task, and waits until only `kept` are left.
+  TaskPtr end_another(std::size_t kept) {
+    TaskPtr task = end_later(await(submit()).value());
+    run_until_kept(kept);
+    return task;
+  }
+
   void run_until_kept(std::size_t count) {
     run_until([&] { return records(Table::finished) == count; });
   }
@@ -72,6 +84,38 @@ TEST_F(Retention, DeletesTheOldestOfTooMany) {
   EXPECT_FALSE(is_there(tasks[2]));
   EXPECT_TRUE(is_there(tasks[3]));
   EXPECT_TRUE(is_there(tasks[4]));
+}
+
+TEST_F(Retention, DeletesATaskThatEndsBehindTheScanInItsTurn) {
+  reopen_with({}, 2);
+  const TaskPtr slow = await(submit()).value();
+  for (const std::size_t kept : {1U, 2U, 2U}) end_another(kept);
+  end_later(slow);
+  end_another(2);
+  EXPECT_TRUE(is_there(slow));
+  end_another(2);
+  EXPECT_FALSE(is_there(slow));
+}
+
+TEST_F(Retention, DeletesASetThatWasPassedWhileItRanInItsTurn) {
+  reopen_with({}, 3);
+  model::TaskSpec row = spec("ann");
+  const auto create_set = [&row](Transaction& transaction) {
+    model::SetSpec set;
+    set.owner = "ann";
+    set.tasks = 2;
+    row.set = model::SetPosition{.set = transaction.scheduler.create_set(transaction.now, set)->id};
+  };
+  ASSERT_TRUE(await(run(create_set)).has_value());
+  const TaskPtr first = end_later(await(submit(row)).value());
+  const TaskPtr second = await(submit(row)).value();
+  for (const std::size_t kept : {2U, 3U, 3U}) end_another(kept);
+  end_later(second);
+  const TaskPtr newer = end_another(3);
+  EXPECT_TRUE(is_there(first));
+  end_another(2);
+  EXPECT_TRUE(is_there(newer));
+  EXPECT_EQ(records(Table::sets), 0U);
 }
 
 TEST_F(Retention, DeletesFromEveryTable) {

@@ -164,7 +164,8 @@ void declare(CLI::App& app, Settings& s) {
   option("--retain-ended-days", s.retain_ended_days,
          "delete tasks this many days after they end; 0 means no age limit", Range(0, 36'500));
   option("--retain-ended-tasks", s.retain_ended_tasks,
-         "maximum number of ended tasks to keep, deleting the oldest first; 0 means no limit");
+         "maximum number of ended tasks to keep, deleting in order of ending and tasks with kept "
+         "states last; 0 means no limit");
   option("--retain-nodes-days", s.retain_nodes_days,
          "remove nodes that have sent no heartbeat for this many days; 0 keeps them forever",
          Range(0, 36'500));
