@@ -3,17 +3,21 @@
 // mesh, as Markdown tables. docs/internals/performance.md has the figures.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cinttypes>
 #include <cmath>
 #include <cstdint>
 #include <cstdio>
 #include <string>
+#include <vector>
 
 #include "scheduler/draws/cheating_mesh.hpp"
+#include "scheduler/verification/baited_mesh.hpp"
 #include "stretches/day_mesh.hpp"
 
 namespace {
 
 using namespace vcp::scheduler::cheating_mesh;
+namespace baited_mesh = vcp::scheduler::baited_mesh;
 namespace day_mesh = vcp::sim::day_mesh;
 using vcp::Duration;
 using vcp::model::Verification;
@@ -135,6 +139,44 @@ void print_refereed_days(std::uint32_t tasks) {
   }
 }
 
+/// Prints a cell with the mean of the runs' percentages, and its standard error. The tasks of one
+/// run share their nodes' records, so only whole runs are independent.
+void print_mean(const std::vector<double>& runs) {
+  const auto count = static_cast<double>(runs.size());
+  double mean = 0;
+  double squares = 0;
+  for (const double each : runs) mean += each / count;
+  for (const double each : runs) squares += (each - mean) * (each - mean);
+  std::printf(" %.2f", mean);
+  if (count > 1) std::printf(" ± %.2f", std::sqrt(squares / (count - 1) / count));
+  std::printf(" %% |");
+}
+
+/// Measures one row of `print_refereed_days` closely. The guide's bound is taken for each task.
+void print_day_strategy(const day_mesh::Cheats& cheats, std::uint32_t tasks, std::uint64_t seeds) {
+  std::vector<double> wrong;
+  std::vector<double> shares;
+  std::vector<double> bounds_by_nodes;
+  std::vector<double> bounds_by_work;
+  day_mesh::Scenario scenario{.cheats = cheats, .tasks = tasks, .verification = kRefereed};
+  for (; scenario.seed < seeds; ++scenario.seed) {
+    const day_mesh::Figures each = day_mesh::simulate(scenario);
+    const auto bound = [&each](double share) {
+      return percent(each.squared_nodes, each.completed) * std::pow(share / 2, 2);
+    };
+    wrong.push_back(percent(each.wrong, each.completed));
+    shares.push_back(100 * each.share);
+    bounds_by_nodes.push_back(bound(static_cast<double>(scenario.colluders) / scenario.nodes));
+    bounds_by_work.push_back(bound(each.share));
+  }
+  std::printf(
+      "| tasks of a day, 10 of 100 nodes | wrong | the bound for a tenth of the work "
+      "| their share of the work | the bound for that share |\n|---|---|---|---|---|\n| %s |",
+      std::string(cheats.name).c_str());
+  for (const auto& runs : {wrong, bounds_by_nodes, shares, bounds_by_work}) print_mean(runs);
+  std::puts("");
+}
+
 void print_automatic_days(std::uint32_t tasks) {
   std::puts(
       "| tasks of a day, 2 of 200 nodes | `max_wrong` | nodes per task | days | wrong "
@@ -178,6 +220,26 @@ void print_caught_nodes(std::uint32_t tasks) {
   }
 }
 
+/// Returns false if a repair has made a right row wrong.
+bool print_repairs(std::uint64_t seeds) {
+  constexpr std::uint32_t kRows = 5'000;
+  std::puts(
+      "| a deliberate lie wins the partners new draws, 8 of 20 nodes | suspect rows "
+      "| wrong after a plain rerun | wrong after a repair | failed repairs "
+      "| repairs that the coordinator ran |\n|---|---|---|---|---|---|");
+  bool is_sound = true;
+  for (const baited_mesh::Mode& mode : baited_mesh::kModes) {
+    const baited_mesh::Figures rerun = simulate(mode, baited_mesh::Remedy::rerun, kRows, seeds);
+    const baited_mesh::Figures repair = simulate(mode, baited_mesh::Remedy::repair, kRows, seeds);
+    std::printf("| %s | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %" PRIu64 " | %.0f %% |\n",
+                std::string(mode.name).c_str(), repair.suspect, rerun.turned_wrong,
+                repair.turned_wrong, repair.not_replaced,
+                percent(repair.coordinator_runs, repair.suspect));
+    is_sound = is_sound && repair.turned_wrong == 0;
+  }
+  return is_sound;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -196,9 +258,21 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(20, 1'000'000))
       ->capture_default_str();
   app.add_option("--only", only, "print one table")
-      ->check(CLI::IsMember({"refereed", "auto", "costs", "days", "auto-days", "caught"}));
+      ->check(
+          CLI::IsMember({"refereed", "auto", "costs", "days", "auto-days", "caught", "repair"}));
+  std::string strategy;
+  std::vector<std::string> strategies;
+  for (const day_mesh::Cheats& cheats : day_mesh::kStrategies) strategies.emplace_back(cheats.name);
+  app.add_option("--day-strategy", strategy, "measure only this row of `days`, with --seeds runs")
+      ->check(CLI::IsMember(strategies))
+      ->excludes("--only");
   CLI11_PARSE(app, argc, argv);
 
+  for (const day_mesh::Cheats& cheats : day_mesh::kStrategies) {
+    if (cheats.name != strategy) continue;
+    print_day_strategy(cheats, days, seeds);
+    return 0;
+  }
   if (only.empty() || only == "refereed") print_refereed(seeds, many);
   if (only.empty()) std::puts("");
   if (only.empty() || only == "auto") print_automatic(many);
@@ -210,5 +284,10 @@ int main(int argc, char** argv) {
   if (only.empty() || only == "auto-days") print_automatic_days(days);
   if (only.empty()) std::puts("");
   if (only.empty() || only == "caught") print_caught_nodes(days);
+  if (only.empty()) std::puts("");
+  if ((only.empty() || only == "repair") && !print_repairs(seeds)) {
+    std::fputs("error: a repair has made a right row wrong\n", stderr);
+    return 1;
+  }
   return 0;
 }

@@ -55,7 +55,9 @@ Duration time_of(const Report& run) {
 class Mesh final : EventLoop {
  public:
   explicit Mesh(const Scenario& scenario)
-      : EventLoop(1, day_settings()), scenario_(scenario), peers_(scenario.nodes) {}
+      : EventLoop((2 * scenario.seed) + 1, day_settings()),
+        scenario_(scenario),
+        peers_(scenario.nodes) {}
 
   Figures run() {
     for (std::size_t peer = 0; peer < peers_.size(); ++peer) join(peer, /*again=*/false);
@@ -66,6 +68,7 @@ class Mesh final : EventLoop {
     spec.checkpoints = true;
     spec.requirements.max_execution_time_sec = kMaxRunSeconds;
     work_through(spec, scenario_.tasks, scenario_.nodes / kNodesPerOpenTask);
+    figures_.share = static_cast<double>(leases_of_colluders_) / static_cast<double>(leases_);
     return figures_;
   }
 
@@ -122,7 +125,9 @@ class Mesh final : EventLoop {
     if (!task.stretches || task.status != TaskStatus::completed) return;
     ++figures_.completed;
     if (task.result()->output_sha256 != truth_) ++figures_.wrong;
-    figures_.nodes += task.stretches->verified.checks.nodes.size();
+    const std::size_t nodes = task.stretches->verified.checks.nodes.size();
+    figures_.nodes += nodes;
+    figures_.squared_nodes += nodes * nodes;
     figures_.estimated_wrong += task.stretches->wrong;
     figures_.days += std::chrono::duration<double>(now() - task.created_at) / std::chrono::days(1);
   }
@@ -196,8 +201,10 @@ class Mesh final : EventLoop {
     peer.report = {};
     peer.done_at = now();
     if (!offer.task->stretches) return;
-    if (colludes(index)) return scheme(peer);
-    prepare(peer, {});
+    ++leases_;
+    if (!colludes(index)) return prepare(peer, {});
+    ++leases_of_colluders_;
+    scheme(peer);
   }
 
   /// Works out how the node's lease is going to end, and when.
@@ -285,9 +292,11 @@ class Mesh final : EventLoop {
   const Scenario scenario_;
   const LongProgram program_ = day_program();
   const Digest truth_ = program_.run(nullptr, UINT64_MAX).result.output_sha256;
-  SeededRandom chance_{2};
+  SeededRandom chance_{(2 * scenario_.seed) + 2};
   std::vector<Peer> peers_;                    // Indexed by name. The colluders come first.
   std::map<TaskId, std::uint64_t> lied_from_;  // The gas at which the last false stretch began.
+  std::uint64_t leases_ = 0;
+  std::uint64_t leases_of_colluders_ = 0;
   std::uint64_t ticks_ = 0;
   std::uint32_t submitted_ = 0;
   std::uint32_t ended_ = 0;

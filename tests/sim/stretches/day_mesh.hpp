@@ -67,12 +67,15 @@ struct Scenario {
   std::chrono::hours stay{24};  ///< How long an honest node works on average before it leaves.
   std::uint32_t tasks = 1'000;
   model::Verification verification = {};
+  std::uint64_t seed = 0;
 };
 
 struct Figures {
   std::uint64_t completed = 0;
   std::uint64_t wrong = 0;
-  std::uint64_t nodes = 0;     ///< The sum, over those tasks, of the nodes that worked on each.
+  std::uint64_t nodes = 0;  ///< The sum, over those tasks, of the nodes that worked on each.
+  std::uint64_t squared_nodes = 0;
+  double share = 0;            ///< The part of all leases of stretches that went to colluders.
   double estimated_wrong = 0;  ///< The sum of the risks that `auto` stated.
   double days = 0;             ///< The sum of the times from submission to completion.
 };
