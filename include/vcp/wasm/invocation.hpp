@@ -58,6 +58,9 @@ struct Invocation {
   std::optional<Stretch> stretch = {};            ///< for commands: run with checkpoints
   std::vector<std::uint32_t> success_codes = {};  ///< the exit codes besides 0 that end with `ok`
   bool running_clock = false;  ///< whether the clock advances with gas, from a start set by `seed`
+  /// Whether the outcome has the output and files however the call ends. They may then depend on
+  /// the machine, so a node never asks for them.
+  bool keeps_partial = false;
 };
 
 struct Outcome {
@@ -65,8 +68,8 @@ struct Outcome {
   /// A human-readable message, which is empty on success. After a pause, it is empty or a clause
   /// to append to the message if the whole run is out of time.
   std::string detail;
-  std::string output;  ///< empty unless the status is `ok` or `exit_code`
-  /// Set if the status is `ok` or `exit_code` and the call had an output directory.
+  std::string output;  ///< empty unless the status is `ok` or `exit_code`, or `keeps_partial`
+  /// Set under the same condition, if the call had an output directory.
   std::shared_ptr<const OutputFiles> files;
   std::string log;  ///< standard error
   bool log_truncated = false;
@@ -80,6 +83,7 @@ struct Outcome {
   /// Set if the status is `paused`: the state file of the last checkpoint. Thread-safe. The state
   /// stays on disk as long as a copy of the source exists.
   std::optional<ByteSource> state;
+  std::size_t files_omitted = 0;  ///< with `keeps_partial`: how many are missing from `files`
 };
 
 }  // namespace vcp::wasm

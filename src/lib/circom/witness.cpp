@@ -10,6 +10,7 @@
 #include "inputs.hpp"
 #include "signal_table.hpp"
 #include "vcp/base/kept_log.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/text/text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/decoder.hpp"
@@ -193,7 +194,7 @@ class Calculation {
   // Host functions that the calculator calls.
 
   void stop(std::int32_t exception) {
-    std::string reason = "the circuit rejects these inputs: ";
+    std::string reason = std::string(kRejectedInputsDetail) + "these inputs: ";
     reason += describe_exception(exception);
     if (!imports_function("printErrorMessage")) error_ = message();  // circom before 2.0.7
     while (error_.ends_with('\n')) error_.pop_back();

@@ -10,6 +10,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/plain_text.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/text/utf8_text.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/log/canonical_json.hpp"
@@ -278,7 +279,7 @@ Async<Result<ReportResult>> prepare_report(const Core& core, NodeId node, protoc
   }
   if (files && !files->refusal.empty()) {
     sent.status = RunStatus::output_too_large;
-    sent.detail = (sent.state_size ? "" : "its files cannot be kept: ") + files->refusal;
+    sent.detail = std::string(sent.state_size ? "" : kFilesNotKeptDetail) + files->refusal;
   }
   if (sent.unfit && sent.status != RunStatus::handed_back) {
     co_return fail_field("/unfit", "is only allowed with the status handed_back");

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Any bytes can be checked as a state file. Any host state is refused, or leads to states that can
 // be restored too. Random bytes are rarely either, so the input also describes changes to real
-// ones.
+// ones. Partial output is read from each host state, also from one that is refused.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "lib/wasm/state/forged_state.hpp"
 #include "lib/wasm/state/scripted_host.hpp"
 
 using namespace vcp;
@@ -50,6 +51,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   ScriptedHost victim(invocation);
   const bool is_accepted = victim.restore(changed(state.bytes, changes), state);
   VCP_CHECK(is_accepted || !changes.empty());
+  ForgedState forged(state);
+  forged.set(host_part, changed(state.bytes, changes));
+  VCP_CHECK(saved_files(forged, invocation).has_value() || !is_accepted);
   if (!is_accepted) return 0;
   (void)victim.play(script);
   const HostState later = save_host(victim);

@@ -6,6 +6,8 @@
 
 #include "long_mesh.hpp"
 #include "stretches/logs.hpp"
+#include "vcp/base/text/released_words.hpp"
+#include "vcp/base/text/state_flaws.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -345,7 +347,8 @@ TEST(Stretches, BlameNoNodeForAStateThatCannotBeResumed) {
   mesh.leave("forger");
   mesh.join("honest", {.alters = [](Report& report) {
               report.outcome = RunStatus::node_error;
-              report.detail = "cannot continue from the state: it is malformed";
+              report.detail = std::string(kStateNotLoadedDetail) +
+                              refuse_state(StateFlaw::malformed_host).error().message;
             }});
   EXPECT_EQ(mesh.play()->reason, RunStatus::node_error);
   EXPECT_EQ(mesh.node("honest")->failed, 0U);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +24,38 @@ inline constexpr std::string_view kPredecessorDetail = ", which it was to come a
 /// The end of a detail with the cause `no_running_clock`.
 inline constexpr std::string_view kNoRunningClockDetail =
     "it kept reading a clock that does not advance as it computes (running_clock)";
+
+/// The whole detail with the cause `unsatisfied_circuit`.
+inline constexpr std::string_view kUnsatisfiedDetail = "the witness does not satisfy the circuit";
+
+/// The start of a detail that ends with a circuit's own message.
+inline constexpr std::string_view kRejectedInputsDetail = "the circuit rejects ";
+
+/// The start of a detail whose rest says why the coordinator refused a result's files.
+inline constexpr std::string_view kFilesNotKeptDetail = "its files cannot be kept: ";
+
+/// A clause that the sandbox appends to a detail, with the value of a limit in its middle.
+struct LimitClause {
+  std::string_view start;
+  std::string_view end;
+
+  [[nodiscard]] std::string with(std::uint64_t limit) const {
+    return std::string(start).append(std::to_string(limit)).append(end);
+  }
+};
+
+inline constexpr LimitClause kMemoryLimitClause{"; it had hit its memory limit of ",
+                                                " bytes (limits.memory_mb)"};
+inline constexpr LimitClause kScratchLimitClause{"; it had filled its scratch space of ",
+                                                 " bytes (limits.scratch_bytes)"};
+inline constexpr std::string_view kFileNamesClause =
+    "; it had created as many files and directories as it may";
+inline constexpr std::string_view kNoDevNullClause =
+    "; it had found no /dev/null (limits.dev_null)";
+
+/// The start of the detail of a run that could not load its state. The cause is `unusable_state` if
+/// the words of a StateFlaw follow. Anything else is a fault of the machine, such as a full disk.
+inline constexpr std::string_view kStateNotLoadedDetail = "cannot continue from the state: ";
 
 /// Returns the causes of a failure, the likeliest first. Nodes' reports and stored tasks hold them
 /// only in the detail. Text that the detail quotes from the program is never taken for a cause.

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <string>
 
+#include "vcp/base/text/state_flaws.hpp"
+
 namespace vcp {
 namespace {
 
@@ -21,18 +23,26 @@ std::vector<FailureCause> shortages_in(std::string_view detail) {
     return true;
   };
   std::vector<FailureCause> causes;
-  if (take("", "; it had found no /dev/null (limits.dev_null)")) {
+  if (take("", kNoDevNullClause)) {
     causes.push_back(FailureCause::no_dev_null);
   }
-  take("", "; it had created as many files and directories as it may");
-  if (take("; it had filled its scratch space of ", " bytes (limits.scratch_bytes)")) {
+  take("", kFileNamesClause);
+  if (take(kScratchLimitClause.start, kScratchLimitClause.end)) {
     causes.push_back(FailureCause::scratch_limit);
   }
-  if (take("; it had hit its memory limit of ", " bytes (limits.memory_mb)")) {
+  if (take(kMemoryLimitClause.start, kMemoryLimitClause.end)) {
     causes.push_back(FailureCause::memory_limit);
   }
   std::ranges::reverse(causes);
   return causes;
+}
+
+bool names_state_flaw(std::string_view detail) {
+  if (!detail.starts_with(kStateNotLoadedDetail)) return false;
+  detail.remove_prefix(kStateNotLoadedDetail.size());
+  return std::ranges::any_of(kStateFlaws, [detail](const StateFlawWords& words) {
+    return detail.starts_with(words.start);
+  });
 }
 
 }  // namespace
@@ -41,9 +51,9 @@ std::vector<FailureCause> failure_causes(RunStatus status, std::string_view deta
   using enum FailureCause;
   switch (status) {
     case RunStatus::trap:
-      if (detail == "the witness does not satisfy the circuit") return {unsatisfied_circuit};
+      if (detail == kUnsatisfiedDetail) return {unsatisfied_circuit};
       // This detail ends with the circuit's own message.
-      if (detail.starts_with("the circuit rejects ")) return {};
+      if (detail.starts_with(kRejectedInputsDetail)) return {};
       return shortages_in(detail);
     case RunStatus::ok:
     case RunStatus::exit_code:
@@ -51,13 +61,13 @@ std::vector<FailureCause> failure_causes(RunStatus status, std::string_view deta
       return shortages_in(detail);
     case RunStatus::node_error:
       if (detail.starts_with(kFullStackDetail)) return {native_stack_full};
-      if (detail.starts_with("cannot continue from the state: it ")) return {unusable_state};
+      if (names_state_flaw(detail)) return {unusable_state};
       return {};
     case RunStatus::timeout:
       if (detail.ends_with(kNoRunningClockDetail)) return {no_running_clock};
       return {};
     case RunStatus::output_too_large:
-      if (detail.starts_with("its files cannot be kept: owner ")) return {storage_quota};
+      if (detail.starts_with(std::string(kFilesNotKeptDetail) + "owner ")) return {storage_quota};
       return {};
     case RunStatus::cancelled:
       if (detail.ends_with(kPredecessorDetail)) return {predecessor_incomplete};

@@ -96,6 +96,9 @@ Outcome Call::finish() {
   warn_of_discarded_result(outcome);
   if (outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code) {
     outcome.output = std::move(output);
+  } else if (invocation.keeps_partial) {
+    outcome.output = std::move(output);
+    take_partial_files(outcome);
   }
   KeptLog kept = std::move(log).take();
   outcome.log = std::move(kept.text);
@@ -117,6 +120,18 @@ void Call::take_files(Outcome& outcome) {
     outcome.status = is_too_large ? RunStatus::output_too_large : RunStatus::node_error;
     outcome.detail = std::move(written.error().message);
   }
+}
+
+/// Collects the files of a program that has not exited, without changing how the call has ended.
+void Call::take_partial_files(Outcome& outcome) {
+  if (!invocation.output_directory || !wasi.files) return;
+  FileTree::UnfinishedOutput found = wasi.files->written_so_far();
+  std::vector<OutputFiles::File> files;
+  for (auto& [path, file] : found.files) {
+    if (auto content = file->detach()) files.push_back({std::move(path), std::move(*content)});
+  }
+  outcome.files_omitted = found.omitted + found.files.size() - files.size();
+  outcome.files = std::make_shared<const OutputFiles>(std::move(files));
 }
 
 /// Ends the log with a warning if the program may have left a result outside /out. Clients can see

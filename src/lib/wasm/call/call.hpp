@@ -98,6 +98,7 @@ class Call {
  private:
   void settle_gas(Outcome& outcome);
   void take_files(Outcome& outcome);
+  void take_partial_files(Outcome& outcome);
   void warn_of_discarded_result(const Outcome& outcome);
 
   std::uint64_t gas_limit_;

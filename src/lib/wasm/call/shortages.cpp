@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shortages.hpp"
 
-#include <fmt/format.h>
+#include "vcp/base/text/released_words.hpp"
 
 namespace vcp::wasm {
 
 std::string describe_shortages(const Shortages& shortages, RunStatus status,
                                const Invocation& invocation) {
   const auto memory_clause = [&invocation] {
-    return fmt::format("; it had hit its memory limit of {} bytes (limits.memory_mb)",
-                       invocation.limits.memory_bytes);
+    return kMemoryLimitClause.with(invocation.limits.memory_bytes);
   };
   // A program that catches the error may return another result than it would with more memory.
   if (status == RunStatus::ok && shortages.memory) return "the program succeeded" + memory_clause();
@@ -24,11 +23,10 @@ std::string describe_shortages(const Shortages& shortages, RunStatus status,
   // A trap for lack of memory has a status of its own.
   if (shortages.memory && !has_trapped) text += memory_clause();
   if (shortages.scratch_space && invocation.scratch) {
-    text += fmt::format("; it had filled its scratch space of {} bytes (limits.scratch_bytes)",
-                        invocation.scratch->bytes);
+    text += kScratchLimitClause.with(invocation.scratch->bytes);
   }
-  if (shortages.file_names) text += "; it had created as many files and directories as it may";
-  if (shortages.dev_null) text += "; it had found no /dev/null (limits.dev_null)";
+  if (shortages.file_names) text += kFileNamesClause;
+  if (shortages.dev_null) text += kNoDevNullClause;
   return text;
 }
 

@@ -500,6 +500,23 @@ Result<OutputFiles> FileTree::written() {
   return OutputFiles(std::move(files));
 }
 
+FileTree::UnfinishedOutput FileTree::written_so_far() {
+  UnfinishedOutput found;
+  if (output_ == nullptr) return found;
+  std::uint64_t room = max_output_bytes_;
+  for_each_file(*output_, [&](const std::string& path, const TreeNodePtr& node) {
+    if (!node->stored) return;
+    if (node->size() > room || !path_problem(path).empty()) {
+      ++found.omitted;
+      return;
+    }
+    room -= node->size();
+    found.files.emplace_back(path, node->stored.get());
+  });
+  std::ranges::sort(found.files);
+  return found;
+}
+
 std::string FileTree::discarded_result() const {
   std::string found;
   if (!scratch_) return found;

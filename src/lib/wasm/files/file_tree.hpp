@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "storage.hpp"
@@ -105,6 +106,15 @@ class FileTree {
   /// if there are too many, if they are too large when each hard link counts, or if a path is too
   /// long for a result. Any other error comes from the disk.
   [[nodiscard]] Result<OutputFiles> written();
+
+  struct UnfinishedOutput {
+    std::vector<std::pair<std::string, WritableFile*>> files;  ///< sorted by path
+    std::size_t omitted = 0;
+  };
+
+  /// Returns the same files for a program that has not finished. Instead of failing, it omits those
+  /// that have too long a path or exceed the limit on size.
+  [[nodiscard]] UnfinishedOutput written_so_far();
 
   /// Returns the path of the first file in scratch space that may be a result, or "". Those in /tmp
   /// and the hidden ones, in which programs keep caches, are not.

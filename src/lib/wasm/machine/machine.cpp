@@ -9,6 +9,7 @@
 
 #include "rewrite/counters.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/text/state_flaws.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
@@ -169,9 +170,8 @@ std::optional<std::string> Machine::save() {
 Result<> Machine::restore(std::string_view bytes) {
   VCP_TRY_ASSIGN(MachineState state, read_machine_state(bytes, sites_));
   if (state.gas <= call_.gas_used() || state.gas > call_.gas_limit()) {
-    return fail(
-        Code::invalid,
-        fmt::format("the state's gas count of {} is not one that this call can reach", state.gas));
+    return refuse_state(StateFlaw::unreachable_gas,
+                        fmt::format("{} is not one that this call can reach", state.gas));
   }
   slots_.write(word_types(plan_.saved_global_types()), state.globals);
   bool is_restored = engine_.call_helper(plan_.link_of(Helper::load_globals), 0).has_value();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "rewrite/counters.hpp"
+#include "vcp/base/text/state_flaws.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
@@ -15,7 +16,7 @@ namespace {
 constexpr std::size_t kWordBytes = sizeof(std::uint64_t);
 
 std::unexpected<Error> misfit(std::string_view what) {
-  return fail(Code::invalid, fmt::format("the state does not fit the module: {}", what));
+  return refuse_state(StateFlaw::misfit, what);
 }
 
 class MachineStateReader {
@@ -31,8 +32,8 @@ class MachineStateReader {
   Result<MachineState> run() {
     VCP_TRY_ASSIGN(const Words header, words(WordTypes(3, ValueType::i64)));
     if (header[0] != kMachineStateVersion) {
-      return fail(Code::invalid, fmt::format("the state's frames have version {} instead of {}",
-                                             header[0], kMachineStateVersion));
+      return refuse_state(StateFlaw::other_frame_version,
+                          fmt::format("{} instead of {}", header[0], kMachineStateVersion));
     }
     MachineState state{.gas = header[1],
                        .phase = header[2] == 0 ? Phase::start_function : Phase::main};

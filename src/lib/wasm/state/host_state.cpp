@@ -8,6 +8,7 @@
 
 #include "fields.hpp"
 #include "tree_state.hpp"
+#include "vcp/base/text/state_flaws.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -117,9 +118,25 @@ Result<std::vector<WritableFile*>> restore_host(Call& call, std::string_view byt
   if (tree) files = tree->finish();
   // One state must not have two encodings, or an honest node would give it another hash.
   if (!in.require(files.size() == parts.size()) || save_host(call).bytes != bytes) {
-    return fail(Code::malformed, "the state's files or descriptors are malformed");
+    return refuse_state(StateFlaw::malformed_host);
   }
   return files;
+}
+
+Result<std::map<const WritableFile*, std::size_t>> restore_tree(FileTree& tree,
+                                                                std::string_view bytes,
+                                                                std::span<const StatePart> parts) {
+  // The clock, two positions and the four lasting shortages come first.
+  constexpr int kNumbersBeforeTree = 7;
+  FieldReader in(bytes);
+  for (int i = 0; i < kNumbersBeforeTree; ++i) in.number();
+  TreeReader reader(tree, in, parts);
+  read_descriptors(in, &reader);  // Deleted files that are still open have parts too.
+  const std::vector<WritableFile*> files = reader.finish();
+  if (!in.require(in.remaining() == 0)) return refuse_state(StateFlaw::malformed_host);
+  std::map<const WritableFile*, std::size_t> indexes;
+  for (std::size_t i = 0; i < files.size(); ++i) indexes[files[i]] = i;
+  return indexes;
 }
 
 }  // namespace vcp::wasm

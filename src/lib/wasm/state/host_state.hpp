@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,6 +15,9 @@
 /// and everything that depends on the machine.
 namespace vcp::wasm {
 
+/// Room for the longest listings, and for as many of the longest symlinks as a program may add.
+inline constexpr std::size_t kMaxHostStateBytes = std::size_t{192} << 20;
+
 struct HostState {
   std::string bytes;
   std::vector<WritableFile*> files;  ///< in the order of their parts in the state
@@ -25,5 +29,10 @@ struct HostState {
 /// writable files. Returns these files, which still lack their leaves, or fails with `malformed`.
 [[nodiscard]] Result<std::vector<WritableFile*>> restore_host(Call& call, std::string_view bytes,
                                                               std::span<const StatePart> parts);
+
+/// Restores only the names and sizes of the files, into a new tree. Returns the index in `parts` of
+/// each writable file, or fails with `malformed`.
+[[nodiscard]] Result<std::map<const WritableFile*, std::size_t>> restore_tree(
+    FileTree& tree, std::string_view bytes, std::span<const StatePart> parts);
 
 }  // namespace vcp::wasm

@@ -8,15 +8,14 @@
 
 #include "fields.hpp"
 #include "host_state.hpp"
+#include "vcp/base/text/released_words.hpp"
+#include "vcp/base/text/state_flaws.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/wasm/reader.hpp"
 #include "wasi/tree.hpp"
 
 namespace vcp::wasm {
 namespace {
-
-/// Room for the longest listings, and for as many of the longest symlinks as a program may add.
-constexpr std::size_t kMaxHostStateBytes = std::size_t{192} << 20;
 
 static_assert(kMaxStateIndexBytes + kMaxMachineStateBytes + kMaxHostStateBytes <=
               kMaxStateExtraBytes);
@@ -129,22 +128,19 @@ Result<std::optional<LiveState>> ProgramState::capture(const MayContinue& may_co
 void ProgramState::restore(const StartingState& from) {
   const Result<> done = read(from);
   if (done) return;
+  call_.wasi.files.reset();  // Files that lack their leaves must not become partial output.
   // A node may have lower limits on output than the one that wrote the state.
   const bool is_too_large = done.error().code == Code::too_large;
   call_.stop(is_too_large ? RunStatus::output_too_large : RunStatus::node_error,
-             "cannot continue from the state: " + done.error().message);
+             std::string(kStateNotLoadedDetail) + done.error().message);
 }
 
 Result<> ProgramState::read(const StartingState& from) {
   VCP_TRY_ASSIGN(StateFile file, StateFile::open(from.file, from.hash));
   const StateIndex& index = file.index();
-  if (index.module != module_) return fail(Code::invalid, "it belongs to another module");
-  if (index.inputs != inputs_) {
-    return fail(Code::invalid,
-                "it belongs to a run with other arguments, environment, input, files, seed, memory "
-                "or scratch space");
-  }
-  if (index.gas > call_.gas_limit()) return fail(Code::invalid, "it is beyond the gas limit");
+  if (index.module != module_) return refuse_state(StateFlaw::other_module);
+  if (index.inputs != inputs_) return refuse_state(StateFlaw::other_inputs);
+  if (index.gas > call_.gas_limit()) return refuse_state(StateFlaw::beyond_gas_limit);
   const std::size_t output_bytes = call_.invocation.limits.output_bytes;
   if (index.parts[output_part].size > output_bytes) {
     return fail(Code::too_large, fmt::format("its output exceeds {} bytes", output_bytes));
@@ -160,7 +156,7 @@ Result<> ProgramState::read_machine(StateFile& file) {
   VCP_TRY_ASSIGN(const std::string bytes, file.read_part(machine_part, kMaxMachineStateBytes));
   VCP_TRY(machine_.restore(bytes));
   if (call_.gas_used() == file.index().gas) return {};
-  return fail(Code::malformed, "it has two different counts of gas");
+  return refuse_state(StateFlaw::two_gas_counts);
 }
 
 Result<> ProgramState::read_host(StateFile& file) {
@@ -191,7 +187,7 @@ Result<> ProgramState::read_memory(StateFile& file) {
                     size / kPageBytes <= UINT32_MAX;
   if (!fits ||
       (size != initial && !machine_.grow_memory(static_cast<std::uint32_t>(size / kPageBytes)))) {
-    return fail(Code::malformed, "its memory has a size that the program's cannot have");
+    return refuse_state(StateFlaw::impossible_memory);
   }
   // The module's data is in the initial memory, and must go wherever the state has zeros.
   std::string block(kLeafBytes, '\0');

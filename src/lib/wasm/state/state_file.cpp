@@ -8,6 +8,7 @@
 #include "fields.hpp"
 #include "rewrite/counters.hpp"
 #include "vcp/base/big_endian.hpp"
+#include "vcp/base/text/state_flaws.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
@@ -39,16 +40,15 @@ Result<StateIndex> parse_state_index(std::string_view bytes) {
   const std::uint64_t version = in.number();
   const std::uint64_t rules = in.number();
   if (version != kStateVersion || std::cmp_not_equal(rules, kRulesVersion)) {
-    return fail(
-        Code::malformed,
-        fmt::format("the state has format {} and rules {}, but this version needs {} and {}",
-                    version, rules, kStateVersion, kRulesVersion));
+    return refuse_state(StateFlaw::other_format,
+                        fmt::format("{} and rules {}, but this version needs {} and {}", version,
+                                    rules, kStateVersion, kRulesVersion));
   }
   StateIndex index{.module = in.digest(), .inputs = in.digest(), .gas = in.number(kMaxStateNumber)};
   const std::uint64_t count = in.number(kMaxStateParts);
   while (index.parts.size() < count && in.is_sound()) index.parts.push_back(parse_state_part(in));
   if (!in.require(count >= fixed_parts) || encode_index(index) != bytes) {
-    return fail(Code::malformed, "the state's index is malformed");
+    return refuse_state(StateFlaw::malformed_index);
   }
   return index;
 }
@@ -58,9 +58,9 @@ Result<std::string> read_state_index(const ByteSource& source) {
   VCP_TRY(read_exactly(source, 0, bytes));
   const std::uint64_t size = read_u64(std::string_view(bytes).substr(kStateMagic.size()));
   if (!bytes.starts_with(kStateMagic) || size < kStateHeadBytes || size > kMaxStateIndexBytes) {
-    return fail(Code::malformed, "the file is not a state");
+    return refuse_state(StateFlaw::not_a_state);
   }
-  if (size > source.size) return fail(Code::malformed, "the state is cut short");
+  if (size > source.size) return refuse_state(StateFlaw::cut_short);
   bytes.resize(static_cast<std::size_t>(size));
   VCP_TRY(read_exactly(source, kStateHeadBytes, std::span(bytes).subspan(kStateHeadBytes)));
   return bytes;
@@ -92,9 +92,9 @@ std::string encode_index(const StateIndex& index) {
 
 Result<> read_exactly(const ByteSource& source, std::uint64_t offset, std::span<char> out) {
   while (!out.empty()) {
-    if (offset >= source.size) return fail(Code::malformed, "the state is cut short");
+    if (offset >= source.size) return refuse_state(StateFlaw::cut_short);
     VCP_TRY_ASSIGN(const std::size_t count, source.read(offset, out));
-    if (count == 0) return fail(Code::malformed, "the state is cut short");
+    if (count == 0) return refuse_state(StateFlaw::cut_short);
     offset += count;
     out = out.subspan(count);
   }
@@ -106,7 +106,7 @@ Result<StateFile> StateFile::open(const ByteSource& source, const std::optional<
   StateFile file(source);
   file.hash_ = sha256(bytes);
   if (expected && file.hash_ != *expected) {
-    return fail(Code::malformed, "the state does not have the expected hash");
+    return refuse_state(StateFlaw::other_hash);
   }
   VCP_TRY_ASSIGN(file.index_, parse_state_index(bytes));
   std::uint64_t end = bytes.size();
@@ -115,20 +115,34 @@ Result<StateFile> StateFile::open(const ByteSource& source, const std::optional<
     for (const Leaf& leaf : part.leaves) end += leaf.size;
   }
   if (end != source.size) {
-    return fail(Code::malformed, fmt::format("the state has {} bytes, but its index describes {}",
-                                             source.size, end));
+    return refuse_state(StateFlaw::other_size,
+                        fmt::format("{} bytes, but its index describes {}", source.size, end));
   }
   return file;
+}
+
+std::vector<std::uint64_t> StateFile::leaf_positions(std::size_t part) const {
+  std::vector<std::uint64_t> positions;
+  std::uint64_t next = starts_[part];
+  for (const Leaf& leaf : index_.parts[part].leaves) {
+    positions.push_back(std::exchange(next, next + leaf.size));
+  }
+  return positions;
+}
+
+Result<std::string_view> StateFile::read_leaf(const Leaf& leaf, std::uint64_t position) {
+  VCP_TRY(read_exactly(*source_, position, std::span(buffer_).first(leaf.size)));
+  const std::string_view bytes(buffer_.data(), leaf.size);
+  if (bytes.back() == '\0' || sha256(bytes) != leaf.hash) {
+    return refuse_state(StateFlaw::damaged, std::to_string(position));
+  }
+  return bytes;
 }
 
 Result<> StateFile::read_leaves(std::size_t part, const LeafVisitor& visit) {
   std::uint64_t offset = starts_[part];
   for (const Leaf& leaf : index_.parts[part].leaves) {
-    VCP_TRY(read_exactly(*source_, offset, std::span(buffer_).first(leaf.size)));
-    const std::string_view bytes(buffer_.data(), leaf.size);
-    if (bytes.back() == '\0' || sha256(bytes) != leaf.hash) {
-      return fail(Code::malformed, fmt::format("the state is damaged at byte {}", offset));
-    }
+    VCP_TRY_ASSIGN(const std::string_view bytes, read_leaf(leaf, offset));
     VCP_TRY(visit(leaf, bytes));
     offset += leaf.size;
   }
@@ -137,7 +151,7 @@ Result<> StateFile::read_leaves(std::size_t part, const LeafVisitor& visit) {
 
 Result<std::string> StateFile::read_part(std::size_t part, std::size_t most) {
   const std::uint64_t size = index_.parts[part].size;
-  if (size > most) return fail(Code::malformed, "a part of the state exceeds its limit");
+  if (size > most) return refuse_state(StateFlaw::part_too_large);
   std::string whole(static_cast<std::size_t>(size), '\0');
   const auto copy = [&whole](const Leaf& leaf, std::string_view bytes) -> Result<> {
     bytes.copy(whole.data() + leaf.offset(), bytes.size());

@@ -59,6 +59,12 @@ class StateFile {
   [[nodiscard]] const StateIndex& index() const { return index_; }
   [[nodiscard]] Checkpoint checkpoint() const { return {.gas = index_.gas, .hash = hash_}; }
 
+  /// Returns where each leaf of a part begins in the file.
+  [[nodiscard]] std::vector<std::uint64_t> leaf_positions(std::size_t part) const;
+
+  /// Returns the bytes of a leaf after checking its hash. They are valid until the next read.
+  [[nodiscard]] Result<std::string_view> read_leaf(const Leaf& leaf, std::uint64_t position);
+
   using LeafVisitor = std::function<Result<>(const Leaf& leaf, std::string_view bytes)>;
 
   /// Calls `visit` with each leaf of a part after checking its hash, until there is an error.

@@ -9,10 +9,24 @@
 
 #include "shared_file.hpp"
 #include "tree.hpp"
+#include "vcp/base/try.hpp"
 #include "vcp/wasm/scratch.hpp"
 #include "wasi.hpp"
 
 namespace vcp::wasm {
+
+Result<std::shared_ptr<FileTree>> make_tree(const Invocation& invocation) {
+  const auto& output = invocation.output_directory;
+  const auto& scratch = invocation.scratch;
+  std::shared_ptr<Storage> storage;
+  if (output || scratch) {
+    VCP_TRY_ASSIGN(storage, Storage::create(output ? output->storage : scratch->storage));
+  }
+  auto tree = std::make_shared<FileTree>(invocation.files, output, std::move(storage), scratch);
+  if (invocation.dev_null) tree->add_dev_null();
+  if (output && output->inputs_writable) VCP_TRY(tree->make_inputs_writable());
+  return tree;
+}
 
 void open_tree(Call& call) {
   const Invocation& invocation = call.invocation;
@@ -23,19 +37,9 @@ void open_tree(Call& call) {
     std::string problem = scratch_input_problem(invocation.files);
     if (!problem.empty()) return call.stop(RunStatus::output_too_large, std::move(problem));
   }
-  std::shared_ptr<Storage> storage;
-  if (output || scratch) {
-    auto created = Storage::create(output ? output->storage : scratch->storage);
-    if (!created) return wasi::stop_on_file_error(call, created.error());
-    storage = std::move(*created);
-  }
-  call.wasi.files =
-      std::make_shared<FileTree>(invocation.files, output, std::move(storage), scratch);
-  if (invocation.dev_null) call.wasi.files->add_dev_null();
-  if (output && output->inputs_writable) {
-    const Result<> taken = call.wasi.files->make_inputs_writable();
-    if (!taken) return wasi::stop_on_file_error(call, taken.error());
-  }
+  auto tree = make_tree(invocation);
+  if (!tree) return wasi::stop_on_file_error(call, tree.error());
+  call.wasi.files = std::move(*tree);
   call.wasi.descriptors.emplace_back(wasi::open_directory(call.wasi.files->root(), "/"));
 }
 

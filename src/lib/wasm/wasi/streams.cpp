@@ -19,7 +19,10 @@ constexpr uint32_t kMaxVectors = 1'024;
 void append(Call& call, int stream, const IoVector& vector) {
   const CallLimits& limits = call.invocation.limits;
   if (stream == 1) {
-    if (vector.size > limits.output_bytes - call.output.size()) {
+    if (const std::size_t room = limits.output_bytes - call.output.size(); vector.size > room) {
+      if (call.invocation.keeps_partial) {
+        call.output += call.read(vector.pointer, static_cast<uint32_t>(room));
+      }
       return call.stop(RunStatus::output_too_large,
                        "standard output exceeds " + std::to_string(limits.output_bytes) + " bytes");
     }

@@ -70,4 +70,7 @@ void for_each_wasi_function(const Visit& visit) {
 /// output storage cannot be created.
 void open_tree(Call& call);
 
+/// Returns the file system with which a command begins.
+[[nodiscard]] Result<std::shared_ptr<FileTree>> make_tree(const Invocation& invocation);
+
 }  // namespace vcp::wasm

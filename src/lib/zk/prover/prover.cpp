@@ -11,6 +11,7 @@
 #include "key_prover.hpp"
 #include "resources.hpp"
 #include "vcp/base/system/mapped_file.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::zk {
@@ -152,7 +153,7 @@ Result<Proven> Prover::prove(std::string_view wtns, unsigned threads, Random& ra
       proven.signals.push_back(*Fr::from_le(witness.substr(i * kScalarBytes, kScalarBytes)));
     }
     if (verify(state_->verifier, proven.proof, proven.signals) != Verdict::valid) {
-      return fail(Code::invalid, "the witness does not satisfy the circuit");
+      return fail(Code::invalid, std::string(kUnsatisfiedDetail));
     }
     return proven;
   });

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "files/file_tree.hpp"
+#include "forged_state.hpp"
 #include "scripted_host.hpp"
 
 namespace vcp::wasm {
@@ -36,6 +37,38 @@ TEST(HostState, ContinuesLikeAHostThatWasNeverSaved) {
   }
 }
 
+TEST(HostState, GivesTheFilesThatAnExitWouldHaveLeft) {
+  std::size_t compared = 0;
+  for (unsigned seed = 0; seed < 48; ++seed) {
+    std::mt19937 random(seed);
+    const Invocation invocation = scripted_invocation(seed % 8);
+    ScriptedHost host(invocation);
+    (void)host.play(random_script(random, 400));
+    ForgedState state(save_host(host));
+    const auto saved = saved_files(state, invocation).value();
+    const OutputFiles left = host.wasi.files->written().value();
+    ASSERT_EQ(saved.size(), left.count()) << seed;
+    for (std::size_t i = 0; i < left.count(); ++i, ++compared) {
+      std::string bytes(left.size(i), '\0');
+      ASSERT_TRUE(left.read(i, 0, bytes));
+      EXPECT_TRUE(saved.at(left.path(i)) == bytes) << seed << ' ' << left.path(i);
+    }
+  }
+  EXPECT_GT(compared, 50U);
+}
+
+TEST(HostState, GivesNoMoreThanTheLimitsAllow) {
+  const Invocation invocation = scripted_invocation(2);
+  ScriptedHost host(invocation);
+  ForgedState state(save_host(host));
+  state.index.parts.back().size = std::uint64_t{1} << 50;
+  const SavedOutput saved = read_saved_output(state.encode(), invocation).value();
+  EXPECT_EQ(saved.files.size(), 1U);
+  EXPECT_EQ(saved.files_omitted, 1U);
+  state.index.parts[output_part].size = invocation.limits.output_bytes + 1;
+  EXPECT_FALSE(read_saved_output(state.encode(), invocation));
+}
+
 TEST(HostState, DoesNotShowWhichDirectoriesWereEntered) {
   const Invocation invocation = scripted_invocation(1);
   ScriptedHost idle(invocation);
@@ -53,15 +86,19 @@ TEST(HostState, RefusesAForgeryOrKeepsItsOwnRulesWithIt) {
     ScriptedHost honest(invocation);
     (void)honest.play(random_script(random, 200));
     const HostState state = save_host(honest);
+    ForgedState file(state);
     for (int attempt = 0; attempt < 100; ++attempt) {
       std::string forged = state.bytes;
       forged[random() % forged.size()] = static_cast<char>(random() % 24);
+      file.set(host_part, forged);
+      const bool gives_files = saved_files(file, invocation).has_value();
       ScriptedHost victim(invocation);
       if (!victim.restore(forged, state)) {
         ++refused;
         continue;
       }
       ++accepted;
+      EXPECT_TRUE(gives_files) << seed << ' ' << attempt;
       (void)victim.play(random_script(random, 50));
       const HostState later = save_host(victim);
       EXPECT_TRUE(ScriptedHost(invocation).restore(later.bytes, later)) << seed << ' ' << attempt;

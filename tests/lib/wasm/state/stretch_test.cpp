@@ -5,9 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "forged_state.hpp"
 #include "lib/wasm/data_directory.hpp"
 #include "lib/wasm/sandbox.hpp"
 #include "state/state_file.hpp"
+#include "vcp/base/text/released_words.hpp"
 
 namespace vcp::wasm {
 namespace {
@@ -60,10 +62,12 @@ class Stretches : public DataDirectory {
     return outcome;
   }
 
-  void expect_refusal(std::string_view words) const {
+  void expect_refusal(std::string_view words, bool blames_state = true) const {
     const Outcome outcome = execute();
     EXPECT_EQ(outcome.status, RunStatus::node_error);
     EXPECT_THAT(outcome.detail, HasSubstr(std::string(words)));
+    EXPECT_EQ(has_cause(outcome.status, outcome.detail, FailureCause::unusable_state), blames_state)
+        << outcome.detail;
   }
 
   std::string wat = chatty_command();
@@ -154,7 +158,7 @@ TEST_F(Stretches, StayWithinTheDiskSpaceThatTheyAreGiven) {
   ASSERT_EQ(outcome.checkpoints.size(), 2U);
   EXPECT_EQ(check_state(outcome.state.value()).value(), outcome.checkpoints.back());
   stretch.storage = outside / "missing";
-  expect_refusal("cannot store the program's state");
+  expect_refusal("cannot store the program's state", false);
 }
 
 TEST_F(Stretches, RememberThatMemoryWasRefused) {
@@ -171,13 +175,15 @@ TEST_F(Stretches, RefuseTheStateOfAnotherRunByName) {
   plain.limits.output_bytes = 1;
   EXPECT_EQ(execute().status, RunStatus::output_too_large);
   plain.limits.gas = 100;
-  expect_refusal("gas limit");
+  expect_refusal("cannot continue from the state: it is beyond the gas limit");
   plain.argv = {"other"};
-  expect_refusal("other arguments");
+  expect_refusal(
+      ": it belongs to a run with other arguments, environment, input, files, seed, memory or "
+      "scratch space");
   stretch.module = sha256("other");
-  expect_refusal("another module");
+  expect_refusal(": it belongs to another module");
   stretch.from.value().hash = {};
-  expect_refusal("expected hash");
+  expect_refusal(": the state does not have the expected hash");
 }
 
 TEST_F(Stretches, NoticeEveryChangeToAStateFile) {
@@ -193,7 +199,65 @@ TEST_F(Stretches, NoticeEveryChangeToAStateFile) {
   EXPECT_FALSE(check_state(state_in_memory(bytes + '\0')));
   const std::string damaged = bytes.substr(0, bytes.size() - 1) + '\0';
   stretch.from.value().file = state_in_memory(damaged);
-  expect_refusal("damaged");
+  expect_refusal(": the state is damaged at byte ");
+}
+
+// Released nodes write the words in these tests too.
+TEST_F(Stretches, BlameTheStateForAMalformedFile) {
+  const ByteSource real = advance_to(2'000).state.value();
+  const std::string bytes = bytes_of(real);
+  const std::size_t index_bytes = encode_index(ForgedState(real).index).size();
+  const auto check = [&](const std::string& file, std::string_view words) {
+    stretch.from = {state_in_memory(file), sha256(file.substr(0, index_bytes))};
+    expect_refusal(words);
+  };
+  check('x' + bytes, ": the file is not a state");
+  check(bytes.substr(0, 20), ": the state is cut short");
+  check(bytes + 'x', ": the state has " + std::to_string(bytes.size() + 1) + " bytes, but");
+  check(bytes.substr(0, 16) + '\x09' + bytes.substr(17), ": the state has format 9 and rules");
+  check(bytes.substr(0, 18) + std::string(bytes.size(), '\0'), ": the state's index is malformed");
+}
+
+TEST_F(Stretches, BlameTheStateForImpossibleContents) {
+  const ForgedState real(advance_to(2'000).state.value());
+  ForgedState state = real;
+  const auto check = [&](std::string_view words) {
+    stretch.from = state.encode();
+    expect_refusal(words);
+    state = real;
+  };
+  const std::string& machine = real.get(machine_part);
+  state.set(machine_part, machine + 'x');
+  check(": the state does not fit the module: bytes follow");
+  state.set(machine_part, '\x09' + machine.substr(1));
+  check(": the state's frames have version 9 instead");
+  state.set(machine_part, machine.substr(0, 8) + std::string(8, '\0') + machine.substr(16));
+  check(": the state's gas count of 0 is not");
+  state.set(host_part, "x");
+  check(": the state's files or descriptors are malformed");
+  state.set(memory_part, "x");
+  check(": its memory has a size that the program's cannot have");
+  state.index.parts[host_part].size = kMaxHostStateBytes + 1;
+  check(": a part of the state exceeds its limit");
+  ++state.index.gas;
+  check(": it has two different counts of gas");
+}
+
+TEST_F(Stretches, DoNotBlameTheStateForAnErrorOfTheDisk) {
+  advance_to(2'000);
+  stretch.from.value().file.read = [](std::uint64_t, std::span<char>) -> Result<std::size_t> {
+    return fail(Code::io, "cannot read a file: Input/output error");
+  };
+  expect_refusal("cannot continue from the state: ", false);
+}
+
+TEST_F(Stretches, KeepTheOutputOfAFailureOnlyIfAsked) {
+  const std::string whole = execute().output;
+  plain.limits.output_bytes = 1'001;
+  EXPECT_EQ(execute().output, "");
+  plain.keeps_partial = true;
+  EXPECT_EQ(execute().status, RunStatus::output_too_large);
+  EXPECT_EQ(execute().output, whole.substr(0, 1'001));
 }
 
 TEST_F(Stretches, RefuseWhatNoStateCanHold) {
