@@ -50,6 +50,11 @@ std::string query_of(const std::vector<std::pair<std::string, std::string>>& fil
 Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,
                         Columns columns) {
   VCP_TRY_ASSIGN(auto items, session.list(target, arguments.limit));
+  return print_items(items, arguments, columns);
+}
+
+Result<Exit> print_items(const std::vector<std::string>& items, const ListArguments& arguments,
+                         Columns columns) {
   if (arguments.json) return print(items_json(items) + "\n");
   VCP_TRY_ASSIGN(auto table, table_of(items, columns));
   return print(table);

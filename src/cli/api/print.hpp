@@ -32,6 +32,10 @@ struct ListArguments {
 [[nodiscard]] Result<Exit> print_list(Session& session, const std::string& target,
                                       const ListArguments& arguments, Columns columns);
 
+/// Prints JSON items in the same way.
+[[nodiscard]] Result<Exit> print_items(const std::vector<std::string>& items,
+                                       const ListArguments& arguments, Columns columns);
+
 /// Prints a response as a table of its members, or unchanged if `as_json` is set.
 [[nodiscard]] Result<Exit> print_object(const Result<std::string>& response, bool as_json);
 

@@ -13,10 +13,12 @@
 #include "tasks/advice.hpp"
 #include "tasks/local/compilation.hpp"
 #include "tasks/local/saved_run.hpp"
+#include "tasks/results/partial_output.hpp"
 #include "tasks/results/result_files.hpp"
 #include "tasks/submission.hpp"
 #include "tasks/task_files.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/requirements.hpp"
@@ -48,6 +50,7 @@ struct RunArguments {
   std::optional<std::uint64_t> memory_mb;
   std::uint64_t output_bytes = std::uint64_t{64} << 20;
   std::optional<std::uint32_t> max_time_sec;
+  bool partial = false;
   bool checkpoints = false;
   std::optional<std::uint64_t> checkpoint_gas;
   std::string state;
@@ -103,14 +106,31 @@ Result<std::string> read_input(const RunArguments& arguments, const wasm::Module
   return reads && has_standard_input() ? read_standard_input(kMaxInputBytes) : std::string();
 }
 
+/// Says what has become of the output and files of a program that did not exit.
+void explain_partial(const wasm::Outcome& outcome, bool is_delivered) {
+  const std::size_t files = outcome.files ? outcome.files->count() : 0;
+  const std::string written =
+      counted(outcome.output.size(), "byte") + " of output and " + counted(files, "file");
+  if (is_delivered) {
+    print_warning("incomplete: the program did not finish, and left " + written);
+    warn_of_omitted_files(outcome.files_omitted);
+  } else if (!outcome.output.empty() || files > 0) {
+    std::cerr << "vcp: run it with --partial to get the " + written + " that it had written\n";
+  }
+}
+
 /// Writes the output to standard output, the files to their folder, and a failure to standard
 /// error.
 Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const RunArguments& arguments,
                              const std::set<std::string>& inputs) {
-  VCP_TRY(print(outcome.output));
+  const bool has_exited = outcome.status == RunStatus::ok || outcome.status == RunStatus::exit_code;
+  const bool delivers = has_exited || arguments.partial;
+  // The label comes first, because a reader such as `head` may close the pipe.
+  if (!has_exited && delivers) explain_partial(outcome, true);
+  if (delivers) VCP_TRY(print(outcome.output));
   if (!arguments.out.empty()) {
     ResultFolder results(arguments.out, inputs);
-    VCP_TRY(copy_files(outcome, results));
+    VCP_TRY(delivers ? copy_files(outcome, results) : results.finish(EarlierResults::keep));
     const bool is_empty = !outcome.files || outcome.files->count() == 0;
     if (is_empty && arguments.scratch_mb && outcome.status == RunStatus::ok) {
       print_warning(kNoFilesKept);
@@ -129,6 +149,7 @@ Result<Exit> deliver_outcome(const wasm::Outcome& outcome, const RunArguments& a
       .reason = std::string(reason), .detail = outcome.detail, .causes = std::nullopt};
   std::cerr << "vcp: " << reason << ": " << outcome.detail
             << advice_for(failure, outcome.log, arguments.is_saved()) << '\n';
+  if (!delivers) explain_partial(outcome, false);
   return Exit::failure;
 }
 
@@ -183,6 +204,7 @@ Result<Exit> run(const RunArguments& arguments, const wasm::CompilerProgram& pro
     invocation.output_directory = {.storage = fs::temp_directory_path(),
                                    .bytes = arguments.out_mb << 20};
   }
+  invocation.keeps_partial = true;  // Without --partial, a failure still says what is withheld.
   invocation.dev_null = arguments.dev_null;
   invocation.success_codes = arguments.success_codes;
   invocation.running_clock = arguments.running_clock;
@@ -256,6 +278,8 @@ void add_run(const Group& root, const wasm::CompilerProgram& compiler) {
       ->capture_default_str();
   add_seconds(*verb, "--max-time-sec", arguments->max_time_sec,
               "time limit of this start (default: 3600 seconds, or 30d with --checkpoints)");
+  verb->add_flag("--partial", arguments->partial,
+                 "after a crash or at a limit, still write the incomplete output and files");
   begin_options(*verb, "Long runs");
   verb->add_flag("--checkpoints", arguments->checkpoints,
                  "save the program every ten minutes and on Ctrl-C, and continue it when the same "

@@ -9,9 +9,11 @@
 #include "base/json/exact.hpp"
 #include "base/json/text.hpp"
 #include "base/output/warning.hpp"
+#include "base/signal_callback.hpp"
 #include "command.hpp"
 #include "tasks/bulk_cancel.hpp"
 #include "tasks/delivery.hpp"
+#include "tasks/results/partial_output.hpp"
 #include "tasks/results/result_files.hpp"
 #include "tasks/run_ids.hpp"
 #include "tasks/run_segments.hpp"
@@ -36,6 +38,7 @@ struct TaskArguments : CommonArguments {
   std::string file;
   std::uint32_t attempt = 0;
   bool follow = false;
+  bool partial = false;
   bool suspect = false;
 };
 
@@ -161,8 +164,9 @@ Result<Exit> wait_and_deliver(Session& session, const TaskArguments& arguments) 
 }
 
 Result<Exit> save_task_output(Session& session, const TaskArguments& arguments) {
+  const BrokenPipeHold until_warned;
   Result<Exit> saved = save(session, arguments.path() + "/output", arguments.file);
-  if (saved) print_task_notes(session, arguments.id);
+  if (saved || saved.error().code == Code::io) print_task_notes(session, arguments.id);
   return saved;
 }
 
@@ -185,6 +189,42 @@ Result<Exit> files_with_notes(Session& session, const TaskArguments& arguments) 
   Result<Exit> exit = files(session, resolved);
   if (exit) print_task_notes(session, resolved.id);
   return exit;
+}
+
+Result<Exit> whole_or_partial_output(Session& session, const TaskArguments& arguments) {
+  const auto whole = [&] { return save_task_output(session, arguments); };
+  if (!arguments.partial) return with_partial_hint(session, arguments.id, "output", whole());
+  const auto partial = [&](const PartialOutput& state) {
+    return save(session, partial_target(arguments.id, state, "output"), arguments.file);
+  };
+  return deliver_partial(session, arguments.id, partial, whole);
+}
+
+Result<Exit> list_partial_files(const PartialOutput& state, const ListArguments& list) {
+  std::vector<std::string> items;
+  for (const PartialFile& file : state.files) {
+    if (items.size() == list.limit) break;
+    items.push_back(to_text(Json{{"path", file.path}, {"size", file.size}}));
+  }
+  return print_items(items, list, kFileColumns);
+}
+
+Result<Exit> whole_or_partial_files(Session& session, const TaskArguments& arguments) {
+  const auto whole = [&] { return files_with_notes(session, arguments); };
+  if (!arguments.partial) return with_partial_hint(session, arguments.id, "files", whole());
+  const auto partial = [&](const PartialOutput& state) -> Result<Exit> {
+    warn_of_omitted_files(state.files_omitted);
+    if (arguments.file.empty()) return list_partial_files(state, arguments.list);
+    ResultFolder folder(arguments.file);
+    VCP_TRY(fetch_partial_files(session, arguments.id, state, folder));
+    return to_exit(folder.finish(EarlierResults::keep));
+  };
+  return deliver_partial(session, arguments.id, partial, whole);
+}
+
+void declare_partial(CLI::App& verb, TaskArguments& arguments) {
+  verb.add_flag("--partial", arguments.partial,
+                "if a task with checkpoints has no result, read its last verified state");
 }
 
 Result<Exit> show_task_log(Session& session, const TaskArguments& arguments) {
@@ -249,14 +289,16 @@ void add_tasks(const Group& root) {
       ->excludes("--follow");
 
   verb = tasks.add({"output", "Write a task's output", kId, "-o result.json"}, arguments,
-                   save_task_output);
+                   whole_or_partial_output);
   add_path(*verb, "-o,--file", arguments->file, "write to this file instead of standard output");
+  declare_partial(*verb, *arguments);
 
   verb = tasks.add(
       {"files", "List or download the files that a task wrote", kId | kList, "--out results"},
-      arguments, files_with_notes);
+      arguments, whole_or_partial_files);
   verb->add_option("-o,--out", arguments->file, "download the files to this folder")
       ->type_name("FOLDER");
+  declare_partial(*verb, *arguments);
 
   add_tasks_link(tasks);
   add_tasks_rm(tasks);

@@ -21,6 +21,7 @@ from harness.node import FakeNode
 from harness.postgresql.meshes import Databases, add_work, give_key, serves_blob
 from harness.postgresql.shared import ready, stands_by_for
 from harness.programs import Daemon
+from harness.stretches import program
 from harness.tools.s3 import Bucket
 from harness.wait import eventually
 
@@ -167,6 +168,18 @@ def test_the_cache_keeps_its_limit_and_may_be_lost(mesh, bucket):
     ready(daemon.start())
     with ThreadPoolExecutor(4) as pool:
         assert all(pool.map(lambda blob: serves_blob(daemon, blob), [blobs[0]] * 3 + blobs))
+
+
+def test_partial_output_is_read_from_a_state_that_is_not_cached(mesh):
+    daemon = mesh.start("--local-slots", "1")
+    task_id = program.submit(daemon.admin, program.program(5, ending="unreachable"))
+    assert program.shown(daemon.admin, task_id, wait=60)["status"] == "failed"
+    written = daemon.admin.get(f"tasks/{task_id}/partial/output").body
+    for copy in mesh.cached():
+        copy.unlink()
+    ready(daemon.restart())
+    assert len(written) == 24
+    assert daemon.admin.get(f"tasks/{task_id}/partial/files/trace").body == written
 
 
 def test_tasks_run_on_content_that_is_not_cached(mesh):

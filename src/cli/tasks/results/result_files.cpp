@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "vcp/base/file_list.hpp"
+#include "partial_output.hpp"
 #include "vcp/base/tar.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
@@ -19,12 +19,18 @@ namespace {
 /// The timeout allows for the server reading each chunk before sending it.
 constexpr std::chrono::minutes kDownloadTimeout{5};
 
-Result<std::vector<ListedFile>> listed_in(const TaskResultInfo& result) {
-  std::vector<ListedFile> files;
+struct ArchivedFile {
+  std::string path;
+  std::uint64_t size = 0;
+  std::optional<Digest> sha256 = {};  ///< The files in a state have none.
+};
+
+Result<std::vector<ArchivedFile>> listed_in(const TaskResultInfo& result) {
+  std::vector<ArchivedFile> files;
   for (const TaskFile& file : result.files) {
     const auto hash = Digest::parse(file.sha256);
     if (!file.size || !hash) return fail(Code::malformed, "the server's list of files is damaged");
-    files.push_back({.path = file.path, .size = *file.size, .sha256 = *hash});
+    files.push_back({.path = file.path, .size = *file.size, .sha256 = hash});
   }
   return files;
 }
@@ -32,7 +38,7 @@ Result<std::vector<ListedFile>> listed_in(const TaskResultInfo& result) {
 /// Extracts a tar archive as it is received. `files` lists the expected files in archive order.
 class TarExtractor {
  public:
-  TarExtractor(std::vector<ListedFile> files, ResultFolder& folder, std::string prefix)
+  TarExtractor(std::vector<ArchivedFile> files, ResultFolder& folder, std::string prefix)
       : files_(std::move(files)), folder_(folder), prefix_(std::move(prefix)) {}
 
   Result<> take(std::string_view part) {
@@ -64,14 +70,14 @@ class TarExtractor {
   }
 
   Result<> begin_file() {
-    const ListedFile& file = files_[next_];
+    const ArchivedFile& file = files_[next_];
     VCP_TRY(folder_.begin_file(prefix_ + file.path));
     in_file_ = true;
     return file.size == 0 ? end_file() : Result<>();
   }
 
   Result<> take_content(std::string_view& part) {
-    const ListedFile& file = files_[next_];
+    const ArchivedFile& file = files_[next_];
     const std::string_view bytes = part.substr(0, file.size - written_);
     part.remove_prefix(bytes.size());
     written_ += bytes.size();
@@ -80,13 +86,13 @@ class TarExtractor {
   }
 
   Result<> end_file() {
-    const ListedFile& file = files_[next_++];
+    const ArchivedFile& file = files_[next_++];
     to_skip_ = tar::padding(std::exchange(written_, 0));
     in_file_ = false;
     return folder_.end_file(file.sha256);
   }
 
-  std::vector<ListedFile> files_;
+  std::vector<ArchivedFile> files_;
   ResultFolder& folder_;
   std::string prefix_;
   std::size_t next_ = 0;       // index of the current file
@@ -95,6 +101,18 @@ class TarExtractor {
   std::uint64_t written_ = 0;  // bytes of the current file written so far
   bool in_file_ = false;       // whether file content is being received
 };
+
+Result<> extract_archive(Session& session, const std::string& target,
+                         std::vector<ArchivedFile> files, ResultFolder& folder,
+                         const std::string& prefix) {
+  if (files.empty()) return {};
+  TarExtractor extractor(std::move(files), folder, prefix);
+  VCP_TRY(session.download(
+      target, [&extractor](std::string_view part) { return extractor.take(part); },
+      kDownloadTimeout, std::numeric_limits<std::uint64_t>::max()));
+  return extractor.done() ? Result<>()
+                          : fail(Code::io, "the download ended before all files were received");
+}
 
 Result<> copy_output(const wasm::OutputFiles& files, std::size_t index, ResultFolder& folder) {
   constexpr std::uint64_t kCopiedBytes = std::uint64_t{1} << 20;
@@ -117,14 +135,17 @@ Result<> fetch_files(Session& session, const TaskInfo& task, ResultFolder& folde
                                    ", and files are kept only with --out-mb or --out");
   }
   VCP_TRY_ASSIGN(auto files, listed_in(*task.result));
-  if (files.empty()) return {};
-  TarExtractor extractor(std::move(files), folder, prefix);
   const std::string target = "/tasks/" + client::percent_encode(task.task_id) + "/files.tar";
-  VCP_TRY(session.download(
-      target, [&extractor](std::string_view part) { return extractor.take(part); },
-      kDownloadTimeout, std::numeric_limits<std::uint64_t>::max()));
-  return extractor.done() ? Result<>()
-                          : fail(Code::io, "the download ended before all files were received");
+  return extract_archive(session, target, std::move(files), folder, prefix);
+}
+
+Result<> fetch_partial_files(Session& session, const std::string& id, const PartialOutput& partial,
+                             ResultFolder& folder) {
+  std::vector<ArchivedFile> files;
+  for (const PartialFile& file : partial.files)
+    files.push_back({.path = file.path, .size = file.size});
+  return extract_archive(session, partial_target(id, partial, "files.tar"), std::move(files),
+                         folder, "");
 }
 
 bool may_have_lost_files(Session& session, const TaskInfo& task) {

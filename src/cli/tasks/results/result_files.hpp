@@ -17,6 +17,11 @@ namespace vcp::cli {
 [[nodiscard]] Result<> fetch_files(Session& session, const TaskInfo& task, ResultFolder& folder,
                                    const std::string& prefix = {});
 
+/// Downloads the files in a task's state into a folder. Fails with `conflict`, before it has
+/// written any, if the task has replaced that state.
+[[nodiscard]] Result<> fetch_partial_files(Session& session, const std::string& id,
+                                           const PartialOutput& partial, ResultFolder& folder);
+
 /// The warning for a program that has succeeded with scratch space, and left no file to collect.
 inline constexpr std::string_view kNoFilesKept =
     "no files were kept: what a program writes outside /out is discarded, so give it a path such "
