@@ -72,6 +72,12 @@ struct TaskCheckpoints {
     time_used_sec, "log", log, "log_cut", log_cut, "resumable", resumable); }
 };
 
+struct StageId {
+  std::string id;
+  bool is_set = false;
+  void describe(auto visit) { visit("id", id, "is_set", is_set); }
+};
+
 struct TaskInfo {
   std::string task_id;
   std::string status;
@@ -92,12 +98,35 @@ struct TaskInfo {
   TaskFailure failure;
   bool unsafe_development_key = false;
   std::optional<TaskCheckpoints> checkpoints;
+  bool suspect_inputs = false;
+  std::vector<StageId> suspect_sources;
+  std::string repair_of;
+  std::string repaired_as;
   void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
     "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
     retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",
     segment_index, "keep_state", keep_state, "parameters", parameters, "assigned_nodes",
     assigned_nodes, "answers", answers, "result", result, "failure", failure,
-    "unsafe_development_key", unsafe_development_key, "checkpoints", checkpoints); }
+    "unsafe_development_key", unsafe_development_key, "checkpoints", checkpoints, "suspect_inputs",
+    suspect_inputs, "suspect_sources", suspect_sources, "repair_of", repair_of, "repaired_as",
+    repaired_as); }
+};
+
+struct PartialFile {
+  std::string path;
+  std::uint64_t size = 0;
+  void describe(auto visit) { visit("path", path, "size", size); }
+};
+
+struct PartialOutput {
+  std::string state;
+  std::uint64_t checkpoints = 0;
+  bool suspect = false;
+  std::uint64_t output_size = 0;
+  std::vector<PartialFile> files;
+  std::uint64_t files_omitted = 0;
+  void describe(auto visit) { visit("state", state, "checkpoints", checkpoints, "suspect", suspect,
+    "output_size", output_size, "files", files, "files_omitted", files_omitted); }
 };
 
 struct TaskLimits {
@@ -194,29 +223,86 @@ struct SetInfo {
   std::uint64_t copies_won = 0;
   std::uint64_t submitted = 0;
   std::uint64_t never_submitted = 0;
+  std::uint64_t repairing = 0;
+  std::uint64_t results_changed = 0;
+  std::uint64_t suspect = 0;
+  std::uint64_t suspect_inputs = 0;
+  std::vector<StageId> suspect_sources;
   void describe(auto visit) { visit("status", status, "tasks", tasks, "pending", pending,
     "completed", completed, "failed", failed, "cancelled", cancelled, "seconds_left", seconds_left,
     "given_up", given_up, "copies_started", copies_started, "copies_won", copies_won, "submitted",
-    submitted, "never_submitted", never_submitted); }
+    submitted, "never_submitted", never_submitted, "repairing", repairing, "results_changed",
+    results_changed, "suspect", suspect, "suspect_inputs", suspect_inputs, "suspect_sources",
+    suspect_sources); }
 };
 
 struct Restarts {
+  std::string reason;
   std::string detail;
   std::uint64_t tasks = 0;
-  void describe(auto visit) { visit("detail", detail, "tasks", tasks); }
+  void describe(auto visit) { visit("reason", reason, "detail", detail, "tasks", tasks); }
 };
 
 struct RetryReport {
+  std::uint64_t tasks = 0;
   std::uint64_t resumed = 0;
   std::vector<Restarts> started_over;
   std::uint64_t with_old_files = 0;
-  void describe(auto visit) { visit("resumed", resumed, "started_over", started_over,
-    "with_old_files", with_old_files); }
+  std::uint64_t further_states = 0;
+  std::string further_task_id;
+  void describe(auto visit) { visit("tasks", tasks, "resumed", resumed, "started_over",
+    started_over, "with_old_files", with_old_files, "further_states", further_states,
+    "further_task_id", further_task_id); }
+};
+
+struct RepairedStage {
+  std::string id;
+  bool is_set = false;
+  std::string retry_id;
+  std::uint64_t changed = 0;
+  std::uint64_t unchanged = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t left = 0;
+  std::string refusal;
+  void describe(auto visit) { visit("id", id, "is_set", is_set, "retry_id", retry_id, "changed",
+    changed, "unchanged", unchanged, "failed", failed, "left", left, "refusal", refusal); }
+};
+
+struct RepairReport {
+  std::uint64_t running = 0;
+  std::uint64_t changed = 0;
+  std::uint64_t unchanged = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t left = 0;
+  std::vector<RepairedStage> stages;
+  void describe(auto visit) { visit("running", running, "changed", changed, "unchanged", unchanged,
+    "failed", failed, "left", left, "stages", stages); }
 };
 
 struct RetryResponse {
   std::optional<RetryReport> retry;
-  void describe(auto visit) { visit("retry", retry); }
+  std::optional<RepairReport> repair;
+  void describe(auto visit) { visit("retry", retry, "repair", repair); }
+};
+
+struct AdvisedRetry {
+  std::string id;
+  bool is_set = false;
+  std::string cause;
+  std::uint64_t tasks = 0;
+  bool by_cause = false;
+  std::optional<std::uint64_t> index;
+  std::uint64_t resumed = 0;
+  std::string kept_until;
+  bool dependents = false;
+  void describe(auto visit) { visit("id", id, "is_set", is_set, "cause", cause, "tasks", tasks,
+    "by_cause", by_cause, "index", index, "resumed", resumed, "kept_until", kept_until,
+    "dependents", dependents); }
+};
+
+struct RetryAdvice {
+  std::vector<AdvisedRetry> retries;
+  void describe(auto visit) { visit("retries", retries); }
 };
 
 struct RetriedStage {

@@ -96,6 +96,7 @@ Result<Response> parse_response(std::string_view text) {
 }
 
 template Result<TaskInfo> parse_response(std::string_view);
+template Result<PartialOutput> parse_response(std::string_view);
 template Result<TaskPage> parse_response(std::string_view);
 template Result<CancelledIds> parse_response(std::string_view);
 template Result<TaskExplanation> parse_response(std::string_view);
@@ -104,6 +105,7 @@ template Result<TaskEvent> parse_response(std::string_view);
 template Result<BatchLine> parse_response(std::string_view);
 template Result<SetInfo> parse_response(std::string_view);
 template Result<RetryResponse> parse_response(std::string_view);
+template Result<RetryAdvice> parse_response(std::string_view);
 template Result<RetriedStages> parse_response(std::string_view);
 template Result<ModuleSummary> parse_response(std::string_view);
 template Result<CircuitInfo> parse_response(std::string_view);

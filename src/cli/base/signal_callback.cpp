@@ -94,4 +94,13 @@ SignalHold::~SignalHold() {
 
 bool SignalHold::signal_received() const { return held_signal != 0; }
 
+BrokenPipeHold::BrokenPipeHold() {
+  sigset_t held{};
+  sigemptyset(&held);
+  sigaddset(&held, SIGPIPE);
+  ::pthread_sigmask(SIG_BLOCK, &held, &before_);
+}
+
+BrokenPipeHold::~BrokenPipeHold() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
 }  // namespace vcp::cli

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <csignal>
 #include <cstdint>
 #include <functional>
 #include <string_view>
@@ -48,6 +49,19 @@ class SignalHold {
 
  private:
   std::array<void (*)(int), 3> before_{};
+};
+
+/// Defers termination by SIGPIPE until this object is destroyed. A write to a closed pipe fails
+/// meanwhile, so a reader such as `head` cannot suppress a warning about what it has read.
+class BrokenPipeHold {
+ public:
+  BrokenPipeHold();
+  ~BrokenPipeHold();
+  BrokenPipeHold(const BrokenPipeHold&) = delete;
+  BrokenPipeHold& operator=(const BrokenPipeHold&) = delete;
+
+ private:
+  sigset_t before_{};
 };
 
 }  // namespace vcp::cli

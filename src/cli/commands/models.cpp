@@ -12,6 +12,7 @@
 #include "models/jobs.hpp"
 #include "models/openai.hpp"
 #include "models/vectors.hpp"
+#include "sets/job_repair.hpp"
 #include "sweep/sweep_checks.hpp"
 #include "vcp/base/try.hpp"
 
@@ -22,7 +23,8 @@ namespace {
 /// The options of `vcp submit` that also make sense for a model.
 constexpr auto kModelTaskOptions = std::to_array<std::string_view>(
     {"--verify", "--gas", "--memory-mb", "--max-time-sec", "--checkpoints", "--checkpoint-gas",
-     "--region", "--label", "--priority", "--name", "--tag", "--seed", "--reuse"});
+     "--region", "--label", "--priority", "--name", "--tag", "--seed", "--reuse", "--timeout",
+     "--keep-trying"});
 
 constexpr std::uint32_t kModelTimeSec = 3600;
 
@@ -62,10 +64,16 @@ using RunModelCommand = std::function<Result<Exit>(Session&, ModelArguments&)>;
 /// Adds a command with the options that all have.
 ModelCommand add_model_command(const Group& models, const Verb& verb, const RunModelCommand& run) {
   const auto arguments = std::make_shared<ModelArguments>();
-  CLI::App& app = *models.add(verb, arguments, [run](Session& s, ModelArguments& given) {
-    const Result<> good = check(given.request.task);
-    return good ? run(s, given) : usage_error(good.error().message);
-  });
+  CLI::App& app =
+      *models.add(verb, arguments, [run](Session& s, ModelArguments& given) -> Result<Exit> {
+        const Result<> good = check(given.request.task);
+        if (!good) return usage_error(good.error().message);
+        if (given.target.repair) {
+          if (given.request.no_wait) return usage_error(kRepairNeedsWaiting);
+          VCP_TRY(check_support_for_repair(s, "submitted"));
+        }
+        return run(s, given);
+      });
   ModelRequest& request = arguments->request;
   request.model = default_model(verb.name);
   request.task.module = "infer";
@@ -219,7 +227,7 @@ void add_generate(const Group& models) {
   many->excludes(prompt);
   // Here --raw is about the prompt, so the option for tables gives way.
   app.remove_option(app.get_option("--raw"));
-  for (const char* name : {"--column", "--csv", "--encoding", "--out", "--per-task"}) {
+  for (const char* name : {"--column", "--csv", "--encoding", "--out", "--per-task", "--repair"}) {
     app.get_option(name)->needs(many);
   }
   app.get_option("--no-wait")->description("print the id of the task or the set, and exit");
@@ -243,20 +251,22 @@ void add_generate(const Group& models) {
 }
 
 void add_request_file(const Group& models) {
-  const auto [app, arguments] = add_model_command(
-      models,
-      {"batch", "Answer a file of requests in the format of OpenAI's batch API", kWaits,
-       "requests.jsonl -o responses.jsonl"},
-      [](Session& s, ModelArguments& given) -> Result<Exit> {
-        VCP_TRY(check_result_file(given.output, {given.source.path}));
-        return run_request_file(s, given.request, given.source, given.output, given.per_task);
-      });
+  const auto [app, arguments] =
+      add_model_command(models,
+                        {"batch", "Answer a file of requests in the format of OpenAI's batch API",
+                         kWaits, "requests.jsonl -o responses.jsonl"},
+                        [](Session& s, ModelArguments& given) -> Result<Exit> {
+                          VCP_TRY(check_result_file(given.output, {given.source.path}));
+                          return run_request_file(s, given.request, given.source, given.output,
+                                                  given.per_task, given.target.repair);
+                        });
   app.get_option("--model")->description("the model for all requests, instead of those they name");
   app.add_option("--encoding", arguments.source.encoding, kEncodingHelp)->type_name("NAME");
   add_path(app, "requests", arguments.source.path,
            "JSON Lines with requests for /v1/embeddings and /v1/chat/completions")
       ->required();
   add_path(app, "-o,--output", arguments.output, "write the responses to this file");
+  declare_repair(app, arguments.target.repair);
 }
 
 }  // namespace

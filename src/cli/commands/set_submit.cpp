@@ -10,6 +10,7 @@
 #include "base/files/output_file.hpp"
 #include "base/output/warning.hpp"
 #include "command.hpp"
+#include "sets/job_repair.hpp"
 #include "sets/set_results.hpp"
 #include "sets/set_waiting.hpp"
 #include "sweep/sweep.hpp"
@@ -104,6 +105,7 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
   VCP_TRY_ASSIGN(SubmittedSweep submitted, submit_sweep(session, arguments, paths, all, count));
   const std::string& set = submitted.set_id;
   if (arguments.no_wait) return print(set + "\n");
+  if (arguments.target.repair) VCP_TRY(repair_job(session, {set}));
   const auto exit = wait_for_set(session, set);
   VCP_TRY(exit);
   const bool may_want_out = !arguments.file.empty() && !arguments.target.folder.empty();
@@ -138,6 +140,10 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
     return usage_error("package: argv must begin with a script, -c CODE or -m MODULE");
   }
   VCP_TRY(check_length(arguments.pattern, "`checkpoints = true` in the file, or --checkpoints"));
+  if (arguments.target.repair) {
+    if (arguments.no_wait) return usage_error(kRepairNeedsWaiting);
+    VCP_TRY(check_support_for_repair(session, "submitted"));
+  }
   find_paths(arguments, paths);
   VCP_TRY_ASSIGN(const auto all,
                  combine(arguments, std::move(*parameters), app.count("--count") > 0));

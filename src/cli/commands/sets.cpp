@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 #include <array>
+#include <vector>
 
 #include "base/output/warning.hpp"
 #include "command.hpp"
 #include "models/vectors.hpp"
+#include "sets/job_repair.hpp"
 #include "sets/set_results.hpp"
+#include "sets/set_summary.hpp"
 #include "sets/set_waiting.hpp"
 #include "tasks/run_ids.hpp"
 #include "vcp/base/try.hpp"
@@ -18,6 +21,8 @@ struct SetArguments : CommonArguments {
   std::string status;
   SetTarget target;
   std::string npy;
+  bool summary = false;
+  bool levels = false;
 };
 
 constexpr auto kSetColumns = std::to_array<Column>({
@@ -38,13 +43,43 @@ constexpr auto kSetTaskColumns = std::to_array<Column>({
     {"FAILURE", "/failure/reason"},
 });
 
+std::string as_doubt(const Json& task) {
+  if (cell(task, "/suspect") == "true") return "suspect";
+  return cell(task, "/suspect_inputs") == "true" ? "suspect_inputs" : "";
+}
+
 Result<Exit> list_set_tasks(Session& session, const SetArguments& arguments) {
   const std::string target = arguments.path() + "/tasks" + query_of({{"status", arguments.status}});
-  return print_list(session, target, arguments.list, kSetTaskColumns);
+  std::vector<Column> columns(kSetTaskColumns.begin(), kSetTaskColumns.end());
+  if (arguments.levels) {
+    columns.push_back({"LEVEL", "/verification_level"});
+    columns.push_back({"DOUBT", "", as_doubt});
+  }
+  return print_list(session, target, arguments.list, columns);
+}
+
+Result<Exit> show_set(Session& session, const SetArguments& arguments) {
+  if (arguments.json && !arguments.summary) return show_resource(session, arguments);
+  return print_set_with_summary(session, arguments.id, arguments.json);
+}
+
+/// Carries out `--repair`, if it is given, and returns the set that has the results.
+Result<std::string> repair_if_asked(Session& session, const std::string& set,
+                                    const SetTarget& target) {
+  if (!target.repair) return set;
+  VCP_TRY(check_support_for_repair(session, "repaired or written"));
+  VCP_TRY_ASSIGN(const auto sets, repair_job(session, {set}));
+  return sets.front();
+}
+
+Result<Exit> wait_for_named_set(Session& session, const SetArguments& arguments) {
+  VCP_TRY_ASSIGN(const std::string set, repair_if_asked(session, arguments.id, arguments.target));
+  return wait_for_any_set(session, set, arguments.target.repair);
 }
 
 Result<Exit> write_outputs(Session& session, const SetArguments& arguments) {
-  VCP_TRY_ASSIGN(const std::string set, run_or_same(session, arguments.id));
+  VCP_TRY_ASSIGN(const std::string named, run_or_same(session, arguments.id));
+  VCP_TRY_ASSIGN(const std::string set, repair_if_asked(session, named, arguments.target));
   const std::uint64_t items = count_batched_items(session, set);
   // The check comes first, so that it cannot miss a set that ends while its outputs are written.
   if (items == 0) VCP_TRY(warn_of_missing_outputs(session, set));
@@ -64,15 +99,20 @@ void add_sets(const Group& root) {
       "sets", "Submit, follow, retry, cancel and delete sets of tasks", {"SET", "the set"});
   auto arguments = std::make_shared<SetArguments>();
   add_set_submit(sets);
-  sets.add({"show", "Show a set", kId | kJson}, arguments, show_resource);
+  CLI::App* verb = sets.add({"show", "Show a set, and how its results were verified", kId | kJson},
+                            arguments, show_set);
+  verb->add_flag("--summary", arguments->summary,
+                 "with --json, add the summary of the tasks, which the table always has");
   sets.add({"cancel", "Cancel all tasks of a set", kId | kJson}, arguments, post_action("cancel"));
   add_sets_retry(sets);
-  sets.add({"wait", "Wait until a set has ended", kId | kWaits}, arguments,
-           [](Session& s, const SetArguments& given) { return wait_for_any_set(s, given.id); });
+  verb =
+      sets.add({"wait", "Wait until a set has ended", kId | kWaits}, arguments, wait_for_named_set);
+  declare_repair(*verb, arguments->target.repair)
+      ->description("repair results that rest on a node that was caught, and fail if any is left");
 
-  CLI::App* verb =
-      sets.add({"output", "Write the outputs of a set, in order", kId, "--csv results.csv"},
-               arguments, write_outputs);
+  verb = sets.add(
+      {"output", "Write the outputs of a set, in order", kId | kWaits, "--csv results.csv"},
+      arguments, write_outputs);
   declare(*verb, arguments->target);
   declare_exit_codes(*verb, arguments->target);
   declare_npy(*verb, arguments->npy);
@@ -82,6 +122,8 @@ void add_sets(const Group& root) {
   verb->add_option("--status", arguments->status, "only tasks in this state")
       ->check(
           CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
+  verb->add_flag("--levels", arguments->levels,
+                 "add columns that show how each result was verified, and whether it is in doubt");
 
   add_sets_rm(sets);
   sets.add_list("List sets, newest first", arguments, list_resources(kSetColumns));

@@ -9,12 +9,12 @@
 #include "proofs/commitments.hpp"
 #include "proofs/proved_call.hpp"
 #include "tasks/delivery.hpp"
+#include "tasks/doubt.hpp"
 #include "tasks/run_ids.hpp"
 #include "tasks/scripts/packages.hpp"
 #include "tasks/scripts/script_modules.hpp"
 #include "tasks/submission.hpp"
 #include "tasks/task_files.hpp"
-#include "tasks/waiting.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
 
@@ -119,7 +119,7 @@ Result<Exit> submit(Session& session, SubmitArguments& arguments) {
   const auto response = session.post("/tasks", body, "application/json");
   VCP_TRY(response);
   if (arguments.no_wait) {
-    warn_if_doubtful(parse_response<TaskInfo>(*response).value_or(TaskInfo()));
+    warn_if_doubtful(session, parse_response<TaskInfo>(*response).value_or(TaskInfo()));
     return print_member(response, "task_id", arguments.json);
   }
   return deliver(session, *response, arguments.json, arguments.out,

@@ -13,6 +13,7 @@
 #include "inputs.hpp"
 #include "item_set.hpp"
 #include "sets/items.hpp"
+#include "sets/job_repair.hpp"
 #include "sets/set_waiting.hpp"
 #include "sweep/sweep.hpp"
 #include "sweep/sweep_checks.hpp"
@@ -97,12 +98,14 @@ void print_unread_items(const ModelItems& items) {
 }
 
 Result<> wait_for_items(Session& session, ItemSet& runner, const std::string& set, bool has_batches,
-                        const std::string& way_back) {
+                        bool repairs, const std::string& way_back) {
   if (!has_batches) {
+    if (repairs) VCP_TRY(repair_job(session, {set}, way_back));
     VCP_TRY(wait_for_set(session, set, way_back));
     return {};
   }
   VCP_TRY_ASSIGN(const SetInfo ended, runner.wait_for_batches(set, way_back));
+  if (repairs) VCP_TRY(repair_job(session, {set}, way_back));
   return ended.cancelled == 0 ? Result<>() : warn_of_missing_outputs(session, set);
 }
 
@@ -136,8 +139,8 @@ Result<Exit> run_model_job(Session& session, ModelJob& job) {
   if (job.request.no_wait) return print(set + "\n");
   const std::string way_back = "`vcp sets output " + set +
                                (job.npy.empty() ? "" : " --npy " + job.npy) +
-                               "` writes the outputs";
-  VCP_TRY(wait_for_items(session, runner, set, has_batches, way_back));
+                               (job.target.repair ? " --repair" : "") + "` writes the outputs";
+  VCP_TRY(wait_for_items(session, runner, set, has_batches, job.target.repair, way_back));
   const Result<std::uint64_t> completed = collect_with_vectors(session, set, job.target, job.npy);
   if (!completed) return fail(completed.error().code, completed.error().message + "; " + way_back);
   if (*completed == items.list.size()) return Exit::success;

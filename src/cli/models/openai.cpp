@@ -18,6 +18,7 @@
 #include "inputs.hpp"
 #include "item_set.hpp"
 #include "sets/items.hpp"
+#include "sets/job_repair.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/encoding.hpp"
@@ -157,10 +158,20 @@ Result<> add_result(ApiRequest& request, const SetItem& item) {
   return {};
 }
 
-/// Runs requests that have the same model and endpoint.
-Result<> run_api_requests(Session& session, ModelRequest common,
-                          const std::vector<ApiRequest*>& requests,
-                          std::optional<std::uint32_t> per_task) {
+/// The requests that have the same model and endpoint, and so run as one set.
+struct ApiGroup {
+  std::vector<ApiRequest*> requests;
+  std::vector<ApiRequest*> owners;  ///< the request of each item
+  Result<std::string> set;
+};
+
+constexpr const char* kWayBackToRequests =
+    "to keep its work, let it end, and repeat this command with --reuse";
+
+/// Runs a group to its end, and returns its set.
+Result<std::string> run_api_group(Session& session, ModelRequest common, ApiGroup& group,
+                                  std::optional<std::uint32_t> per_task) {
+  const std::vector<ApiRequest*>& requests = group.requests;
   const char* const advice =
       common.model.empty() ? "; --model replaces the model of all requests" : "";
   common.model = requests.front()->model;
@@ -169,26 +180,60 @@ Result<> run_api_requests(Session& session, ModelRequest common,
   if (!model) return fail(model.error().code, model.error().message + advice);
   for (const std::string& warning : model->plan.warnings) print_warning(warning);
   ModelItems items{.kind = "line"};
-  std::vector<ApiRequest*> owners;
   for (ApiRequest* const request : requests) {
-    owners.insert(owners.end(), request->items.size(), request);
+    group.owners.insert(group.owners.end(), request->items.size(), request);
     std::ranges::move(request->items, std::back_inserter(items.list));
   }
   ItemSet runner(session, *model, items);
-  VCP_TRY_ASSIGN(const std::string set, runner.submit_batches(per_task));
-  VCP_TRY(runner.wait_for_batches(
-      set, "to keep its work, let it end, and repeat this command with --reuse"));
-  VCP_TRY(for_each_item(session, set, "", [&](const SetItem& item) -> Result<> {
-    if (item.task.set_index >= owners.size()) return {};
-    ApiRequest& request = *owners[item.task.set_index];
-    if (request.error.empty()) request.error = items.list[item.task.set_index].error;
+  VCP_TRY_ASSIGN(std::string set, runner.submit_batches(per_task));
+  VCP_TRY(runner.wait_for_batches(set, kWayBackToRequests));
+  for (std::size_t i = 0; i < group.owners.size(); ++i) {
+    if (group.owners[i]->error.empty()) group.owners[i]->error = items.list[i].error;
+  }
+  return set;
+}
+
+/// Gives each request of a group its results, or an error.
+void read_api_group(Session& session, JobWatch& job, const ApiGroup& group) {
+  const VisitItem add = [&group](const SetItem& item) -> Result<> {
+    if (item.task.set_index >= group.owners.size()) return {};
+    ApiRequest& request = *group.owners[item.task.set_index];
     if (!request.error.empty()) return {};
     if (const Result<> added = add_result(request, item); !added) {
       request.error = added.error().message;
     }
     return {};
-  }));
-  return {};
+  };
+  const Result<std::uint64_t> ran = group.set ? for_each_item(session, job, *group.set, "", add)
+                                              : std::unexpected(group.set.error());
+  if (!ran) print_warning(ran.error().message);
+  for (ApiRequest* const request : group.requests) {
+    if (!request->error.empty() || request->results.size() == request->items.size()) continue;
+    request->error = ran ? "its task is gone" : ran.error().message;
+  }
+}
+
+Result<> run_api_requests(Session& session, const ModelRequest& common,
+                          std::vector<ApiRequest>& all, std::optional<std::uint32_t> per_task,
+                          bool repairs) {
+  std::map<std::pair<std::string, bool>, ApiGroup> groups;
+  for (ApiRequest& request : all) {
+    if (request.error.empty())
+      groups[{request.model, request.is_chat}].requests.push_back(&request);
+  }
+  JobWatch job(session);
+  std::vector<std::string> sets;
+  for (auto& [key, group] : groups) {
+    group.set = run_api_group(session, common, group, per_task);
+    if (group.set) sets.push_back(*group.set);
+    if (!repairs) read_api_group(session, job, group);
+  }
+  // A node that worked on the first group can be caught in the last.
+  if (repairs) {
+    VCP_TRY(repair_job(session, sets, kWayBackToRequests));
+    for (const auto& [key, group] : groups) read_api_group(session, job, group);
+  }
+  return job.finish(repairs);
 }
 
 void write_response_body(json::Writer& writer, const ApiRequest& request) {
@@ -251,7 +296,8 @@ Result<std::vector<ApiRequest>> read_api_requests(const ItemSource& source,
 }  // namespace
 
 Result<Exit> run_request_file(Session& session, ModelRequest common, const ItemSource& requests,
-                              const std::string& output, std::optional<std::uint32_t> per_task) {
+                              const std::string& output, std::optional<std::uint32_t> per_task,
+                              bool repairs) {
   common.task.seed = common.task.seed.value_or(0);
   VCP_TRY_ASSIGN(std::vector<ApiRequest> all, read_api_requests(requests, common));
   VCP_TRY_ASSIGN(const bool can_plan, find_inference_program(session, common.task));
@@ -259,18 +305,7 @@ Result<Exit> run_request_file(Session& session, ModelRequest common, const ItemS
     return fail(Code::invalid, "this needs the inference program of release 0.4.0 or later" +
                                    publishing_advice("infer"));
   }
-  std::map<std::pair<std::string, bool>, std::vector<ApiRequest*>> groups;
-  for (ApiRequest& request : all) {
-    if (request.error.empty()) groups[{request.model, request.is_chat}].push_back(&request);
-  }
-  for (const auto& [key, group] : groups) {
-    const Result<> ran = run_api_requests(session, common, group, per_task);
-    if (!ran) print_warning(ran.error().message);
-    for (ApiRequest* const request : group) {
-      if (!request->error.empty() || request->results.size() == request->items.size()) continue;
-      request->error = ran ? "its task is gone" : ran.error().message;
-    }
-  }
+  VCP_TRY(run_api_requests(session, common, all, per_task, repairs));
   OutputFile file(output);
   std::size_t failed = 0;
   for (const ApiRequest& request : all) {

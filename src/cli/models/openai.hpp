@@ -14,9 +14,9 @@ namespace vcp::cli {
 
 /// Answers a file of requests in the format of OpenAI's batch API, with a line for each in
 /// `output`, or on standard output. `common.model`, if set, replaces the model that each request
-/// names.
+/// names. `repairs` is the option `--repair`.
 [[nodiscard]] Result<Exit> run_request_file(Session& session, ModelRequest common,
                                             const ItemSource& requests, const std::string& output,
-                                            std::optional<std::uint32_t> per_task);
+                                            std::optional<std::uint32_t> per_task, bool repairs);
 
 }  // namespace vcp::cli

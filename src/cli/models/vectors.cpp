@@ -115,8 +115,10 @@ Result<std::uint64_t> collect_with_vectors(Session& session, const std::string& 
   };
   if (npy.empty()) return collect(session, set, target, add);
   const bool is_only = target.folder.empty() && target.csv.empty();
-  VCP_TRY_ASSIGN(const std::uint64_t completed, is_only ? for_each_item(session, set, "", add)
+  JobWatch job(session);
+  VCP_TRY_ASSIGN(const std::uint64_t completed, is_only ? for_each_item(session, job, set, "", add)
                                                         : collect(session, set, target, add));
+  if (is_only) VCP_TRY(job.finish(target.repair));
   VCP_TRY(array.save(npy));
   return completed;
 }

@@ -38,20 +38,30 @@ std::string why_no_result(const TaskInfo& task) {
          advice_for(task.failure, words, task.checkpoints.has_value());
 }
 
+/// Returns the set in which the items of a failed batch ran singly, or "" if there is none.
+Result<std::string> find_singles(Session& session, const TaskInfo& task, const ItemBatch& batch) {
+  if (!needs_splitting(task, batch)) return "";
+  const std::string tag = client::percent_encode(split_batch_tag(task));
+  // The newest tasks with the tag can be retries outside any set.
+  VCP_TRY_ASSIGN(const auto found, session.list("/tasks?tag=" + tag, batch.count + 1));
+  for (const std::string& single : found) {
+    VCP_TRY_ASSIGN(std::string set, string_member(single, "set_id"));
+    if (!set.empty()) return set;
+  }
+  return "";
+}
+
 class ItemReader {
  public:
-  ItemReader(Session& session, const VisitItem& visit) : session_(session), visit_(visit) {}
+  ItemReader(Session& session, JobWatch& job, const VisitItem& visit)
+      : session_(session), job_(job), visit_(visit) {}
 
-  Result<> read(const TaskInfo& task, bool may_be_split) {
-    VCP_TRY_ASSIGN(const auto output, is_completed(task) ? output_of(task) : std::string());
-    const std::optional<ItemBatch> batch = batch_of(task);
-    if (!batch) return pass_on({.task = task, .output = output});
-    if (may_be_split && needs_splitting(task, *batch)) {
-      VCP_TRY_ASSIGN(const std::string singles, find_singles(task));
-      const auto read_single = [this](const TaskInfo& single) { return read(single, false); };
-      if (!singles.empty()) return for_each_task(session_, singles, "", read_single);
-    }
-    return expand(task, *batch, output);
+  Result<> read_set(const std::string& set, const std::string& status, bool may_be_split) {
+    VCP_TRY(job_.watch(set));
+    return for_each_task(session_, set, status, [&](const TaskInfo& task) {
+      job_.note(set, task);
+      return read(task, may_be_split);
+    });
   }
 
   /// Prints the counts, and returns the number of items that have completed.
@@ -64,11 +74,15 @@ class ItemReader {
   }
 
  private:
-  /// Returns the set in which the items of a failed batch ran singly, or "" if there is none.
-  Result<std::string> find_singles(const TaskInfo& task) {
-    const std::string tag = client::percent_encode(split_batch_tag(task));
-    VCP_TRY_ASSIGN(const auto found, session_.list("/tasks?tag=" + tag, 1));
-    return found.empty() ? std::string() : string_member(found.front(), "set_id");
+  Result<> read(const TaskInfo& task, bool may_be_split) {
+    VCP_TRY_ASSIGN(const auto output, is_completed(task) ? output_of(task) : std::string());
+    const std::optional<ItemBatch> batch = batch_of(task);
+    if (!batch) return pass_on({.task = task, .output = output});
+    if (may_be_split) {
+      VCP_TRY_ASSIGN(const std::string singles, find_singles(session_, task, *batch));
+      if (!singles.empty()) return read_set(singles, "", false);
+    }
+    return expand(task, *batch, output);
   }
 
   Result<> expand(const TaskInfo& task, const ItemBatch& batch, std::string_view output) {
@@ -116,6 +130,7 @@ class ItemReader {
   }
 
   Session& session_;
+  JobWatch& job_;
   const VisitItem& visit_;
   std::uint64_t completed_ = 0;
 
@@ -126,6 +141,10 @@ class ItemReader {
 };
 
 }  // namespace
+
+Result<SetInfo> fetch_set_info(Session& session, const std::string& set) {
+  return fetch<SetInfo>(session, "/sets/" + client::percent_encode(set));
+}
 
 Result<> for_each_task(Session& session, const std::string& set, const std::string& status,
                        const std::function<Result<>(const TaskInfo&)>& visit) {
@@ -149,6 +168,19 @@ std::uint64_t count_batched_items(Session& session, const std::string& set) {
   return batch ? batch->total : 0;
 }
 
+Result<std::vector<std::string>> find_sets_of_singles(Session& session, const std::string& set) {
+  std::vector<std::string> sets;
+  const auto add = [&](const TaskInfo& task) -> Result<> {
+    const std::optional<ItemBatch> batch = batch_of(task);
+    if (!batch) return {};
+    VCP_TRY_ASSIGN(std::string singles, find_singles(session, task, *batch));
+    if (!singles.empty()) sets.push_back(std::move(singles));
+    return {};
+  };
+  VCP_TRY(for_each_task(session, set, "failed", add));
+  return sets;
+}
+
 std::string name_of_item(std::uint64_t index, const Members<std::string>& parameters) {
   std::string text = "item " + std::to_string(index);
   if (parameters.empty()) return text;
@@ -157,11 +189,10 @@ std::string name_of_item(std::uint64_t index, const Members<std::string>& parame
   return kind == "line" ? "line " + name : text + " (" + kind + "=" + name + ")";
 }
 
-Result<std::uint64_t> for_each_item(Session& session, const std::string& set,
+Result<std::uint64_t> for_each_item(Session& session, JobWatch& job, const std::string& set,
                                     const std::string& status, const VisitItem& visit) {
-  ItemReader reader(session, visit);
-  const auto read_task = [&reader](const TaskInfo& task) { return reader.read(task, true); };
-  VCP_TRY(for_each_task(session, set, status, read_task));
+  ItemReader reader(session, job, visit);
+  VCP_TRY(reader.read_set(set, status, true));
   return reader.finish();
 }
 

@@ -16,14 +16,17 @@
 #include "base/csv/json_columns.hpp"
 #include "base/files/output_file.hpp"
 #include "base/output/warning.hpp"
+#include "base/signal_callback.hpp"
 #include "creation.hpp"
+#include "job_repair.hpp"
 #include "tasks/advice.hpp"
 #include "tasks/results/result_files.hpp"
 #include "tasks/task_log.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/number.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/client/url.hpp"
 
 namespace vcp::cli {
 
@@ -168,10 +171,6 @@ std::string_view missing_extension(std::string_view name, std::string_view outpu
   return has_tensors && !name.ends_with(kExtension) ? kExtension : std::string_view();
 }
 
-Result<SetInfo> fetch_set_info(Session& session, const std::string& set) {
-  return fetch<SetInfo>(session, "/sets/" + client::percent_encode(set));
-}
-
 /// Returns how many digits the last of this many indexes has.
 std::size_t index_digits(std::uint64_t count) {
   return std::to_string(std::max<std::uint64_t>(count, 1) - 1).size();
@@ -193,6 +192,23 @@ bool warn_of_refused_memory(const TaskInfo& task) {
   return true;
 }
 
+/// Warns if the folder had results for the tasks with these indexes, which have not completed.
+void warn_of_lost_results(const ResultFolder& folder, const std::set<std::uint64_t>& unsuccessful) {
+  std::set<std::uint64_t> losers;
+  std::vector<std::string> paths;
+  for (const std::string& path : folder.removed()) {
+    const auto index = leading_number(path);
+    if (!index || !unsuccessful.contains(*index)) continue;
+    losers.insert(*index);
+    paths.push_back(path);
+  }
+  if (losers.empty()) return;
+  print_warning(counted(losers.size(),
+                        "task that failed or was cancelled has lost its earlier result",
+                        "tasks that failed or were cancelled have lost their earlier results") +
+                ": " + list_names(paths));
+}
+
 /// Visits the items of one set, and returns how many have completed.
 using ReadItems = std::function<Result<std::uint64_t>(const VisitItem&)>;
 
@@ -202,13 +218,17 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
   TaskTable table("file", target);
   std::optional<TaskInfo> first_completed;
   bool has_results = false;
+  std::set<std::uint64_t> unsuccessful;
   const auto write = [&](const SetItem& item) -> Result<> {
     const TaskInfo& task = item.task;
     const std::size_t digits = index_digits(item.total > 0 ? item.total : info.tasks);
     std::string name = is_completed(task) ? file_name(task, digits) : "";
     if (item.total > 0) name += missing_extension(name, item.output);
     table.add(task, name);
-    if (!is_completed(task)) return {};
+    if (!is_completed(task)) {
+      unsuccessful.insert(task.set_index);
+      return {};
+    }
     const std::string_view output = item.output;
     if (!first_completed) first_completed = task;
     // Without /out, the folder is meant for what the tasks print.
@@ -230,6 +250,7 @@ Result<std::uint64_t> write_folder(Session& session, const SetInfo& info, const 
   VCP_TRY(folder.write_file(kIndexFile, index));
   const bool supersedes_earlier = info.status != "running" && first_completed;
   VCP_TRY(folder.finish(supersedes_earlier ? EarlierResults::remove : EarlierResults::keep));
+  warn_of_lost_results(folder, unsuccessful);
   return completed;
 }
 
@@ -274,6 +295,7 @@ void declare(CLI::App& app, SetTarget& target) {
       ->excludes(csv);
   app.add_flag("--raw", target.raw,
                "do not put an apostrophe before cells that spreadsheets would treat as formulas");
+  declare_repair(app, target.repair);
 }
 
 void declare_exit_codes(CLI::App& app, SetTarget& target) {
@@ -284,7 +306,7 @@ void declare_exit_codes(CLI::App& app, SetTarget& target) {
 Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
   VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
   warn_if_incomplete(info);
-  if (info.status == "completed") return {};
+  if (info.status == "completed" || (info.repairing > 0 && info.completed == info.tasks)) return {};
   const std::string unfinished =
       info.status == "running"
           ? ", " + std::to_string(info.tasks - info.completed - info.failed - info.cancelled) +
@@ -300,8 +322,10 @@ Result<> warn_of_missing_outputs(Session& session, const std::string& set) {
 
 Result<std::uint64_t> collect(Session& session, const std::string& set, const SetTarget& target,
                               const VisitItem& observe) {
+  const BrokenPipeHold until_warned;
+  JobWatch job(session);
   // The state is read first, because a set that ends during the listing is not written in full.
-  VCP_TRY_ASSIGN(const auto info, fetch_set_info(session, set));
+  VCP_TRY_ASSIGN(const auto info, job.watch(set));
   const bool prints = target.folder.empty() && target.csv.empty();
   if (prints && target.exit_codes) print_warning("--exit-codes needs the table of --csv or --out");
   // The items of a failed batch may have completed singly.
@@ -309,18 +333,20 @@ Result<std::uint64_t> collect(Session& session, const std::string& set, const Se
   bool has_warned = false;
   bool has_warned_of_memory = false;
   const ReadItems read_items = [&](const VisitItem& write) {
-    return for_each_item(session, set, status, [&](const SetItem& item) -> Result<> {
+    return for_each_item(session, job, set, status, [&](const SetItem& item) -> Result<> {
       if (observe) VCP_TRY(observe(item));
       has_warned = has_warned || repeat_warning(item.task);
       has_warned_of_memory = has_warned_of_memory || warn_of_refused_memory(item.task);
       return write(item);
     });
   };
-  if (prints) return read_items(print_output);
-  // A sweep can have both targets: one from its file, and one from a flag.
   Result<std::uint64_t> written = 0;
+  if (prints) written = read_items(print_output);
+  // A sweep can have both targets: one from its file, and one from a flag.
   if (!target.folder.empty()) written = write_folder(session, info, target, read_items);
   if (written && !target.csv.empty()) written = write_table(target, read_items);
+  // Some rows may have been delivered even after an error.
+  VCP_TRY(job.finish(target.repair && written.has_value()));
   return written;
 }
 

@@ -15,6 +15,7 @@
 #include "creation.hpp"
 #include "items.hpp"
 #include "tasks/advice.hpp"
+#include "tasks/repair.hpp"
 #include "tasks/submission.hpp"
 #include "tasks/task_log.hpp"
 #include "tasks/waiting.hpp"
@@ -69,9 +70,10 @@ std::string fetch_last_line(Session& session, const std::string& task) {
 }
 
 /// Prints why the first tasks with this status have not completed. Leaves out a cancelled task if
-/// the one before it has the same reason. Sets `retry`, if it is empty, to any advice on a retry.
+/// the one before it has the same reason. Sets `partial`, if it is empty, to any advice on partial
+/// output.
 Result<> print_reasons(Session& session, const std::string& id, const std::string& status,
-                       std::string& retry) {
+                       std::string& partial) {
   std::size_t seen = 0;
   std::string previous;
   const auto name = [&](const TaskInfo& task) -> Result<> {
@@ -85,49 +87,39 @@ Result<> print_reasons(Session& session, const std::string& id, const std::strin
     const std::string words = fetch_last_line(session, task.task_id);
     if (!words.empty()) std::cerr << ": " << terminal::strip_controls(words);
     std::cerr << advice_for(task.failure, words, task.checkpoints.has_value()) << '\n';
-    if (retry.empty()) retry = advice_on_retry(task, "vcp sets retry " + id);
+    if (partial.empty()) partial = advice_on_partial_output(task);
     return {};
   };
   const Result<> printed = for_each_task(session, id, status, name);
   return seen > kMaxListedFailures ? Result<>() : printed;
 }
 
-/// Names the command that resumes a set which was stopped, if one of its first tasks has a state.
-std::string find_way_to_resume(Session& session, const std::string& id) {
-  const auto page = fetch<TaskPage>(
-      session, "/sets/" + client::percent_encode(id) + "/tasks?status=cancelled&outputs=false");
-  if (!page || !page->items) return {};
-  std::string retry;
-  for (const TaskInfo& task : *page->items) {
-    if (retry.empty()) retry = advice_on_retry(task, "vcp sets retry " + id);
-  }
-  return retry;
-}
-
-/// Advice in `retry` replaces that of a plain retry, which would not use the saved work.
-void print_summary(const std::string& id, const SetInfo& set, const std::string& retry = {}) {
+void print_summary(Session& session, const std::string& id, const SetInfo& set,
+                   const std::string& partial = {}) {
   warn_if_incomplete(set);
   if (set.never_submitted > 0 && set.completed == set.tasks) return;  // No task is left to retry.
   std::cerr << "vcp: set " << id << ' ' << set.status << ": " << set.completed << " of "
             << set.tasks << " tasks completed, " << set.failed << " failed, " << set.cancelled
-            << " cancelled"
-            << (retry.empty() ? "; `vcp sets retry " + id + "` runs the others again\n"
-                              : '\n' + retry);
+            << " cancelled\n";
+  if (const auto retries = advice_on_retry(session, {id, true})) {
+    std::cerr << partial << *retries;
+  } else {
+    std::cerr << "vcp: `vcp help sets retry` says how to run the others again, or to use their "
+                 "kept states\n";
+  }
 }
 
 /// Prints the first failed and cancelled tasks and a summary of the set to standard error.
 Result<> print_failures(Session& session, const std::string& id, const SetInfo& set) {
-  std::string retry;
+  std::string partial;
   if (set.failed > 0) {
-    VCP_TRY(print_reasons(session, id, "failed", retry));
+    VCP_TRY(print_reasons(session, id, "failed", partial));
   }
   // If the whole set was stopped, the reason for its cancelled tasks is evident.
   if (set.cancelled > 0 && set.given_up.empty()) {
-    VCP_TRY(print_reasons(session, id, "cancelled", retry));
-  } else if (set.cancelled > 0 && retry.empty()) {
-    retry = find_way_to_resume(session, id);
+    VCP_TRY(print_reasons(session, id, "cancelled", partial));
   }
-  print_summary(id, set, retry);
+  print_summary(session, id, set, partial);
   return {};
 }
 
@@ -141,6 +133,17 @@ Result<Exit> report_end_of_set(Session& session, const std::string& id, const Se
   }
   if (set.status == "completed") return Exit::success;
   VCP_TRY(print_failures(session, id, set));
+  return Exit::failure;
+}
+
+Result<Exit> report_end_of_items(Session& session, JobWatch& job, const std::string& id,
+                                 const SetInfo& set) {
+  const std::uint64_t items = count_batched_items(session, id);
+  if (items == 0) return report_end_of_set(session, id, set);
+  const VisitItem ignore = [](const SetItem&) { return Result<>(); };
+  VCP_TRY_ASSIGN(const std::uint64_t completed, for_each_item(session, job, id, "", ignore));
+  if (completed == items) return Exit::success;
+  if (set.status != "completed") print_summary(session, id, set);
   return Exit::failure;
 }
 
@@ -171,7 +174,9 @@ Result<SetInfo> wait_for_set_end(Session& session, const std::string& id,
     std::string obstacle =
         is_stuck && set.pending > 0 ? ask_for_obstacle(session, id, "pending") : "";
     if (is_stuck && obstacle.empty()) obstacle = ask_for_obstacle(session, id, "running");
-    if (is_stuck && set.submitted == set.completed + set.failed + set.cancelled) {
+    if (set.repairing > 0 && obstacle.empty()) {
+      obstacle = describe_unfinished_repairs(session, set.repairing);
+    } else if (is_stuck && set.submitted == set.completed + set.failed + set.cancelled) {
       obstacle = std::to_string(set.tasks - set.submitted) + " tasks have not been submitted yet";
     }
     std::string state = state_of_set(set, done, progress.visible());
@@ -188,15 +193,13 @@ Result<Exit> wait_for_set(Session& session, const std::string& id, const std::st
   return report_end_of_set(session, id, set);
 }
 
-Result<Exit> wait_for_any_set(Session& session, const std::string& id) {
+Result<Exit> wait_for_any_set(Session& session, const std::string& id, bool is_strict) {
   VCP_TRY_ASSIGN(const SetInfo set, wait_for_set_end(session, id));
-  const std::uint64_t items = count_batched_items(session, id);
-  if (items == 0) return report_end_of_set(session, id, set);
-  const VisitItem ignore = [](const SetItem&) { return Result<>(); };
-  VCP_TRY_ASSIGN(const std::uint64_t completed, for_each_item(session, id, "", ignore));
-  if (completed == items) return Exit::success;
-  if (set.status != "completed") print_summary(id, set);
-  return Exit::failure;
+  JobWatch job(session);
+  job.watch(id, set);
+  VCP_TRY_ASSIGN(const Exit exit, report_end_of_items(session, job, id, set));
+  VCP_TRY(job.finish(is_strict));
+  return exit;
 }
 
 }  // namespace vcp::cli

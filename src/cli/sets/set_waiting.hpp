@@ -19,7 +19,9 @@ namespace vcp::cli {
 [[nodiscard]] Result<Exit> wait_for_set(Session& session, const std::string& set,
                                         const std::string& way_back = {});
 
-/// Like wait_for_set(), but judges a set of batches by its items.
-[[nodiscard]] Result<Exit> wait_for_any_set(Session& session, const std::string& set);
+/// Like wait_for_set(), but judges a set of batches by its items, and warns of results that are in
+/// doubt. With `is_strict`, those are an error.
+[[nodiscard]] Result<Exit> wait_for_any_set(Session& session, const std::string& set,
+                                            bool is_strict);
 
 }  // namespace vcp::cli

@@ -8,6 +8,8 @@
 
 #include "base/json/text.hpp"
 #include "base/shared_lists.hpp"
+#include "stage.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -28,10 +30,15 @@ std::vector<std::string> causes_of(const TaskFailure& failure) {
   return causes;
 }
 
+const Json& advice_list() {
+  static const Json kList = shared_json("advice.json");
+  return kList;
+}
+
 /// Returns the clause that advice.json has for a reason or a cause, or "".
 std::string listed_advice(const std::string& cause) {
-  static const Json kList = shared_json("advice.json");
-  return kList.contains(cause) ? "; " + kList.at(cause).at("vcp").get<std::string>() : "";
+  const Json& list = advice_list();
+  return list.contains(cause) ? "; " + list.at(cause).at("vcp").get<std::string>() : "";
 }
 
 /// Guesses a remedy from the errors of the C library, Rust, Go and Python. Older nodes name no
@@ -60,6 +67,30 @@ std::string advice_on_log(std::string_view log) {
   return {};
 }
 
+std::string advised_command(const AdvisedRetry& retry) {
+  std::string command = retry_command_of({retry.id, retry.is_set});
+  if (retry.index) command += " --index " + std::to_string(*retry.index);
+  if (retry.by_cause) command += " --cause " + retry.cause;
+  if (retry.resumed > 0) command += " --resume";
+  const Json& list = advice_list();
+  if (list.contains(retry.cause) && list.at(retry.cause).contains("retry")) {
+    command += ' ' + list.at(retry.cause).at("retry").at("vcp").get<std::string>();
+  }
+  return retry.dependents ? command + " --dependents" : command;
+}
+
+std::string advised_effect(const AdvisedRetry& retry) {
+  const std::string until = retry.kept_until.empty() ? "" : " until " + retry.kept_until;
+  if (!retry.is_set) {
+    return retry.resumed > 0 ? "continues from the state that is kept" + until : "starts over";
+  }
+  std::string restart = "starts over with " + counted(retry.tasks - retry.resumed, "task");
+  if (retry.resumed == 0) return restart;
+  return "continues " +
+         counted(retry.resumed, "task from the state that is", "tasks from the states that are") +
+         " kept" + until + (retry.resumed < retry.tasks ? ", and " + restart : "");
+}
+
 }  // namespace
 
 bool failed_with(const TaskInfo& task, FailureCause cause) {
@@ -81,24 +112,22 @@ std::string advice_for(const TaskFailure& failure, std::string_view log, bool ha
   return advice.empty() && has_run ? advice_on_log(log) : advice;
 }
 
-std::string advice_on_retry(const TaskInfo& task, std::string command) {
-  if (!task.checkpoints) return {};
-  const Json list = shared_json("advice.json");
-  std::vector<std::string> causes = causes_of(task.failure);
-  causes.push_back(task.failure.reason);
-  Json remedy = Json::object();
-  for (const std::string& cause : causes) {
-    if (list.contains(cause)) remedy = list.at(cause).value("retry", remedy);
+std::optional<std::string> advice_on_retry(Session& session, const StageId& stage) {
+  const auto advice = fetch<RetryAdvice>(session, retry_route_of(stage));
+  if (!advice) return std::nullopt;
+  std::string lines;
+  for (const AdvisedRetry& retry : advice->retries) {
+    lines +=
+        terminal::strip_controls("vcp: `" + advised_command(retry) + "` " + advised_effect(retry)) +
+        '\n';
   }
-  const auto& kept = task.checkpoints->resumable;
-  const bool resumes = kept && remedy.value("resumes", true);
-  const bool would_repeat = task.failure.reason == "exit_code" || task.failure.reason == "trap";
-  if (remedy.empty() && (!resumes || would_repeat)) return {};
-  if (resumes) command += " --resume";
-  if (!remedy.empty()) command += ' ' + remedy.at("vcp").get<std::string>();
-  const std::string effect =
-      resumes ? "continues from the state that is kept until " + kept->until : "starts over";
-  return terminal::strip_controls("vcp: `" + command + "` " + effect) + '\n';
+  return lines;
+}
+
+std::string advice_on_partial_output(const TaskInfo& task) {
+  if (!task.checkpoints || !task.checkpoints->resumable) return {};
+  return "vcp: `vcp tasks output " + terminal::strip_controls(task.task_id) +
+         " --partial` gives what the program wrote up to its last verified checkpoint\n";
 }
 
 std::string_view advice_on_refusal(std::string_view message) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,9 +22,12 @@ inline constexpr std::string_view kMemoryRefused =
 [[nodiscard]] std::string advice_for(const TaskFailure& failure, std::string_view log,
                                      bool has_checkpoints);
 
-/// Returns a line with the command that retries an unsuccessful task with checkpoints, or "" if
-/// that would not help. `command` is its beginning, such as "vcp tasks retry ID".
-[[nodiscard]] std::string advice_on_retry(const TaskInfo& task, std::string command);
+/// Asks the coordinator which retries would help a stage that has not completed, and returns a line
+/// for each command. Returns nullopt if the coordinator does not say, as older ones do not.
+[[nodiscard]] std::optional<std::string> advice_on_retry(Session& session, const StageId& stage);
+
+/// Returns a line that names the command for an ended task's partial output, or "" if it has none.
+[[nodiscard]] std::string advice_on_partial_output(const TaskInfo& task);
 
 /// Returns a clause that explains why the server refused a submission, or "" if none is needed.
 [[nodiscard]] std::string_view advice_on_refusal(std::string_view message);

@@ -72,7 +72,12 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
   if (task_wants_next(task)) {
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }
-  std::cerr << '\n' << advice_on_retry(task, "vcp tasks retry " + task.task_id);
+  std::cerr << '\n';
+  if (const auto retries = advice_on_retry(session, {task.task_id, false})) {
+    std::cerr << advice_on_partial_output(task) << *retries;
+  } else if (task.checkpoints && task.checkpoints->resumable) {
+    std::cerr << "vcp: the task has a kept state; `vcp help tasks retry` says how to use it\n";
+  }
   return Exit::failure;
 }
 

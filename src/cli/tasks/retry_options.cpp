@@ -3,10 +3,14 @@
 
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <set>
 
+#include "api/release.hpp"
 #include "base/json/text.hpp"
 #include "base/options.hpp"
 #include "base/output/warning.hpp"
+#include "vcp/base/text/number.hpp"
+#include "vcp/base/text/plural.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
 
@@ -14,20 +18,29 @@ namespace vcp::cli {
 
 namespace {
 
-Result<> check_support_for_options(Session& session) {
-  VCP_TRY_ASSIGN(const auto version, string_member(session.get("/health"), "version"));
-  for (const char* const release : {"0.1.", "0.2.", "0.3.", "0.4."}) {
-    if (!version.starts_with(release)) continue;
-    return fail(Code::conflict,
-                "--resume and new limits need a coordinator of release 0.5.0 or "
-                "later, so nothing was retried");
-  }
-  return {};
-}
+/// The coordinator's limit.
+constexpr std::size_t kMaxChosenIndexes = 100'000;
 
-/// Returns words such as "1 task starts" or "2 tasks start".
-std::string tasks_with_verb(std::uint64_t count, const std::string& verb) {
-  return count == 1 ? "1 task " + verb + 's' : std::to_string(count) + " tasks " + verb;
+/// Adds the indexes of a list such as "3,5-9", or throws as CLI11 expects.
+void read_indexes(const std::string& list, std::set<std::uint32_t>& indexes) {
+  for (std::string_view rest = list;; rest.remove_prefix(1)) {
+    const auto first = take_number<std::uint32_t>(rest);
+    auto last = first;
+    if (rest.starts_with('-')) {
+      rest.remove_prefix(1);
+      last = take_number<std::uint32_t>(rest);
+    }
+    if (!first || !last || *last < *first || (!rest.empty() && !rest.starts_with(','))) {
+      throw CLI::ValidationError("--index", "'" + plain_text(list) + "' is not a list like 3,5-9");
+    }
+    for (std::uint64_t index = *first; index <= *last; ++index) {
+      indexes.insert(static_cast<std::uint32_t>(index));
+      if (indexes.size() <= kMaxChosenIndexes) continue;
+      throw CLI::ValidationError("--index",
+                                 "at most " + counted(kMaxChosenIndexes, "task") + " can be named");
+    }
+    if (rest.empty()) return;
+  }
 }
 
 }  // namespace
@@ -50,7 +63,27 @@ void declare(CLI::App& app, RetryOptions& options) {
           "from now on, save the state whenever this much gas has been used");
 }
 
-Result<std::string> retry_body(Session& session, const RetryOptions& options) {
+void declare_choice(CLI::App& app, RetryOptions& options) {
+  const auto read_lists = [&options](const std::vector<std::string>& lists) {
+    std::set<std::uint32_t> indexes;
+    for (const std::string& list : lists) read_indexes(list, indexes);
+    // An empty choice must not be taken for all tasks.
+    if (indexes.empty()) throw CLI::ValidationError("--index", "the list is empty");
+    options.indexes.assign(indexes.begin(), indexes.end());
+  };
+  app.add_option_function<std::vector<std::string>>(
+         "--index", read_lists, "only the tasks with these indexes, such as 3,5-9")
+      ->type_name("LIST")
+      ->allow_extra_args(false);
+  add_repeated(app, "--cause", options.causes,
+               "only the tasks that ended for this reason, such as timeout; can be repeated")
+      ->type_name("CAUSE")
+      ->check([](const std::string& cause) {
+        return cause.empty() || cause == "{}" ? "the cause is empty" : check_utf8(cause);
+      });
+}
+
+Result<RetryBody> retry_body(Session& session, const RetryOptions& options, bool is_repair) {
   const Submission& task = options.changes;
   Json body;
   if (options.resume) body["resume"] = true;
@@ -63,9 +96,20 @@ Result<std::string> retry_body(Session& session, const RetryOptions& options) {
   if (task.dev_null) body["limits"]["dev_null"] = 1;
   if (task.checkpoints) body["checkpoints"] = true;
   if (task.checkpoint_gas) body["checkpoint_gas"] = *task.checkpoint_gas;
-  if (body.is_null()) return "";
-  VCP_TRY(check_support_for_options(session));
-  return body.dump();
+  const bool has_changes = !body.is_null();
+  if (!options.indexes.empty()) body["indexes"] = options.indexes;
+  if (!options.causes.empty()) body["causes"] = options.causes;
+  if (is_repair) body["suspect"] = true;
+  if (body.is_null()) return RetryBody();
+  if (is_repair || options.chooses()) {
+    const char* const subject =
+        is_repair ? "--suspect with an id needs" : "--index and --cause need";
+    VCP_TRY(require_release(session, kReleaseWithRepairs, subject, "retried"));
+  } else {
+    VCP_TRY(
+        require_release(session, kReleaseWithResume, "--resume and new limits need", "retried"));
+  }
+  return RetryBody{.text = body.dump(), .has_changes = has_changes};
 }
 
 Result<> print_retry_report(const std::string& response, bool has_options) {
@@ -75,17 +119,25 @@ Result<> print_retry_report(const std::string& response, bool has_options) {
     return fail(Code::conflict, "the coordinator ignored the options, and made a plain retry");
   }
   if (retried.retry->resumed > 0) {
-    std::cerr << "vcp: " << tasks_with_verb(retried.retry->resumed, "resume")
+    std::cerr << "vcp: " << counted(retried.retry->resumed, "task resumes", "tasks resume")
               << " from the last verified state\n";
   }
   if (const std::uint64_t count = retried.retry->with_old_files; count > 0) {
-    print_warning(tasks_with_verb(count, "keep") +
+    print_warning(counted(count, "task keeps", "tasks keep") +
                   " the old files of a task that did not complete, even if that task has been "
                   "retried; to read new files, submit the run anew");
   }
   for (const Restarts& each : retried.retry->started_over) {
-    print_warning(tasks_with_verb(each.tasks, "start") + " over, because " +
-                  terminal::strip_controls(each.detail));
+    print_warning(counted(each.tasks, "task starts", "tasks start") + " over, because " +
+                  terminal::strip_controls(each.detail) +
+                  (each.reason == "not_requested"
+                       ? "; to use the saved work, cancel this retry and repeat it with --resume"
+                       : ""));
+  }
+  if (const std::uint64_t count = retried.retry->further_states; count > 0) {
+    print_warning(counted(count, "task passes", "tasks pass") +
+                  " over a further state of another attempt, such as that of task " +
+                  retried.retry->further_task_id);
   }
   return {};
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/responses.hpp"
+#include "base/output/warning.hpp"
 #include "run_segments.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
@@ -49,24 +50,32 @@ Result<std::string> find_task_with_files(Session& session, const std::string& id
 }
 
 Result<> RunResolver::resolve(Submission& submission) {
-  for (std::string& id : submission.after) {
-    VCP_TRY_ASSIGN(id, predecessor_for(id));
-  }
+  // Files come first, because only the first lookup of an id can warn.
   for (std::string& text : submission.files_from) {
     const std::optional<FilesFrom> files = split_files_from(text);
     if (!files) continue;
-    VCP_TRY_ASSIGN(const std::string source, predecessor_for(files->from));
+    VCP_TRY_ASSIGN(const std::string source, predecessor_for(files->from, /*reads_files=*/true));
     const std::size_t path_size = files->from_path.empty() ? 0 : files->from_path.size() + 1;
     text.replace(text.size() - path_size - files->from.size(), files->from.size(), source);
+  }
+  for (std::string& id : submission.after) {
+    VCP_TRY_ASSIGN(id, predecessor_for(id, /*reads_files=*/false));
   }
   return {};
 }
 
-Result<std::string> RunResolver::predecessor_for(const std::string& id) {
+Result<std::string> RunResolver::predecessor_for(const std::string& id, bool reads_files) {
+  if (id.ends_with(kSegmentSuffix)) return id.substr(0, id.size() - kSegmentSuffix.size());
   if (const auto known = known_.find(id); known != known_.end()) return known->second;
   VCP_TRY_ASSIGN(const auto first, find_first_segment(session_, id));
   // A run of one segment stays a task, because older coordinators give no single file of a run.
   const bool is_run = first && (!is_completed(*first) || task_wants_next(*first));
+  if (is_run && reads_files && first->keep_state) {
+    print_warning("--file-from: " + id +
+                  " stands for its whole run, so the files are those of the last segment; write " +
+                  id + std::string(kSegmentSuffix) + " for the first segment's own, or " +
+                  first->set_id + " for the run");
+  }
   return known_.emplace(id, is_run ? first->set_id : id).first->second;
 }
 

@@ -27,11 +27,12 @@ class RunResolver {
  public:
   explicit RunResolver(Session& session) : session_(session) {}
 
-  /// Replaces the ids of first segments in `after` and `files_from`.
+  /// Replaces the ids of first segments in `after` and `files_from`, unless they end in
+  /// kSegmentSuffix.
   [[nodiscard]] Result<> resolve(Submission& submission);
 
  private:
-  [[nodiscard]] Result<std::string> predecessor_for(const std::string& id);
+  [[nodiscard]] Result<std::string> predecessor_for(const std::string& id, bool reads_files);
 
   Session& session_;
   std::map<std::string, std::string> known_;

@@ -8,10 +8,10 @@
 #include <iterator>
 
 #include "base/json/exact.hpp"
+#include "doubt.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/terminal/terminal.hpp"
-#include "waiting.hpp"
 
 namespace vcp::cli {
 
@@ -84,7 +84,7 @@ Result<> require_run_result(const std::vector<RunSegment>& segments) {
 
 void print_task_notes(Session& session, const std::string& task, bool or_last) {
   const auto info = fetch<TaskInfo>(session, "/tasks/" + client::percent_encode(task));
-  if (info) warn_if_doubtful(*info);
+  if (info) warn_if_doubtful(session, *info);
   if (!info || !info->segments) return;
   const std::uint64_t number = segment_number(*info);
   const bool continues = task_wants_next(*info);

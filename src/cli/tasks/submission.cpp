@@ -82,7 +82,8 @@ void add_call(Json::object_t& body, const Submission& submission, const Input& i
 /// Returns whether the text, up to its first slash, is an id or the start of one.
 bool begins_with_id(std::string_view text) {
   constexpr std::size_t kShortestId = 8;
-  const std::string_view id = text.substr(0, text.find('/'));
+  std::string_view id = text.substr(0, text.find('/'));
+  if (id.ends_with(kSegmentSuffix)) id.remove_suffix(kSegmentSuffix.size());
   return id.size() >= kShortestId &&
          id.find_first_not_of("0123456789abcdefABCDEF-") == std::string_view::npos;
 }

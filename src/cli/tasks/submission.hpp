@@ -113,6 +113,9 @@ struct SentFile {
   std::string blob_id = {};  ///< replaces `bytes` unless it is empty
 };
 
+/// Follows the id of a run's first segment to name that segment, and not the whole run.
+inline constexpr std::string_view kSegmentSuffix = "@segment";
+
 /// Files that another task writes.
 struct FilesFrom {
   std::string path;  ///< where the program finds them

@@ -15,6 +15,7 @@
 #include "base/output/progress.hpp"
 #include "base/output/warning.hpp"
 #include "base/signal_callback.hpp"
+#include "doubt.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/api.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -152,25 +153,21 @@ Result<ReceivedTask> wait_for_one(Session& session, std::string known, PrintedLo
 }  // namespace
 
 Result<ReceivedTask> wait_for_end(Session& session, std::string task, PrintedLog* printed) {
+  // A run gets one warning. Older coordinators do not pass doubt on to its last segment.
+  std::optional<TaskInfo> doubtful;
   while (true) {
     VCP_TRY_ASSIGN(ReceivedTask ended, wait_for_one(session, std::move(task), printed));
-    warn_if_doubtful(ended.info);
-    if (ended.info.next_segment.empty()) return ended;
+    if (is_doubtful(ended.info)) doubtful = ended.info;
+    if (ended.info.next_segment.empty()) {
+      warn_if_doubtful(session, doubtful ? *doubtful : ended.info);
+      return ended;
+    }
     if (printed != nullptr) {
       std::cerr << printed->next(shown_log(ended.info)) << std::flush;
       *printed = PrintedLog(STDERR_FILENO);
     }
     VCP_TRY_ASSIGN(task, session.get("/tasks/" + ended.info.next_segment));
   }
-}
-
-void warn_if_doubtful(const TaskInfo& task) {
-  if (task.unsafe_development_key) warn_of_development_key();
-  if (!task.suspect) return;
-  const std::string remedy = task.retry_id.empty() ? "`vcp tasks retry --suspect` runs it again"
-                                                   : "task " + task.retry_id + " runs it again";
-  print_warning("the result of task " + task.task_id +
-                " is suspect, because its node was caught with a wrong one; " + remedy);
 }
 
 void warn_of_rare_checkpoints(const TaskExplanation& explanation,

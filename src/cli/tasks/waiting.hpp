@@ -32,9 +32,6 @@ struct ReceivedTask {
 [[nodiscard]] Result<ReceivedTask> wait_for_end(Session& session, std::string task,
                                                 PrintedLog* printed = nullptr);
 
-/// Warns if the task's result rests on the word of a node that was caught, or on a development key.
-void warn_if_doubtful(const TaskInfo& task);
-
 /// Warns, once for each command, if the task's checkpoints are too far apart for its nodes. The
 /// explanation says so too, but a terminal shows only its beginning.
 void warn_of_rare_checkpoints(const TaskExplanation& explanation, const std::string& retry_command);

@@ -113,7 +113,10 @@ def test_tasks_are_retried_alone_or_with_their_dependents(run: Run, tmp_path: Pa
     second, _ = run("submit", "p.wat", "--after", first[:18], "--no-wait")
     run("tasks", "cancel", first)
     told = run("tasks", "wait", first, status=1)[1]
-    assert told == f"vcp: task {first} cancelled by the submitter\n"
+    assert told.splitlines() == [
+        f"vcp: task {first} cancelled by the submitter",
+        f"vcp: `vcp tasks retry {first} --dependents` starts over",
+    ]
     again, _ = run("tasks", "retry", first)
     ids, told = run("tasks", "retry", first, "--dependents")
     assert ids.split()[0] == again

@@ -55,6 +55,9 @@ class ResultFolder {
   /// Ends the run, and warns about any files in the folder that it did not write.
   [[nodiscard]] Result<> finish(EarlierResults earlier);
 
+  /// Returns the paths of the earlier results that have been removed.
+  [[nodiscard]] const std::vector<std::string>& removed() const { return removed_; }
+
  private:
   /// A complete file that still has its temporary name.
   struct WaitingFile {
