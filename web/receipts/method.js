@@ -9,8 +9,9 @@ export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked
 /** The exit code with which a segment asks for the next one. */
 export const kNextSegment = 75;
 
-const kVersions = [1, 2, 3, 4, 5, 6, 7, 8];
+const kVersions = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 const kVersionWithOptions = 7;
+const kVersionWithRandomFrom = 9;
 const kDefaults = { agree: 2, probability: 1, max_wrong: 1e-4 };
 const kProofSettings = ["circuit_id", "bind", "constraints_sha256", "proving_key_sha256"];
 
@@ -64,6 +65,16 @@ function areOptionsConsistent(receipt) {
 }
 
 /**
+ * Returns whether `random_from` is in exactly the receipts of its version, and is their only source
+ * of randomness. The version already excludes `resumed`.
+ * @param {Check.Json} receipt
+ */
+function isRandomnessConsistent(receipt) {
+  if (receipt.version !== kVersionWithRandomFrom) return !("random_from" in receipt);
+  return typeof receipt.random_from === "string" && !("seed" in receipt || "reused" in receipt);
+}
+
+/**
  * Throws unless the receipt is of a known version, and its answers support its result.
  * @param {Check.Json} receipt
  */
@@ -77,6 +88,9 @@ export function checkConsistency(receipt) {
   }
   if (!areOptionsConsistent(receipt)) {
     throw new Error("what it says about success_codes or running_clock is inconsistent");
+  }
+  if (!isRandomnessConsistent(receipt)) {
+    throw new Error("what it says about random_from is inconsistent");
   }
   if (receipt.task_type === "federated_learning") return;
   const ranks = Array.isArray(receipt.answers) ? acceptedAnswers(receipt) : new Map();

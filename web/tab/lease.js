@@ -41,7 +41,7 @@ export function refusalOf(lease) {
  */
 export async function invocationOf(lease, load, loadState, roomBytes) {
   const { limits, clock_ns, stretch } = lease;
-  const seedSource = lease.seed ?? stretch?.first_task_id ?? lease.task_id;
+  const seedSource = lease.seed ?? lease.random_from ?? stretch?.first_task_id ?? lease.task_id;
   /** @type {(id: string | undefined, base64: string | undefined) => Promise<Bytes>} */
   const bytesOf = async (id, base64) => (id ? load(id) : decode(base64 ?? ""));
   const [input, ...contents] = await Promise.all([

@@ -18,6 +18,7 @@ const FEATURES = [
   "success_codes",
   "running_clock",
   "resume",
+  "random_from",
 ];
 
 /** Prepared modules are forgotten once their binaries are larger than this together. */

@@ -211,6 +211,7 @@ interface Lease extends LeaseRef {
   clock_ns?: number;
   success_codes?: number[];
   running_clock?: boolean;
+  random_from?: string;
   stretch?: { until_gas: string; from?: LeasedState; first_task_id?: string };
 }
 

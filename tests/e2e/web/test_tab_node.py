@@ -17,6 +17,8 @@ from harness.downloads import SIGNED, compressible_module, response, run_with_in
 from harness.events import Stream
 from harness.expect import ok, problem
 from harness.fakes.meter import Meter
+from harness.node import FakeNode
+from harness.offences import believe, catch
 from harness.programs import LEASE_TTL, Daemon
 from harness.tools.interpreters import python_interpreter
 from harness.tools.join_page import PATIENCE_SEC, JoinPage
@@ -562,3 +564,22 @@ def test_an_unsupported_browser_does_not_use_the_invitation(mesh: Mesh, visit: V
 def test_the_page_starts_no_other_workers_and_takes_no_markup(tab: JoinPage) -> None:
     for attempt in ['new Worker("web/page.js")', 'document.body.innerHTML = "<b>"']:
         assert tab.run(f"try {{ {attempt} }} catch (error) {{ return error.name }}") == "TypeError"
+
+
+def test_a_repair_has_the_random_numbers_of_the_first_task(mesh: Mesh, visit: Visit) -> None:
+    liar, module = (
+        FakeNode(mesh.daemon, "liar"),
+        tasks.upload(mesh.admin, modules.clock_and_random()),
+    )
+    set_id = ok(mesh.admin.post("sets", json={"tasks": 1}), 201)["set_id"]
+    believe(liar, mesh.admin, module_id=module, set_id=set_id, requirements={})
+    catch(liar)
+    visit(mesh.link()).start("tab")
+    ok(mesh.admin.post(f"sets/{set_id}/retry", json={"suspect": True}))
+    assert ok(mesh.admin.get(f"sets/{set_id}?wait=60", timeout=90))["results_changed"] == 1
+    (repair,) = ok(mesh.admin.get(f"sets/{set_id}/tasks"))["items"]
+    # The coordinator's own run would have disputed other numbers.
+    assert repair["verification_level"] == "rechecked"
+    assert [(each["node_id"], each["judgement"]) for each in repair["answers"]] == [
+        ("tab", "accepted")
+    ]

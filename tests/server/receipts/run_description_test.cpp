@@ -56,6 +56,9 @@ void vary(model::Payload& value) { value = payload("other"); }
 void vary(BoxedOptional<model::TaskFiles>& value) { value = files(); }
 void vary(BoxedOptional<model::Segment>& value) { value = model::Segment{.clock_ns = 5}; }
 void vary(BoxedOptional<model::WrittenFiles>& value) { value = result_files(); }
+void vary(BoxedDefault<model::Repetition>& value) {
+  value = model::Repetition{.random_from = id<TaskId>(9)};
+}
 template <class T>
 auto vary(std::optional<T>& value) -> decltype(vary(*value)) {
   vary(value ? *value : value.emplace());

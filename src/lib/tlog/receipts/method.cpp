@@ -15,7 +15,8 @@ namespace vcp::log {
 namespace {
 
 constexpr std::int64_t kVersionWithOptions = 7;
-constexpr std::int64_t kNewestReceiptVersion = 8;
+constexpr std::int64_t kVersionWithRandomFrom = 9;
+constexpr std::int64_t kNewestReceiptVersion = 9;
 
 // The defaults of a submission, which are part of the API and so never change.
 constexpr std::int64_t kDefaultAgree = 2;
@@ -69,6 +70,14 @@ bool are_options_consistent(Member receipt) {
   if (!listed || !code || receipt["size"].integer() != 1) return false;
   if (is_segment && listed->contains(kNextSegmentExitCode)) return false;
   return listed->contains(*code) || (is_segment && code == kNextSegmentExitCode);
+}
+
+/// Returns whether `random_from` is in exactly the receipts of its version, and is their only
+/// source of randomness. The version already excludes `resumed`.
+bool is_randomness_consistent(Member receipt) {
+  const Member source = receipt["random_from"];
+  if (receipt["version"].integer() != kVersionWithRandomFrom) return !source.exists();
+  return source.is(json::Kind::string) && !receipt["seed"].exists() && !receipt["reused"].exists();
 }
 
 /// Returns the minimum, over all ranks, of the number of distinct nodes with an accepted result.
@@ -188,6 +197,9 @@ Result<> check_consistency(Member receipt) {
   }
   if (!are_options_consistent(receipt)) {
     return fail(Code::invalid, "what it says about success_codes or running_clock is inconsistent");
+  }
+  if (!is_randomness_consistent(receipt)) {
+    return fail(Code::invalid, "what it says about random_from is inconsistent");
   }
   if (receipt["task_type"].is_text("federated_learning") || answers_support_result(receipt)) {
     return {};

@@ -10,6 +10,7 @@ from bases import (
     LEFT_OUT,
     LIMITS,
     NONE,
+    QUORUM,
     REFEREED,
     WRITTEN,
     answer,
@@ -103,6 +104,11 @@ SIGNED: dict[str, list[tuple[Expected, str]]] = {
     "options": [
         ("success_codes", "success_codes/0"),
         ("receipt", "success_codes/1 running_clock version"),
+    ],
+    "repair": [
+        (PASSES, "random_from"),
+        ("receipt", "version"),
+        (UNCHECKED, "verification/rechecked"),
     ],
     "bound": [("verification", "verification/bind/0")],
     "automatic": [
@@ -586,6 +592,8 @@ def resumptions() -> Iterator[Json]:
         ("with a running clock", {"not_compared": ["running_clock"]}, [["/running_clock", True]]),
         ("in version 6", "receipt", [["/version", 6]]),
         ("in version 9", "receipt", [["/version", 9]]),
+        ("as a repair", "receipt", [["/version", 9], ["/random_from", task_id(1)]]),
+        ("with random_from", "receipt", [["/random_from", task_id(1)]]),
         ("without saying so", "receipt", [["/resumed"]]),
         ("from no task", "receipt", [[first, None]]),
         ("and reused", "receipt", [["/reused", {"task_id": task_id(2)}]]),
@@ -607,6 +615,33 @@ def resumptions() -> Iterator[Json]:
         yield {**forged, "name": f"unsigned {pointer}"}
 
 
+def repairs() -> Iterator[Json]:
+    rows: list[tuple[str, Patch]] = [
+        ("in version 2", [["/version", 2]]),
+        ("in version 10 without random_from", [["/version", 10], ["/random_from"]]),
+        ("without random_from", [["/random_from"]]),
+        ("with null for random_from", [["/random_from", None]]),
+        ("with a number for random_from", [["/random_from", 7]]),
+        ("with a seed", [["/seed", 0]]),
+        ("as reused", [["/reused", {"task_id": task_id(2)}]]),
+    ]
+    for name, patch in rows:
+        yield signed(name, "repair", "receipt", patch)
+    repaired: Patch = [["/version", 9], ["/random_from", task_id(1)]]
+    for base in ("gang", "options", "checkpoints", "private"):
+        yield signed("as a repair", base, PASSES, repaired)
+    automatic = {"estimated_wrong": "0", "max_wrong": "1e-04", "mode": "auto"}
+    for rechecked in (True, False):
+        quorum = {**QUORUM, "rechecked": rechecked}
+        methods: list[Json] = [quorum, {**automatic, "plan": quorum}]
+        for method in methods:
+            name = f"with one answer in the mode {method['mode']}, rechecked {rechecked}"
+            patch = [*repaired, ["/verification", method]]
+            asked = ["/asked/verification", {"mode": method["mode"]}]
+            for base in ("repair", "checkpoints_rechecked"):
+                yield signed(name, base, PASSES if rechecked else "verification", patch, asked)
+
+
 def all_vectors() -> Iterator[Json]:
     for base in BASES:
         yield vector("unaltered", base, PASSES, [])
@@ -616,3 +651,4 @@ def all_vectors() -> Iterator[Json]:
         yield from group()
     for group in (checks_of_intervals, requests_for_checkpoints, task_options, resumptions):
         yield from group()
+    yield from repairs()

@@ -262,6 +262,12 @@ def options() -> Json:
     return case(head, "unchecked", {"verification": NONE, **both}, {})
 
 
+def repair() -> Json:
+    """Returns the repair of an unverified task, whose new result the coordinator confirmed."""
+    head = receipt(28, {**NONE, "rechecked": True}, random_from=task_id(1), version=9)
+    return case(head, "rechecked", {"verification": NONE}, {})
+
+
 def intervals(first: int, last: int) -> Json:
     return {"first": first, "last": last}
 
@@ -330,6 +336,6 @@ BASES = {
     for make in (
         *(quorum, gang, private, bound, automatic, automatic_recheck, refereed, adaptive),
         *(reused, run, chain, release_0_1_0, release_0_2_0, training, scratch, dev_null),
-        *(checkpoints, checkpoints_rechecked, after_checkpoints, options),
+        *(checkpoints, checkpoints_rechecked, after_checkpoints, options, repair),
     )
 }

@@ -10,16 +10,18 @@ LEVELS = ("unknown", "unchecked", "quorum", "refereed", "rechecked", "proof")  #
 PROOF_SETTINGS = ("circuit_id", "bind", "constraints_sha256", "proving_key_sha256")
 NEXT_SEGMENT = 75  # the exit code
 VERSION_WITH_OPTIONS = 7
+VERSION_WITH_RANDOM_FROM = 9
 
 
 def check_consistent(receipt: Json) -> None:
     """Checks that a receipt's result matches its accepted answers."""
     version = integer(receipt["version"])
-    require(1 <= version <= 8, f"the receipt has version {version}, which this package cannot read")
+    require(1 <= version <= 9, f"the receipt has version {version}, which this package cannot read")
     if "commitment" in receipt:
         require(receipt["verification"]["mode"] == "proof", "the commitment has no proof")
     check_intervals(receipt)
     _check_options(receipt)
+    _check_randomness(receipt)
     if (checks := receipt.get("checkpoints")) and _has(_method(receipt), "rechecked"):
         require(count_rerun(checks) == checks["count"] + 1, "only a part of the run was rechecked")
     if receipt.get("task_type") == "federated_learning":
@@ -65,6 +67,16 @@ def _check_options(receipt: Json) -> None:
             require(NEXT_SEGMENT not in codes, "a segment has 75 among its success_codes")
             codes.add(NEXT_SEGMENT)
         require(integer(receipt["exit_code"]) in codes, "its exit code is not a successful one")
+
+
+def _check_randomness(receipt: Json) -> None:
+    """Checks that `random_from` is in exactly the receipts of its version, and is their only source
+    of randomness. The version already excludes `resumed`."""
+    is_expected = receipt["version"] == VERSION_WITH_RANDOM_FROM
+    require(("random_from" in receipt) == is_expected, "its version does not fit `random_from`")
+    if is_expected:
+        require(isinstance(receipt["random_from"], str), "its `random_from` names no task")
+        require(not {"seed", "reused"} & receipt.keys(), "it has two sources of randomness")
 
 
 def accepted(receipt: Json) -> dict[int, list[Json]]:
