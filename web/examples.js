@@ -133,6 +133,22 @@ const kPaused = `${
 done
 `;
 
+// The writer goes on until it runs out of gas, so that only its last state has the file.
+const kStopped =
+  take(
+    "MODULE",
+    "module_id",
+    "modules",
+    kWat,
+    `-d '${kWriter.slice(0, -2)}\n    (loop $again (br $again))))'`,
+  ) +
+  take(
+    "ID",
+    "task_id",
+    kWait,
+    ...json({ ...kCounterTask, limits: { files_bytes: 1000, gas: 120000000 } }),
+  );
+
 const kSet = { name: "example", tasks: 1 };
 const kNewSet = take("ID", "set_id", "sets", ...json(kSet));
 
@@ -334,6 +350,11 @@ const kCommands = {
   get_tasks_id_explain: kEndedTask + call("tasks/$ID/explain"),
   get_tasks_id_checkpoints: kPaused + call("tasks/$ID/checkpoints?limit=3"),
   get_tasks_id_state: kPaused + save("tasks/$ID/state", "state"),
+  get_tasks_id_partial: kStopped + call("tasks/$ID/partial"),
+  get_tasks_id_partial_output: kStopped + call("tasks/$ID/partial/output"),
+  get_tasks_id_partial_files_tar: kStopped + save("tasks/$ID/partial/files.tar", "files.tar"),
+  get_tasks_id_partial_files_path___: kStopped + call("tasks/$ID/partial/files/hello.txt"),
+  get_tasks_id_retry: kStopped + call("tasks/$ID/retry"),
   get_tasks_id_files: kWritten + call("tasks/$ID/files"),
   get_tasks_id_files_tar: kWritten + save("tasks/$ID/files.tar", "files.tar"),
   get_tasks_id_files_path___: kWritten + call("tasks/$ID/files/hello.txt"),
@@ -367,6 +388,8 @@ const kCommands = {
   post_sets: call("sets", ...json(kSet)),
   get_sets_id: kNewSet + call("sets/$ID"),
   get_sets_id_tasks: kNewSet + call("sets/$ID/tasks"),
+  get_sets_id_summary: kNewSet + call("sets/$ID/summary"),
+  get_sets_id_retry: kNewSet + prepare("sets/$ID/cancel", kPost) + call("sets/$ID/retry"),
   post_sets_id_cancel: kNewSet + call("sets/$ID/cancel", kPost),
   post_sets_id_retry: kNewSet + call("sets/$ID/retry", kPost),
   post_sets_id_retry_dependents: kNewSet + call("sets/$ID/retry/dependents", kPost),

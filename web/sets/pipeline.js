@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Draws a pipeline as a graph, with each stage below those that it waits for.
 
-import { path } from "../api.js";
-import { make, makeButton, note, section, shortId, show, state, unseen } from "../dom.js";
-import { retryNotes } from "../tasks/retry.js";
-import { hasEnded, idOf, kindOf, nameOf, outcomeOf, workLink } from "../tasks/table.js";
+import { make, makeButton, note, section, show, state, unseen } from "../dom.js";
+import { hasEnded, idOf, nameOf, outcomeOf, workLink } from "../tasks/table.js";
+import { doubtMarks, isInDoubt, warning } from "../trust/doubt.js";
 import { shape } from "../ui/chart.js";
-import { inform } from "../ui/dialogs.js";
-import { goTo, itemLink } from "../ui/links.js";
-import { retryInSteps } from "./retry.js";
+import { retryPipeline } from "./retry.js";
 import { findPipeline, updateStages } from "./stages.js";
 
 const kSearchIntervalMs = 10_000;
@@ -75,7 +72,7 @@ function graph(pipeline, current) {
     arrows.append(...earlier.map((from) => arrow(from, box)));
     const card = make(
       "li",
-      { "aria-current": id === current && "step" },
+      { "aria-current": id === current && "step", class: isInDoubt(box.work) && "doubted" },
       [
         workLink(box.work),
         [state(box.work.status), retried.has(id) && make("small", { class: "soft" }, " retry")],
@@ -96,25 +93,6 @@ function graph(pipeline, current) {
   return make("div", { class: "panel graph" }, drawing);
 }
 
-/** @param {Work} work */
-async function retryFrom(work) {
-  const target = path(kindOf(work), idOf(work), "retry", "dependents");
-  /** @type {HTMLElement[]} */
-  const notes = [];
-  /** @type {{stages: Api.RetriedStage[]} | null} */
-  const response = await retryInSteps(target, undefined, (each) => notes.push(...retryNotes(each)));
-  if (!response) return;
-  const { stages } = response;
-  const refusals = stages
-    .filter((stage) => stage.refusal)
-    .map(({ id, is_set, refusal }) =>
-      make("p", {}, itemLink(is_set ? "sets" : "tasks", id, shortId(id)), `: ${refusal}`),
-    );
-  if (refusals.length > 0) inform("Some stages were not run again", [refusals, notes]);
-  else if (notes.length > 0) inform("Retried with warnings", notes);
-  else goTo(kindOf(work), stages[0].retry_id ?? idOf(work));
-}
-
 /**
  * Creates the section for the pipeline of a task or set. It is empty if there are no other stages.
  * @param {Session} session
@@ -124,9 +102,14 @@ export function pipelineSection(session) {
   /** @type {Pipeline | null} */
   let known = null;
   let searchedAt = 0;
+  let knownDoubt = "";
   /** @param {Work} work */
   async function refresh(work) {
     const mayHaveGrown = !hasEnded(work) || (known?.stages.size ?? 0) > 1;
+    // A caught node or a repair also changes stages that have completed.
+    const doubt = String([work.suspect, work.suspect_inputs]);
+    if (doubt !== knownDoubt) searchedAt = 0;
+    knownDoubt = doubt;
     if (!known || (mayHaveGrown && Date.now() - searchedAt > kSearchIntervalMs)) {
       known = await findPipeline(work);
       searchedAt = Date.now();
@@ -140,7 +123,7 @@ export function pipelineSection(session) {
     ]);
     const mayRetry = session.maySubmit && hasEnded(work) && work.status !== "completed";
     const retry = async () => {
-      await retryFrom(work);
+      await retryPipeline(work);
       searchedAt = 0;
     };
     show(
@@ -151,6 +134,9 @@ export function pipelineSection(session) {
         section(
           "Pipeline",
           graph(pipeline, pipeline.retries.get(idOf(work)) ?? idOf(work)),
+          [...layOut(pipeline).boxes.values()].map(
+            ({ work: each }) => isInDoubt(each) && warning(workLink(each), ":", doubtMarks(each)),
+          ),
           pipeline.isPartial &&
             note("There may be more stages. Open the last one to see those before it."),
           mayRetry && make("p", {}, makeButton("Run the pipeline again from here", retry)),

@@ -10,11 +10,13 @@ export const setName = (set) => set.name || `Set ${shortId(set.set_id)}`;
 export const timeLeft = (set) => set.seconds_left != null && duration(1_000 * set.seconds_left);
 
 /** @param {Api.Set} set */
-export function setProgress({ tasks, completed, failed, cancelled, running, never_submitted }) {
+export function setProgress(set) {
+  const { tasks, completed, failed, cancelled, running, never_submitted, repairing = 0 } = set;
   const all = tasks + (never_submitted ?? 0);
   return stackedLevel({ good: completed, bad: failed, soft: cancelled, calm: running }, all, [
     `${count(completed)} of ${count(all)}`,
     failed > 0 && `, ${count(failed)} failed`,
     cancelled > 0 && `, ${count(cancelled)} cancelled`,
+    repairing > 0 && `, repairing ${count(repairing)}`,
   ]);
 }

@@ -5,7 +5,10 @@ import { get, path } from "../api.js";
 import { bytes, count, note, plural, saveBlob } from "../dom.js";
 import { decode } from "../hashes.js";
 import { readFile, writtenFiles } from "../tasks/files.js";
+import { hasEnded } from "../tasks/table.js";
+import { setWarnings, warning } from "../trust/doubt.js";
 import { ask, copyable } from "../ui/dialogs.js";
+import { readSummary } from "./summary.js";
 import { makeTar } from "./tar.js";
 
 // The browser holds the whole archive before it is saved.
@@ -49,10 +52,9 @@ function checkSize(entries, size) {
   );
 }
 
-/** @type {(id: string, progress: import("../ui/dialogs.js").Progress) => Promise<Blob>} */
-async function collect(id, { tell, signal }) {
-  /** @type {Api.Set} */
-  const set = await get(path("sets", id));
+/** @type {(set: Api.Set, progress: import("../ui/dialogs.js").Progress) => Promise<Blob>} */
+async function collect(set, { tell, signal }) {
+  const id = set.set_id;
   checkSize(set.submitted, 0);
   /** @type {Map<string, Blob>} */
   const files = new Map();
@@ -86,6 +88,22 @@ async function collect(id, { tell, signal }) {
   return makeTar(files.set("index.csv", indexOf(rows)));
 }
 
+/**
+ * Returns the warnings for an archive that has just been collected. The set is read again, because
+ * a node may have been caught, or a row repaired, in the meantime.
+ * @param {Api.Set} before
+ */
+async function warningsSince({ set_id: id, results_changed: changed }) {
+  /** @type {Api.Set} */
+  const set = await get(path("sets", id));
+  const warnings = setWarnings(hasEnded(set) ? set : ((await readSummary(id)) ?? {}));
+  if (warnings.length > 0) warnings.push(note("Repair the set, and save its results again."));
+  if (set.repairing || set.results_changed !== changed) {
+    warnings.push(warning("A repair was under way, so the archive may have outdated results."));
+  }
+  return warnings;
+}
+
 /** @param {string} id */
 export function saveResults(id) {
   ask({
@@ -96,6 +114,13 @@ export function saveResults(id) {
       copyable("Command", `vcp sets output ${id} --out results`),
     ],
     verb: "Save the archive",
-    act: async (_, progress) => saveBlob(await collect(id, progress), `${id}.tar`),
+    async act(_, progress) {
+      /** @type {Api.Set} */
+      const set = await get(path("sets", id));
+      const archive = await collect(set, progress);
+      const warnings = await warningsSince(set);
+      saveBlob(archive, `${id}.tar`);
+      return warnings.length > 0 && [note("The archive was saved."), warnings];
+    },
   });
 }

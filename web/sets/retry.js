@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Retries a set or a pipeline, in steps if the owner may not have all of its tasks pending at once.
 
-import { Problem, post } from "../api.js";
-import { make } from "../dom.js";
+import { Problem, path, post } from "../api.js";
+import { make, shortId } from "../dom.js";
 import { retryNotes } from "../tasks/retry.js";
+import { idOf, kindOf } from "../tasks/table.js";
 import { closeDialogs, inform } from "../ui/dialogs.js";
+import { goTo, itemLink } from "../ui/links.js";
 
 const kStepIntervalMs = 1_000;
 
@@ -14,7 +16,7 @@ const kStepIntervalMs = 1_000;
  * @param {object} [options]
  * @param {(report?: Api.RetryReport) => void} [onReport] Called after each step.
  */
-export async function retryInSteps(target, options, onReport) {
+async function retryInSteps(target, options, onReport) {
   /** @param {string} [cursor] */
   const step = async (cursor) => {
     const query = { partial: "true", cursor };
@@ -55,4 +57,26 @@ export async function retrySet(target, options) {
   const notes = [];
   await retryInSteps(target, options, (report) => notes.push(...retryNotes(report)));
   if (notes.length > 0) inform("Retried with warnings", notes);
+}
+
+/**
+ * Retries a stage and the later ones that were cancelled.
+ * @type {(work: Work, options?: object) => Promise<void>}
+ */
+export async function retryPipeline(work, options) {
+  const target = path(kindOf(work), idOf(work), "retry", "dependents");
+  /** @type {HTMLElement[]} */
+  const notes = [];
+  /** @type {{stages: Api.RetriedStage[]} | null} */
+  const response = await retryInSteps(target, options, (each) => notes.push(...retryNotes(each)));
+  if (!response) return;
+  const { stages } = response;
+  const refusals = stages
+    .filter((stage) => stage.refusal)
+    .map(({ id, is_set, refusal }) =>
+      make("p", {}, itemLink(is_set ? "sets" : "tasks", id, shortId(id)), `: ${refusal}`),
+    );
+  if (refusals.length > 0) inform("Some stages were not run again", [refusals, notes]);
+  else if (notes.length > 0) inform("Retried with warnings", notes);
+  else goTo(kindOf(work), stages[0].retry_id ?? idOf(work));
 }

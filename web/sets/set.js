@@ -19,6 +19,7 @@ import {
 import { commandOf } from "../tasks/call.js";
 import { retryOptionsButton } from "../tasks/retry.js";
 import {
+  hasEnded,
   idColumn,
   isHeldUp,
   kCancelsLaterStages,
@@ -28,13 +29,17 @@ import {
   programOf,
   taskState,
 } from "../tasks/table.js";
+import { isInDoubt, setWarnings } from "../trust/doubt.js";
+import { levelColumn } from "../trust/levels.js";
+import { repairButton } from "../trust/repair.js";
 import { dangerButton } from "../ui/dialogs.js";
 import { address, goTo, itemLink, viewLink } from "../ui/links.js";
 import { filterForm, pagedList } from "../ui/lists.js";
 import { pipelineSection } from "./pipeline.js";
 import { setName, setProgress, timeLeft } from "./progress.js";
 import { saveResults } from "./results.js";
-import { retrySet } from "./retry.js";
+import { retryPipeline, retrySet } from "./retry.js";
+import { summaryReader, summarySection } from "./summary.js";
 
 /**
  * @param {Api.Set} set
@@ -58,6 +63,7 @@ function describe(set, first) {
     ],
     ["Failed", counted("failed")],
     ["Cancelled", counted("cancelled")],
+    ["Results changed by repairs", set.results_changed && count(set.results_changed)],
     ["Given up", set.given_up],
     ["Submitted", ago(set.created_at)],
     ["Last change", ago(set.updated_at)],
@@ -71,7 +77,9 @@ function changes(set) {
   if (set.status === "running") {
     return dangerButton("Cancel", {
       title: `Cancel ${setName(set)}`,
-      text: `Its waiting and running tasks are cancelled. ${kCancelsLaterStages} Completed tasks keep their results.`,
+      text: set.repairing
+        ? "Its repairs and its unfinished tasks are cancelled. Rows that were being repaired keep their old results, which stay in doubt."
+        : `Its waiting and running tasks are cancelled. ${kCancelsLaterStages} Completed tasks keep their results.`,
       verb: "Cancel the set",
       act: () => post(`${target}/cancel`),
     });
@@ -85,7 +93,9 @@ function changes(set) {
         retrySet(`${target}/retry`),
       ),
     set.completed < set.tasks &&
-      retryOptionsButton(true, (options) => retrySet(`${target}/retry`, options)),
+      retryOptionsButton(set, (options, withDependents) =>
+        withDependents ? retryPipeline(set, options) : retrySet(`${target}/retry`, options),
+      ),
     dangerButton("Delete", {
       title: `Delete ${setName(set)}`,
       text: `This deletes the set and its ${plural(set.tasks, "task")}, with all results and receipts.`,
@@ -93,6 +103,16 @@ function changes(set) {
       act: () => remove(target).then(() => goTo("sets")),
     }),
   ];
+}
+
+/** @type {(set: Api.Set, doubt: import("../trust/doubt.js").Doubt, session: Session) => Content} */
+function doubts(set, doubt, session) {
+  if (!isInDoubt(doubt)) return null;
+  if (hasEnded(set)) return [setWarnings(doubt), session.maySubmit && repairButton(set)];
+  const next = set.repairing
+    ? "A row keeps its old result until its repair has succeeded."
+    : "The set can be repaired once it has ended.";
+  return [setWarnings(doubt), note(next)];
 }
 
 /**
@@ -130,7 +150,8 @@ export function openSet(place) {
   const { id, session } = place;
   const about = make("div", { class: "panel" });
   const actions = make("div", { class: "actions" });
-  const waiting = make("div");
+  const [warnings, totals, waiting] = [make("div", { role: "status" }), make("div"), make("div")];
+  const recentSummary = summaryReader();
   const pipeline = pipelineSection(session);
   /** @type {Column<Api.TaskInfo>[]} */
   const columns = [
@@ -146,6 +167,7 @@ export function openSet(place) {
     },
     { name: "Result", cell: outcomeOf },
     { name: "Node", aside: true, cell: nodesOf },
+    levelColumn,
     idColumn,
   ];
   const tasks = pagedList(place, {
@@ -159,17 +181,35 @@ export function openSet(place) {
   const filters = filterForm(place, { status: { label: "State", options: kStatuses } });
   /** @type {Api.TaskInfo | undefined} */
   let first;
+
+  /** @param {Api.Set} set */
+  async function drawSummary(set) {
+    /** @param {import("../trust/doubt.js").Doubt} doubt */
+    const warn = (doubt) =>
+      show(
+        warnings,
+        [doubt.suspect, doubt.suspect_inputs, doubt.suspect_sources, set.status, !set.repairing],
+        () => doubts(set, doubt, session),
+      );
+    // Only a set that has ended counts its own suspect rows.
+    if (hasEnded(set)) warn(set);
+    const summary = await recentSummary(set);
+    if (!hasEnded(set)) warn(summary ?? {});
+    show(totals, summary, () => summary && summarySection(summary));
+  }
   return {
     title: "Set",
     actions,
     content: [
       note("Set ", code(id)),
+      warnings,
       about,
       waiting,
+      totals,
       pipeline.element,
       section("Tasks", filters, tasks.content),
     ],
-    follows: ["task"],
+    follows: ["task", "probation"],
     async refresh() {
       /** @type {Api.Set} */
       const set = await get(path("sets", id));
@@ -177,13 +217,18 @@ export function openSet(place) {
       first ??= await readFirstTask(set);
       place.rename(setName(set));
       const hasResults = set.completed + set.failed > 0;
-      show(actions, [set.status, hasResults, set.failed > 0, set.cancelled > 0], () => [
-        hasResults && makeButton("Save the results", () => saveResults(set.set_id)),
-        session.maySubmit && changes(set),
-      ]);
+      show(
+        actions,
+        [set.status, hasResults, set.failed > 0, set.cancelled > 0, !set.repairing],
+        () => [
+          hasResults && makeButton("Save the results", () => saveResults(set.set_id)),
+          session.maySubmit && changes(set),
+        ],
+      );
       show(about, [set, first?.task_id], () => describe(set, first));
       const [obstacle] = await Promise.all([
         readObstacle(set),
+        drawSummary(set),
         tasks.refresh(),
         pipeline.refresh(set),
       ]);

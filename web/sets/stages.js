@@ -50,8 +50,8 @@ async function addStage(pipeline, budget, id, known) {
   if (!work) return null;
   if (!isSet(work) && work.set_id) return addStage(pipeline, budget, work.set_id);
   pipeline.times.push(Date.parse(work.created_at));
-  const latest =
-    !isSet(work) && work.retried_as && (await addStage(pipeline, budget, work.retried_as));
+  const next = !isSet(work) && (work.repaired_as ?? work.retried_as);
+  const latest = next && (await addStage(pipeline, budget, next));
   if (latest) {
     pipeline.retries.set(id, latest);
     return latest;

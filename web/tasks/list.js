@@ -185,7 +185,7 @@ export function openSuspectResults(place) {
     "No result rests on a node that was caught.",
   );
   const about = note(
-    "These results rest on the word of a node that was later caught with a wrong result. They may be right, but too few others have confirmed them.",
+    "These results rest on the word of a node that was later caught with a wrong result. They may be right, but too few others have confirmed them. To replace the results of a set, open the set and choose Repair.",
   );
   return {
     ...list,

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Asks how a retry should differ from the work that has ended, and says what starts over.
 
-import { make, makeButton, plural } from "../dom.js";
+import { find, path } from "../api.js";
+import { count, make, makeButton, plural, shortId, words } from "../dom.js";
+import { readSummary } from "../sets/summary.js";
+import { warning } from "../trust/doubt.js";
 import { ask } from "../ui/dialogs.js";
-import { checkbox, numberInput, row } from "../ui/forms.js";
+import { checkbox, numberInput, row, select } from "../ui/forms.js";
+import { itemLink, stageLink } from "../ui/links.js";
+import { idOf, isSet, kindOf } from "./table.js";
 
 const kMiB = 2 ** 20;
+const kResume = "Resume or raise limits";
 
 /** @type {(label: string, name: string, hint?: string) => HTMLElement} */
 const limit = (label, name, hint) =>
@@ -17,6 +23,7 @@ function optionsOf(values) {
   const given = (name, unit = 1) => (values[name] ? Number(values[name]) * unit : undefined);
   return {
     resume: "resume" in values,
+    causes: values.cause ? [values.cause] : undefined,
     requirements: { max_execution_time_sec: given("seconds") },
     limits: {
       gas: given("gas"),
@@ -30,34 +37,86 @@ function optionsOf(values) {
 }
 
 /**
- * Returns a paragraph for each reason why tasks start over, and one if any keep old files.
+ * Returns a paragraph for each reason why tasks start over, pass over a state or keep old files.
  * @param {Api.RetryReport} [report]
  */
 export function retryNotes(report) {
-  const notes = (report?.started_over ?? []).map(
-    ({ tasks, detail }) => `${plural(tasks, "task")} started over, because ${detail}.`,
-  );
+  /** @type {Content[]} */
+  const notes = (report?.started_over ?? []).map(({ tasks, reason, detail }) => [
+    `${plural(tasks, "task")} started over, because ${detail}.`,
+    reason === "not_requested" &&
+      ` To use the saved work, cancel the retry and choose “${kResume}”.`,
+  ]);
+  if (report?.further_states) {
+    const id = report.further_task_id;
+    notes.push([
+      `${plural(report.further_states, "task")} resumed, although another attempt had come further.`,
+      id && [" One such attempt is ", itemLink("tasks", id, shortId(id)), "."],
+    ]);
+  }
   if (report?.with_old_files) {
     notes.push(
       `${plural(report.with_old_files, "task")} kept the old files of a task that did not complete, even if that task has been retried. To read new files, submit the run anew.`,
     );
   }
-  return notes.map((text) => make("p", { class: "warning" }, text));
+  return notes.map((text) => warning(text));
+}
+
+/**
+ * Says what the coordinator expects of the retry that it advises for one cause.
+ * @type {(advice: Api.AdvisedRetry, work: Work) => HTMLElement}
+ */
+function promiseOf(advice, work) {
+  const { cause, tasks, resumed, kept_until: until } = advice;
+  return make(
+    "li",
+    {},
+    `${words(cause)}: `,
+    advice.id !== idOf(work) && ["retry ", stageLink(advice), " instead, where "],
+    resumed > 0
+      ? `${count(resumed)} of ${plural(tasks, "task")} can resume`
+      : `${plural(tasks, "task")} will start over`,
+    resumed > 0 && until && ` until ${new Date(until).toLocaleString()}`,
+  );
+}
+
+/** @param {Api.Set} set */
+async function causeField(set) {
+  const failures = (await readSummary(set.set_id))?.failures ?? [];
+  const causes = failures.map(({ cause, tasks }) => [cause, `${words(cause)} (${count(tasks)})`]);
+  const choices = { "": "all that did not complete", ...Object.fromEntries(causes) };
+  return failures.length > 1 && select("Tasks to retry", "cause", choices);
 }
 
 /**
  * Creates a button that asks for the options of a retry. The dialog then shows what `send` returns.
- * @type {(mayResume: boolean, send: (options: object) => Promise<unknown>) => HTMLElement}
+ * @type {(work: Work, send: (options: object, withDependents: boolean) => Promise<unknown>) => HTMLElement}
  */
-export function retryOptionsButton(mayResume, send) {
-  const title = mayResume ? "Resume or raise limits" : "Raise limits";
+export function retryOptionsButton(work, send) {
+  // An earlier attempt may have a state, even if this one has none.
+  const mayResume = isSet(work) || Boolean(work.checkpoints);
+  const title = mayResume ? kResume : "Raise limits";
   const restarts = mayResume ? "A change means starting over." : undefined;
-  return makeButton(title, () =>
+  return makeButton(title, async () => {
+    /** @type {Api.RetryAdvice | null} */
+    const advice = await find(path(kindOf(work), idOf(work), "retry"));
+    const retries = advice?.retries ?? [];
     ask({
       title,
       text: "Empty fields keep their values. Limits apply to the whole run.",
       fields: [
-        mayResume && checkbox("Resume from the last checkpoint", "resume", { checked: true }),
+        retries.length > 0 &&
+          make(
+            "ul",
+            {},
+            retries.map((each) => promiseOf(each, work)),
+          ),
+        isSet(work) && (await causeField(work)),
+        mayResume && checkbox("Resume where a saved state fits", "resume", { checked: true }),
+        retries.some((each) => each.dependents && each.id === idOf(work)) &&
+          checkbox("Also retry the later stages that were cancelled", "dependents", {
+            checked: true,
+          }),
         row(limit("Time limit in seconds", "seconds"), limit("Gas limit", "gas")),
         row(limit("Output in bytes", "output"), limit("Files under /out in MiB", "files")),
         row(
@@ -67,7 +126,7 @@ export function retryOptionsButton(mayResume, send) {
         limit("Gas between checkpoints", "checkpoint_gas"),
       ],
       verb: "Retry",
-      act: (values) => send(optionsOf(values)),
-    }),
-  );
+      act: (values) => send(optionsOf(values), "dependents" in values),
+    });
+  });
 }

@@ -4,6 +4,8 @@
 import { find, get, path } from "../api.js";
 import { ago, duration, make, pairsOf, shortId, state, words } from "../dom.js";
 import { setName, setProgress } from "../sets/progress.js";
+import { doubtMarks } from "../trust/doubt.js";
+import { levelColumn } from "../trust/levels.js";
 import { itemLink, programLink } from "../ui/links.js";
 import { ownerColumn } from "../ui/lists.js";
 import { clipped, commandOf } from "./call.js";
@@ -41,7 +43,12 @@ export function nameOf(work) {
 }
 
 /** @param {Api.TaskInfo} task */
-export const taskState = (task) => [state(task.status), task.suspect && [" ", state("suspect")]];
+export const taskState = (task) => [
+  state(task.status),
+  doubtMarks(task),
+  task.repair_of && [" ", itemLink("tasks", task.repair_of, make("small", {}, "a repair"))],
+  task.repaired_as && [" ", itemLink("tasks", task.repaired_as, make("small", {}, "replaced"))],
+];
 
 /**
  * Returns whether the task needs a further node that the mesh does not have, waits for a node to
@@ -111,6 +118,7 @@ export const workColumns = (session) => [
   { name: "State", cell: (work) => (isSet(work) ? state(work.status) : taskState(work)) },
   { name: "Result", cell: outcomeOf },
   { name: "Node", aside: true, cell: (work) => !isSet(work) && nodesOf(work) },
+  levelColumn,
   ...ownerColumn(session),
   { name: "Submitted", aside: true, cell: (work) => ago(work.created_at) },
   idColumn,

@@ -27,9 +27,14 @@ import {
 import { inviteButtons } from "../nodes/invite.js";
 import { receiptSection } from "../receipts/receipt.js";
 import { pipelineSection } from "../sets/pipeline.js";
+import { retryPipeline } from "../sets/retry.js";
+import { isInDoubt, taskWarnings } from "../trust/doubt.js";
+import { requestedOf } from "../trust/levels.js";
+import { repairButton } from "../trust/repair.js";
 import { dangerButton, inform } from "../ui/dialogs.js";
 import { address, goTo, itemLink, programName, viewLink, withCommas } from "../ui/links.js";
 import { redraw } from "../ui/redraw.js";
+import { partialButton } from "./partial.js";
 import { readRequest } from "./request.js";
 import { growingLog, resultSections, savedLogSection } from "./result.js";
 import { retryNotes, retryOptionsButton } from "./retry.js";
@@ -47,7 +52,7 @@ import {
 } from "./table.js";
 import { isCounted, judgementOf, timelineSection } from "./timeline.js";
 
-const kMostRereadBytes = 100_000;
+const kRereadBytesPerMs = 100;
 
 /** @param {string} id */
 const nodeLink = (id) => itemLink("nodes", id);
@@ -104,6 +109,7 @@ function summary(task, gasLimit) {
       "Run again as",
       task.retried_as && itemLink("tasks", task.retried_as, shortId(task.retried_as)),
     ],
+    ["Repair of", task.repair_of && itemLink("tasks", task.repair_of, shortId(task.repair_of))],
     ["Tags", withCommas(pairsOf(task.tags).map((tag) => viewLink("tasks", { tag }, tag)))],
     ["Submitted", ago(task.created_at)],
     ["Last change", ago(task.updated_at)],
@@ -111,7 +117,8 @@ function summary(task, gasLimit) {
     ["Gas", ran && gasOf(ran.gas_used, task.failure?.reason ?? "ok", gasLimit)],
     ["Exit code", hasExited && ran?.exit_code],
     ["Owner", task.owner],
-    ["Verification", task.verification.referee ? "refereed quorum" : task.verification.mode],
+    ["Verification requested", requestedOf(task)],
+    ["Verification reached", task.verification_level],
     ["Quorum", task.quorum_not_drawn && "not drawn, so colluding nodes could fill it more easily"],
     ["Runs started", task.attempts],
   ]);
@@ -136,15 +143,6 @@ function waiting(explained, session) {
     explained.nodes_total === 0 && make("p", { class: "actions" }, inviteButtons(session)),
   );
 }
-
-/** @param {Api.TaskInfo} task */
-const suspicion = ({ retry_id: retryId }) =>
-  make(
-    "p",
-    { class: "warning" },
-    "This result rests on the word of a node that was later caught with a wrong result.",
-    retryId && [" It was run again as ", itemLink("tasks", retryId, shortId(retryId)), "."],
-  );
 
 /**
  * Returns why a task is waiting, or null if it has started on all the nodes that it needs.
@@ -237,7 +235,9 @@ function changes(task) {
       ),
     task.task_type !== "federated_learning" &&
       task.status !== "completed" &&
-      retryOptionsButton(Boolean(task.checkpoints?.resumable), (options) => retry(target, options)),
+      retryOptionsButton(task, (options, withDependents) =>
+        withDependents ? retryPipeline(task, options) : retry(target, options),
+      ),
     !task.set_id &&
       dangerButton("Delete", {
         title: `Delete ${nameOf(task)}`,
@@ -279,6 +279,7 @@ export function openTask({ id, session, rename }) {
   const stop = new AbortController();
   /** @type {Api.TaskInfo | null} */
   let ended = null;
+  let rereadAt = 0;
   let requestOf = "";
   let gasLimit = 0;
 
@@ -293,9 +294,16 @@ export function openTask({ id, session, rename }) {
     redraw(results, () => {
       drawLiveLog(task);
       show(outcome, [shown, explained], () => [
-        task.suspect && suspicion(task),
+        taskWarnings(task),
+        session.maySubmit &&
+          isInDoubt(task) &&
+          hasEnded(task) &&
+          !task.set_id &&
+          !task.repaired_as &&
+          repairButton(task),
         explained && waiting(explained, session),
         task.failure && failure(task.failure),
+        partialButton(task),
         task.result && resultSections(task, task.result),
         task.checkpoints && savedLogSection(task.checkpoints),
       ]);
@@ -336,13 +344,16 @@ export function openTask({ id, session, rename }) {
   }
 
   async function refresh() {
-    // An ended task is read once, because its output can have many megabytes. After that, a small
-    // request finds out whether it was deleted. One that failed is read again, to notice a retry.
+    // An ended task can still become suspect or be retried. Its result can have many megabytes, so
+    // a larger one is read less often. In between, a small request finds out whether it was deleted.
+    if (Date.now() >= rereadAt) ended = null;
     if (ended) await get(path("tasks", id, "explain"));
     const task = ended ?? (await readTask(id));
     if (!task) return;
-    const isLarge = (task.result?.output?.length ?? 0) > kMostRereadBytes;
-    if (hasEnded(task) && (task.status === "completed" || isLarge)) ended = task;
+    if (!ended && hasEnded(task)) {
+      ended = task;
+      rereadAt = Date.now() + JSON.stringify(task).length / kRereadBytesPerMs;
+    }
     rename(
       task.name
         ? nameOf(task)
@@ -365,7 +376,7 @@ export function openTask({ id, session, rename }) {
       request,
       evidence,
     ],
-    follows: ["task", "node"],
+    follows: ["task", "node", "probation"],
     refresh,
     close: () => stop.abort(),
   };

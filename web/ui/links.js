@@ -2,7 +2,7 @@
 // Links between views.
 
 import { find, path } from "../api.js";
-import { make, shortHash } from "../dom.js";
+import { make, shortHash, shortId } from "../dom.js";
 import { rewrite } from "./redraw.js";
 
 const kNameLifetimeMs = 60_000;
@@ -16,6 +16,10 @@ export function address(view, query) {
 /** @type {(view: string, id: string, text?: Content) => HTMLElement} */
 export const itemLink = (view, id, text = id) =>
   make("a", { href: address(path(view, id)), title: id }, text);
+
+/** @param {Api.Stage} stage */
+export const stageLink = ({ id, is_set }) =>
+  itemLink(is_set ? "sets" : "tasks", id, `${is_set ? "set" : "task"} ${shortId(id)}`);
 
 /** @type {(view: string, query: Record<string, string>, text: Content, kind?: string) => HTMLElement} */
 export const viewLink = (view, query, text, kind) =>
