@@ -15,7 +15,7 @@ SetStatus Set::status() const {
 }
 
 std::optional<Duration> Set::time_left(Time now) const {
-  if (has_ended() || !busy_since || ended() <= ended_before_busy) return std::nullopt;
+  if (ended() == spec.tasks || !busy_since || ended() <= ended_before_busy) return std::nullopt;
   const Duration taken = std::max(now - *busy_since, Duration::zero());
   return taken * (spec.tasks - ended()) / (ended() - ended_before_busy);
 }

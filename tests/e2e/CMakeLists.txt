@@ -9,10 +9,10 @@ set(quick circuits demand fl_nodes fl_training invitations manual model_clients 
           proven python_maps quickstart reuse sets stretches tasks tokens upgrade verification webhooks)
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
-         page_history page_operator page_submitter page_views
+         page_history page_operator page_submitter page_trust page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
          snapshot startup_matrix tab tab_node tab_stretches timeouts wheel witnesses_takeover
-         direct pool s3_client
+         direct pool python_doubt s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.

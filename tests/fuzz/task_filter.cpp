@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads any text as the query of a task list, as the cursor of a retry, and as the file name of a
-// download.
+// Reads any text as the query of a task list, as the cursor and the body of a retry, and as the
+// file name of a download.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -8,7 +8,8 @@
 #include <string_view>
 
 #include "rest/responses.hpp"
-#include "sets/routes/retry_progress.hpp"
+#include "retries/routes/cursor.hpp"
+#include "retries/routes/request.hpp"
 #include "tasks/routes/filter.hpp"
 #include "vcp/base/text/encoding.hpp"
 
@@ -47,6 +48,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                                .repeatable = "tag"};
   const auto filter = rest::task_filter_of(rest::Query(request, rules));
   if (!filter && filter.error().code != Code::invalid) std::abort();
+
+  for (const std::string_view start :
+       {"", R"({"suspect":true,)", R"({"indexes":)", R"({"causes":)"}) {
+    const auto asked = rest::RetryRequest::read(std::string(start).append(text).append("}"));
+    if (!asked && asked.error().code != Code::invalid) std::abort();
+  }
 
   check_cursor(text);
   // A valid id lets the fuzzer reach the cursors that are accepted.

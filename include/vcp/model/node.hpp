@@ -115,6 +115,9 @@ struct Node {
   /// Its stretches that the coordinator has confirmed since `caught_at`. They shorten its
   /// probation, and earn no other trust.
   std::uint32_t confirmed_stretches = 0;
+  /// The offences for which other nodes of its credential had served their probation when this one
+  /// was caught. They lengthen its own probation.
+  std::uint64_t served_offences = 0;
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -70,6 +71,30 @@ struct Replication {
   [[nodiscard]] bool needs_distinct_nodes() const { return combine != Combine::first; }
 };
 
+/// With any probability above 0, the coordinator checks every result of a node on probation.
+inline constexpr double kLeastRecheckProbability = 0.001;
+
+/// Adds the checks that a task needs because it repeats a doubtful result.
+[[gnu::always_inline]] inline void tighten_for_repetition(Replication& policy,
+                                                          const TaskSpec& spec) {
+  using Check = Replication::Check;
+  if (policy.check == Check::proof || !spec.repetition->checks_probation) return;
+  const bool is_repair = spec.repair() != nullptr;
+  if (is_repair && (policy.has_checkpoints || spec.segments)) {
+    // Only the end shows whether the result differs, which is too late to check the earlier parts.
+    policy.combine = Replication::Combine::first;
+    policy.replicas = policy.max_replicas = 1;
+    policy.check = Check::recheck;
+    policy.recheck_probability = 1;
+  } else if (is_repair && policy.votes()) {
+    policy.adaptive = false;
+    policy.check = Check::referee;
+  } else if (!policy.votes() && policy.check != Check::unplanned) {
+    policy.check = Check::recheck;
+    policy.recheck_probability = std::max(policy.recheck_probability, kLeastRecheckProbability);
+  }
+}
+
 /// Derives the replication of a task from its spec and, in `automatic` mode, its plan. It is inline
 /// so that each caller computes only the members that it reads.
 [[nodiscard, gnu::always_inline]] inline Replication replication_of(const TaskSpec& spec,
@@ -116,6 +141,7 @@ struct Replication {
       policy.check = Check::unplanned;
       break;
   }
+  if (!spec.repetition.is_default()) tighten_for_repetition(policy, spec);
   return policy;
 }
 

@@ -13,6 +13,7 @@
 #include "vcp/base/boxed.hpp"
 #include "vcp/base/description.hpp"
 #include "vcp/base/hash.hpp"
+#include "vcp/base/ids.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/result.hpp"
 #include "vcp/model/payload.hpp"
@@ -40,7 +41,7 @@ inline constexpr std::string_view kResumeFeature = "resume";
 inline constexpr auto kFeatures = std::to_array<std::string_view>(
     {kFilesFeature, "output_files", "seed", kProvedCallsFeature, "segments", kMatrixProductFeature,
      "scratch", "dev_null", kCheckpointsFeature, kLargeModulesFeature, "success_codes",
-     "running_clock", kResumeFeature});
+     "running_clock", kResumeFeature, "random_from"});
 
 /// How an input enters the reuse key.
 enum class InKey : std::uint8_t {
@@ -144,6 +145,7 @@ struct BasicRunParameters {
   std::optional<std::uint64_t> clock_ns;
   Held<SuccessCodes> success_codes;
   bool running_clock = false;
+  std::optional<TaskId> random_from = {};  ///< Set only for a repair without a seed.
 
   static constexpr void for_each_member(auto&& visit, auto&... r) {
     visit({.name = "module_id", .key = InKey::record}, r.module_id...);
@@ -180,6 +182,11 @@ struct BasicRunParameters {
            .feature = "running_clock",
            .help = "The program's clock advances with gas, and its start follows from the seed."},
           r.running_clock...);
+    visit({.name = "random_from",
+           .version = 9,
+           .feature = "random_from",
+           .help = "Derive the program's random numbers from this id instead of the task's own."},
+          r.random_from...);
   }
 };
 

@@ -84,11 +84,14 @@ struct Set {
   std::uint32_t copies_won = 0;  ///< Tasks whose result was decided by their copies.
   /// Tasks that were still missing when the set was stopped. No retry can complete such a set.
   std::uint32_t never_submitted = 0;
+  /// Repairs that have not ended. Their rows are still counted with their earlier results.
+  std::uint32_t repairing = 0;
+  std::uint32_t results_changed = 0;  ///< How often a repair has given a row another result.
 
   std::uint64_t commit = 0;  ///< The commit that wrote this record.
 
   [[nodiscard]] std::uint32_t ended() const { return completed + failed + cancelled; }
-  [[nodiscard]] bool has_ended() const { return ended() == spec.tasks; }
+  [[nodiscard]] bool has_ended() const { return ended() == spec.tasks && repairing == 0; }
   [[nodiscard]] SetStatus status() const;
 
   /// Estimates the remaining time from the rate so far. Returns nullopt if the rate is unknown or

@@ -15,6 +15,7 @@
 #include "vcp/base/hash.hpp"
 #include "vcp/base/ids.hpp"
 #include "vcp/model/payload.hpp"
+#include "vcp/model/repetition.hpp"
 #include "vcp/model/requirements.hpp"
 #include "vcp/model/run.hpp"
 #include "vcp/model/set.hpp"
@@ -153,9 +154,12 @@ struct Lineage {
   std::optional<Link> previous = {};  ///< The previous segment.
   std::vector<Link> sources = {};     ///< The tasks whose files this task reads, sorted by id.
   std::uint64_t sources_omitted = 0;  ///< The number of sources beyond the list's size limit.
-  /// The files as they were requested. Kept only if a source had not completed, so that a retry can
-  /// take them from that source's next attempt.
+  /// The files as they were requested, so that a retry or a repair can collect them anew. Release
+  /// 0.5.0 kept them only if a source had not completed, and earlier releases never did.
   std::vector<BorrowedFiles> borrowed = {};
+  bool all_completed = false;  ///< Whether every source had. Meaningful only with `borrowed`.
+
+  [[nodiscard]] bool has_incomplete_source() const { return !borrowed.empty() && !all_completed; }
 
   friend bool operator==(const Lineage&, const Lineage&) = default;
 };
@@ -164,6 +168,7 @@ template <class Visitor>
 void describe(Visitor& visit, Is<Lineage> auto& r) {
   visit(r.previous, r.sources, r.sources_omitted);
   visit(r.borrowed, {.since = 7});
+  visit(r.all_completed, {.since = 8});
 }
 
 /// A task's predecessors: the tasks and sets that must end before it can run.
@@ -231,6 +236,17 @@ struct TaskSpec {
   BoxedDefault<std::string> program = {};            ///< The module's name at submission.
   BoxedOptional<std::uint64_t> checkpoint_gas = {};  ///< If unset, the scheduler sizes stretches.
   SuccessCodes success_codes = {};
+  BoxedDefault<Repetition> repetition = {};
+
+  /// Returns the result that this task repairs, or null.
+  [[nodiscard]] const Repair* repair() const {
+    if (repetition.is_default()) return nullptr;
+    const std::optional<Repair>& wanted = repetition->repair;
+    return wanted ? &*wanted : nullptr;
+  }
+
+  /// Returns whether the task repairs a row of its set. A run is repaired in a new set instead.
+  [[nodiscard]] bool repairs_row() const { return repair() != nullptr && set && !is_set_a_run(); }
 
   /// Returns whether the task runs in stretches, between which its state is saved.
   [[nodiscard]] bool has_checkpoints() const { return checkpoints || checkpoint_gas; }
@@ -311,7 +327,8 @@ struct TaskSpec {
              .seed = randomness(),
              .clock_ns = segment ? std::optional(segment->clock_ns) : std::nullopt,
              .success_codes = success_codes,
-             .running_clock = running_clock},
+             .running_clock = running_clock,
+             .random_from = repetition.is_default() ? std::nullopt : repetition->random_from},
             standard_input(),
             files};
   }
@@ -454,6 +471,7 @@ void describe(Visitor& visit, Is<TaskSpec> auto& r) {
                  "that follows from the seed. Needs a node of release 0.5.0 or later.",
          .since = 7,
          .shown = true});
+  visit(r.repetition, {.since = 8});
 }
 
 /// Restricts the task to nodes that support the features it uses. Nodes ignore unknown members of a

@@ -36,6 +36,7 @@ bool has_impossible_stretch(const Lease& lease) {
 
 std::string seed_source_of(const Lease& lease) {
   if (lease.seed) return std::to_string(*lease.seed);
+  if (lease.random_from) return lease.random_from->to_string();
   const bool is_resumed = lease.stretch && lease.stretch->first_task_id;
   return is_resumed ? lease.stretch->first_task_id->to_string() : lease.task_id;
 }

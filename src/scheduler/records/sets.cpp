@@ -6,6 +6,7 @@
 
 #include "counter.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/model/repair.hpp"
 
 namespace vcp::scheduler {
 
@@ -18,7 +19,8 @@ void Sets::restore(std::shared_ptr<Set> set) {
 
 void Sets::start() {
   for (const auto& [id, entry] : entries_) {
-    if (!entry.record->given_up.empty() && !entry.active.empty()) given_up_.insert(id);
+    const bool has_active_rows = entry.active.size() > entry.record->repairing;
+    if (!entry.record->given_up.empty() && has_active_rows) given_up_.insert(id);
     release_if_ended(*entry.record);
   }
 }
@@ -61,7 +63,11 @@ Result<> Sets::cancel(const SetId& id) {
     return fail(Code::conflict, "the set has already ended with status " +
                                     std::string(to_string(entry->record->status())));
   }
-  give_up(*entry, "cancelled by the submitter");
+  stop_repairs(*entry);
+  // A set that was only being repaired returns to the status that it had.
+  if (entry->record->ended() < entry->record->spec.tasks) {
+    give_up(*entry, "cancelled by the submitter");
+  }
   return {};
 }
 
@@ -82,7 +88,9 @@ void Sets::give_up(Entry& entry, std::string why) {
 
 Sets::Abandoned Sets::next_abandoned() const {
   const Entry& entry = entries_.at(*given_up_.begin());
-  return {entry.active.front(), "its set was stopped: " + entry.record->given_up};
+  const std::string& why = entry.record->given_up;
+  return {entry.active.front(),
+          why.empty() ? "the repair was cancelled" : "its set was stopped: " + why};
 }
 
 // --- Counting
@@ -94,6 +102,7 @@ Result<> Sets::claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced
   if (entry == nullptr || entry->record->spec.owner != spec.owner) {
     return fail_field("/set_id", "there is no such set");
   }
+  if (spec.repairs_row()) return begin_repair(*entry);
   const Set& current = *entry->record;
   if (!current.given_up.empty()) {
     return fail(Code::conflict, "the set accepts no more tasks: " + current.given_up);
@@ -126,6 +135,7 @@ Result<> Sets::claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced
 void Sets::count(const Task& task, int step) {
   Entry* const entry = find_entry(task.spec->set->set);
   if (entry == nullptr) return;
+  if (task.spec->repairs_row()) return count_repair(*entry, task);
   entry->is_run = task.spec->is_set_a_run();
   if (is_final(task.status)) return count_end(*entry, task);
   if (step > 0) entry->active.insert(task.id);
@@ -160,7 +170,7 @@ void Sets::count_end(Entry& entry, const Task& task) {
      : task.status == TaskStatus::failed  ? set.failed
                                           : set.cancelled);
   const auto active = static_cast<std::uint32_t>(entry.active.size());
-  VCP_CHECK(set.running <= active && set.ended() + active <= set.submitted);
+  VCP_CHECK(set.running <= active && set.ended() + active <= set.submitted + set.repairing);
   if (task.status == TaskStatus::failed && set.spec.on_failure == OnFailure::cancel) {
     give_up(entry, "task " + task.id.to_string() + " failed");
   }
@@ -173,6 +183,45 @@ void Sets::release_if_ended(const Set& set) {
                                           ? std::string()
                                           : "set " + set.id.to_string() + ' ' +
                                                 std::string(to_string(set.status())));
+}
+
+// --- Repairs
+
+Result<> Sets::begin_repair(Entry& entry) {
+  if (entry.stops_repairs || given_up_.contains(entry.record->id)) {
+    return fail(Code::conflict, "the set is still being cancelled");
+  }
+  Set& set = edit(entry, true);
+  ++set.repairing;
+  set.updated_at = clock_.wall_clock();
+  return {};
+}
+
+void Sets::count_repair(Entry& entry, const Task& task) {
+  if (!is_final(task.status)) {
+    entry.active.insert(task.id);
+    if (entry.stops_repairs) given_up_.insert(entry.record->id);
+    return;
+  }
+  entry.active.erase(task.id);
+  if (entry.active.empty()) given_up_.erase(entry.record->id);
+  Set& set = edit(entry, true);
+  if (task.copies->won) ++set.copies_won;
+  if (task.status == TaskStatus::completed && task.wants_next()) return;
+  adjust(set.repairing, -1);
+  if (set.repairing == 0) entry.stops_repairs = false;
+  set.updated_at = clock_.wall_clock();
+  if (replaces_result(task)) {
+    adjust(task.spec->repair()->had_failed ? set.failed : set.completed, -1);
+    ++(task.status == TaskStatus::failed ? set.failed : set.completed);
+    if (changes_result(task)) ++set.results_changed;
+  }
+  release_if_ended(set);
+}
+
+void Sets::stop_repairs(Entry& entry) {
+  entry.stops_repairs = entry.record->repairing > 0;
+  if (entry.stops_repairs && !entry.active.empty()) given_up_.insert(entry.record->id);
 }
 
 // --- Changes

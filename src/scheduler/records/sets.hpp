@@ -50,7 +50,8 @@ class Sets {
   [[nodiscard]] Abandoned next_abandoned() const;
 
   /// Assigns a new task its index in its set, if it has one. If `replaced` is set, the task takes
-  /// over the index of an earlier task that ended with that status.
+  /// over the index of an earlier task that ended with that status. A repair keeps the index that
+  /// it has.
   [[nodiscard]] Result<> claim_position(TaskSpec& spec, std::optional<TaskStatus> replaced);
 
   /// Counts a task of a set as entering its current status if `step` is 1, or leaving it if -1.
@@ -66,13 +67,17 @@ class Sets {
     explicit Entry(std::shared_ptr<Set> set) : record(std::move(set)) {}
 
     Tracked<Set> record;
-    IdSequence<TaskId> active;  ///< The set's tasks that have not ended.
-    bool is_run = false;        ///< Whether those are the segments of one run.
+    IdSequence<TaskId> active;   ///< The set's tasks that have not ended.
+    bool is_run = false;         ///< Whether those are the segments of one run.
+    bool stops_repairs = false;  ///< Its current repairs are being cancelled. Not durable.
   };
 
   [[nodiscard]] Entry* find_entry(const SetId& id);
   Set& edit(Entry& entry, bool durable);
   void count_end(Entry& entry, const Task& task);
+  [[nodiscard]] Result<> begin_repair(Entry& entry);
+  void count_repair(Entry& entry, const Task& task);
+  void stop_repairs(Entry& entry);
   void give_up(Entry& entry, std::string why);
   void release_if_ended(const Set& set);
 

@@ -55,7 +55,8 @@ void note_resumable(Task& task, const Nodes& nodes) {
   progress->rollback_point = now.rollback_point;
   progress->planned_teams = now.planned_teams;
   progress->wrong = now.wrong;
-  progress->first_task = now.first_task.value_or(task.id);
+  progress->first_task =
+      now.first_task.value_or(task.spec->repetition->random_from.value_or(task.id));
   edit_stretches(task, [&](Stretches& stretches) { stretches.resumable = std::move(progress); });
 }
 

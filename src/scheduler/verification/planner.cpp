@@ -5,6 +5,7 @@
 
 #include "rules/quorum.hpp"
 #include "rules/trust.hpp"
+#include "vcp/model/repair.hpp"
 
 namespace vcp::scheduler {
 namespace {
@@ -126,6 +127,15 @@ bool Planner::needs_coordinator_run(const Task& task) {
       return is_undecided(node_result) && has(node_result);
     });
   };
+  if (const Repair* const old = task.spec->repair(); old != nullptr && may_rerun) {
+    // If votes could change the result, a deliberate lie would win a cheat's partners a new draw.
+    const auto needs_check = [&](const NodeResult& each) {
+      const NodePtr node = nodes_.holder_of(each.lease);
+      return node == nullptr || node->offences() > 0 ||
+             std::ranges::count(old->answers, digest_of(each)) == 0;
+    };
+    if (any_open(needs_check)) return true;
+  }
   const auto may_be_faked = [](const NodeResult& each) {
     return depends_on_engine(each.outcome, each.rules);
   };

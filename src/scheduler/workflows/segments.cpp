@@ -50,8 +50,9 @@ TaskSpec next_segment(const Task& ended) {
           : SetPosition{.set = place.set};
   next.after = BoxedDefault<After>();
   // The receipt is not issued yet. `borrowed` lets a retry warn that the files may be incomplete.
-  next.lineage =
-      Lineage{.previous = Link{.task = ended.id}, .borrowed = ended.spec->lineage->borrowed};
+  Lineage lineage{.previous = Link{.task = ended.id}};
+  if (next.lineage->has_incomplete_source()) lineage.borrowed = next.lineage->borrowed;
+  next.lineage = std::move(lineage);
   return next;
 }
 

@@ -17,6 +17,7 @@
 #include "publishing.hpp"
 #include "receipts/on_commit.hpp"
 #include "retention/retention.hpp"
+#include "retries/on_commit.hpp"
 #include "tasks/dependencies.hpp"
 #include "tasks/statistics.hpp"
 #include "tasks/verification.hpp"
@@ -71,6 +72,7 @@ struct Consumers {
   OffenceReporter offences;
   EventRecorder events;
   ViewPublisher views;
+  RepairRecorder repairs;
   TaskStatistics statistics;
   LeasePolls polls;
   SilentNodes silent_nodes;
@@ -82,7 +84,7 @@ struct Consumers {
   ContentAccounting content;
 
   /// A consumer without a comment could stand anywhere before the last.
-  const std::array<Consumer*, 22> in_order = {
+  const std::array<Consumer*, 23> in_order = {
       &responses,
       &silent_nodes,
       &rounds,
@@ -108,6 +110,8 @@ struct Consumers {
       &events,
       // Before all consumers that read the views, on the writer or on a pool.
       &views,
+      // After the views, so that no reader can cache a doubt again that a repair has removed.
+      &repairs,
       // After the views, from which it recounts after a rollback. Before retention, which limits
       // the number of ended tasks.
       &statistics,

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "retries/attempts.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/try.hpp"
 
 namespace vcp::server {
 
@@ -18,17 +20,25 @@ constexpr int kMaxStatesDroppedPerCycle = 1'000;
 }  // namespace
 
 Result<> StateKeeper::load(RecoveredState& /*stored*/) {
-  const auto add = [this](std::string_view /*key*/, std::string_view bytes) {
+  std::vector<std::pair<TaskId, ResumableState>> states;
+  const auto add = [&](std::string_view /*key*/, std::string_view bytes) {
     if (const Result<ResumableRecord> record = decode_resumable(bytes)) {
-      services_.views.resumable.add(record->task, summary_of(*record, bytes.size()));
+      states.emplace_back(record->task, summary_of(*record, bytes.size()));
       next_check_ = services_.clock.steady();
     } else {
       spdlog::warn("a task cannot be resumed: {}", record.error().message);
     }
     return true;
   };
-  return services_.views.store.scan(store::Table::meta, kResumableKeys, kResumableKeysEnd,
-                                    store::Order::ascending, add);
+  Views& views = services_.views;
+  VCP_TRY(views.store.scan(store::Table::meta, kResumableKeys, kResumableKeysEnd,
+                           store::Order::ascending, add));
+  for (auto& [id, state] : states) {
+    const model::TaskPtr task = views.tasks.find(id).value_or(nullptr);
+    if (task) state.chains = chains_of(views, *task);
+    views.resumable.add(id, std::move(state));
+  }
+  return {};
 }
 
 void StateKeeper::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
@@ -70,6 +80,7 @@ void StateKeeper::keep(Transaction& transaction, model::Task& task) {
   for (const auto& [digest, size] : state.files) {
     services_.contents.refer(transaction.batch, transaction.commit, digest, size);
   }
+  state.chains = chains_of(services_.views, task);
   services_.views.resumable.add(task.id, std::move(state));
   next_check_ = services_.clock.steady();
 }

@@ -52,7 +52,11 @@ void Transaction::release(const std::string& owner, const Digest& digest, Time u
 
 void Transaction::record_new(const model::Task& task) {
   const model::TaskSpec& spec = *task.spec;
-  if (spec.set) batch.put(Table::set_tasks, place_key(*spec.set), task.id.view());
+  if (spec.repairs_row()) {
+    note_replaced(batch, spec.set->set, task.id);  // It stays outside the index until it succeeds.
+  } else if (spec.set) {
+    batch.put(Table::set_tasks, place_key(*spec.set), task.id.view());
+  }
   if (spec.set && spec.set->segment && spec.lineage->previous) {
     note_replaced(batch, spec.set->set, spec.lineage->previous->task);
   }

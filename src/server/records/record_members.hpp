@@ -41,6 +41,7 @@ void describe(Visitor& visit, Is<model::Node> auto& r) {
   visit(r.credit, {.since = 6});
   visit(r.ends_at, {.since = 6});
   visit(r.confirmed_stretches, {.since = 7});
+  visit(r.served_offences, {.since = 8});
 }
 
 template <class Visitor>
@@ -155,6 +156,8 @@ void describe(Visitor& visit, Is<model::Set> auto& r) {
   visit(r.copies_started, {.since = 5});
   visit(r.copies_won, {.since = 5});
   visit(r.never_submitted, {.since = 7});
+  visit(r.repairing, {.since = 8});
+  visit(r.results_changed, {.since = 8});
 }
 
 template <class Visitor>

@@ -45,7 +45,8 @@ bool is_consistent(const model::Set& set) {
 bool needs_newest_version(const model::Task& task) {
   if (task.stretches || task.checks.has_skipped_draw()) return true;
   return task.spec && (task.spec->running_clock || !task.spec->success_codes.is_default() ||
-                       !task.spec->lineage->borrowed.empty());
+                       !task.spec->lineage->borrowed.empty() || task.spec->lineage->all_completed ||
+                       !task.spec->repetition.is_default());
 }
 
 /// Few tasks need this encoder, so it stays out of the flattened `append_task`.
@@ -67,10 +68,12 @@ std::string encode(const model::Task& task) {
 }
 
 std::string encode(const model::Set& set) {
-  return set.never_submitted > 0 ? encode_record<kRecordVersion>(set) : encode_record(set);
+  const bool needs_newest = set.never_submitted > 0 || set.repairing > 0 || set.results_changed > 0;
+  return needs_newest ? encode_record<kRecordVersion>(set) : encode_record(set);
 }
 std::string encode(const model::Node& node) {
-  return node.confirmed_stretches > 0 ? encode_record<kRecordVersion>(node) : encode_record(node);
+  const bool needs_newest = node.confirmed_stretches > 0 || node.served_offences > 0;
+  return needs_newest ? encode_record<kRecordVersion>(node) : encode_record(node);
 }
 std::string encode(const Token& token) { return encode_record(token); }
 std::string encode(const Module& module) { return encode_record(module); }

@@ -10,10 +10,11 @@
 #include "engine/transaction.hpp"
 #include "records/keys.hpp"
 #include "records/records.hpp"
+#include "retries/attempts.hpp"
+#include "retries/traces.hpp"
 #include "state/receipts/receipt_log.hpp"
 #include "state/tasks/checkpoint_list.hpp"
 #include "state/tasks/reuse.hpp"
-#include "tasks/retries.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 
@@ -109,6 +110,7 @@ void erase_task(Transaction& transaction, const EndedTask& task) {
   if (task.place) erase_place(transaction, *task.place, task.id);
   // The retries of suspect tasks are recorded too.
   if (task.may_have_retry || !transaction.views.offenders.empty()) forget_retry(batch, task.id);
+  if (!transaction.views.offenders.empty()) forget_repair(batch, task.id);
   erase_equal(transaction, task);
   ReceiptLog::forget(batch, task.id);
   if (task.has_checkpoints) {
@@ -135,6 +137,7 @@ EndedTask::EndedTask(const model::Task& task)
   may_have_retry = is_retry_noted(task);
   counted_bytes = checkpoint_list_bytes(task) + (task.history ? task.history->counted_bytes : 0);
   may_get_log = task.status == model::TaskStatus::cancelled && task.history;
+  keeps_files = task.spec->keeps_files();
   has_checkpoints = task.spec->has_checkpoints();
   if (task.reused) original = task.reused->task;
   for (const auto& payloads : {task.spec->payloads(), payloads_of(task)}) {
@@ -150,6 +153,7 @@ Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const Ende
   std::vector<const EndedTask*> going;
   std::vector<TaskId> ids;
   std::vector<std::string> refuted;
+  TraceWriter traces(transaction.views, transaction.batch);
   for (const EndedTask& task : tasks) {
     // Releasing a task's content twice could remove files that other tasks still use.
     VCP_TRY_ASSIGN(const bool kept, transaction.views.tasks.is_kept(task.id));
@@ -159,6 +163,7 @@ Result<DeletedTasks> delete_tasks(Transaction& transaction, std::span<const Ende
     } else if (transaction.scheduler.is_awaited({task.id.bytes})) {
       ++counts.needed;
     } else {
+      if (task.keeps_files) VCP_TRY(traces.add(task.id));
       going.push_back(&task);
       ids.push_back(task.id);
       if (task.checked)
@@ -244,7 +249,8 @@ Result<bool> SetDeletion::check_members(const Transaction& transaction) {
   return end == set_->submitted;
 }
 
-/// Deletes the next batch of tasks: the set's current members first, then the replaced ones.
+/// Deletes the next batch of tasks: the replaced ones first, then the set's current members, which
+/// may have confirmed their files.
 Result<> SetDeletion::delete_members(Transaction& transaction) {
   std::vector<EndedTask> members;
   std::size_t weight = 0;
@@ -252,20 +258,20 @@ Result<> SetDeletion::delete_members(Transaction& transaction) {
     const auto visit = [&](std::string_view key, std::string_view value) {
       next_ = std::string(key) + '\0';
       weight +=
-          add_member(transaction.views, id_at_end<TaskId>(at_replaced_ ? key : value), members);
+          add_member(transaction.views, id_at_end<TaskId>(at_members_ ? value : key), members);
       return weight < kMaxDeletedPerCycle;
     };
     const std::string first = next_.empty() ? prefix : next_;
     const std::string last = prefix + std::string(TaskId{}.bytes.size() + 1, '\xff');
     return transaction.views.store.scan(table, first, last, store::Order::ascending, visit);
   };
-  if (!at_replaced_) {
-    VCP_TRY(walk(Table::set_tasks, std::string(id_.view())));
-    at_replaced_ = weight < kMaxDeletedPerCycle;
-    if (at_replaced_) next_.clear();
-  }
-  if (at_replaced_) {
+  if (!at_members_) {
     VCP_TRY(walk(Table::meta, replaced_prefix(id_)));
+    at_members_ = weight < kMaxDeletedPerCycle;
+    if (at_members_) next_.clear();
+  }
+  if (at_members_) {
+    VCP_TRY(walk(Table::set_tasks, std::string(id_.view())));
   }
   VCP_TRY_ASSIGN(const DeletedTasks counts, delete_tasks(transaction, members));
   postponed_ = postponed_ || counts.needed > 0;

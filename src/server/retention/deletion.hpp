@@ -44,6 +44,7 @@ struct EndedTask {
   std::vector<Digest> contents;     ///< one entry for each reference
   std::uint64_t counted_bytes = 0;  ///< what its logs and checkpoints add to the owner's usage
   bool may_get_log = false;         ///< it was cancelled while running, so `counted_bytes` may grow
+  bool keeps_files = false;
   bool has_checkpoints = false;
   std::optional<Digest> proof;
   model::TaskPtr checked;  ///< the whole record, if it may refute the results of other tasks
@@ -90,7 +91,7 @@ class SetDeletion {
   model::SetId id_;
   model::SetPtr set_;          // null once the set is removed
   std::uint32_t checked_ = 0;  // tasks confirmed to have no dependents
-  bool at_replaced_ = false;   // whether the scan of Table::set_tasks is complete
+  bool at_members_ = false;    // whether the scan of the replaced tasks is complete
   std::string next_;           // the key at which the scan resumes
   bool postponed_ = false;     // whether a task could not be deleted yet
   bool done_ = false;

@@ -9,6 +9,7 @@
 #include "deletion.hpp"
 #include "records/keys.hpp"
 #include "records/read_table.hpp"
+#include "retries/traces.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/served_offences.hpp"
@@ -119,6 +120,9 @@ void Retention::sweep(Transaction& transaction) {
   const Result<> forgot =
       forget_offenders(views.store, transaction.batch, views.offenders, transaction.now);
   if (!forgot) spdlog::warn("cannot delete records of caught nodes: {}", forgot.error().message);
+  if (const Result<> erased = erase_dead_traces(views, transaction.batch); !erased) {
+    spdlog::warn("cannot delete the traces of deleted tasks: {}", erased.error().message);
+  }
   if (keep_.unused_blobs_for) {
     const BlobDeletion unused({.used_before = transaction.now - *keep_.unused_blobs_for});
     queue_.send(ContinueDeletion<BlobDeletion>{queue_, gate_, unused});

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <unordered_map>
-#include <vector>
-
 #include "engine/command.hpp"
-#include "tasks/commands.hpp"
 #include "vcp/model/set.hpp"
 
 namespace vcp::server {
@@ -29,26 +25,6 @@ struct ReopenSet {
   model::SetId id;
 
   [[nodiscard]] Result<model::SetPtr> run(Transaction& transaction) const;
-};
-
-/// Replaces ended tasks of a reopened set with new ones. A task that waited for a replaced task now
-/// waits for its replacement. Fails with `rate_limited` as soon as the owner has too many pending
-/// tasks. Otherwise tries every task, and fails with the first error.
-struct RetrySetTasks {
-  /// Maps the id of each replaced task to the id of its replacement.
-  using Replacements = std::unordered_map<model::WorkId, model::WorkId>;
-
-  struct Retry {
-    TaskId replaced;
-    SubmitTask submit;
-    RetryStart start = {};
-  };
-
-  std::vector<Retry> tasks = {};
-  Replacements replacements = {};  ///< made by earlier commands of the same retry
-
-  /// Yields `replacements` with the new ones added.
-  [[nodiscard]] Result<Replacements> run(Transaction& transaction);
 };
 
 /// Yields the current record of a set. Changes nothing.

@@ -17,6 +17,7 @@
 #include "state/nodes/node_registry.hpp"
 #include "state/nodes/offenders.hpp"
 #include "state/receipts/receipt_log.hpp"
+#include "state/tasks/doubt_cache.hpp"
 #include "state/tasks/live_logs.hpp"
 #include "state/tasks/resumable_states.hpp"
 #include "state/tasks/set_registry.hpp"
@@ -49,6 +50,7 @@ struct Views {
   InvitationRegistry invitations = {};
   FlJobs fl_jobs = FlJobs(store);
   Usage usage = Usage(store);
+  mutable DoubtCache doubts = DoubtCache(offenders);  ///< Readers fill it.
 
   /// Returns a module's description. The catalog holds only short descriptions and long ones are
   /// read from the store, so the module must be durable.

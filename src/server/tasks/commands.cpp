@@ -6,7 +6,6 @@
 #include "engine/transaction.hpp"
 #include "modules/commands.hpp"
 #include "proofs/requirement.hpp"
-#include "retries.hpp"
 #include "submit.hpp"
 #include "vcp/base/try.hpp"
 
@@ -44,14 +43,6 @@ Result<TaskPtr> SubmitTask::run(Transaction& transaction) {
       return no_such_input_blob();
   }
   return submit_task(transaction, std::move(spec), replaced_status);
-}
-
-Result<TaskPtr> RetryTask::run(Transaction& transaction) {
-  VCP_TRY_ASSIGN(TaskPtr retry, submit.run(transaction));
-  if (replaced && transaction.views.tasks.is_kept(*replaced).value_or(false)) {
-    note_retry(transaction.batch, *replaced, retry->id);
-  }
-  return start.apply(transaction, std::move(retry));
 }
 
 Result<bool> IsCancelling::run(Transaction& transaction) {

@@ -7,8 +7,7 @@
 #include <vector>
 
 #include "engine/command.hpp"
-#include "retry_start.hpp"
-#include "state/content/contents.hpp"
+#include "state/services.hpp"
 #include "vcp/scheduler/scheduler.hpp"
 
 namespace vcp::server {
@@ -21,15 +20,6 @@ struct SubmitTask {
   std::vector<Contents::Pin> pins = {};  ///< keep the task's content until it is recorded
   /// The final status of the task that this one replaces, when a set is retried.
   std::optional<model::TaskStatus> replaced_status = {};
-
-  [[nodiscard]] Result<model::TaskPtr> run(Transaction& transaction);
-};
-
-/// Submits an ended task again, outside any set.
-struct RetryTask {
-  SubmitTask submit;
-  std::optional<TaskId> replaced = {};  ///< the ended task, if its retry is to be recorded
-  RetryStart start = {};
 
   [[nodiscard]] Result<model::TaskPtr> run(Transaction& transaction);
 };

@@ -73,7 +73,7 @@ class FileCollector {
       const model::SetPtr set = sets.find({id.bytes});
       VCP_TRY(set ? add_set(*set, wanted) : add_task(id, wanted));
     }
-    if (has_incomplete_source_) requested_ = *spec.borrowed;
+    requested_ = *spec.borrowed;
     std::ranges::sort(files_.list, {}, &TaskFile::path);
     if (spec.has_scratch()) {
       std::string problem = wasm::scratch_input_problem(files_.list);
@@ -89,7 +89,9 @@ class FileCollector {
 
   /// Returns the tasks that files were requested from, including tasks that wrote none.
   [[nodiscard]] model::Lineage lineage() const {
-    model::Lineage lineage{.sources_omitted = sources_omitted_, .borrowed = requested_};
+    model::Lineage lineage{.sources_omitted = sources_omitted_,
+                           .borrowed = requested_,
+                           .all_completed = !has_incomplete_source_};
     for (const auto& [task, receipt] : sources_) lineage.sources.push_back({task, receipt});
     return lineage;
   }

@@ -78,7 +78,7 @@ def test_both_clients_name_it_while_the_task_runs(
     def have_warned() -> bool:
         ok(node.heartbeat([lease]))
         return (f"`vcp tasks retry {task} --checkpoint-gas {FOR_TEN_MINUTES}`" in vcp.log()
-                and f"checkpoint_gas={FOR_TEN_MINUTES}" in caplog.text)
+                and f"resume=True, checkpoint_gas={FOR_TEN_MINUTES}" in caplog.text)
 
     with Mesh(daemon.url, daemon.admin_token) as mesh, ThreadPoolExecutor() as pool:
         try:

@@ -115,6 +115,9 @@ def test_the_state_of_a_node_that_was_caught_later_is_not_used(mesh: Mesh) -> No
     first = cancelled(mesh)
     mesh.finish(mesh.submit(verification={"mode": "recheck"}, max_retries=0))
     assert reasons(retry(mesh, first, resume=True)) == ["suspect_state"]
+    with ambient_vcp.Mesh(mesh.daemon.url, mesh.daemon.admin_token) as python:
+        with pytest.warns(ambient_vcp.MeshWarning, match="saved state .* is suspect"):
+            assert python.task(first).partial_output()
 
 
 def test_bad_options_are_refused_and_other_bodies_ignored(
@@ -131,9 +134,11 @@ def test_bad_options_are_refused_and_other_bodies_ignored(
         invalid(mesh.client.post(path, json=body), pointer)
     # These requests are meant to differ from the OpenAPI document.
     monkeypatch.setattr(mesh.client.document, "check_request", lambda *_: None)
-    for text in (b"{}", b'{"seed": 1}', b"[1]", b"again"):
+    submission = b'{"module": "any", "limits": {"gas": 5}, "requirements": {"min_nodes": 1}}'
+    for text in (b"{}", b'{"seed": 1}', b"[1]", b"again", submission):
         again = ok(mesh.client.send("POST", path, "text/plain", text), 201)
-        assert "retry" not in again and again["checkpoints"]["count"] == 0
+        assert [each["reason"] for each in again["retry"]["started_over"]] == ["not_requested"]
+        assert again["checkpoints"]["count"] == 0
 
 
 def test_a_task_without_checkpoints_can_get_them(mesh: Mesh) -> None:

@@ -285,7 +285,8 @@ RerunPurpose purpose_of_rerun(const Task& task) {
   if (task.stretches && task.stretches->rerun) return task.stretches->rerun->purpose;
   if (!replication_of(task).has_referee()) return RerunPurpose::check;
   if (!is_unanimous(task) || rests_on_probation(task)) return RerunPurpose::dispute;
-  return task.checks.audit() == Audit::coordinator ? RerunPurpose::audit : RerunPurpose::check;
+  if (task.checks.audit() == Audit::coordinator) return RerunPurpose::audit;
+  return task.spec->repair() != nullptr ? RerunPurpose::dispute : RerunPurpose::check;
 }
 
 bool all_ranks_have_results(const Task& task) {

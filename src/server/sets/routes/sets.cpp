@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Handlers for sets: groups of tasks that are submitted, watched, cancelled and retried together.
+// Handlers for sets: groups of tasks that are submitted, watched and cancelled together.
 #include "sets.hpp"
 
 #include <vector>
 
+#include "render.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/idempotency.hpp"
@@ -11,7 +12,6 @@
 #include "rest/pagination.hpp"
 #include "rest/request_body.hpp"
 #include "rest/responses.hpp"
-#include "retry_members.hpp"
 #include "sets/commands.hpp"
 #include "tasks/routes/filter.hpp"
 #include "tasks/routes/render.hpp"
@@ -41,95 +41,34 @@ constexpr Parameter kSetStatus{"status", param::Choices<model::SetStatus>{},
 constexpr Parameter kWithOutputs{"outputs", param::Flag{.fallback = true},
                                  "Whether to include each task's output, log and list of files."};
 
-/// A set as it appears in responses.
-struct SetResponse {
-  const model::Set& set;
-  std::string next_cursor = {};
-  const server::RetryReport* report = nullptr;
-};
+/// A page of this size keeps a thread of the pool for a few milliseconds.
+constexpr std::size_t kRowsPerJob = 1'000;
 
-template <class Visitor>
-void describe(Visitor& visit, const SetResponse& r) {
-  const model::Set& set = r.set;
-  // An estimate that depended on the time of the request would change the ETag every time.
-  const auto left = set.time_left(set.updated_at);
-  visit(set.id, {.name = "set_id"});
-  visit(set.spec.name, {.name = "name"});
-  visit(set.spec.owner, {.name = "owner", .schema = "Owner"});
-  visit(
-      set.status(),
-      {.name = "status",
-       .help = "`running` until every task has ended; `completed` only if all of them completed."});
-  visit(set.created_at, {.name = "created_at"});
-  visit(set.updated_at, {.name = "updated_at"});
-  visit(set.spec.on_failure, {.name = "on_failure"});
-  visit(
-      set.spec.tasks,
-      {.name = "tasks", .help = "How many tasks the set will have, or had when it was cancelled."});
-  visit(set.submitted, {.name = "submitted"});
-  visit(set.submitted - set.running - set.ended(), {.name = "pending"});
-  visit(set.running, {.name = "running"});
-  visit(set.completed, {.name = "completed"});
-  visit(set.failed, {.name = "failed"});
-  visit(set.cancelled, {.name = "cancelled"});
-  visit(left ? std::optional(static_cast<double>(left->count()) / 1'000) : std::nullopt,
-        {.name = "seconds_left",
-         .help = "Estimated from the rate up to `updated_at`; null until a task has ended."});
-  visit(set.given_up, {.name = "given_up",
-                       .help = "Why the remaining tasks were cancelled, if they were.",
-                       .empty = Empty::left_out});
-  visit(set.spec.copies ? &set.copies_started : nullptr,
-        {.name = "copies_started",
-         .help = "Only with `copies`: how many copies of slow tasks were started.",
-         .empty = Empty::left_out});
-  visit(set.spec.copies ? &set.copies_won : nullptr,
-        {.name = "copies_won",
-         .help = "Only with `copies`: how many tasks got their result from their copies.",
-         .empty = Empty::left_out});
-  visit(set.never_submitted > 0 ? &set.never_submitted : nullptr,
-        {.name = "never_submitted",
-         .help = "How many tasks were still missing when the set was stopped, if any. They are not "
-                 "part of `tasks`. Such a set never becomes `completed`, even after a retry.",
-         .empty = Empty::left_out});
-  visit(r.next_cursor, kNextRetryCursor);
-  visit(r.report, kRetryReportField);
+/// Counts the rows of a durable set that are in doubt.
+Async<Result<server::SetDoubts>> find_doubts(State& api, SetPtr set) {
+  const std::uint64_t generation = api.views.doubts.generation();
+  if (auto known = api.views.doubts.find(*set)) co_return std::move(*known);
+  server::SetDoubts doubts;
+  server::DoubtSearch search(api.views);
+  const RowVisitor count = [&](const TaskPtr& row) { return search.count(*row, doubts); };
+  VCP_CO_TRY(co_await for_each_row(api, set->id, count));
+  api.views.doubts.put(generation, *set, doubts);
+  co_return doubts;
 }
 
-std::string render_set(const model::Set& set, const server::RetryReport* report = nullptr) {
-  return protocol::to_json(SetResponse{.set = set, .report = report}, Empty::written);
-}
-
-Async<Handled> show(State& api, SetPtr set) {
+Async<Handled> show(State& api, Result<SetPtr> found) {
+  VCP_CO_TRY_ASSIGN(const SetPtr set, std::move(found));
   VCP_CO_TRY(co_await api.coordinator.durable(set->commit));
-  co_return json_response(render_set(*set));
-}
-
-Async<Handled> show(State& api, Result<SetPtr> set) {
-  VCP_CO_TRY(set);
-  co_return co_await show(api, std::move(*set));
-}
-
-/// Renders a set as a response that can be stored.
-struct SetRenderer {
-  unsigned status;
-  const server::RetryReport* report = nullptr;
-
-  StoredResponse operator()(const SetPtr& set) const {
-    return {.status = status, .body = render_set(*set, report), .subject = set->id.to_string()};
+  SetResponse response{.set = *set};
+  // Clients poll a running set, which would have to be searched each time.
+  if (set->has_ended()) {
+    VCP_CO_TRY_ASSIGN(response.doubts, co_await find_doubts(api, set));
   }
-};
+  co_return json_response(render_set(response));
+}
 
-/// Returns the stored response for the idempotency key. If there is none, renders the set and
-/// stores that response, or fails with `not_found` if `id` is empty.
-Async<Handled> respond_once(State& api, const http::Principal& who,
-                            const std::optional<server::IdempotencyKey>& idempotency_key,
-                            std::optional<SetId> id, const server::RetryReport* report = nullptr) {
-  Result<server::GetSet> command = not_found("set");
-  if (id) command = server::GetSet{*id};
-  const SetRenderer render{.status = 200, .report = report};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(command, render, token_of(who),
-                                                                  idempotency_key));
-  co_return created_response(std::move(created), "");
+StoredResponse render_new_set(const SetPtr& set) {
+  return {.status = 201, .body = render_set({.set = *set}), .subject = set->id.to_string()};
 }
 
 constexpr std::string_view kForeignCursor = "is not a cursor from this list";
@@ -145,10 +84,9 @@ Async<Handled> post_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(auto spec, read_body<model::SetSpec>(request.body));
   spec.owner = request.principal.owner;
   Result<server::CreateSet> command = server::CreateSet{std::move(spec)};
-  const SetRenderer render{.status = 201};
   VCP_CO_TRY_ASSIGN(const auto created,
-                    co_await api.coordinator.create(command, render, token_of(request.principal),
-                                                    idempotency_key));
+                    co_await api.coordinator.create(command, render_new_set,
+                                                    token_of(request.principal), idempotency_key));
   co_return created_response(created, kSets);
 }
 
@@ -182,7 +120,7 @@ Async<Handled> list_sets(State& api, Request& request, Query query) {
   Pager pager(asked.limit, Pager::kAnySize);
   for (const SetPtr& set : sets) {
     if (pager.end_if_full()) break;
-    pager.add(render_set(*set), set->id.to_string(), set->commit);
+    pager.add(render_set({.set = *set}), set->id.to_string(), set->commit);
   }
   VCP_CO_TRY(co_await api.coordinator.durable(pager.commit()));
   co_return pager.response(request);
@@ -255,32 +193,21 @@ Async<Handled> cancel_set(State& api, Request& request) {
   co_return co_await show(api, std::move(cancelled));
 }
 
-Async<Handled> retry_set(State& api, Request& request, Query query) {
-  VCP_CO_TRY_ASSIGN(auto progress, RetryProgress::read(query, api.now()));
-  VCP_CO_TRY_ASSIGN(const auto asked, RetryRequest::read(request.body));
-  VCP_CO_TRY_ASSIGN(const auto idempotency_key, idempotency_key_of(request));
-  std::optional<InFlightKeys::Hold> key;
-  if (idempotency_key) {
-    VCP_CO_TRY_ASSIGN(auto held, api.keys.hold(*idempotency_key));
-    key.emplace(std::move(held));
-    // A retry spans many commit cycles, so look for a stored response first and store ours last.
-    Handled earlier = co_await respond_once(api, request.principal, idempotency_key, std::nullopt);
-    if (earlier || earlier.error().code != Code::not_found) co_return earlier;
-  }
+Async<Handled> summarise_set(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto set, find_set(api, request));
-  const SetId id = set->id;
-  VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, id));
-  const Result<> retried =
-      co_await retry_members(api, request.principal, id, SetRetry::plain, asked, progress);
-  if (!retried && progress.pauses_at(retried.error())) {
-    const server::GetSet get{id};
-    VCP_CO_TRY_ASSIGN(const auto current, co_await api.coordinator.send(get));
-    const SetResponse paused{
-        .set = *current, .next_cursor = progress.cursor(), .report = asked.report()};
-    co_return json_response(protocol::to_json(paused, Empty::written));
-  }
-  VCP_CO_TRY(retried);
-  co_return co_await respond_once(api, request.principal, idempotency_key, id, asked.report());
+  VCP_CO_TRY(co_await api.coordinator.durable(set->commit));
+  server::SetSummary summary;
+  server::SetDoubts doubts;
+  server::DoubtSearch search(api.views);
+  std::uint64_t commit = 0;
+  const RowVisitor add = [&](const TaskPtr& row) {
+    commit = std::max(commit, row->commit);
+    summary.add(api.views, *row);
+    return search.count(*row, doubts);
+  };
+  VCP_CO_TRY(co_await for_each_row(api, set->id, add));
+  VCP_CO_TRY(co_await api.coordinator.durable(commit));
+  co_return json_response(render_set_summary(summary, doubts));
 }
 
 }  // namespace
@@ -300,6 +227,19 @@ Result<SetPtr> find_set(State& api, const Request& request) {
 
 Result<InFlightKeys::Hold> hold_set(State& api, const SetId& id) {
   return api.keys.hold("set " + id.to_string(), "the set is already being retried or deleted");
+}
+
+Async<Result<>> for_each_row(State& api, SetId id, const RowVisitor& visit) {
+  for (std::optional<std::uint32_t> next = 0; next;) {
+    const auto read_page = [&]() -> Result<bool> {
+      VCP_TRY_ASSIGN(const auto page, api.views.tasks.list_set(id, *next, {}, kRowsPerJob));
+      for (const TaskPtr& row : page.tasks) VCP_TRY(visit(row));
+      next = page.next;
+      return true;
+    };
+    VCP_CO_TRY(co_await api.pools.quick.run(read_page));
+  }
+  co_return Result<>();
 }
 
 void add_set_endpoints(Endpoints& endpoints) {
@@ -344,23 +284,17 @@ void add_set_endpoints(Endpoints& endpoints) {
                  .success = {.schema = "Set"},
                  .errors = {409},
                  .handler = cancel_set});
-  endpoints.add(
-      {.method = Method::post,
-       .path = "/api/v1/sets/{id}/retry",
-       .roles = kSubmitters,
-       .summary = "Submit the failed and cancelled tasks of a set again",
-       .detail = "The new tasks replace the old ones. 409 while the set is being cancelled. 422 if "
-                 "something that a task needs has been deleted, or a predecessor did not complete.",
-       .parameters = {kSetId, kPartialRetry, kRetryCursor},
-       .lenient_query = true,
-       .body = Body::optional_json("RetryOptions"),
-       .success = {.schema = "Set"},
-       .errors = {409, 422},
-       .idempotency_key = true,
-       .handler = retry_set});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/sets/{id}/summary",
+                 .roles = kReaders,
+                 .summary = "How the tasks of a set were verified, why some failed, and their cost",
+                 .detail = "This reads every task of the set, so do not poll it.",
+                 .parameters = {kSetId},
+                 .success = {.schema = "SetSummary"},
+                 .handler = summarise_set});
 
   endpoints.define("SetRequest", request_schema("", model::SetSpec{}));
-  endpoints.define("Set", response_schema("", SetResponse{.set = {}}));
+  define_set_schemas(endpoints);
   endpoints.define("SetList", list_schema("Set", "Newest first."));
 }
 

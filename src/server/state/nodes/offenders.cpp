@@ -15,7 +15,7 @@ void Offenders::add(const model::Node& node) {
   const MutexLock lock(mutex_);
   Time& caught_at = caught_[node.id()][node.registered_at];
   caught_at = std::max(caught_at, node.caught_at);
-  has_any_ = true;
+  ++version_;
 }
 
 void Offenders::forget(const model::Node& node) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <unordered_map>
@@ -21,7 +22,10 @@ class Offenders {
   /// Forgets a node on whose answers no task rests any more.
   void forget(const model::Node& node);
 
-  [[nodiscard]] bool empty() const { return !has_any_; }
+  [[nodiscard]] bool empty() const { return version_ == 0; }
+
+  /// Returns a number that grows whenever more results may have become suspect.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
 
   /// Returns whether `matches` is true for the name of any offender.
   [[nodiscard]] bool any_of(const std::function<bool(const NodeId&)>& matches) const;
@@ -41,7 +45,7 @@ class Offenders {
   /// For each name, maps the time at which a node registered to its `caught_at`. Several nodes can
   /// have had the same name, one after the other.
   std::unordered_map<NodeId, std::map<Time, Time>> caught_ VCP_GUARDED_BY(mutex_);
-  std::atomic<bool> has_any_ = false;  // Spares an honest mesh the lock.
+  std::atomic<std::uint64_t> version_ = 0;  // Spares an honest mesh the lock.
 };
 
 }  // namespace vcp::server

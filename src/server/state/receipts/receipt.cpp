@@ -7,11 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "level.hpp"
 #include "receipt_log.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/log/canonical_json.hpp"
 #include "vcp/model/protocol/member_writer.hpp"
+#include "vcp/model/repair.hpp"
 #include "vcp/model/replication.hpp"
 
 namespace vcp::server {
@@ -153,26 +155,6 @@ void write_part(json::Writer& writer, const std::optional<ResumedRun>& resumed) 
   writer.end_array().member("task_id", progress.first_task.value().text()).end_object();
 }
 
-/// Returns whether the coordinator ran the whole task itself.
-bool is_wholly_rechecked(const Task& task) {
-  return task.stretches ? task.stretches->verified.checks.is_all_rerun()
-                        : task.checks.is_confirmed_by_rerun();
-}
-
-/// Returns whether any rank was accepted with fewer matching results than the quorum requires.
-bool accepted_adaptively(const Task& task) {
-  const model::Verification& asked = task.verification();
-  if (asked.mode != VerificationMode::quorum || asked.referee ||
-      task.checks.is_confirmed_by_rerun())
-    return false;
-  if (task.stretches) return false;  // Such a quorum is never adaptive.
-  std::vector<std::uint32_t> votes(task.spec->requirements.min_nodes);
-  for (const model::NodeResult& node_result : task.node_results) {
-    if (node_result.judgement == model::Judgement::accepted) ++votes[node_result.lease.rank];
-  }
-  return std::ranges::any_of(votes, [&](std::uint32_t count) { return count < asked.agree; });
-}
-
 /// Formats a probability as a string, because all numbers in a receipt must be integers.
 std::string to_text(double probability) {
   std::string text;
@@ -204,8 +186,8 @@ void write_verification(json::Writer& writer, const Task& task) {
   if (held.mode == VerificationMode::recheck) {
     writer.member("probability", to_text(held.probability)).member("rechecked", rechecked);
   }
-  // A quorum without a referee can have reused the result of one with a referee.
-  if (held.referee || (held.mode == VerificationMode::quorum && rechecked)) {
+  // Probation, a repair or a reused result can bring the coordinator's run to other modes too.
+  if (held.referee || (rechecked && held.mode != VerificationMode::recheck && !held.proof)) {
     writer.member("rechecked", rechecked);
   }
   if (held.referee) writer.member("referee", true);

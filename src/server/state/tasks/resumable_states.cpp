@@ -48,6 +48,20 @@ std::uint64_t ResumableStates::bytes() const {
   return bytes_;
 }
 
+std::vector<TaskId> ResumableStates::find_in_chains(const std::vector<std::string>& chains) const {
+  std::set<std::pair<std::uint64_t, TaskId>, std::greater<>> by_gas;
+  const MutexLock lock(mutex_);
+  for (const std::string& chain : chains) {
+    auto at = by_chain_.lower_bound({chain, TaskId()});
+    for (; at != by_chain_.end() && at->first == chain; ++at) {
+      by_gas.emplace(by_task_.at(at->second).gas, at->second);
+    }
+  }
+  std::vector<TaskId> tasks;
+  for (const auto& [gas, task] : by_gas) tasks.push_back(task);
+  return tasks;
+}
+
 std::optional<TaskId> ResumableStates::find_expired(Time now) const {
   const MutexLock lock(mutex_);
   for (const auto& [owner, share] : by_owner_) {
@@ -71,6 +85,7 @@ void ResumableStates::add(const TaskId& task, ResumableState state) {
   share.by_expiry.emplace(state.expires_at, task);
   share.bytes += state.bytes;
   bytes_ += state.bytes;
+  for (const std::string& chain : state.chains) by_chain_.emplace(chain, task);
   by_task_.emplace(task, std::move(state));
 }
 
@@ -83,6 +98,7 @@ std::optional<ResumableState> ResumableStates::take(const TaskId& task) {
   share.by_expiry.erase({state.expires_at, task});
   share.bytes -= state.bytes;
   bytes_ -= state.bytes;
+  for (const std::string& chain : state.chains) by_chain_.erase({chain, task});
   if (share.by_expiry.empty()) by_owner_.erase(state.owner);
   return std::move(state);
 }

@@ -43,6 +43,7 @@ struct ResumableState {
   std::uint64_t gas = 0;
   std::uint64_t bytes = 0;  ///< The size of the files and the record together.
   std::vector<StoredFile> files;
+  std::vector<std::string> chains = {};  ///< The keys by which the task's other attempts find it.
 };
 
 /// An index of all kept states. Thread-safe.
@@ -50,6 +51,9 @@ class ResumableStates {
  public:
   [[nodiscard]] std::optional<ResumableState> find(const TaskId& task) const;
   [[nodiscard]] std::uint64_t bytes() const;
+
+  /// Returns the tasks with a state that have one of these `chains`, the furthest state first.
+  [[nodiscard]] std::vector<TaskId> find_in_chains(const std::vector<std::string>& chains) const;
 
   /// Returns a task whose state has expired, if there is one.
   [[nodiscard]] std::optional<TaskId> find_expired(Time now) const;
@@ -72,6 +76,7 @@ class ResumableStates {
   mutable Mutex mutex_;
   std::unordered_map<TaskId, ResumableState> by_task_ VCP_GUARDED_BY(mutex_);
   std::map<std::string, Share> by_owner_ VCP_GUARDED_BY(mutex_);
+  std::set<std::pair<std::string, TaskId>> by_chain_ VCP_GUARDED_BY(mutex_);
   std::uint64_t bytes_ VCP_GUARDED_BY(mutex_) = 0;
 };
 

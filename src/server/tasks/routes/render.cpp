@@ -5,9 +5,10 @@
 #include <ranges>
 
 #include "checkpoints/routes/progress.hpp"
-#include "checkpoints/routes/retry_request.hpp"
 #include "rest/openapi/member_schemas.hpp"
-#include "tasks/retries.hpp"
+#include "retries/start.hpp"
+#include "sets/summary.hpp"
+#include "standing.hpp"
 #include "vcp/base/text/encoding.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/model/replication.hpp"
@@ -16,6 +17,7 @@ namespace vcp::rest {
 
 using model::Task;
 using model::TaskSpec;
+using server::was_memory_refused;
 
 namespace {
 
@@ -93,16 +95,6 @@ void describe(Visitor& visit, const ResultResponse& r) {
                           "`output` and `log` are then theirs, concatenated.",
                   .empty = Empty::left_out,
                   .schema = "TaskPart"});
-}
-
-/// Considers every accepted result, of one rank or of all, because some may be from older nodes.
-bool was_memory_refused(const Task& task, std::optional<std::uint32_t> rank = {}) {
-  return std::ranges::any_of(task.node_results, [rank](const model::NodeResult& answer) {
-    return !answer.detail.empty() && answer.outcome == RunStatus::ok &&
-           answer.judgement == model::Judgement::accepted &&
-           (!rank || answer.lease.rank == *rank) &&
-           has_cause(answer.outcome, answer.detail, FailureCause::memory_limit);
-  });
 }
 
 std::optional<ResultResponse> result_of(const Task& task, const Outputs* outputs) {
@@ -193,9 +185,7 @@ void describe(Visitor& visit, const FailureResponse& r) {
 struct TaskResponse {
   const Task& task;
   const Outputs* outputs = nullptr;
-  bool is_suspect = false;
-  std::optional<TaskId> retry = {};
-  std::optional<TaskId> retried_as = {};
+  TaskStanding standing = {};
   const server::ResumableStates* kept = nullptr;
 };
 
@@ -298,22 +288,18 @@ void describe(Visitor& visit, const TaskResponse& r) {
          .help = "Present if a replica went to a node that was ready instead of a drawn one, as in "
                  "a small mesh. Colluding nodes can then fill the quorum more often.",
          .empty = Empty::left_out});
-  visit(r.is_suspect ? &r.is_suspect : nullptr,
-        {.name = "suspect",
-         .help = "True if the result rests on the word of a node that was caught later; otherwise "
-                 "left out.",
+  describe(visit, r.standing);
+  const model::Repair* const repair = spec.repair();
+  visit(repair ? &repair->of : nullptr, {.name = "repair_of",
+                                         .help = "The task whose doubtful result this one repairs.",
+                                         .empty = Empty::left_out,
+                                         .schema = "TaskId"});
+  const bool has_level = task.status == model::TaskStatus::completed;
+  visit(has_level ? to_string(server::verification_level(task)) : std::string_view(),
+        {.name = "verification_level",
+         .help = "How a completed task was really verified, as in its receipt: `unchecked`, "
+                 "`quorum`, `refereed`, `rechecked` or `proof`.",
          .empty = Empty::left_out});
-  visit(r.retry ? &*r.retry : nullptr,
-        {.name = "retry_id",
-         .help = "Only with `suspect`: the task that runs this one again, if there is one.",
-         .empty = Empty::left_out,
-         .schema = "TaskId"});
-  visit(r.retried_as,
-        {.name = "retried_as",
-         .help = "For a failed or cancelled task outside a set: the task that was last "
-                 "submitted in its place.",
-         .empty = Empty::left_out,
-         .schema = "TaskId"});
   visit(spec.program, {.name = "program",
                        .help = "The module's name at submission, or else the name of its file.",
                        .empty = Empty::left_out});
@@ -324,7 +310,7 @@ void describe(Visitor& visit, const TaskResponse& r) {
                                                   .empty = Empty::left_out,
                                                   .schema = "TaskCheckpoints"});
   // This only enters the schema; RetryRequest::with_report writes it.
-  visit(static_cast<const server::RetryReport*>(nullptr), kRetryReportField);
+  visit(static_cast<const server::RetryReport*>(nullptr), server::kRetryReportField);
 }
 
 struct AwaitedFileResponse {
@@ -418,6 +404,7 @@ void define_task_schemas(Endpoints& endpoints) {
   endpoints.define("TaskSettings",
                    response_schema("", TaskSettingsResponse{*task.spec}, Empty::left_out));
   endpoints.define("TaskCheckpoints", response_schema("", CheckpointsResponse{.task = &task}));
+  endpoints.define("Stage", response_schema("A set, or a task outside any set.", server::Stage{}));
   endpoints.define("TaskFile", response_schema("", model::TaskFile{}));
   endpoints.define("TaskPart", response_schema("", PartResponse{.run = run}));
   endpoints.define("TaskAnswer", response_schema("", NodeResultResponse{&answer}));
@@ -440,15 +427,10 @@ Task visible(Task task) {
 }
 
 std::string render_task(const server::Views& views, const Task& task, const Outputs* outputs) {
-  TaskResponse response{
-      .task = task, .outputs = outputs, .is_suspect = views.offenders.is_suspect(task)};
-  response.kept = &views.resumable;
-  // If the store cannot be read, the worst outcome is that the task is retried once more.
-  if (response.is_suspect) response.retry = server::find_retry(views, task).value_or(std::nullopt);
-  if (server::is_retry_noted(task)) {
-    response.retried_as = server::noted_retry(views, task.id).value_or(std::nullopt);
-  }
-  return render_visible(response);
+  return render_visible({.task = task,
+                         .outputs = outputs,
+                         .standing = standing_of(views, task),
+                         .kept = &views.resumable});
 }
 
 std::string render_task_settings(const TaskSpec& spec) {

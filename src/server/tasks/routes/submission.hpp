@@ -133,18 +133,6 @@ void describe(Visitor& visit, Is<Sources> auto& r) {
 /// Parses a submission. Fails with `invalid`, listing every bad field.
 [[nodiscard]] Result<Submission> parse_submission(json::Value body);
 
-/// Reconstructs the submission of a task, so that it can be submitted again.
-[[nodiscard]] Async<Result<Submission>> submission_of(State& api, const model::Task& task);
-
-class RetryRequest;
-
-/// Prepares the retry of an ended task outside any set. With `follows_retries`, the new task waits
-/// for the latest attempts of its predecessors.
-[[nodiscard]] Async<Result<server::RetryTask>> prepare_retry(State& api, http::Principal who,
-                                                             model::TaskPtr task,
-                                                             const RetryRequest& asked,
-                                                             bool follows_retries);
-
 /// The fast path for preparing submissions of one owner that need no disk access. It caches lookups
 /// between calls, so it must not be kept across a suspension point.
 class QuickPreparer {

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <map>
 #include <optional>
-#include <set>
-#include <unordered_map>
+#include <string>
 #include <vector>
 
 #include "state/services.hpp"
@@ -36,8 +34,33 @@ void forget_retry(store::Batch& batch, const TaskId& task);
 /// Returns the task that runs an unsuccessful or suspect task again, if there is one.
 [[nodiscard]] Result<std::optional<TaskId>> find_retry(const Views& views, const model::Task& task);
 
-/// Returns the latest task that has taken the place of `task`, or `task` itself.
+/// Records that `repair` is the latest repair of `task`. `forget_repair` erases that record.
+void note_repair(store::Batch& batch, const TaskId& task, const TaskId& repair);
+void forget_repair(store::Batch& batch, const TaskId& task);
+
+/// Returns the latest repair of a task, or the last segment of that repair, or null.
+[[nodiscard]] Result<model::TaskPtr> find_repair(const Views& views, const TaskId& task);
+
+/// Returns the task whose result has replaced the doubtful one of `task`, or `task` itself.
+[[nodiscard]] Result<model::TaskPtr> current_result(const Views& views, model::TaskPtr task);
+
+/// Returns the last segment of a run that is a set by itself, or null for any other set.
+[[nodiscard]] Result<model::TaskPtr> last_segment_of(const Views& views, const model::Set& set);
+
+[[nodiscard]] Stage stage_of(const model::Task& task);
+
+/// Returns the first task in the chain of attempts of a task with checkpoints.
+[[nodiscard]] TaskId first_attempt_of(const model::Task& task);
+
+/// Returns keys for a task with checkpoints, of which its other attempts share at least one.
+[[nodiscard]] std::vector<std::string> chains_of(const Views& views, const model::Task& task);
+
+/// Returns the latest retry or repair that has taken the place of `task`, or `task` itself.
 [[nodiscard]] Result<model::TaskPtr> latest_attempt(const Views& views, model::TaskPtr task);
+
+/// Returns the latest attempt of the task with this id, or null if it names a set or nothing.
+[[nodiscard]] Result<model::TaskPtr> find_latest_attempt(const Views& views,
+                                                         const model::WorkId& id);
 
 /// Makes a task wait for `to` instead of `from`, and read its files.
 void replace_predecessor(model::TaskSpec& spec, const model::WorkId& from, const model::WorkId& to);
@@ -48,43 +71,18 @@ void replace_predecessor(model::TaskSpec& spec, const model::WorkId& from, const
 /// Like `follow_retries`, but only for the predecessors in the task's own set.
 [[nodiscard]] Result<> follow_siblings(const Views& views, model::TaskSpec& spec);
 
-/// Makes the retry of a task collect its files anew, if it read those of an unsuccessful task that
-/// has been retried since. It keeps the files of tasks and sets that have been deleted.
+/// Returns false only if none of the unsuccessful sources of a task has been retried, or is being
+/// retried with it.
+[[nodiscard]] Result<bool> may_have_retried_source(const Views& views, const model::TaskSpec& spec);
+
+/// Makes a task collect its files anew, from the latest attempts of its sources. It keeps the files
+/// of tasks and sets that have been deleted.
 [[nodiscard]] Result<> borrow_again(const Views& views, model::TaskSpec& spec);
 
 /// Returns whether the task is a later segment of a run that read an unsuccessful task's files. Its
 /// retry cannot collect them anew, because the run's state was computed from them.
 [[nodiscard]] inline bool keeps_incomplete_files(const model::TaskSpec& spec) {
-  return spec.lineage->previous && !spec.lineage->borrowed.empty();
+  return spec.lineage->previous && spec.lineage->has_incomplete_source();
 }
-
-/// A stage that was cancelled because of its predecessors.
-struct StoppedStage {
-  model::WorkId id = {};      ///< the set, or the last attempt of the task that was cancelled so
-  model::WorkId latest = {};  ///< the set, or the latest attempt of the task
-  bool needs_retry = false;   ///< false if it has been retried since
-};
-
-/// The stages that were ever cancelled because of their predecessors. A stage is a set, or a task
-/// outside any set. Its methods block on disk I/O.
-class StoppedStages {
- public:
-  explicit StoppedStages(const Views& views) : views_(views) {}
-
-  /// Adds the stage of a task, if the task is such a cancelled one.
-  [[nodiscard]] Result<> add(const model::Task& task);
-
-  /// Returns the stages that depend on `first`, directly or not, each after those that it needs.
-  [[nodiscard]] std::vector<StoppedStage> dependents_of(const model::WorkId& first) const;
-
- private:
-  [[nodiscard]] Result<bool> has_been_retried(const model::Task& task) const;
-  [[nodiscard]] Result<model::WorkId> stage_of(const model::WorkId& id);
-
-  const Views& views_;
-  std::unordered_map<model::WorkId, StoppedStage> stopped_;  // By `latest`.
-  std::map<model::WorkId, std::set<model::WorkId>> successors_;
-  std::unordered_map<model::WorkId, model::WorkId> stages_;  // Caches `stage_of`.
-};
 
 }  // namespace vcp::server

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "rest/pagination.hpp"
-#include "vcp/base/description.hpp"
 #include "vcp/model/task.hpp"
 
 namespace vcp::rest {
@@ -17,19 +16,19 @@ inline constexpr Parameter kPartialRetry{
 inline constexpr Parameter kRetryCursor{"cursor", Cursor{},
                                         "Continues the retry that returned this `next_cursor`."};
 
-inline constexpr FieldSpec kNextRetryCursor{
-    .name = "next_cursor",
-    .help = "Only from a retry with `partial` that has tasks left: the `cursor` that continues it.",
-    .empty = Empty::left_out};
-
 /// The progress of a retry that may need several requests, because its owner has a limit on
-/// pending tasks. The client holds it between the requests, as a cursor.
+/// pending tasks, or because it is a repair. The client holds it between the requests, as a cursor.
 class RetryProgress {
  public:
   /// Reads kPartialRetry and kRetryCursor. Without a cursor, the retry begins at `now`.
   [[nodiscard]] static Result<RetryProgress> read(const Query& query, Time now);
 
   [[nodiscard]] bool is_continued() const { return is_continued_; }
+  [[nodiscard]] Time began() const { return began_; }
+
+  /// These keep the set or the task for which a repair waits, in place of a position.
+  void wait_for(const model::WorkId& id) { stop_at({id.bytes}, 0); }
+  [[nodiscard]] model::WorkId awaited() const { return {set_.bytes}; }
 
   /// Returns whether the task was submitted since the retry began. Retrying such a task would let
   /// those that keep failing take all the room from the rest.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "retry_progress.hpp"
+#include "cursor.hpp"
 
 #include <string_view>
 

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
-#include "checkpoints/routes/retry_request.hpp"
+#include "cursor.hpp"
+#include "request.hpp"
 #include "rest/state.hpp"
-#include "retry_progress.hpp"
 #include "vcp/http/principal.hpp"
 #include "vcp/model/set.hpp"
 

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "stages.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "doubts.hpp"
+#include "vcp/base/try.hpp"
+#include "vcp/scheduler/predecessors.hpp"
+
+namespace vcp::server {
+
+using model::TaskPtr;
+using model::WorkId;
+
+// --- StoppedStages
+
+Result<> StoppedStages::add(const model::Task& task) {
+  if (!scheduler::was_stopped_by_predecessor(task) || task.spec->repair() != nullptr) return {};
+  VCP_TRY_ASSIGN(const bool is_outdated, has_been_retried(task));
+  const WorkId id = stage_of(task).id;
+  VCP_TRY_ASSIGN(const WorkId own, current_stage(id));
+  StoppedStage& stopped = stopped_[own];
+  stopped = {.id = std::max(stopped.id, id),
+             .latest = own,
+             .needs_retry = stopped.needs_retry || !is_outdated};
+  for (const WorkId& predecessor : task.spec->after->work) {
+    VCP_TRY_ASSIGN(const WorkId stage, current_stage(predecessor));
+    if (stage != own) successors_[stage].insert(own);
+  }
+  return {};
+}
+
+std::vector<StoppedStage> StoppedStages::dependents_of(const WorkId& first) const {
+  const auto for_each_successor = [&](const WorkId& stage, const auto& visit) {
+    const auto found = successors_.find(stage);
+    if (found == successors_.end()) return;
+    for (const WorkId& successor : found->second) {
+      if (successor != first) visit(successor);
+    }
+  };
+  // Count the predecessors of each stage that can be reached, then sort as in Kahn's algorithm.
+  std::unordered_map<WorkId, std::size_t> waits_for;
+  std::vector<WorkId> reached{first};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    for_each_successor(reached[i], [&](const WorkId& successor) {
+      if (waits_for[successor]++ == 0) reached.push_back(successor);
+    });
+  }
+  std::vector<WorkId> order{first};
+  for (std::size_t i = 0; i < order.size(); ++i) {
+    for_each_successor(order[i], [&](const WorkId& successor) {
+      if (--waits_for[successor] == 0) order.push_back(successor);
+    });
+  }
+  std::vector<StoppedStage> dependents;
+  for (std::size_t i = 1; i < order.size(); ++i) dependents.push_back(stopped_.at(order[i]));
+  return dependents;
+}
+
+Result<bool> StoppedStages::has_been_retried(const model::Task& task) const {
+  if (task.spec->set) {
+    VCP_TRY_ASSIGN(const TaskPtr member, views_.tasks.find_in_set(*task.spec->set));
+    return !member || member->id != task.id;
+  }
+  VCP_TRY_ASSIGN(const auto retry, noted_retry(views_, task.id));
+  return retry.has_value();
+}
+
+/// Returns the stage that now stands for a predecessor: its set, or its latest attempt.
+Result<WorkId> StoppedStages::current_stage(const WorkId& id) {
+  if (const auto known = stages_.find(id); known != stages_.end()) return known->second;
+  VCP_TRY_ASSIGN(const TaskPtr task, find_latest_attempt(views_, id));
+  const WorkId stage = task ? stage_of(*task).id : id;
+  stages_.emplace(id, stage);
+  return stage;
+}
+
+// --- ReadingStages
+
+Result<> ReadingStages::add(const model::Task& task) {
+  for (const WorkId& id : lenders_of(*task.spec)) {
+    VCP_TRY_ASSIGN(const Stage reader, submitted_stage(stage_of(task).id));
+    VCP_TRY_ASSIGN(const Stage lender, submitted_stage(id));
+    readers_[lender].insert(reader);
+  }
+  return {};
+}
+
+Result<std::vector<Stage>> ReadingStages::from(const Stage& first) {
+  VCP_TRY_ASSIGN(const Stage submitted, submitted_stage(first.id));
+  std::vector<Stage> reached{submitted};
+  std::set<Stage> known{submitted};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    for (const Stage& reader : readers_[reached[i]]) {
+      if (known.insert(reader).second) reached.push_back(reader);
+    }
+  }
+  reached.front() = first;
+  return reached;
+}
+
+Result<Stage> ReadingStages::submitted_stage(const WorkId& id) {
+  if (const auto known = stages_.find(id); known != stages_.end()) return known->second;
+  const model::SetPtr set = views_.sets.find({id.bytes});
+  Stage stage{.id = id, .is_set = set != nullptr};
+  VCP_TRY_ASSIGN(TaskPtr task, set ? last_segment_of(views_, *set) : views_.tasks.find({id.bytes}));
+  while (task) {
+    stage = stage_of(*task);
+    if (task->spec->repair() == nullptr) break;
+    VCP_TRY_ASSIGN(task, views_.tasks.find(task->spec->repair()->of));
+  }
+  stages_.emplace(id, stage);
+  return stage;
+}
+
+}  // namespace vcp::server
