@@ -16,6 +16,7 @@ add_executable(
   promises/steps.cpp
   promises/trust.cpp
   promises/waiting.cpp
+  retrier.cpp
   server.cpp
   site/shared_site.cpp
   site/sharer.cpp

@@ -56,6 +56,11 @@ enum class Path : std::uint8_t {
   interval_audited,
   task_went_back,
   rerun_recovered,
+  task_retried,
+  row_retried,
+  task_resumed,
+  result_confirmed,
+  result_changed,
 };
 
 inline constexpr auto kPathNames = std::to_array<std::string_view>({
@@ -103,8 +108,13 @@ inline constexpr auto kPathNames = std::to_array<std::string_view>({
     "intervals audited",
     "tasks that went back to an earlier state",
     "checks of intervals recovered",
+    "tasks retried",
+    "rows retried in their sets",
+    "tasks resumed",
+    "results that a repair confirmed",
+    "results that a repair changed",
 });
-static_assert(kPathNames.size() == std::to_underlying(Path::rerun_recovered) + 1U);
+static_assert(kPathNames.size() == std::to_underlying(Path::result_changed) + 1U);
 
 using PathCounts = std::array<std::size_t, kPathNames.size()>;
 

@@ -6,6 +6,7 @@
 #include "jobs/model.hpp"
 #include "nodes/commands.hpp"
 #include "program.hpp"
+#include "retrier.hpp"
 #include "stretches/stretch_promises.hpp"
 #include "vcp/model/protocol/node.hpp"
 #include "webhooks/receivers.hpp"
@@ -26,6 +27,7 @@ struct Scenario {
   Duration between_crashes{20'000};
   std::size_t machines = 5;
   Tastes tastes;
+  bool retries = false;
   bool jobs = false;
   bool webhooks = false;
   bool bucket = false;
@@ -59,6 +61,7 @@ Scenario make_scenario(Random& random, std::uint64_t seed) {
   made.tastes.successors = random.below(2) == 0 ? up_to(0.5) : 0;
   made.tastes.repeats = random.below(2) == 0 ? up_to(0.7) : 0;
   made.tastes.runs = seed % 3 == 2 ? 0.3 : 0;
+  made.retries = !made.webhooks;  // The promises of webhooks expect a set to end only once.
   made.ephemeral = seed % 5 < 2;
   made.tastes.copies = seed % 4 == 3;
   if (made.tastes.copies) made.machines += 8;  // Copies need idle nodes.
@@ -96,6 +99,7 @@ server::Options make_options(const scheduler::Settings& settings, Random& random
   options.training = {.keep_models = 2, .threads = 1};
   options.webhooks.retry_delay = Duration(50);  // The longest delay must fit into the calm.
   options.retry_delay = Duration(50);
+  options.keep_states = {.time = std::chrono::days(7), .bytes = 1 << 20};
   options.stepped = true;
   options.rerun = [&stretches](const model::Task& task, std::uint32_t rank,
                                const std::stop_token& /*stop*/) -> Result<server::OwnRun> {
@@ -150,6 +154,7 @@ class World {
       submitters_.push_back(std::make_unique<Submitter>(stage_, owner, scenario_.tastes));
       submitters_.back()->start();
     }
+    if (scenario_.retries) retrier_.start();
     plan_crash();
     plan_fault();
     plan_clock();
@@ -303,6 +308,7 @@ class World {
     if (bucket_) bucket_->calm_down();
     network_.set({});
     for (const auto& submitter : submitters_) submitter->stop();
+    retrier_.stop();
     if (job_clients_) job_clients_->calm_down();
     if (receivers_) receivers_->calm_down();
     for (const auto& machine : machines_) {
@@ -360,6 +366,7 @@ class World {
   const Stage stage_{schedule_, random_, network_, promises_, stretch_promises_};
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Submitter>> submitters_;
+  Retrier retrier_{stage_};
   std::optional<JobClients> job_clients_;
   std::optional<Receivers> receivers_;
   bool calm_ = false;

@@ -266,6 +266,14 @@ void JobPromises::check_files(server::Assembly& parts) {
   std::set<Digest> kept;
   promises_.require(files.for_each([&kept](const Digest& file) { kept.insert(file); }).has_value(),
                     "the files cannot be listed");
+  const auto excuse = [&kept](std::string_view, std::string_view record) {
+    for (const auto& file : server::decode_resumable(record).value().files())
+      kept.erase(file.digest);
+    return true;
+  };
+  static_cast<void>(parts.services.views.store.scan(Table::meta, server::kResumableKeys,
+                                                    server::kResumableKeysEnd,
+                                                    store::Order::ascending, excuse));
   promises_.require(kept == files_, kept.size(), " files are kept, and jobs use ", files_.size());
 }
 

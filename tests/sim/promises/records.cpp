@@ -6,6 +6,7 @@
 #include "records/keys.hpp"
 #include "task_facts.hpp"
 #include "vcp/log/tree.hpp"
+#include "vcp/model/repair.hpp"
 
 namespace vcp::sim {
 
@@ -77,14 +78,19 @@ void Promises::check_sets() {
     if (!task || !task->spec->set) return false;
     model::Set& set = counted[task->spec->set->set];
     ++set.submitted;
-    set.copies_started += task->copies->started;
-    set.copies_won += task->copies->won ? 1 : 0;
     ++(task->status == TaskStatus::completed ? set.completed
        : task->status == TaskStatus::failed  ? set.failed
                                              : set.cancelled);
     return true;
   };
   static_cast<void>(disk_->scan(Table::set_tasks, "", "", store::Order::ascending, count));
+  for_each_task(*disk_, Table::finished, [&](const Task& task) {
+    if (!task.spec->set) return;
+    model::Set& set = counted[task.spec->set->set];
+    set.copies_started += task.copies->started;
+    set.copies_won += task.copies->won ? 1 : 0;
+    set.results_changed += task.spec->repairs_row() && changes_result(task) ? 1 : 0;
+  });
   const auto compare = [&](std::string_view, std::string_view bytes) {
     const auto set = server::decode_set(bytes);
     require(set.has_value(), "a set cannot be read");
@@ -95,6 +101,8 @@ void Promises::check_sets() {
             "a set has counted ", set->submitted, " tasks, and has ", found.submitted);
     require(set->copies_started == found.copies_started && set->copies_won == found.copies_won,
             "a set has miscounted its copies");
+    require(set->repairing == 0 && set->results_changed == found.results_changed,
+            "a set has miscounted its repairs");
     return true;
   };
   static_cast<void>(disk_->scan(Table::sets, "", "", store::Order::ascending, compare));
@@ -127,11 +135,19 @@ void Promises::check_records() {
     counted.completed += task.status == TaskStatus::completed ? 1 : 0;
     counted.failed += task.status == TaskStatus::failed ? 1 : 0;
     counted.cancelled += task.status == TaskStatus::cancelled ? 1 : 0;
-    const bool continues_another = task.spec->segments && task.spec->set->index > 0;
+    const std::optional<model::Link>& previous = task.spec->lineage->previous;
+    const bool continues_another = previous && *stored(previous->task)->next == task.id;
     if (!continues_another) {
       require(++keys[*task.spec->name] == 1, "one submission made two tasks");
     }
     check_segment(task);
+    if (const model::Repair* const old = task.spec->repair()) {
+      const bool has_result = task.status == TaskStatus::completed && !task.wants_next();
+      require(!has_result || is_wholly_rechecked(task) || end_of(task) == end_of(*stored(old->of)),
+              task, " gave another result than the old one without the coordinator's run");
+      if (replaces_result(task))
+        reach(changes_result(task) ? Path::result_changed : Path::result_confirmed);
+    }
     copies_.started += task.copies->started;
     copies_.won += task.copies->won ? 1 : 0;
     finished.emplace(task.id, task.status);

@@ -110,7 +110,13 @@ void Promises::check_gang(const Task& task) {
 
 /// What happened to the task since the last look may have happened.
 void Promises::check_step(const Task* before, const Task& task) {
-  const Task none{};
+  Task none{};
+  if (before == nullptr && task.stretches && task.stretches->first_task) {
+    // A resumed task begins with the convictions of its earlier attempts.
+    std::ranges::remove_copy_if(task.node_results, std::back_inserter(none.node_results),
+                                &NodeResult::is_viable);
+    none.failures = task.failures;
+  }
   const Task& old = before == nullptr ? none : *before;
   note(std::to_underlying(task.status));
   note(task.started);

@@ -123,7 +123,7 @@ Broken check_acceptance(const model::Task& task, const model::NodeResult& accept
 bool is_decided_by_votes(const model::Task& task) {
   const model::Verification& asked = task.verification();
   return asked.mode == model::VerificationMode::quorum && !asked.referee &&
-         !task.checks.is_referee_called();
+         !task.checks.is_referee_called() && task.spec->repair() == nullptr;
 }
 
 bool is_unverified_copy(const model::Task& task, const model::NodeResult& node_result) {
@@ -146,7 +146,8 @@ Broken check_excuse(const model::Task& task, const model::NodeResult& excused) {
   if (is_decided_by_votes(task) || !has_current_rules(excused)) return std::nullopt;
   if (is_unverified_copy(task, excused)) return std::nullopt;
   // A refereed gang that starts again sets its disagreeing results aside without judging them.
-  if (task.verification().referee && task.spec->requirements.min_nodes > 1) return std::nullopt;
+  const bool has_referee = task.verification().referee || task.spec->repair() != nullptr;
+  if (has_referee && task.spec->requirements.min_nodes > 1) return std::nullopt;
   return "a node under the coordinator's rules was excused";
 }
 

@@ -9,7 +9,9 @@
 #include <utility>
 
 #include "claims.hpp"
+#include "sim/promises/task_facts.hpp"
 #include "state/content/usage_records.hpp"
+#include "state/receipts/level.hpp"
 #include "state/tasks/checkpoint_list.hpp"
 #include "vcp/base/big_endian.hpp"
 #include "vcp/log/receipt_check.hpp"
@@ -162,6 +164,7 @@ void StretchPromises::stored(const store::Batch& batch, const Durable& durable) 
     if (!before) active_.insert(task->id);
     if (is_final(task->status)) active_.erase(task->id);
     if (task->reused) continue;
+    if (!before && task->stretches->first_task) inherit_runs(ledger);
     if (before && before->stretches->verified.gas() > task->stretches->verified.gas()) {
       promises_.reach(Path::task_went_back);
     }
@@ -170,6 +173,22 @@ void StretchPromises::stored(const store::Batch& batch, const Durable& durable) 
     if (is_final(task->status)) check_ending(ledger);
   }
   if (has_changed) check_states(durable);
+}
+
+/// Gives a resumed task what is known about the earlier attempts at its run.
+void StretchPromises::inherit_runs(Ledger& ledger) {
+  for (const auto& [id, earlier] : ledgers_) {
+    if (&earlier == &ledger || !earlier.durable) continue;
+    const Task& attempt = *earlier.durable;
+    const TaskId began =
+        attempt.stretches->first_task.value_or(attempt.spec->repetition->random_from.value_or(id));
+    if (began != ledger.durable->stretches->first_task) continue;
+    ledger.liars.insert(earlier.liars.begin(), earlier.liars.end());
+    for (const auto& [key, runners] : earlier.intervals) {
+      ledger.intervals[key].nodes.insert(runners.nodes.begin(), runners.nodes.end());
+      ledger.intervals[key].has_coordinator |= runners.has_coordinator;
+    }
+  }
 }
 
 /// The stored checkpoints lead to the state that the task continues from, and each has passed.
@@ -268,6 +287,14 @@ void StretchPromises::check_states(const Durable& durable) {
       promises_.require(durable.read_content(digest).has_value(), task, " has lost a state");
       states_.insert(digest);
     }
+    // A state that is kept for a retry counts for no owner.
+    const auto kept = durable.records.get(Table::meta, server::resumable_key(id)).value();
+    if (!kept) continue;
+    for (const server::StoredFile& file : server::decode_resumable(*kept).value().files()) {
+      ++references[file.digest];
+      promises_.require(durable.read_content(file.digest).has_value(), task,
+                        " has lost its kept state");
+    }
   }
   for (auto at = states_.begin(); at != states_.end();) {
     const auto record = durable.records.get(Table::content, at->view()).value();
@@ -309,6 +336,14 @@ void StretchPromises::check_receipts(const server::Assembly& parts) {
     promises_.require(is_earned && issued.receipt.contains(checks.verified.sha256.to_string()),
                       *task, " has a receipt that says more than was checked: ", issued.receipt);
   }
+  for_each_task(parts.services.views.store, Table::finished, [&](const Task& task) {
+    if (task.status != model::TaskStatus::completed || task.spec->segments) return;
+    const server::IssuedReceipt issued = receipts.find(task.id).value().value();
+    const std::string evidence = receipts.with_evidence(issued, *receipts.published()).value();
+    const auto report = log::check_receipt(evidence, policy, {}, no_links);
+    promises_.require(report && report->weakest.level == server::verification_level(task), task,
+                      " shows another level than its receipt: ", issued.receipt);
+  });
 }
 
 }  // namespace vcp::sim

@@ -51,6 +51,7 @@ class StretchPromises final : public Watcher {
     std::map<Epoch, Time> registrations;  ///< Of the nodes that got the leases.
   };
 
+  void inherit_runs(Ledger& ledger);
   void check_verified(Ledger& ledger, const Durable& durable);
   void check_interval(Ledger& ledger, std::uint64_t number, const Checkpoint& from,
                       const Checkpoint& to);
