@@ -60,12 +60,13 @@ Result<Exit> print_items(const std::vector<std::string>& items, const ListArgume
   return print(table);
 }
 
-Result<Exit> print_object(const Result<std::string>& response, bool as_json) {
+Result<Exit> print_object(const Result<std::string>& response, bool as_json,
+                          std::string_view left_out) {
   VCP_TRY(response);
   if (as_json) return print(*response + "\n");
   json::Document document;
   VCP_TRY_ASSIGN(auto object, read(document, *response));
-  return print(describe(object, "output").render());  // The output is long and in base64.
+  return print(describe(object, left_out).render());
 }
 
 Result<Exit> print_member(const Result<std::string>& response, std::string_view member,

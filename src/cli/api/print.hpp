@@ -37,7 +37,9 @@ struct ListArguments {
                                        const ListArguments& arguments, Columns columns);
 
 /// Prints a response as a table of its members, or unchanged if `as_json` is set.
-[[nodiscard]] Result<Exit> print_object(const Result<std::string>& response, bool as_json);
+/// The table omits the member `left_out`, by default the output, which is long and in base64.
+[[nodiscard]] Result<Exit> print_object(const Result<std::string>& response, bool as_json,
+                                        std::string_view left_out = "output");
 
 /// Prints one member of a response, or the whole response if `as_json` is set.
 [[nodiscard]] Result<Exit> print_member(const Result<std::string>& response,

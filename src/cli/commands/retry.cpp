@@ -81,7 +81,7 @@ Result<Exit> print_stages(Session& session, const std::string& response, bool as
     ids += terminal::strip_controls(stage.retry_id.empty() ? stage.id : stage.retry_id) + '\n';
   }
   for (const RetriedStage& stage : retried.stages) {
-    if (printed.contains(stage.id) && stage.refusal.empty()) continue;
+    if (printed.contains(stage.id)) continue;
     std::cerr << "vcp: " << terminal::strip_controls(outcome_of(stage)) << '\n';
     if (stage.is_set) {
       const auto set = fetch_set_info(session, stage.id);
@@ -102,9 +102,10 @@ Result<Exit> repair_stage(Session& session, const RepairRequest& request, const 
                           bool as_json) {
   VCP_TRY_ASSIGN(const FinishedRepair finished, run_repair(session, request, body.text));
   const RepairReport& report = finished.report;
-  VCP_TRY_ASSIGN(const Exit exit, request.dependents ? print_stages(session, finished.response,
-                                                                    as_json, report.stages)
-                                                     : print_object(finished.response, as_json));
+  VCP_TRY_ASSIGN(const Exit exit,
+                 request.dependents
+                     ? print_stages(session, finished.response, as_json, report.stages)
+                     : print_object(finished.response, as_json, "stages"));
   if (report.left == 0 && report.failed == 0) return exit;
   if (!request.dependents) {
     // Rows with suspect inputs need a repair that begins at an earlier stage.

@@ -165,7 +165,8 @@ Result<SetInfo> wait_for_set_end(Session& session, const std::string& id,
     auto got =
         session.get("/sets/" + client::percent_encode(id) + "?wait=" + std::to_string(wait.count()),
                     wait + kWaitMargin);
-    if (!got) return fail(got.error().code, got.error().message + "\n" + detach_hint);
+    if (!got && got.error().code != Code::not_found) got.error().message += "\n" + detach_hint;
+    VCP_TRY(got);
     VCP_TRY_ASSIGN(SetInfo set, parse_response<SetInfo>(*got));
     if (set.status != "running") return set;
     const double done = static_cast<double>(set.completed + set.failed + set.cancelled) /

@@ -112,11 +112,14 @@ std::string advice_for(const TaskFailure& failure, std::string_view log, bool ha
   return advice.empty() && has_run ? advice_on_log(log) : advice;
 }
 
-std::optional<std::string> advice_on_retry(Session& session, const StageId& stage) {
+std::optional<std::string> advice_on_retry(Session& session, const StageId& stage,
+                                           bool has_checkpoints) {
   const auto advice = fetch<RetryAdvice>(session, retry_route_of(stage));
   if (!advice) return std::nullopt;
   std::string lines;
   for (const AdvisedRetry& retry : advice->retries) {
+    // A short task that stands alone is best run again by the command that has just failed.
+    if (!has_checkpoints && !retry.is_set && !retry.dependents) continue;
     lines +=
         terminal::strip_controls("vcp: `" + advised_command(retry) + "` " + advised_effect(retry)) +
         '\n';

@@ -24,7 +24,8 @@ inline constexpr std::string_view kMemoryRefused =
 
 /// Asks the coordinator which retries would help a stage that has not completed, and returns a line
 /// for each command. Returns nullopt if the coordinator does not say, as older ones do not.
-[[nodiscard]] std::optional<std::string> advice_on_retry(Session& session, const StageId& stage);
+[[nodiscard]] std::optional<std::string> advice_on_retry(Session& session, const StageId& stage,
+                                                         bool has_checkpoints = false);
 
 /// Returns a line that names the command for an ended task's partial output, or "" if it has none.
 [[nodiscard]] std::string advice_on_partial_output(const TaskInfo& task);

@@ -73,7 +73,8 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }
   std::cerr << '\n';
-  if (const auto retries = advice_on_retry(session, {task.task_id, false})) {
+  if (const auto retries =
+          advice_on_retry(session, {task.task_id, false}, task.checkpoints.has_value())) {
     std::cerr << advice_on_partial_output(task) << *retries;
   } else if (task.checkpoints && task.checkpoints->resumable) {
     std::cerr << "vcp: the task has a kept state; `vcp help tasks retry` says how to use it\n";
