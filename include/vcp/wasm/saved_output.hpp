@@ -11,7 +11,7 @@
 
 namespace vcp::wasm {
 
-/// What a program had written when its state was saved. The sources read the state on demand, and
+/// The output and files in the saved state of a program. The sources read the state on demand, and
 /// fail with `malformed` where it is damaged. Only one of them may be read at a time.
 struct SavedOutput {
   struct File {

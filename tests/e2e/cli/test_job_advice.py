@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from harness import modules, tasks
-from harness.desk import Desk, advised, only_warning
 from harness.expect import ok
+from harness.fakes.desk import Desk, advised, only_warning
 from harness.stretches.program import INTERVAL, LIMITS, program
 
 pytestmark = pytest.mark.usefixtures("real_node")

@@ -14,8 +14,8 @@ from typing import Any
 import pytest
 
 from harness import modules, tasks
-from harness.desk import Desk, advised, only_warning
 from harness.expect import ok, output_of
+from harness.fakes.desk import Desk, advised, only_warning
 from harness.wait import eventually
 
 SOUND_RESULTS, WRONG_EVERY = 100, 3

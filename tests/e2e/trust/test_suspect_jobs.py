@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from harness import modules
-from harness.desk import Desk, advised, only_warning
 from harness.expect import ok
+from harness.fakes.desk import Desk, advised, only_warning
 from harness.fakes.relay import Relay
 from harness.node import FakeNode
 from harness.offences import catch

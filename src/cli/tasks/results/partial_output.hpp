@@ -10,7 +10,7 @@
 #include "api/session.hpp"
 #include "base/exit.hpp"
 
-/// What a program wrote although it has not finished, for the flag `--partial`.
+/// The output and files of a program that has not finished, for the flag `--partial`.
 namespace vcp::cli {
 
 /// Calls `partial` with the description of a task's last verified state, and labels what it has

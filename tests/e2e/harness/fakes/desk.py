@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from .programs import Process
+from ..programs import Process
 
 
 class Desk:

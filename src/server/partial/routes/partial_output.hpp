@@ -11,7 +11,7 @@
 
 namespace vcp::rest {
 
-/// What a task had written at its last verified state. It stays readable after that state has been
+/// The output of a task at its last verified state. It stays readable after that state has been
 /// replaced or deleted.
 struct PartialOutput {
   model::TaskPtr task = {};
