@@ -146,7 +146,7 @@ def test_each_type_name_is_known_to_be_a_path_or_not() -> None:
     paths = {"DIR", "FILE", "FOLDER", "KEYS", "MODEL", "MODULE", "PATH"}
     others = {"AGE", "CIRCUIT", "CODE", "DATE", "DURATION", "FLOAT", "GAS", "INVITATION", "JOB",
               "JSON", "K", "KEY", "NAME", "NODE", "REQUIREMENT", "SET", "TASK", "TASK_OR_RUN",
-              "TEXT", "TOKEN", "URL", "WEBHOOK"}
+              "TEXT", "TOKEN", "URL", "WEBHOOK", "CAUSE", "LIST"}
     used = {name for source in (Path(__file__).parents[3] / "src").rglob("*.?pp")
             for name in re.findall(r'type_name\("(\w+)"', source.read_text())}
     assert "FILE" in used
