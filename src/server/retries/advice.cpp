@@ -2,6 +2,7 @@
 #include "advice.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "attempts.hpp"
 #include "plan.hpp"
@@ -77,9 +78,10 @@ std::vector<AdvisedRetry> RetryAdviser::retries() const {
   std::vector<AdvisedRetry> all = retries_;
   for (AdvisedRetry& each : all) each.by_cause = leaves_failures_ || all.size() > 1;
   // Cancelled tasks may wait for the failed ones.
-  std::ranges::stable_partition(all, [](const AdvisedRetry& each) {
-    return each.cause != to_string(RunStatus::cancelled) &&
-           each.cause != to_string(FailureCause::predecessor_incomplete);
+  std::ranges::sort(all, {}, [](const AdvisedRetry& each) {
+    const bool is_cancelled = each.cause == to_string(RunStatus::cancelled) ||
+                              each.cause == to_string(FailureCause::predecessor_incomplete);
+    return std::pair(is_cancelled, each.cause);
   });
   return all;
 }
