@@ -88,9 +88,14 @@ def test_repair_needs_a_set_to_wait_for(desk: Desk) -> None:
     assert desk.run("sets", "submit", file, "--inputs", "7") == ("7\n", "")
 
 
-def test_the_advice_for_a_task_covers_its_state_its_output_and_its_dependents(desk: Desk) -> None:
-    first = submit(desk, program(6), **SHORT_OF_GAS)
-    desk.run("tasks", "wait", submit(desk, modules.printing("next"), after=[first]), status=1)
+def test_the_advice_for_a_task_covers_its_state_its_output_and_its_dependents(
+    desk: Desk, node: Any
+) -> None:
+    gate = node.leased(desk.daemon.admin)  # The first stage must not fail before the second exists.
+    first = submit(desk, program(6), after=[gate["task_id"]], **SHORT_OF_GAS)
+    second = submit(desk, modules.printing("next"), after=[first])
+    ok(node.result(gate))
+    desk.run("tasks", "wait", second, status=1)
     partial, retry = advised(desk.run("tasks", "wait", first, status=1)[1])
     assert partial == ["tasks", "output", first, "--partial"]
     desk.run(*partial, "-o", "partial")
