@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Byte helpers, hashing, and the canonical JSON encoding of receipts.
-import { sha256 } from "./sha256.js";
+import { sha256, sha256OfBlob } from "./sha256.js";
 
 export { sha256 };
 
@@ -35,6 +35,12 @@ export function join(...parts) {
 export const hashed = async (bytes) => ({
   sha256: `sha256:${hex(await sha256(bytes))}`,
   size: bytes.length,
+});
+
+/** @type {(blob: Blob) => Promise<Check.Hashed>} */
+export const hashedBlob = async (blob) => ({
+  sha256: `sha256:${hex(await sha256OfBlob(blob))}`,
+  size: blob.size,
 });
 
 /**

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // SHA-256 (FIPS 180-4). Browsers offer theirs only to pages with HTTPS or on the same machine, so
-// this file has one for all other pages.
+// this file has one for all other pages, and for files that are too large to be read at once.
 
 /** @typedef {import("./hashes.js").Bytes} Bytes */
 
@@ -9,22 +9,42 @@ const BLOCK_BYTES = 64;
 /** The page handles its events after each part of this size. */
 const PART_BYTES = 4 << 20;
 
+/** A larger blob is read in parts. */
+const WHOLE_BLOB_BYTES = 256 << 20;
+
 /**
  * @param {Bytes} bytes
  * @returns {Promise<Bytes>}
  */
 export async function sha256(bytes) {
   if (crypto.subtle) return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+  return sha256InParts(bytes.length, async (from, to) => bytes.subarray(from, to));
+}
+
+/** @param {Blob} blob */
+export async function sha256OfBlob(blob) {
+  /** @type {(from: number, to: number) => Promise<Bytes>} */
+  const read = async (from, to) => new Uint8Array(await blob.slice(from, to).arrayBuffer());
+  return blob.size > WHOLE_BLOB_BYTES
+    ? sha256InParts(blob.size, read)
+    : sha256(await read(0, blob.size));
+}
+
+/**
+ * @param {number} size
+ * @param {(from: number, to: number) => Promise<Bytes>} read
+ */
+async function sha256InParts(size, read) {
   const state = Int32Array.from(INITIAL_STATE);
-  const whole = bytes.length - (bytes.length % BLOCK_BYTES);
+  const whole = size - (size % BLOCK_BYTES);
   for (let at = 0; at < whole; at += PART_BYTES) {
     if (at > 0) await handleEvents();
-    compress(state, bytes.subarray(at, Math.min(at + PART_BYTES, whole)));
+    compress(state, await read(at, Math.min(at + PART_BYTES, whole)));
   }
-  const zeros = new Uint8Array((BLOCK_BYTES + 55 - (bytes.length - whole)) % BLOCK_BYTES);
-  const bits = bytes.length * 8;
+  const zeros = new Uint8Array((BLOCK_BYTES + 55 - (size - whole)) % BLOCK_BYTES);
+  const bits = size * 8;
   const length = bigEndian([bits / 2 ** 32, bits]);
-  compress(state, Uint8Array.of(...bytes.subarray(whole), 0x80, ...zeros, ...length));
+  compress(state, Uint8Array.of(...(await read(whole, size)), 0x80, ...zeros, ...length));
   return bigEndian([...state]);
 }
 

@@ -2,7 +2,7 @@
 # Embed the web page in the executable.
 file(GLOB_RECURSE web_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/*.html" "${PROJECT_SOURCE_DIR}/web/*.js"
      "${PROJECT_SOURCE_DIR}/web/*.css" "${PROJECT_SOURCE_DIR}/web/*.svg")
-list(FILTER web_files EXCLUDE REGEX "/web/tab/[^/]+$")
+list(FILTER web_files EXCLUDE REGEX "/web/(tab|replay)/[^/]+$")
 vcp_embed(web_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/
           BASE "${PROJECT_SOURCE_DIR}/web" FILES ${web_files})
 file(GLOB tab_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/web/tab/*.html" "${PROJECT_SOURCE_DIR}/web/tab/*.js"
@@ -11,6 +11,15 @@ if(TARGET tab_core)
   get_target_property(core tab_core VCP_FILE)
   list(APPEND tab_files "${core}")
 endif()
+set(replay_page "${PROJECT_BINARY_DIR}/vcp-replay.html")
+add_custom_command(
+  OUTPUT "${replay_page}"
+  COMMAND "${CMAKE_COMMAND}" -D "WEB=${PROJECT_SOURCE_DIR}/web" -D "CORE=${core}" -D VERSION=${PROJECT_VERSION}
+          -D "OUTPUT=${replay_page}" -P "${PROJECT_SOURCE_DIR}/cmake/ReplayPage.cmake"
+  DEPENDS ${core} "${PROJECT_SOURCE_DIR}/cmake/ReplayPage.cmake"
+  DEPFILE "${replay_page}.d"
+  VERBATIM)
+list(APPEND tab_files "${replay_page}")
 vcp_embed(tab_files HEADER_IN system/routes NAMESPACE vcp::rest TYPE WebFile PREFIX /web/tab/ FILES ${tab_files})
 if(TARGET tab_core)
   add_dependencies(vcp_tab_files tab_core)

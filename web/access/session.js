@@ -84,8 +84,13 @@ export function askForToken(why = "") {
     code("admin.token"),
     " of the server’s data directory. A token is kept only until you close the tab.",
   );
+  const replay = note(
+    "To check a folder of exported results, you need no token, only ",
+    make("a", { href: "vcp-replay.html", download: true }, "the replay page"),
+    ".",
+  );
   byId("main").replaceChildren(
-    make("div", { class: "panel signin" }, make("h1", {}, "Sign in"), form, help),
+    make("div", { class: "panel signin" }, make("h1", {}, "Sign in"), form, help, replay),
   );
   field.focus();
 }

@@ -11,7 +11,7 @@ const kSameInSegments =
 
 /**
  * Lowers the weakest link of a chain to `level`, unless it is already that low.
- * @type {(chain: Check.Chain, level: string, task: string, reason?: string) => void}
+ * @type {(chain: Pick<Check.Chain, "weakest">, level: string, task: string, reason?: string) => void}
  */
 export function weaken(chain, level, task, reason = "") {
   if (kLevels.indexOf(level) < kLevels.indexOf(chain.weakest.level)) {
@@ -94,8 +94,11 @@ function checked(link) {
   return link;
 }
 
-/** @param {Check.Json} receipt */
-const isFirst = (receipt) =>
+/**
+ * Returns whether a receipt that names no previous segment is known to have none.
+ * @param {Check.Json} receipt
+ */
+export const isFirst = (receipt) =>
   !("clock_ns" in receipt) ||
   (receipt.clock_ns === 0 && (receipt.previous === null || !("files" in receipt)));
 
@@ -112,8 +115,11 @@ async function openLinked(evidence, task, id, { keys }) {
   }
 }
 
-/** @type {(before: Check.Json, after: Check.Json) => Promise<void>} */
-async function checkSuccession(before, after) {
+/**
+ * Throws unless one segment can follow the other.
+ * @type {(before: Check.Json, after: Check.Json) => Promise<void>}
+ */
+export async function checkSuccession(before, after) {
   const hash = await sha256(encode(String(before.seed)));
   const seed = Number(BigInt.asUintN(kSeedBits, new DataView(hash.buffer).getBigUint64(0)));
   const follows =

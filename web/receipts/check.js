@@ -3,10 +3,8 @@
 
 import { followChain, weaken } from "./chain.js";
 import { kExpectedNames, kRequestRules, kResultRules } from "./comparisons.js";
-import { countCosigners, verifyEvidence } from "./evidence.js";
+import { requireCosigners, verifyEvidence } from "./evidence.js";
 import { checkConsistency } from "./method.js";
-
-export const kMaxLinks = 1000;
 
 /** The error for a receipt that failed the step named `step`. */
 export class CheckFailure extends Error {
@@ -31,13 +29,7 @@ export class CheckFailure extends Error {
 export async function checkReceipt(evidence, policy, known, fetchReceipt) {
   const { receipt } = evidence;
   const receiptId = await runStep("evidence", () => verifyEvidence(evidence, policy.keys));
-  const cosigners = await runStep("witnesses", async () => {
-    const count = await countCosigners(evidence.checkpoint, policy);
-    if (count >= policy.required) return count;
-    throw new Error(
-      `${count} of the ${policy.required} required witnesses cosigned the checkpoint`,
-    );
-  });
+  const cosigners = await runStep("witnesses", () => requireCosigners(evidence.checkpoint, policy));
   await runStep("receipt", () => checkConsistency(receipt));
   const chain = await runStep("chain", () => followChain(receipt, policy, fetchReceipt));
   const compared = await compareAll(known, { receipt, receiptId, chain });

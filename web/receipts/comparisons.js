@@ -41,14 +41,21 @@ const atStart = (rule) => (value, scope) => {
 const compact = (text) => text.replace(/("(?:[^"\\]|\\.)*")|[ \t\r\n]+/gs, "$1") || "[]";
 
 /**
- * Returns the hash and the total size that stand for a list of files in a receipt.
- * @param {Api.TaskFile[]} files
+ * Returns files as a canonical list has them, in the order of their paths' bytes.
+ * @param {(Check.Hashed & {path: string})[]} files
  */
-async function summarize(files) {
-  const list = files
+export const sortedByPath = (files) =>
+  files
     .map(({ path, sha256, size }) => ({ order: hex(encode(path)), file: { path, sha256, size } }))
     .sort((a, b) => (a.order < b.order ? -1 : 1))
     .map(({ file }) => file);
+
+/**
+ * Returns the hash and the total size that stand for a list of files in a receipt.
+ * @param {(Check.Hashed & {path: string})[]} files
+ */
+export async function summarize(files) {
+  const list = sortedByPath(files);
   const { sha256 } = await hashed(encode(canonical(list)));
   return { sha256, size: list.reduce((sum, file) => sum + file.size, 0) };
 }

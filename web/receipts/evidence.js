@@ -40,6 +40,16 @@ export async function countCosigners(checkpoint, { keys, witnesses }) {
 }
 
 /**
+ * Works like `countCosigners`, but throws if there are too few.
+ * @type {typeof countCosigners}
+ */
+export async function requireCosigners(checkpoint, policy) {
+  const count = await countCosigners(checkpoint, policy);
+  if (count >= policy.required) return count;
+  throw new Error(`${count} of the ${policy.required} required witnesses cosigned the checkpoint`);
+}
+
+/**
  * @param {string} checkpoint
  * @param {Key[]} keys
  */
@@ -48,7 +58,8 @@ async function openCheckpoint(checkpoint, keys) {
   const [origin, size, root] = note.text.split("\n");
   const signers = await signersOf(note, keys);
   if (!signers.some((key) => key.name === origin)) {
-    throw new Error(explainUnknownSigner(keys.some((key) => key.name === origin)));
+    const isSameLog = keys.some((key) => key.name === origin);
+    throw new Error(explainUnknownSigner(isSameLog), { cause: "unknown_signer" });
   }
   if (!/^(0|[1-9]\d{0,14})$/.test(size) || !root) throw new Error("the checkpoint is malformed");
   return { size: Number(size), root: hex(decode(root)) };

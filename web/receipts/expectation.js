@@ -2,7 +2,7 @@
 // Converts the page's knowledge of a task to the form that its receipt is compared with.
 
 import { path, request } from "../api.js";
-import { decode, encode, hashed } from "../hashes.js";
+import { decode, encode, hashed, hashedBlob } from "../hashes.js";
 import { kNoLimitsGiven } from "./limits.js";
 
 /** The browser hashes only whole buffers, so larger contents are not compared. */
@@ -10,9 +10,6 @@ export const kMostHashedBytes = 256 << 20;
 
 /** @param {string} id */
 const storageKey = (id) => `vcp.asked.${id}`;
-
-/** @param {Blob} blob */
-export const hashedBlob = async (blob) => hashed(new Uint8Array(await blob.arrayBuffer()));
 
 /** @type {(task: Api.TaskInfo, file: Api.TaskFile) => string} */
 export const pathOfFile = (task, file) =>

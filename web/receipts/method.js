@@ -6,6 +6,16 @@ import { areIntervalsConsistent, hasSeveralPlans, isEndingRerun } from "./interv
 /** The verification levels, weakest first. */
 export const kLevels = ["unknown", "unchecked", "quorum", "refereed", "rechecked", "proof"];
 
+/** @type {Record<string, string>} */
+export const kLevelWords = {
+  proof: "a proof",
+  rechecked: "rechecked by the coordinator",
+  refereed: "a refereed quorum",
+  quorum: "a quorum",
+  unchecked: "unchecked, one node’s word",
+  unknown: "unknown",
+};
+
 /** The exit code with which a segment asks for the next one. */
 export const kNextSegment = 75;
 

@@ -58,7 +58,9 @@ async function verifies({ key }, signature, message) {
   const verifier = await crypto.subtle
     .importKey("raw", key, "Ed25519", false, ["verify"])
     .catch(() => {
-      throw new Error("this browser cannot verify Ed25519 signatures");
+      throw new Error("this browser cannot verify Ed25519 signatures", {
+        cause: "unsupported_browser",
+      });
     });
   return crypto.subtle.verify("Ed25519", verifier, signature, encode(message));
 }

@@ -7,6 +7,7 @@ import { CheckFailure, checkReceipt } from "./check.js";
 import { countCosigners } from "./evidence.js";
 import { expectationOf } from "./expectation.js";
 import { describeIntervals } from "./intervals.js";
+import { kLevelWords } from "./method.js";
 import { parseKeys } from "./notes.js";
 import { makeTrustForm } from "./trust.js";
 
@@ -29,16 +30,6 @@ const kWords = {
   output_files: "list of files",
   file_contents: "contents of the files",
   archive: "archive of all files",
-};
-
-/** @type {Record<string, string>} */
-const kLevelWords = {
-  proof: "a proof",
-  rechecked: "rechecked by the coordinator",
-  refereed: "a refereed quorum",
-  quorum: "a quorum",
-  unchecked: "unchecked, one node’s word",
-  unknown: "unknown",
 };
 
 /** @param {string} name */
@@ -74,6 +65,15 @@ vcp receipts verify receipt.json --key KEY --task ${id} --module PROGRAM --outpu
     make("p", { class: "soft" }, "To check it without relying on this server’s page:"),
     textBlock("Commands", command),
     makeButton("Save the receipt", save),
+    make(
+      "p",
+      { class: "soft" },
+      "Anyone can replay the folder that ",
+      make("code", {}, `vcp receipts export ${id} -o FOLDER`),
+      " writes, with ",
+      make("a", { href: "vcp-replay.html", download: true }, "the replay page"),
+      ".",
+    ),
   );
 }
 

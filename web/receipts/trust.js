@@ -3,35 +3,17 @@
 
 import { messageOf, ownName } from "../api.js";
 import { labelled, make } from "../dom.js";
-import { kMaxLinks } from "./check.js";
-import { countWitnesses, parseKeys } from "./notes.js";
+import { policyOf } from "./policy.js";
 
 const kStorageKey = ownName("vcp.trust");
 
-/** @typedef {{keys: string, witnesses: string, required: string}} Pins As the user typed them. */
-
-/** @returns {Pins} */
+/** @returns {import("./policy.js").Pins} */
 const loadPins = () => ({
   keys: "",
   witnesses: "",
   required: "",
   ...JSON.parse(localStorage.getItem(kStorageKey) ?? "{}"),
 });
-
-/**
- * Returns the policy that the pins stand for. Its `keys` are empty if none is pinned.
- * @param {Pins} pins
- * @returns {Promise<Check.Policy>}
- */
-async function policyOf(pins) {
-  const witnesses = await parseKeys(pins.witnesses, "witness");
-  const listed = countWitnesses(witnesses);
-  const required = pins.required ? Number(pins.required) : listed;
-  if (!Number.isInteger(required) || required > listed || required < Math.min(listed, 1)) {
-    throw new Error(`Cannot require ${pins.required} of ${listed} distinct witnesses.`);
-  }
-  return { keys: await parseKeys(pins.keys, "log"), witnesses, required, maxLinks: kMaxLinks };
-}
 
 /**
  * Creates the form. `policy` reads its current values, so that unsaved keys are not ignored.

@@ -33,7 +33,7 @@ export function refusalOf(lease) {
 }
 
 /**
- * @param {Lease} lease
+ * @param {LeasedRun} lease
  * @param {(id: string) => Promise<Bytes>} load returns a blob
  * @param {(state: LeasedState) => Promise<Bytes>} loadState
  * @param {number} roomBytes the most that `/out`, the scratch space and a state may each hold
@@ -100,7 +100,7 @@ function bytesOfHash(hash) {
 
 /**
  * Returns the variables in the order of their names' bytes, which an object does not keep.
- * @param {Lease} lease
+ * @param {LeasedRun} lease
  */
 function environmentOf({ env, rank, size }) {
   const key = (/** @type {[string, string]} */ [name]) => hex(encode(name));

@@ -4,6 +4,7 @@ import { Contents } from "./contents.js";
 import { Job } from "./job.js";
 import { shareLogs } from "./logs.js";
 import { outageText, retry } from "./requests.js";
+import { MEMORY_BYTES, ROOM_BYTES } from "./sandbox.js";
 import { Wakeup } from "./timers.js";
 
 const HEARTBEAT_MS = 5_000;
@@ -15,13 +16,6 @@ const REASONS_FOR_NO_WORK = {
   draining: "The mesh’s operator has paused this node.",
   safe_mode: "The coordinator has paused this node, because it was slow to respond or had errors.",
 };
-
-/** The memory for programs: half of the device's, which only some browsers tell. */
-export const MEMORY_BYTES =
-  (Math.min(Reflect.get(navigator, "deviceMemory") ?? 4, 8) / 2) * 2 ** 30;
-
-/** A task's inputs, output files, scratch space and state are in memory, each up to this size. */
-const ROOM_BYTES = MEMORY_BYTES / 4;
 
 /**
  * @param {import("./sandbox.js").Sandbox} sandbox

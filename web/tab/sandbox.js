@@ -5,6 +5,13 @@
 /** The Content-Security-Policy with which worker.js must be served. */
 export const WORKER_POLICY = "default-src 'none'; script-src 'wasm-unsafe-eval'";
 
+/** The memory for programs: half of the device's, which only some browsers tell. */
+export const MEMORY_BYTES =
+  (Math.min(Reflect.get(navigator, "deviceMemory") ?? 4, 8) / 2) * 2 ** 30;
+
+/** A task's inputs, output files, scratch space and state are in memory, each up to this size. */
+export const ROOM_BYTES = MEMORY_BYTES / 4;
+
 /** The features of include/vcp/model/run.hpp that the sandbox has in every supported browser. */
 const FEATURES = [
   "files",
@@ -61,7 +68,16 @@ export class Sandbox {
     if (script.headers.get("Content-Security-Policy") !== WORKER_POLICY) {
       throw new Error(`${workerUrl} must have the Content-Security-Policy ${WORKER_POLICY}`);
     }
-    const sandbox = new Sandbox(workerUrl, new Uint8Array(await core.arrayBuffer()));
+    return Sandbox.start(workerUrl, new Uint8Array(await core.arrayBuffer()));
+  }
+
+  /**
+   * Works like `open` for a caller that has the core, and has given the worker a strict policy.
+   * @param {string | URL} workerUrl
+   * @param {Bytes} core
+   */
+  static async start(workerUrl, core) {
+    const sandbox = new Sandbox(workerUrl, core);
     const reply = await sandbox.#ask("probe", {});
     if ("failure" in reply) {
       sandbox.close();

@@ -215,6 +215,9 @@ interface Lease extends LeaseRef {
   stretch?: { until_gas: string; from?: LeasedState; first_task_id?: string };
 }
 
+/** The members of a lease that determine its call. */
+type LeasedRun = Omit<Lease, "epoch" | "owner" | "expires_in_ms" | "task_type" | "proof" | "fl">;
+
 interface LeasedState {
   hash: string;
   blob_id: string;

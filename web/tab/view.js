@@ -3,7 +3,7 @@
 import { byId, bytes, count, duration, make, makeTable, shortId } from "../dom.js";
 import { CACHE_BYTES } from "./cache.js";
 import { randomHex } from "./membership.js";
-import { MEMORY_BYTES } from "./node.js";
+import { MEMORY_BYTES } from "./sandbox.js";
 import { canKeepScreenOn } from "./wakefulness.js";
 
 export const fields = {

@@ -3,7 +3,8 @@
 
 import { download, kAddress, path, post, served } from "../api.js";
 import { ago, bytes, count, make, makeButton, makeTable, note, saveBlob, unseen } from "../dom.js";
-import { hashedBlob, keepsFiles, kMostHashedBytes, pathOfFile } from "../receipts/expectation.js";
+import { hashedBlob } from "../hashes.js";
+import { keepsFiles, kMostHashedBytes, pathOfFile } from "../receipts/expectation.js";
 import { ask, copyable } from "../ui/dialogs.js";
 import { kLifetimes, select } from "../ui/forms.js";
 import { actionColumn } from "../ui/lists.js";

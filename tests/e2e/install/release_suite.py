@@ -198,6 +198,7 @@ def test_vcpd_has_the_sandbox_for_browsers(use: Use, tmp_path: Path) -> None:
     daemon = Daemon(programs, tmp_path / "vcpd").start(TIMEOUT_SEC)
 
     assert daemon.anonymous.get("/web/tab/core.wasm").body.startswith(b"\0asm")
+    assert daemon.anonymous.get("/vcp-replay.html").body == (DIST / "vcp-replay.html").read_bytes()
     assert "/join#" in ok(daemon.admin.post("invitations", json={}), 201)["link"]
 
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Routes for browsers: the web page at /, the API reference at /docs, the page at /join that
-// makes a tab a node, and their static files.
+// makes a tab a node, their static files, and the page that replays exported folders.
 #include "page.hpp"
 
 #include <algorithm>
@@ -89,7 +89,7 @@ const WebFile& find_file(std::span<const WebFile> files, std::string_view path) 
 
 void add_tab_routes(std::vector<http::Route>& routes, std::string_view bucket_origin) {
   for (const WebFile& file : tab_files()) {
-    if (file.path.ends_with(".html")) continue;  // Its links are relative to /join.
+    if (file.path.ends_with(".html")) continue;  // Pages have addresses of their own.
     // Browsers ignore the policy of a file unless it is a worker's script.
     routes.push_back(file_route(file.path, file, kWorkerPolicy));
   }
@@ -97,6 +97,21 @@ void add_tab_routes(std::vector<http::Route>& routes, std::string_view bucket_or
   std::string policy(kJoinPagePolicy);
   if (!bucket_origin.empty()) policy.append(" ").append(bucket_origin);
   routes.push_back(file_route(kJoinPagePath, find_file(tab_files(), page), policy));
+}
+
+/// The replay page is a download, so that a stranger's folder is never opened in the origin that
+/// holds the user's token.
+http::Route replay_page_route() {
+  return {.method = Method::get,
+          .pattern = "/vcp-replay.html",
+          .roles = kPublic,
+          .etag = true,
+          .handler = http::Reply([](Request&) {
+            const WebFile& page = find_file(tab_files(), "/web/tab/vcp-replay.html");
+            Response response = file_response(kHtml, std::string(page.content));
+            response.headers.emplace_back("Content-Disposition", "attachment");
+            return response;
+          })};
 }
 
 }  // namespace
@@ -112,6 +127,7 @@ std::vector<http::Route> page_routes(std::string_view bucket_origin) {
       file_route("/", find_file(web_files(), "/web/index.html"), front_page_policy()));
   front.for_browsers = true;
   add_tab_routes(routes, bucket_origin);
+  routes.push_back(replay_page_route());
   return routes;
 }
 

@@ -7,7 +7,7 @@
 
 namespace vcp::rest {
 
-/// Returns the files of web/tab, and the sandbox's core if it could be built.
+/// Returns the files of web/tab, the replay page, and the sandbox's core if it could be built.
 [[nodiscard]] std::span<const WebFile> tab_files();
 
 }  // namespace vcp::rest

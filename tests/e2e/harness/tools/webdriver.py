@@ -37,6 +37,7 @@ CHROMIUM_COMMANDS = {
     "CloseWindow": Command.CLOSE,
     "FindElement": Command.FIND_ELEMENT,
     "ElementClick": Command.CLICK_ELEMENT,
+    "ElementSendKeys": Command.SEND_KEYS_TO_ELEMENT,
 }
 CHROMIUM_FLAGS = [
     "--headless=new",

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// The files of the chosen folder. A path is only a key among the files that the browser has handed
+// over, so no path can lead out of the folder.
+import { bytes } from "../dom.js";
+import { hashed, hashedBlob } from "../hashes.js";
+import { Gap } from "./findings.js";
+
+export const kEmptyHash = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+/** @param {string} hash */
+export const contentPath = (hash) => `content/${hash.slice("sha256:".length)}`;
+
+export class Folder {
+  /** @type {Map<string, File>} */
+  #files = new Map();
+  /** @type {Set<string>} */
+  #used = new Set();
+  /** @type {Map<string, Promise<Check.Hashed>>} */
+  #hashes = new Map();
+
+  /** @param {Iterable<File>} files */
+  constructor(files) {
+    for (const file of files)
+      this.#files.set(file.webkitRelativePath.replace(/^[^/]*\//, ""), file);
+  }
+
+  /** @param {string} path */
+  has(path) {
+    return this.#files.has(path);
+  }
+
+  /** Returns the paths of the files that nothing has asked for. */
+  unused() {
+    return [...this.#files.keys()].filter((path) => !this.#used.has(path)).sort();
+  }
+
+  /**
+   * Returns the bytes of a file. Throws if it is larger than `most`, or lacks the given hash.
+   * @param {string} path
+   * @param {number} most
+   * @param {string} [hash]
+   */
+  async read(path, most, hash) {
+    const content = new Uint8Array(await this.open(path, most).arrayBuffer().catch(unreadable));
+    if (hash) requireHash(await hashed(content), hash);
+    return content;
+  }
+
+  /**
+   * Throws unless a file is as expected. Each file is hashed only once.
+   * @param {string} path
+   * @param {{sha256: string, size?: number, most?: number}} expected
+   */
+  async compare(path, { sha256, size, most }) {
+    const file = this.open(path, most);
+    if (size !== undefined && file.size !== size) {
+      throw new Error(`it has ${file.size} bytes instead of ${size}`);
+    }
+    const found = this.#hashes.get(path) ?? hashedBlob(file).catch(unreadable);
+    this.#hashes.set(path, found);
+    requireHash(await found, sha256);
+  }
+
+  /** @param {string} path */
+  open(path, most = Infinity) {
+    const file = this.#files.get(path);
+    if (!file) throw new Gap("it is missing");
+    this.#used.add(path);
+    if (file.size > most) throw new Error(`it is larger than ${bytes(most)}`);
+    return file;
+  }
+}
+
+/** @type {(found: Check.Hashed, expected: string) => void} */
+function requireHash(found, expected) {
+  if (found.sha256 !== expected) throw new Error("it was changed: it has another hash");
+}
+
+/** @type {(error: Error) => never} */
+function unreadable(error) {
+  throw new Gap(`the browser cannot read it (${error.name}); choose the folder again`);
+}
