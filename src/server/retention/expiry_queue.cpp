@@ -50,8 +50,10 @@ struct ExpiryQueue::Progress {
   std::size_t examined = 0;
   bool has_read_all = false;
 
-  [[nodiscard]] bool wants(Time ended_at) const {
-    return expired.tasks.size() + in_sets < request.surplus || ended_at <= request.ended_before;
+  [[nodiscard]] bool wants(Time ended_at, bool is_spared = false) const {
+    const std::uint64_t found =
+        expired.tasks.size() + in_sets + (is_spared ? request.transient : 0);
+    return found < request.surplus || ended_at <= request.ended_before;
   }
 
   [[nodiscard]] bool is_at_limit() const {
@@ -110,7 +112,7 @@ Result<bool> ExpiryQueue::advance(Progress& progress) {
     VCP_TRY(read_ahead(progress));
     return true;
   }
-  if (heap_.empty() || !progress.wants(heap_.top().ended_at)) return false;
+  if (heap_.empty() || !progress.wants(heap_.top().ended_at, heap_.top().is_spared)) return false;
   take_top(progress);
   return true;
 }

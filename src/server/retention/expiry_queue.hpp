@@ -47,6 +47,7 @@ class ExpiryQueue {
   struct Request {
     Time ended_before = Time::min();  ///< Work that ended by this time has expired.
     std::uint64_t surplus = 0;        ///< How many tasks to delete regardless of age.
+    std::uint64_t transient = 0;      ///< How much of the surplus must not cost a kept state.
     std::uint64_t commit = 0;         ///< The last commit that `ended_late` and the store cover.
     bool restart = false;             ///< Whether to begin again at the first task.
     std::vector<TaskId> ended_late = {};  ///< Tasks up to `reached` that have ended since.

@@ -10,6 +10,7 @@
 #include "records/keys.hpp"
 #include "records/read_table.hpp"
 #include "retries/traces.hpp"
+#include "state/recovery.hpp"
 #include "vcp/base/logging.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/served_offences.hpp"
@@ -103,8 +104,15 @@ struct Retention::DeleteExpired {
   void run(Transaction& transaction) const { retention.finish_scan(transaction, expired); }
 };
 
+Result<> Retention::load(RecoveredState& stored) {
+  for (const auto& set : stored.sets) note_size(*set);
+  return {};
+}
+
 void Retention::on_commit(scheduler::Changes& changes, CommitCycle& cycle) {
+  for (const auto& [set, durable] : changes.sets) note_size(*set);
   for (const model::SetId& id : changes.removed_sets) {
+    oversized_.erase(id);
     cycle.follow_up([this, id] { finish_set_deletions(id.view()); });
   }
   if (cycle.transaction.has_forgotten_checkpoints)
@@ -157,6 +165,19 @@ void Retention::note_late_endings(const scheduler::Changes& changes) {
   }
 }
 
+/// A set that alone exceeds the limit goes when it ends, so deleting states would not save it.
+void Retention::note_size(const model::Set& set) {
+  const std::uint64_t most = keep_.ended_tasks.value_or(UINT64_MAX);
+  if (set.spec.tasks <= most || set.has_ended()) {
+    oversized_.erase(set.id);
+  } else if (oversized_.insert_or_assign(set.id, set.ended()).second) {
+    spdlog::warn(
+        "set {} has up to {} tasks, but retain_ended_tasks is {}, so it may be deleted as soon as "
+        "it ends",
+        set.id.to_string(), set.spec.tasks, most);
+  }
+}
+
 /// Examines a bounded number of the blocked entries, in turn.
 void Retention::return_unblocked(const Transaction& transaction) {
   for (std::size_t left = std::min(blocked_.size(), kMaxExpiredPerScan); left > 0; --left) {
@@ -178,6 +199,7 @@ void Retention::start_scan(CommitCycle& cycle) {
   return_unblocked(transaction);
   if (keep_.ended_for) next_.ended_before = transaction.now - *keep_.ended_for;
   next_.surplus = surplus();
+  for (const auto& [set, rows] : oversized_) next_.transient += rows;
   // A cycle that writes nothing leaves its number to the next.
   next_.commit = transaction.commit - (transaction.batch.empty() ? 1 : 0);
   kept_at_empty_scan_ = next_.surplus > 0 ? ended_.kept() : 0;  // until the scan finds something

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string_view>
 
@@ -41,6 +42,7 @@ class Retention final : public Consumer {
         keep_(options),
         expiry_(services.views.store, services.views.sets, services.views.resumable) {}
 
+  [[nodiscard]] Result<> load(RecoveredState& stored) override;
   void start(const scheduler::Changes& /*changes*/) override { finish_set_deletions(); }
   void on_commit(scheduler::Changes& changes, CommitCycle& cycle) override;
   void sweep(Transaction& transaction) override;
@@ -52,6 +54,7 @@ class Retention final : public Consumer {
   [[nodiscard]] bool is_scan_due() const;
   void start_scan(CommitCycle& cycle);
   void note_late_endings(const scheduler::Changes& changes);
+  void note_size(const model::Set& set);
   void return_unblocked(const Transaction& transaction);
   void finish_scan(Transaction& transaction, const Result<ExpiryQueue::Expired>& expired);
   [[nodiscard]] Result<> delete_expired(Transaction& transaction,
@@ -68,6 +71,8 @@ class Retention final : public Consumer {
   ExpiryQueue expiry_;                      ///< used only by the one scan that is running
   ExpiryQueue::Request next_;               ///< what the next scan must be told
   std::deque<ExpiryQueue::Entry> blocked_;  ///< running sets, and whatever unfinished tasks need
+  /// The ended rows of the running sets that exceed the limit on tasks by themselves.
+  std::map<model::SetId, std::uint64_t> oversized_;
   TaskId scanned_to_;
   bool scanning_ = false;
   bool scan_again_ = false;

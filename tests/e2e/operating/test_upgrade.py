@@ -13,6 +13,7 @@ import pytest
 from harness import tasks
 from harness.expect import ok, output_of
 from harness.stores import BLOB, answers
+from harness.wait import eventually
 
 STORES = sorted((Path(__file__).parents[1] / "stores").glob("*.tar.gz"))
 
@@ -59,6 +60,16 @@ def test_what_was_under_way_goes_on(start_daemon, start_node, store):
     task = tasks.body(before["modules"][0]["module_id"],
                       input_blob=f"sha256:{hashlib.sha256(BLOB).hexdigest()}")
     assert output_of(ok(client.post("tasks?wait=30", json=task, timeout=60), 201)) == BLOB
+
+
+def test_retention_keeps_what_ended_last(start_daemon, store):
+    data_dir, before = store
+    daemon = start_daemon(data_dir=data_dir, args=[*KEEP, "--retain-ended-tasks", 1])
+    oldest = before["tasks"][-1]["task_id"]
+    ok(daemon.admin.post(f"tasks/{oldest}/cancel"))
+    ended = "tasks?status=completed,failed,cancelled"
+    eventually(lambda: [it["task_id"] for it in daemon.admin.items(ended)] == [oldest],
+               "the tasks that ended earlier are deleted")
 
 
 def test_a_backup_of_it_has_everything(start_daemon, programs, store, tmp_path):

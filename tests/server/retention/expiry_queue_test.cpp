@@ -141,6 +141,11 @@ TEST_F(ExpiryWithStates, TheyComeLast) {
   EXPECT_EQ(expire({.surplus = 1}), rows_);
 }
 
+TEST_F(ExpiryWithStates, ATransientSurplusSparesThem) {
+  EXPECT_EQ(expire({.surplus = 9, .transient = 8}), Ids{plain_});
+  EXPECT_EQ(expire({.surplus = 9, .transient = 8}), Ids{alone_});
+}
+
 TEST_F(ExpiryWithStates, TheAgeLimitSparesNone) {
   EXPECT_EQ(expire({.ended_before = Time(Duration(25))}), (Ids{alone_, rows_[0], rows_[1]}));
 }
