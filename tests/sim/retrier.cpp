@@ -10,6 +10,7 @@
 #include "retries/plan.hpp"
 #include "retries/repair.hpp"
 #include "sets/commands.hpp"
+#include "tasks/commands.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::sim {
@@ -28,7 +29,8 @@ bool is_in_doubt(const server::Views& views, const model::Task& task) {
 Result<server::RetryTask> make_repair(const server::Services& services, const TaskPtr& task) {
   server::DoubtSearch doubts(services.views);
   server::RepairedStage report;
-  const server::RepairRound round{.began = Time::max(), .step_began = Time::max()};
+  const server::RepairRound round{
+      .clock = services.clock, .began = Time::max(), .step_began = Time::max()};
   VCP_TRY_ASSIGN(auto planned, server::plan_repair(services.views, doubts, task, round, report));
   if (!planned) return server::not_found("repair");
   return server::RetryTask{.ended = planned->old, .submit = {.spec = std::move(planned->spec)}};
@@ -83,8 +85,23 @@ TaskPtr Retrier::pick(const server::Views& views) {
   return task;
 }
 
+/// Sometimes cancels a task that has a verified state, because few fail with one by themselves.
+Async<Result<>> Retrier::interrupt_one(server::Assembly& server) {
+  VCP_CO_TRY_ASSIGN(const auto page, server.services.views.tasks.list({}, std::nullopt, 100));
+  for (const TaskPtr& task : page.tasks) {
+    if (is_final(task->status) || !task->stretches || task->stretches->verified.gas() == 0)
+      continue;
+    if (!stage_.chance(0.3)) continue;
+    const server::CancelTask cancel{task->id};
+    VCP_CO_TRY(co_await server.coordinator.send(cancel));
+    break;
+  }
+  co_return Result<>();
+}
+
 Async<Result<TaskPtr>> Retrier::run_one_again(server::Assembly& server) {
   server::Services& services = server.services;
+  if (!stopped_) VCP_CO_TRY(co_await interrupt_one(server));
   const TaskPtr task = stopped_ ? nullptr : pick(services.views);
   if (!task) co_return server::not_found("task");
   VCP_CO_TRY(co_await server.coordinator.durable(task->commit));

@@ -18,6 +18,7 @@ class Retrier {
 
  private:
   [[nodiscard]] model::TaskPtr pick(const server::Views& views);
+  [[nodiscard]] Async<Result<>> interrupt_one(server::Assembly& server);
   [[nodiscard]] Async<Result<model::TaskPtr>> run_one_again(server::Assembly& server);
 
   const Stage& stage_;

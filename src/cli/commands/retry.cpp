@@ -97,6 +97,12 @@ Result<Exit> print_stages(Session& session, const std::string& response, bool as
   return exit;
 }
 
+void warn_of_remaining_doubt(const std::string& id, const SetInfo& set) {
+  Doubt doubt;
+  doubt.add_set(id, set);
+  if (!doubt.empty()) print_warning(doubt.counts_text() + "; " + doubt.remedy());
+}
+
 /// Fails unless the repair leaves no result in doubt.
 Result<Exit> repair_stage(Session& session, const RepairRequest& request, const RetryBody& body,
                           bool as_json) {
@@ -109,9 +115,8 @@ Result<Exit> repair_stage(Session& session, const RepairRequest& request, const 
   if (report.left == 0 && report.failed == 0) return exit;
   if (!request.dependents) {
     // Rows with suspect inputs need a repair that begins at an earlier stage.
-    Doubt doubt;
-    doubt.add_set(request.stage.id, fetch_set_info(session, request.stage.id).value_or(SetInfo()));
-    if (!doubt.empty()) print_warning(doubt.counts_text() + "; " + doubt.remedy());
+    warn_of_remaining_doubt(request.stage.id,
+                            fetch_set_info(session, request.stage.id).value_or(SetInfo()));
   }
   return Exit::failure;
 }
@@ -164,6 +169,16 @@ Result<Exit> retry_suspect_tasks(Session& session, const RetryBody& body, bool a
   return retried == ids.size() ? Exit::success : Exit::failure;
 }
 
+/// Says why a plain retry of a completed set will change nothing.
+void explain_if_completed(Session& session, const std::string& id) {
+  const SetInfo set = fetch_set_info(session, id).value_or(SetInfo());
+  if (set.status != "completed") return;
+  std::cerr
+      << "vcp: every task of the set has completed, so none is retried; to read the new files "
+         "of an earlier stage that was retried, submit the set again\n";
+  warn_of_remaining_doubt(id, set);
+}
+
 Result<Exit> retry(Session& session, const RetryArguments& arguments) {
   const bool is_repair = arguments.suspect && !arguments.id.empty();
   VCP_TRY_ASSIGN(const RetryBody body, retry_body(session, arguments.options, is_repair));
@@ -179,6 +194,7 @@ Result<Exit> retry(Session& session, const RetryArguments& arguments) {
     return print_stages(session, stages, arguments.json);
   }
   if (is_set) {
+    if (!arguments.options.chooses()) explain_if_completed(session, id);
     VCP_TRY_ASSIGN(const auto set, retry_in_steps(session, target, body));
     warn_if_incomplete(parse_response<SetInfo>(set).value_or(SetInfo()));
     const auto report = parse_response<RetryResponse>(set).value_or(RetryResponse()).retry;

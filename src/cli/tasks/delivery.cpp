@@ -14,6 +14,7 @@
 #include "task_log.hpp"
 #include "tasks/results/result_files.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/terminal/terminal.hpp"
 #include "waiting.hpp"
 
 namespace vcp::cli {
@@ -73,6 +74,10 @@ Result<Exit> deliver(Session& session, std::string submitted, bool as_json,
     std::cerr << ", which asks for another segment; to allow more, use --segments";
   }
   std::cerr << '\n';
+  if (!task.retried_as.empty()) {
+    std::cerr << "vcp: it has been retried; `vcp tasks wait "
+              << terminal::strip_controls(task.retried_as) << "` follows the new task\n";
+  }
   if (const auto retries =
           advice_on_retry(session, {task.task_id, false}, task.checkpoints.has_value())) {
     std::cerr << advice_on_partial_output(task) << *retries;

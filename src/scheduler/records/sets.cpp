@@ -6,6 +6,7 @@
 
 #include "counter.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/model/repair.hpp"
 
 namespace vcp::scheduler {
@@ -172,7 +173,7 @@ void Sets::count_end(Entry& entry, const Task& task) {
   const auto active = static_cast<std::uint32_t>(entry.active.size());
   VCP_CHECK(set.running <= active && set.ended() + active <= set.submitted + set.repairing);
   if (task.status == TaskStatus::failed && set.spec.on_failure == OnFailure::cancel) {
-    give_up(entry, "task " + task.id.to_string() + " failed");
+    give_up(entry, std::string(kStoppedByFailure) + task.id.to_string() + " failed");
   }
   release_if_ended(set);
 }

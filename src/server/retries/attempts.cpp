@@ -110,9 +110,7 @@ Result<std::optional<TaskId>> find_retry(const Views& views, const model::Task& 
   }
   VCP_TRY_ASSIGN(const TaskPtr repair,
                  task.next ? find_repair_of_run(views, task) : find_repair(views, task.id));
-  if (repair && (!is_final(repair->status) || replaces_result(*repair))) {
-    return std::optional(repair->id);
-  }
+  if (is_repair_in_force(repair)) return std::optional(repair->id);
   VCP_TRY_ASSIGN(const auto id, noted_retry(views, task.id));
   VCP_TRY_ASSIGN(const TaskPtr retry, id ? views.tasks.find(*id) : Result<TaskPtr>());
   return retry && retry->status == model::TaskStatus::cancelled ? std::nullopt : id;
@@ -133,6 +131,10 @@ Result<TaskPtr> find_repair(const Views& views, const TaskId& task) {
   Result<TaskPtr> repair = views.tasks.find(*id);
   while (repair && *repair && (*repair)->next) repair = views.tasks.find(*(*repair)->next);
   return repair;
+}
+
+bool is_repair_in_force(const TaskPtr& repair) {
+  return repair && (!is_final(repair->status) || replaces_result(*repair));
 }
 
 Result<TaskPtr> current_result(const Views& views, TaskPtr task) {

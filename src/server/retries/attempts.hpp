@@ -41,6 +41,9 @@ void forget_repair(store::Batch& batch, const TaskId& task);
 /// Returns the latest repair of a task, or the last segment of that repair, or null.
 [[nodiscard]] Result<model::TaskPtr> find_repair(const Views& views, const TaskId& task);
 
+/// Returns whether there is a repair, and it is running or has replaced the old result.
+[[nodiscard]] bool is_repair_in_force(const model::TaskPtr& repair);
+
 /// Returns the task whose result has replaced the doubtful one of `task`, or `task` itself.
 [[nodiscard]] Result<model::TaskPtr> current_result(const Views& views, model::TaskPtr task);
 

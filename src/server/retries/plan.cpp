@@ -10,7 +10,6 @@
 #include "start.hpp"
 #include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/model/repair.hpp"
 #include "vcp/model/replication.hpp"
 #include "vcp/scheduler/predecessors.hpp"
 
@@ -133,7 +132,7 @@ Result<model::TaskSpec> plan_retry(const Views& views, const model::Task& ended,
 Result<bool> awaits_retry(const Views& views, const model::Task& row) {
   if (!is_unsuccessful(row)) return false;
   VCP_TRY_ASSIGN(const model::TaskPtr repair, find_repair(views, row.id));
-  return !repair || (is_final(repair->status) && !replaces_result(*repair));
+  return !is_repair_in_force(repair);
 }
 
 std::string_view main_cause(const model::Task& task) {

@@ -6,6 +6,7 @@
 
 #include "attempts.hpp"
 #include "start.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/model/repair.hpp"
 
@@ -36,8 +37,13 @@ Result<WholeRun> whole_run_of(const Views& views, TaskPtr last) {
   return run;
 }
 
+/// A task that seems to have ended in the future did so before the clock was set back.
+bool has_ended_since(const model::Task& task, Time time, const Clock& clock) {
+  return time <= task.updated_at && task.updated_at <= clock.now();
+}
+
 bool is_repair_in(const model::Task& task, const RepairRound& round) {
-  return task.spec->repair() != nullptr && task.updated_at >= round.began;
+  return task.spec->repair() != nullptr && has_ended_since(task, round.began, round.clock);
 }
 
 /// Compares a repaired result with the one before the round, which may have repaired it twice.
@@ -108,6 +114,11 @@ Result<std::optional<PlannedRepair>> plan_if_ready(const Views& views, DoubtSear
   if (spec.set && spec.set->segment) spec.set = run.first->spec->set;
   forget_borrowed_randomness(spec);
   make_repair_of(*row, spec);
+  if (spec.has_checkpoints()) {  // If the repair fails, a retry of the row can use its state.
+    model::Repetition repetition = *spec.repetition;
+    repetition.first_attempt = first_attempt_of(*row);
+    spec.repetition = std::move(repetition);
+  }
   if (takes_new_files) {
     VCP_TRY(borrow_again(views, spec));
     if (!spec.borrowed) return std::nullopt;  // Its sources are being deleted.
@@ -130,7 +141,7 @@ Result<std::optional<PlannedRepair>> plan_repair(const Views& views, DoubtSearch
     VCP_TRY_ASSIGN(const bool has_changed, has_changed_in(views, row, round));
     ++(has_changed ? counts.changed : counts.unchanged);
     // This step may have looked at the row's readers before the repair ended.
-    if (row->updated_at >= round.step_began) ++counts.running;
+    if (has_ended_since(*row, round.step_began, round.clock)) ++counts.running;
   }
   VCP_TRY_ASSIGN(const DoubtOrigins origins, doubts.of_inputs(*row));
   if (origins.empty() && !views.offenders.is_suspect(*row)) return std::nullopt;
@@ -138,7 +149,7 @@ Result<std::optional<PlannedRepair>> plan_repair(const Views& views, DoubtSearch
 
   VCP_TRY_ASSIGN(const TaskPtr repair, find_repair(views, row->id));
   // The index of a set shows a repair only once that is durable.
-  if (repair && (!is_final(repair->status) || replaces_result(*repair))) {
+  if (is_repair_in_force(repair)) {
     ++counts.running;
     report.awaited = {repair->id.bytes};
     return std::nullopt;
@@ -152,8 +163,7 @@ Result<std::optional<PlannedRepair>> plan_repair(const Views& views, DoubtSearch
 }
 
 bool was_stopped_by_false_failure(const model::Set& set) {
-  // Only this text, which stored sets have, tells a failure from a cancellation by the submitter.
-  return set.failed == 0 && set.results_changed > 0 && set.given_up.starts_with("task ");
+  return set.failed == 0 && set.results_changed > 0 && set.given_up.starts_with(kStoppedByFailure);
 }
 
 void RepairCounts::add(const RepairCounts& more) {

@@ -14,6 +14,7 @@
 namespace vcp::server {
 
 struct RepairRound {
+  const Clock& clock;
   Time began;
   Time step_began;
   bool renews_files = false;  ///< A task that read a changed result runs with the new files.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "doubts.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/scheduler/predecessors.hpp"
 
@@ -13,10 +14,16 @@ namespace vcp::server {
 using model::TaskPtr;
 using model::WorkId;
 
+bool was_stopped_upstream(const model::Task& task, bool is_after_repair) {
+  const bool lacked_file =
+      task.status == model::TaskStatus::cancelled && task.detail.starts_with(kMissingFileDetail);
+  return scheduler::was_stopped_by_predecessor(task) || (is_after_repair && lacked_file);
+}
+
 // --- StoppedStages
 
 Result<> StoppedStages::add(const model::Task& task) {
-  if (!scheduler::was_stopped_by_predecessor(task) || task.spec->repair() != nullptr) return {};
+  if (!was_stopped_upstream(task, is_after_repair_) || task.spec->repair() != nullptr) return {};
   VCP_TRY_ASSIGN(const bool is_outdated, has_been_retried(task));
   const WorkId id = stage_of(task).id;
   VCP_TRY_ASSIGN(const WorkId own, current_stage(id));

@@ -11,6 +11,10 @@
 /// Finds the later stages of a pipeline. No index has them, so the caller adds the owner's tasks.
 namespace vcp::server {
 
+/// Returns whether a task was cancelled for a reason that a retry of its predecessors can remove.
+/// After a repair, a predecessor that had completed may also have a file that it lacked.
+[[nodiscard]] bool was_stopped_upstream(const model::Task& task, bool is_after_repair);
+
 /// A stage that was cancelled because of its predecessors.
 struct StoppedStage {
   model::WorkId id = {};      ///< the set, or the last attempt of the task that was cancelled so
@@ -22,7 +26,8 @@ struct StoppedStage {
 /// outside any set. Its methods block on disk I/O.
 class StoppedStages {
  public:
-  explicit StoppedStages(const Views& views) : views_(views) {}
+  explicit StoppedStages(const Views& views, bool is_after_repair = false)
+      : views_(views), is_after_repair_(is_after_repair) {}
 
   /// Adds the stage of a task, if the task is such a cancelled one.
   [[nodiscard]] Result<> add(const model::Task& task);
@@ -35,6 +40,7 @@ class StoppedStages {
   [[nodiscard]] Result<model::WorkId> current_stage(const model::WorkId& id);
 
   const Views& views_;
+  bool is_after_repair_;
   std::unordered_map<model::WorkId, StoppedStage> stopped_;  // By `latest`.
   std::map<model::WorkId, std::set<model::WorkId>> successors_;
   std::unordered_map<model::WorkId, model::WorkId> stages_;  // Caches `current_stage`.

@@ -17,6 +17,7 @@
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/logging.hpp"
+#include "vcp/base/text/released_words.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/scheduler/predecessors.hpp"
 #include "vcp/wasm/scratch.hpp"
@@ -42,7 +43,7 @@ constexpr std::size_t kMaxSources = kMaxTaskFiles;
 /// Returns the error for a file that a task was expected to write.
 std::unexpected<Error> missing_file(const TaskPtr& lender, const std::string& name,
                                     std::string_view path) {
-  const std::string missing = "a file that it needs is missing: ";
+  const std::string missing(kMissingFileDetail);
   if (!lender || lender->status == model::TaskStatus::completed) {
     return fail(Code::not_found, missing + name + " left no file " + json::quote(path));
   }

@@ -201,6 +201,7 @@ def test_a_task_that_was_retried_gets_no_advice(user: User, api: Any) -> None:
     id = start(api, "gas")
     user.follow(*user.wait("tasks", id))
     assert user.wait("tasks", id) == []
+    assert shown(api, id)["retried_as"] in user.said
 
 
 # --- The chain of attempts

@@ -277,6 +277,21 @@ def test_a_stage_that_a_false_failure_cancelled_is_retried(job: Job, is_late: bo
     assert job.outputs(second) == [b"aaaaa"]
 
 
+def test_the_stages_that_lacked_an_omitted_file_are_retried(job: Job) -> None:
+    first = job.sweep(1, modules.writing("y"), limits=KEPT)
+    second = job.sweep(1, modules.reading("in", to="out/z"), limits=KEPT,
+                       files=[{"path": "in", "from": first, "from_path": "0/y"}])
+    third = job.sweep(1, modules.reading("in/0/z"), files=[{"path": "in", "from": second}])
+    job.answer(b"done", x=b"another file")
+    assert job.ended(third)["status"] == "cancelled"
+    catch(job.liar)
+    job.add_sound_node()
+    stages = job.repair(f"sets/{first}/retry/dependents")["stages"]
+    assert [stage["id"] for stage in stages] == [first, second, third]
+    assert job.ended(third)["status"] == "completed"
+    assert job.outputs(third) == [b"aaaaa"]
+
+
 @pytest.mark.parametrize(("is_repaired", "doubtful"), [(False, 2), (True, 1)])
 def test_doubt_outlasts_the_deletion_of_its_source(
     job: Job, is_repaired: bool, doubtful: int

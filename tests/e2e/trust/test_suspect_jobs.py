@@ -88,6 +88,8 @@ def test_every_delivery_warns_once_and_the_advice_repairs(mesh: FaultyMesh, swee
         assert "3 results are suspect" in only_warning(mesh.run("sets", verb, sweep, *flags)[1])
     output, said = mesh.run("sets", "output", sweep)
     assert output == WRONG
+    in_vain = mesh.run("sets", "retry", sweep)[1]
+    assert "none is retried" in in_vain and advised(in_vain) == advised(said)
     row = mesh.run("sets", "tasks", sweep, "--levels")[0].splitlines()[1].split()
     assert row[-2:] == ["unchecked", "suspect"]
     assert advised(mesh.run("tasks", "output", row[1])[1]) == advised(said)

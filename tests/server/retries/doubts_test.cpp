@@ -86,10 +86,30 @@ TEST_F(DoubtsTest, AStageWithoutItsRequestsMustBeSubmittedAgain) {
 
   DoubtSearch search(views_);
   RepairedStage report;
-  const RepairRound round{.began = {}, .step_began = {}, .renews_files = true};
+  const SystemClock clock;
+  const RepairRound round{.clock = clock, .began = {}, .step_began = {}, .renews_files = true};
   EXPECT_FALSE(plan_repair(views_, search, reader, round, report).value().has_value());
   EXPECT_EQ(report.counts.left, 1U);
   EXPECT_THAT(report.refusal.value_or(""), testing::HasSubstr("submit it again"));
+}
+
+TEST_F(DoubtsTest, ARoundDoesNotWaitForAClockThatWasSetBack) {
+  struct SetBack final : Clock {
+    [[nodiscard]] Time now() const override { return {}; }
+  };
+  const model::TaskPtr lie = complete({}, "liar");
+  model::TaskSpec spec;
+  make_repair_of(*lie, spec);
+  complete(spec);
+  const auto running_by = [&](const Clock& clock) {
+    DoubtSearch search(views_);
+    RepairedStage report;
+    const RepairRound round{.clock = clock, .began = {}, .step_began = {}};
+    EXPECT_FALSE(plan_repair(views_, search, lie, round, report).value().has_value());
+    return report.counts.running;
+  };
+  EXPECT_EQ(running_by(SystemClock()), 1U);
+  EXPECT_EQ(running_by(SetBack()), 0U);
 }
 
 TEST_F(DoubtsTest, DoubtReachesTheEndOfALongRun) {

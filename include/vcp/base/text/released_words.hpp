@@ -21,6 +21,12 @@ inline constexpr std::string_view kFullStackDetail = "this machine's stack of ";
 /// The end of a detail with the cause `predecessor_incomplete`.
 inline constexpr std::string_view kPredecessorDetail = ", which it was to come after";
 
+/// The start of the detail of a task that was cancelled because its source wrote no such file.
+inline constexpr std::string_view kMissingFileDetail = "a file that it needs is missing: ";
+
+/// The start of a set's `given_up` if a task's failure has stopped it. The task's id follows.
+inline constexpr std::string_view kStoppedByFailure = "task ";
+
 /// The end of a detail with the cause `no_running_clock`.
 inline constexpr std::string_view kNoRunningClockDetail =
     "it kept reading a clock that does not advance as it computes (running_clock)";

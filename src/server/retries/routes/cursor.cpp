@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cursor.hpp"
 
+#include <algorithm>
 #include <string_view>
 
 #include "vcp/base/text/encoding.hpp"
@@ -24,7 +25,7 @@ Result<RetryProgress> RetryProgress::read(const Query& query, Time now) {
   const auto index = parse_number<std::uint32_t>(text.substr(last + 1));
   if (!began || !set || !index) return bad_cursor("is not a cursor from a retry");
   progress.is_continued_ = true;
-  progress.began_ = Time(Duration(*began));
+  progress.began_ = std::min(Time(Duration(*began)), now);  // The clock may have been set back.
   progress.stop_at(*set, *index);
   return progress;
 }

@@ -85,7 +85,7 @@ Async<Result<WorkId>> retry_set_stage(State& api, const Principal& who, WorkId i
   const model::SetId set_id{id.bytes};
   VCP_CO_TRY_ASSIGN(const auto hold, hold_set(api, set_id));
   const model::SetPtr set = api.views.sets.find(set_id);
-  if (set && !set->given_up.empty() && kind == SetRetry::dependent_stage) {
+  if (set && !set->given_up.empty() && is_dependent(kind)) {
     co_return fail(Code::conflict, "the set was stopped for another reason: " + set->given_up);
   }
   VCP_CO_TRY(co_await retry_members(api, who, set_id, kind, asked, progress));
@@ -114,13 +114,14 @@ Async<Result<>> retry_stopped_stages(State& api, RetryStep& step,
                                      const std::vector<server::StoppedStage>& dependents,
                                      RetriedStages& retried) {
   const RetryRequest plain;  // These stages have limits of their own, and have never run.
+  const SetRetry kind = retried.repair ? SetRetry::dependent_of_repair : SetRetry::dependent_stage;
   for (const server::StoppedStage& dependent : dependents) {
     const WorkId id = dependent.id;
     RetriedStage stage{
         .id = id, .is_set = api.views.sets.find({id.bytes}) != nullptr, .retry = dependent.latest};
     if (dependent.needs_retry) {
-      const auto retry = co_await retry_stage(api, step.request.principal, stage,
-                                              SetRetry::dependent_stage, plain, step.progress);
+      const auto retry =
+          co_await retry_stage(api, step.request.principal, stage, kind, plain, step.progress);
       if (!retry &&
           (retry.error().code == Code::unavailable || retry.error().code == Code::unauthenticated ||
            step.progress.pauses_at(retry.error()))) {
@@ -162,13 +163,13 @@ Async<Result<>> repair_pipeline(State& api, RetryStep& step, const FirstStage& f
   for (const server::RepairedStage& each : report.stages) {
     retried.stages.push_back({each.stage.id, each.stage.is_set, each.current, each.refusal});
   }
-  // A failure that this repair or an earlier one has refuted may have cancelled later stages.
+  // A result that this repair or an earlier one has refuted may have cancelled later stages.
   const auto was_repaired = [&api](const server::RepairedStage& each) {
     const model::SetPtr set = api.views.sets.find({each.stage.id.bytes});
     return each.current != each.stage.id || (set && set->results_changed > 0);
   };
   if (std::ranges::none_of(report.stages, was_repaired)) co_return Result<>();
-  server::StoppedStages stopped(api.views);
+  server::StoppedStages stopped(api.views, /*is_after_repair=*/true);
   VCP_CO_TRY(co_await find_stopped_stages(api, first.owner, stopped));
   for (const server::RepairedStage& each : report.stages) {
     if (!was_repaired(each)) continue;

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "rest/authorization.hpp"
+#include "retries/stages.hpp"
 #include "sets/commands.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/scheduler/predecessors.hpp"
 
 namespace vcp::rest {
 
@@ -46,6 +46,7 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
   VCP_CO_TRY_ASSIGN(const auto set, co_await open_for_retry(api, id, progress.is_continued()));
   if (set->failed + set->cancelled == 0) co_return Result<>();
   const server::RetryScope scope{.in_set = true, .follows_retries = kind != SetRetry::plain};
+  const bool is_after_repair = kind == SetRetry::dependent_of_repair;
   RetryTasks::Replacements replacements;
   Result<> outcome;
   bool has_begun = progress.is_continued();
@@ -59,8 +60,7 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
     for (const model::TaskPtr& task : page.tasks) {
       VCP_CO_TRY_ASSIGN(const bool is_open, server::awaits_retry(api.views, *task));
       if (!is_open || progress.is_new(*task) || !asked.options().selects(*task)) continue;
-      if (kind == SetRetry::dependent_stage && !scheduler::was_stopped_by_predecessor(*task))
-        continue;
+      if (is_dependent(kind) && !server::was_stopped_upstream(*task, is_after_repair)) continue;
       auto retry = co_await asked.prepare(api, who, task, scope);
       if (!retry) co_return stopped_retry(retry.error(), has_begun, first);
       command.tasks.push_back(std::move(*retry));
@@ -73,7 +73,7 @@ Async<Result<>> retry_members(State& api, const http::Principal& who, model::Set
     if (!sent.refusal) continue;
     if (outcome) progress.stop_at(id, first);
     outcome = std::unexpected(std::move(*sent.refusal));
-    if (kind != SetRetry::dependent_stage || outcome.error().code != Code::invalid) break;
+    if (!is_dependent(kind) || outcome.error().code != Code::invalid) break;
   }
   co_return outcome;
 }

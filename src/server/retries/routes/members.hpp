@@ -19,7 +19,12 @@ enum class SetRetry : std::uint8_t {
   /// Retries only the tasks that were cancelled because of a predecessor. If one is refused, the
   /// others are still tried.
   dependent_stage,
+  dependent_of_repair,  ///< The same, and also the tasks that lacked a file.
 };
+
+[[nodiscard]] constexpr bool is_dependent(SetRetry kind) {
+  return kind == SetRetry::dependent_stage || kind == SetRetry::dependent_of_repair;
+}
 
 /// Resubmits the failed and cancelled tasks of a set, one page per commit. The caller must hold the
 /// set; see `hold_set`. After a failure, `progress` says where to continue.

@@ -131,8 +131,10 @@ Async<Result<server::RepairReport>> repair_stages(State& api, RetryStep& step,
   report.counts.running = count_running_repairs(api.views, step.progress.awaited());
   if (report.counts.running > 0) co_return report;
 
-  const server::RepairRound round{
-      .began = step.progress.began(), .step_began = api.now(), .renews_files = with_dependents};
+  const server::RepairRound round{.clock = api.clock,
+                                  .began = step.progress.began(),
+                                  .step_began = api.now(),
+                                  .renews_files = with_dependents};
   std::vector<server::Stage> stages(1, first);
   if (with_dependents) {
     VCP_CO_TRY_ASSIGN(stages, co_await find_reading_stages(api, owner, first));

@@ -22,6 +22,8 @@ class Offenders {
   /// Forgets a node on whose answers no task rests any more.
   void forget(const model::Node& node);
 
+  /// Returns whether no node was ever caught. This never becomes true again, even after a restart,
+  /// because retention keeps the worst offender of each token.
   [[nodiscard]] bool empty() const { return version_ == 0; }
 
   /// Returns a number that grows whenever more results may have become suspect.

@@ -45,6 +45,8 @@ def advice_on_failure(task: dict[str, Any], retries: Retries | None) -> list[str
         for it in retries
         if "checkpoints" in task or it["is_set"] or it["dependents"]
     ]
+    if retry := task.get("retried_as"):
+        lines.append(f'It has been retried, and mesh.task("{retry}") is the new task.')
     if kept:
         lines.append(
             f'mesh.task("{task["task_id"]}").partial_output() returns the incomplete output up to '
