@@ -40,7 +40,7 @@ package(vcp-node "node of a mesh that runs WebAssembly tasks"
 sandbox, within limits set by the machine's owner.")
 package(vcp "command line of a mesh that runs WebAssembly tasks"
 "vcp submits WebAssembly programs to a vcpd coordinator, shows their results,
-and verifies receipts and zero-knowledge proofs.")
+and verifies receipts and zero-knowledge proofs. vcp-load runs load tests.")
 # Administrators need the command line.
 set(CPACK_DEBIAN_VCPD_PACKAGE_DEPENDS "init-system-helpers (>= 1.54~), vcp")
 set(CPACK_DEBIAN_VCP-NODE_PACKAGE_DEPENDS "init-system-helpers (>= 1.54~)")

@@ -12,12 +12,14 @@ foreach(name BINDIR DATADIR DATAROOTDIR LOCALSTATEDIR MANDIR SYSCONFDIR)
   string(APPEND directories "set(CMAKE_INSTALL_${name} \"${CMAKE_INSTALL_${name}}\")\n")
 endforeach()
 
-# install_program(TARGET SECTION PACKAGE): the program, its manual page, and what Debian wants to know
-# of a package. Pages are made of --help when they are installed, so that they always match.
+# install_program(TARGET SECTION PACKAGE [OPTIONAL]): the program, its manual page, and what Debian
+# wants to know of a package. Pages are made of --help when they are installed, so that they
+# always match.
 function(install_program target section package)
-  install(TARGETS ${target} COMPONENT ${package})
+  install(TARGETS ${target} COMPONENT ${package} ${ARGN})
   install(CODE "${directories}set(program ${target})
 set(section ${section})
+set(package ${package})
 set(version ${PROJECT_VERSION})
 set(executable \"$<TARGET_FILE:${target}>\")
 set(python \"${python}\")
@@ -30,6 +32,7 @@ endfunction()
 install_program(vcpd 8 vcpd)
 install_program(vcp-node 8 vcp-node)
 install_program(vcp 1 vcp)
+install_program(vcp-load 1 vcp OPTIONAL) # The quickstart does not build it.
 set(share "${CMAKE_INSTALL_DATADIR}")
 set(doc "${CMAKE_INSTALL_DATAROOTDIR}/doc/vcpd")
 install(FILES completion/vcp.bash DESTINATION "${share}/bash-completion/completions" RENAME vcp

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Ninja builds in this order, so the largest come first, and no core is idle at the end.
 foreach(folder support sim server scheduler node cli lib/base lib/config lib/http lib/store lib/tlog lib/fl
-               lib/zk lib/wasm lib/circom lib/wasm2r1cs model rounds client fuzz e2e)
+               lib/zk lib/wasm lib/circom lib/wasm2r1cs model rounds client load fuzz e2e)
   add_subdirectory(${folder})
 endforeach()
 

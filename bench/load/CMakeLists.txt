@@ -1,24 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The load harness, its tests, and a short run of it.
-
-set(sources batch.cpp driver.cpp histogram.cpp picture.cpp prepared.cpp recorder.cpp report.cpp
-            response_parser.cpp scenario.cpp schedule.cpp target.cpp)
-list(TRANSFORM sources PREPEND harness/)
-add_library(vcp_load STATIC ${sources})
-target_include_directories(vcp_load PUBLIC harness)
-target_link_libraries(vcp_load PUBLIC vcp::client PRIVATE fmt::fmt)
-vcp_link_first(vcp_load)
-
-add_executable(vcp-load harness/vcp_load.cpp)
-target_link_libraries(vcp-load PRIVATE vcp_load vcp::config CLI11::CLI11)
-vcp_runs_rarely(vcp-load)
-
-if(NOT BUILD_TESTING)
-  return()
-endif()
-
-file(GLOB tests CONFIGURE_DEPENDS harness/tests/*.cpp)
-vcp_test_program(load LINKS vcp_load SOURCES ${tests})
+# Short runs of vcp-load.
 
 add_test(NAME load.smoke
          COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/smoke.py"

@@ -15,12 +15,12 @@ print_notices() {
   [ ! -f "$dist/infer.wasm" ] || "$root/clients/inference/notices" | notice infer.wasm -
 }
 
-# repack_for_arm64 PACKAGE: makes the arm64 package from the amd64 one, which differs only in its
-# program and machine code. CPack cannot make it, because it runs the program for the manual page.
+# repack_for_arm64 PACKAGE [PROGRAM...]: makes the arm64 package from the amd64 one, which differs only
+# in its programs and machine code. CPack cannot make it, because it runs them for the manual pages.
 repack_for_arm64() {
-  local tree=$scratch/$1 size
+  local tree=$scratch/$1 size program
   dpkg-deb --raw-extract "$dist/$1"_*_amd64.deb "$tree"
-  cp "$dist/$1-linux-arm64" "$tree/usr/bin/$1"
+  for program in "$@"; do cp "$dist/$program-linux-arm64" "$tree/usr/bin/$program"; done
   copy_machine_code arm64 "$tree/usr" "$1"
   size=$(du --summarize --apparent-size --block-size=1024 --exclude=DEBIAN "$tree" | cut -f 1)
   sed -i "s/^Architecture: .*/Architecture: arm64/; s/^Installed-Size: .*/Installed-Size: $size/" \
@@ -35,7 +35,7 @@ make_debian_packages() {
   cpack --config "$root/build/portable-amd64/CPackConfig.cmake" -B "$scratch/cpack" \
     -D CPACK_STRIP_FILES=OFF
   mv "$scratch"/cpack/*.deb "$dist"
-  repack_for_arm64 vcp
+  repack_for_arm64 vcp vcp-load
   repack_for_arm64 vcp-node
 }
 
@@ -51,7 +51,7 @@ add_programs_to_wheel() {
   "$python" -m wheel unpack --dest "$scratch/wheel" "$dist"/*-none-any.whl
   tree=$(echo "$scratch"/wheel/*)
   name=$(basename "$tree")
-  for program in vcp vcp-node vcpd; do
+  for program in vcp vcp-load vcp-node vcpd; do
     install -D "$dist/$program-linux-amd64" "$tree/$name.data/scripts/$program"
   done
   install "$dist/vcp-node-linux-arm64" "$tree/$name.data/scripts"

@@ -51,13 +51,13 @@ function(_vcp_link_portably)
   set_property(TARGET PkgConfig::SYSTEMD PROPERTY INTERFACE_LINK_LIBRARIES vcp_sd_daemon)
   add_library(vcp_static_glibc OBJECT "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/static_glibc.cpp")
 
-  foreach(program vcp vcp-node)
+  foreach(program vcp vcp-load vcp-node)
     target_link_libraries(${program} PRIVATE vcp_static_glibc)
     target_link_options(${program} PRIVATE -static-pie "-B${_archives}")
   endforeach()
   # With a shared glibc, vcpd finds its database and its users as the system's other programs do.
   target_link_options(vcpd PRIVATE -static-libstdc++ -static-libgcc)
-  set_property(TARGET vcp vcp-node vcpd APPEND PROPERTY LINK_OPTIONS -s
+  set_property(TARGET vcp vcp-load vcp-node vcpd APPEND PROPERTY LINK_OPTIONS -s
                LINKER:--gc-sections,-z,relro,-z,now)
 endfunction()
 cmake_language(DEFER CALL _vcp_link_portably)

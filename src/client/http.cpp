@@ -10,9 +10,9 @@
 #include "transport/multi.hpp"
 #include "transport/proxy.hpp"
 #include "transport/transfer.hpp"
-#include "transport/trust.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/response.hpp"
+#include "vcp/client/trust.hpp"
 
 namespace vcp::client {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tls_advice.hpp"
+#include "vcp/client/tls_advice.hpp"
 
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>

@@ -11,9 +11,9 @@
 #include <new>
 #include <utility>
 
-#include "transport/tls_advice.hpp"
 #include "vcp/base/cause.hpp"
 #include "vcp/client/response.hpp"
+#include "vcp/client/tls_advice.hpp"
 
 namespace vcp::client {
 

@@ -16,8 +16,8 @@
 #include "transport/connector.hpp"
 #include "transport/multi.hpp"
 #include "transport/proxy.hpp"
-#include "trust.hpp"
 #include "vcp/client/http.hpp"
+#include "vcp/client/trust.hpp"
 
 namespace vcp::client {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "trust.hpp"
+#include "vcp/client/trust.hpp"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>

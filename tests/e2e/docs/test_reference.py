@@ -11,7 +11,7 @@ import pytest
 from manual.pages import ROOT
 
 GENERATOR = "deploy/reference_pages.py"
-PROGRAMS = ["vcp", "vcpd", "vcp-node"]
+PROGRAMS = ["vcp", "vcpd", "vcp-node", "vcp-load"]
 
 
 def generate(programs, directory, *prefix):
@@ -36,7 +36,7 @@ def test_the_page_is_up_to_date(programs, generated, name):
 
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_the_page_has_every_flag(programs, generated, name):
-    flags = re.findall(r"^  (?:-\w,)?(--[a-z-]+)", programs.run(name, "--help").stdout.decode(),
+    flags = re.findall(r"^  (?:-\w,)?(--[\w-]+)", programs.run(name, "--help").stdout.decode(),
                        re.MULTILINE)
 
     assert flags

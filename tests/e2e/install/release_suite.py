@@ -170,7 +170,7 @@ def test_the_checksums_cover_every_file() -> None:
 
 
 @pytest.mark.parametrize("architecture", ["amd64", "arm64"])
-@pytest.mark.parametrize("name", ["vcp", "vcp-node"])
+@pytest.mark.parametrize("name", ["vcp", "vcp-load", "vcp-node"])
 def test_a_static_program_is_also_in_its_package(
     name: str, architecture: str, tmp_path: Path
 ) -> None:
@@ -179,12 +179,13 @@ def test_a_static_program_is_also_in_its_package(
     assert "INTERP" not in headers and "NEEDED" not in headers
     assert "Position-Independent" in headers
 
-    [deb] = DIST.glob(f"{name}_*_{architecture}.deb")
+    package = "vcp" if name == "vcp-load" else name
+    [deb] = DIST.glob(f"{package}_*_{architecture}.deb")
     succeed("dpkg-deb", "--raw-extract", deb, tmp_path)
     succeed("md5sum", "--check", "--quiet", "DEBIAN/md5sums", cwd=tmp_path)
     succeed("cmp", program, tmp_path / "usr/bin" / name)
     has_code = (DIST / f"vcp-machine-code-{architecture}.tar.gz").exists()
-    assert len(list(tmp_path.glob(f"usr/lib/{name}/machine-code/*"))) == (2 if has_code else 0)
+    assert len(list(tmp_path.glob(f"usr/lib/{package}/machine-code/*"))) == (2 if has_code else 0)
 
 
 def test_vcpd_needs_only_glibc_and_keeps_its_allocator() -> None:

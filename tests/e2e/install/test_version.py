@@ -18,7 +18,7 @@ def version():
     return tomllib.loads((PACKAGE / "pyproject.toml").read_text())["project"]["version"]
 
 
-@pytest.mark.parametrize("program", ["vcpd", "vcp-node", "vcp"])
+@pytest.mark.parametrize("program", ["vcpd", "vcp-node", "vcp", "vcp-load"])
 def test_a_program_has_the_version_of_the_package(programs, program, version):
     assert version in programs.run(program, "--version").stdout.decode().split()
 

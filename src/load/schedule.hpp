@@ -38,9 +38,16 @@ class Schedule {
   /// The next ticket; nothing once all have been taken or the time is up.
   [[nodiscard]] std::optional<Ticket> next(Moment now);
 
- private:
+  /// Returns when the next request is due, if there is one.
   [[nodiscard]] Moment due(Moment now) const;
 
+  [[nodiscard]] std::uint64_t taken() const { return taken_; }
+
+  /// Returns how many more tickets are certain to come. A closed loop with a duration promises
+  /// none.
+  [[nodiscard]] std::uint64_t remaining() const;
+
+ private:
   Moment start_;
   Bounds bounds_;
   std::uint64_t taken_ = 0;

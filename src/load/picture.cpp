@@ -10,6 +10,8 @@
 #include <iterator>
 #include <vector>
 
+#include "xml.hpp"
+
 namespace vcp::load {
 namespace {
 
@@ -51,26 +53,9 @@ struct Panel {
   }
 };
 
-std::string escape(std::string_view text) {
-  std::string escaped;
-  for (const char c : text) {
-    switch (c) {
-      case '<':
-        escaped += "&lt;";
-        break;
-      case '&':
-        escaped += "&amp;";
-        break;
-      default:
-        escaped += c;
-    }
-  }
-  return escaped;
-}
-
 std::string text_at(double x, double y, std::string_view anchor, std::string_view text) {
   return fmt::format("<text x=\"{:.1f}\" y=\"{:.1f}\" text-anchor=\"{}\">{}</text>\n", x, y, anchor,
-                     escape(text));
+                     xml_text(text));
 }
 
 /// The area below values that hold for one interval each.

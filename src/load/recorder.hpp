@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "histogram.hpp"
+#include "responses.hpp"
 #include "schedule.hpp"
 
 namespace vcp::load {
@@ -16,7 +18,11 @@ namespace vcp::load {
   return std::chrono::duration<double>(value).count();
 }
 
-/// What became of the requests of one kind, as a whole and over time.
+[[nodiscard]] inline double microseconds(std::chrono::nanoseconds value) {
+  return std::chrono::duration<double, std::micro>(value).count();
+}
+
+/// The outcomes of the requests of one kind, as a whole and over time.
 class Recorder {
  public:
   /// A part of the time since the start.
@@ -31,19 +37,33 @@ class Recorder {
   Recorder(std::string name, Moment start) : name_(std::move(name)), start_(start) {}
 
   void answered(Moment due, Moment now);
-  void failed(const std::string& reason) { ++failures_[reason]; }
+  void failed(const std::string& reason, std::uint64_t count = 1);
 
-  /// `count` more came to an end for which no latency is known.
-  void ended(std::uint64_t count, Moment now);
+  /// Records a success or a failure. Quick refusals would flatter the latencies, and so would
+  /// leaving out what never finished, so only the latter failures enter them.
+  void record(const std::optional<Failure>& failure, Moment due, Moment now);
 
+  /// Extends the time over which the rate is taken.
+  void lasted_until(Moment moment) { last_ = std::max(last_, moment); }
+
+  [[nodiscard]] Moment start() const { return start_; }
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const Histogram& latency() const { return latency_; }
-  [[nodiscard]] std::uint64_t count() const { return count_; }
+  [[nodiscard]] std::uint64_t count() const { return count_; }  ///< successes only
+  [[nodiscard]] std::uint64_t failure_count() const { return failure_count_; }
+  [[nodiscard]] std::uint64_t total() const { return count_ + failure_count_; }
 
   /// By what went wrong: "status 503", "timed out".
   [[nodiscard]] const std::map<std::string, std::uint64_t>& failures() const { return failures_; }
 
-  /// From the start to the last answer.
+  /// Returns the first explanation of each failure that has one.
+  [[nodiscard]] const std::map<std::string, std::string>& examples() const { return examples_; }
+
+  /// Returns the longest time in which requests waited and none was answered, if it reaches a
+  /// second.
+  [[nodiscard]] std::optional<std::chrono::nanoseconds> longest_stall() const;
+
+  /// From the start to the last answer or failure.
   [[nodiscard]] std::chrono::nanoseconds elapsed() const { return last_ - start_; }
 
   /// Answers a second, over `elapsed`.
@@ -54,6 +74,7 @@ class Recorder {
 
  private:
   Interval& interval_at(Moment moment);
+  void add_latency(Moment due, Moment now);
   void halve();
 
   std::string name_;
@@ -62,6 +83,9 @@ class Recorder {
   Histogram latency_;
   std::uint64_t count_ = 0;
   std::map<std::string, std::uint64_t> failures_;
+  std::uint64_t failure_count_ = 0;
+  std::map<std::string, std::string> examples_;
+  std::chrono::nanoseconds stall_{0};
   std::chrono::nanoseconds length_ = std::chrono::milliseconds(10);
   std::vector<Interval> intervals_;
 };

@@ -27,7 +27,7 @@ class Prepared {
   std::size_t at_;
 };
 
-/// What a request consists of; the body may hold Prepared::kNumber.
+/// The parts of a request; the body may hold Prepared::kNumber.
 struct Request {
   std::string_view method;
   std::string_view target;
@@ -35,6 +35,7 @@ struct Request {
   std::string_view bearer = {};  ///< a token, or none
   std::string_view content_type = {};
   std::string_view body = {};
+  std::string_view prefix = {};  ///< the path of the server's URL
 };
 
 /// The head alone, for a body of that many bytes to follow.

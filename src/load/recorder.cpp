@@ -3,19 +3,42 @@
 
 #include <algorithm>
 
+#include "vcp/base/text/utf8_text.hpp"
+
 namespace vcp::load {
 
 void Recorder::answered(Moment due, Moment now) {
-  const Histogram::Value latency = now - due;
-  latency_.record(latency);
-  interval_at(due).latency.record(latency);
-  ended(1, now);
+  add_latency(due, now);
+  ++count_;
+  ++interval_at(now).answered;
+  stall_ = std::max(stall_, now - std::max(due, last_));
+  lasted_until(now);
 }
 
-void Recorder::ended(std::uint64_t count, Moment now) {
-  count_ += count;
-  interval_at(now).answered += count;
-  last_ = std::max(last_, now);
+void Recorder::failed(const std::string& reason, std::uint64_t count) {
+  if (count > 0) failures_[reason] += count;
+  failure_count_ += count;
+}
+
+void Recorder::record(const std::optional<Failure>& failure, Moment due, Moment now) {
+  if (!failure) return answered(due, now);
+  constexpr std::size_t kMaxExampleBytes = 300;
+  failed(failure->reason);
+  if (!failure->example.empty()) {
+    examples_.try_emplace(failure->reason, utf8_prefix(failure->example, kMaxExampleBytes));
+  }
+  if (failure->is_unfinished) add_latency(due, now);
+  lasted_until(now);
+}
+
+void Recorder::add_latency(Moment due, Moment now) {
+  latency_.record(now - due);
+  interval_at(due).latency.record(now - due);
+}
+
+std::optional<std::chrono::nanoseconds> Recorder::longest_stall() const {
+  if (stall_ < std::chrono::seconds(1)) return std::nullopt;
+  return stall_;
 }
 
 double Recorder::rate() const {

@@ -8,6 +8,7 @@
 #include <iterator>
 
 #include "vcp/base/json.hpp"
+#include "vcp/base/text/plain_text.hpp"
 
 namespace vcp::load {
 namespace {
@@ -20,16 +21,8 @@ struct Percentile {
 constexpr auto kPercentiles = std::to_array<Percentile>(
     {{"p50", 50}, {"p90", 90}, {"p99", 99}, {"p99.9", 99.9}, {"p99.99", 99.99}});
 
-double microseconds(Histogram::Value value) {
-  return std::chrono::duration<double, std::micro>(value).count();
-}
-
-/// With the unit in which it has one to three digits before the point.
-std::string for_people(Histogram::Value value) {
-  const double us = microseconds(value);
-  if (us < 1e3) return fmt::format("{:.0f} µs", us);
-  if (us < 1e6) return fmt::format("{:.3g} ms", us / 1e3);
-  return fmt::format("{:.3g} s", us / 1e6);
+std::string time_text(Histogram::Value value) {
+  return for_people(microseconds(value), Unit::microseconds);
 }
 
 void append_text(std::string& text, const Recorder& recorder) {
@@ -38,14 +31,14 @@ void append_text(std::string& text, const Recorder& recorder) {
                  seconds_of(recorder.elapsed()), recorder.rate());
   const Histogram& latency = recorder.latency();
   if (latency.count() > 0) {
-    fmt::format_to(out, "{:<12}min {}", "", for_people(latency.min()));
+    fmt::format_to(out, "{:<12}min {}", "", time_text(latency.min()));
     for (const auto& [name, percent] : kPercentiles) {
-      fmt::format_to(out, "  {} {}", name, for_people(latency.percentile(percent)));
+      fmt::format_to(out, "  {} {}", name, time_text(latency.percentile(percent)));
     }
-    fmt::format_to(out, "  max {}\n", for_people(latency.max()));
+    fmt::format_to(out, "  max {}\n", time_text(latency.max()));
   }
   for (const auto& [reason, count] : recorder.failures()) {
-    fmt::format_to(out, "{:<12}failed: {} × {}\n", "", count, reason);
+    fmt::format_to(out, "{:<12}failed: {} × {}\n", "", count, plain_text(reason));
   }
 }
 
@@ -83,12 +76,19 @@ void write_recorder(json::Writer& json, const Recorder& recorder) {
   json.end_object();
 }
 
+void write_comparison(json::Writer& json, const Comparison& comparison) {
+  const Threshold& threshold = comparison.threshold;
+  json.begin_object().member("name", threshold.metric.name).member("request", comparison.request);
+  json.member("limit", threshold.limit).member("value", comparison.figure);
+  json.member("unit", name_of(threshold.unit)).member("passed", comparison.passed()).end_object();
+}
+
 }  // namespace
 
-std::string to_text(const Run& run, std::span<const Recorder> recorders) {
+std::string to_text(const Run& run) {
   std::string text;
   std::chrono::nanoseconds elapsed{0};
-  for (const Recorder& recorder : recorders) {
+  for (const Recorder& recorder : run.recorders) {
     append_text(text, recorder);
     elapsed = std::max(elapsed, recorder.elapsed());
   }
@@ -96,16 +96,23 @@ std::string to_text(const Run& run, std::span<const Recorder> recorders) {
     text += fmt::format("The harness itself took {:.0f} % of a core.\n",
                         100 * run.cpu.count() / seconds_of(elapsed));
   }
+  for (const Comparison& each : comparisons(run)) {
+    text += fmt::format("{:<12}{}\n", each.passed() ? "passed" : "MISSED", each.describe());
+  }
   return text;
 }
 
-std::string to_json(const Run& run, std::span<const Recorder> recorders) {
+std::string to_json(const Run& run) {
   std::string text;
   json::Writer json(text);
   json.begin_object().member("scenario", run.scenario).member("server", run.server);
   json.member("harness_cpu_seconds", run.cpu.count()).key("requests").begin_array();
-  for (const Recorder& recorder : recorders) write_recorder(json, recorder);
-  json.end_array().end_object();
+  for (const Recorder& recorder : run.recorders) write_recorder(json, recorder);
+  json.end_array().key("thresholds").begin_array();
+  for (const Comparison& each : comparisons(run)) write_comparison(json, each);
+  json.end_array().key("errors").begin_array();
+  for (const std::string& error : run.errors) json.string(error);
+  json.end_array().member("passed", verdict(run) == Exit::passed).end_object();
   return text + "\n";
 }
 

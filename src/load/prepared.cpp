@@ -15,8 +15,8 @@ std::string_view Prepared::at(std::uint64_t number) {
 }
 
 std::string head_of(const Request& request, std::size_t body_bytes) {
-  std::string head =
-      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", request.method, request.target, request.host);
+  std::string head = fmt::format("{} {}{} HTTP/1.1\r\nHost: {}\r\n", request.method, request.prefix,
+                                 request.target, request.host);
   if (!request.bearer.empty()) head += fmt::format("Authorization: Bearer {}\r\n", request.bearer);
   if (!request.content_type.empty()) {
     head += fmt::format("Content-Type: {}\r\n", request.content_type);

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "verdict.hpp"
+
+namespace vcp::load {
+
+/// Returns a paragraph for each kind of request, and a line for each threshold.
+[[nodiscard]] std::string to_text(const Run& run);
+
+/// Returns all figures. docs/operating/load-tests.md names the members.
+[[nodiscard]] std::string to_json(const Run& run);
+
+/// Returns JUnit XML, with a test case for the run, each kind of request and each threshold.
+[[nodiscard]] std::string to_junit(const Run& run);
+
+}  // namespace vcp::load
