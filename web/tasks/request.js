@@ -26,6 +26,10 @@ const kPreviewBytes = 4_096;
 const kNoGasLimit = 1e15;
 const kNoGasLimitWithCheckpoints = 2 ** 62;
 
+/** @type {(task: Api.TaskInfo, gas: number | string) => boolean} */
+export const hasGasLimit = (task, gas) =>
+  BigInt(gas) < (task.checkpoints ? kNoGasLimitWithCheckpoints : kNoGasLimit);
+
 /** @type {(label: string, text?: string) => Content} */
 const block = (label, text) => text && [make("h3", {}, label), textBlock(label, text)];
 
@@ -64,11 +68,10 @@ async function inputOf(task, size) {
 
 /** @type {(task: Api.TaskInfo, settings: Api.TaskSettings) => Content} */
 function terms(task, { limits, requirements: needs, max_retries, reuse }) {
-  const noGasLimit = task.checkpoints ? kNoGasLimitWithCheckpoints : kNoGasLimit;
   return facts([
     ["Time limit", duration(1_000 * needs.max_execution_time_sec)],
     ["Memory", `${count(limits.memory_mb)} MiB`],
-    ["Gas limit", BigInt(limits.gas) < noGasLimit && gasCount(limits.gas)],
+    ["Gas limit", hasGasLimit(task, limits.gas) && gasCount(limits.gas)],
     ["Output limit", bytes(limits.output_bytes)],
     ["Room in /out", limits.files_bytes ? bytes(limits.files_bytes) : "none"],
     ["Scratch space", limits.scratch_bytes ? bytes(limits.scratch_bytes) : "none"],

@@ -6,35 +6,19 @@ import { count, make, makeButton, plural, shortId, words } from "../dom.js";
 import { readSummary } from "../sets/summary.js";
 import { warning } from "../trust/doubt.js";
 import { ask } from "../ui/dialogs.js";
-import { checkbox, numberInput, row, select } from "../ui/forms.js";
+import { checkbox, select } from "../ui/forms.js";
 import { itemLink, stageLink } from "../ui/links.js";
+import { enteredLimits, limitFields } from "./retry_limits.js";
 import { idOf, isSet, kindOf } from "./table.js";
 
-const kMiB = 2 ** 20;
 const kResume = "Resume or raise limits";
 
-/** @type {(label: string, name: string, hint?: string) => HTMLElement} */
-const limit = (label, name, hint) =>
-  numberInput(label, name, { required: false, max: Number.MAX_SAFE_INTEGER }, hint);
-
 /** @param {import("../ui/forms.js").Values} values */
-function optionsOf(values) {
-  /** @type {(name: string, unit?: number) => number | undefined} */
-  const given = (name, unit = 1) => (values[name] ? Number(values[name]) * unit : undefined);
-  return {
-    resume: "resume" in values,
-    causes: values.cause ? [values.cause] : undefined,
-    requirements: { max_execution_time_sec: given("seconds") },
-    limits: {
-      gas: given("gas"),
-      output_bytes: given("output"),
-      files_bytes: given("files", kMiB),
-      memory_mb: given("memory"),
-      scratch_bytes: given("scratch", kMiB),
-    },
-    checkpoint_gas: given("checkpoint_gas"),
-  };
-}
+const optionsOf = (values) => ({
+  resume: "resume" in values,
+  causes: values.cause ? [values.cause] : undefined,
+  ...enteredLimits(values),
+});
 
 /**
  * Returns a paragraph for each reason why tasks start over, pass over a state or keep old files.
@@ -80,12 +64,16 @@ function promiseOf(advice, work) {
   );
 }
 
-/** @param {Api.Set} set */
-async function causeField(set) {
+/** @type {(set: Api.Set, onChange: (cause: string) => void) => Promise<Content>} */
+async function causeField(set, onChange) {
   const failures = (await readSummary(set.set_id))?.failures ?? [];
   const causes = failures.map(({ cause, tasks }) => [cause, `${words(cause)} (${count(tasks)})`]);
   const choices = { "": "all that did not complete", ...Object.fromEntries(causes) };
-  return failures.length > 1 && select("Tasks to retry", "cause", choices);
+  const field = select("Tasks to retry", "cause", choices);
+  field.addEventListener("change", ({ target }) => {
+    if (target instanceof HTMLSelectElement) onChange(target.value);
+  });
+  return failures.length > 1 && field;
 }
 
 /**
@@ -96,11 +84,11 @@ export function retryOptionsButton(work, send) {
   // An earlier attempt may have a state, even if this one has none.
   const mayResume = isSet(work) || Boolean(work.checkpoints);
   const title = mayResume ? kResume : "Raise limits";
-  const restarts = mayResume ? "A change means starting over." : undefined;
   return makeButton(title, async () => {
     /** @type {Api.RetryAdvice | null} */
     const advice = await find(path(kindOf(work), idOf(work), "retry"));
     const retries = advice?.retries ?? [];
+    const limits = await limitFields(work, mayResume);
     ask({
       title,
       text: "Empty fields keep their values. Limits apply to the whole run.",
@@ -111,19 +99,13 @@ export function retryOptionsButton(work, send) {
             {},
             retries.map((each) => promiseOf(each, work)),
           ),
-        isSet(work) && (await causeField(work)),
+        isSet(work) && (await causeField(work, limits.showCause)),
         mayResume && checkbox("Resume where a saved state fits", "resume", { checked: true }),
         retries.some((each) => each.dependents && each.id === idOf(work)) &&
           checkbox("Also retry the later stages that were cancelled", "dependents", {
             checked: true,
           }),
-        row(limit("Time limit in seconds", "seconds"), limit("Gas limit", "gas")),
-        row(limit("Output in bytes", "output"), limit("Files under /out in MiB", "files")),
-        row(
-          limit("Memory in MiB", "memory", restarts),
-          limit("Scratch space in MiB", "scratch", restarts),
-        ),
-        limit("Gas between checkpoints", "checkpoint_gas"),
+        limits.content,
       ],
       verb: "Retry",
       act: (values) => send(optionsOf(values), "dependents" in values),
