@@ -105,6 +105,7 @@ def test_a_full_disk_refuses_and_loses_nothing(disk, make_daemon):
 
     not_ready = problem(daemon.anonymous.get("/readyz"), 503)
     assert not_ready["detail"]
+    assert b"\nvcp_writable 0\n" in client.get("/metrics").body
     assert ok(client.get(f"tasks/{early}"))["status"] == "pending"
     assert {early, *acknowledged} <= {item["task_id"] for item in client.items("tasks")}
     exhaust(disk, client)
@@ -129,6 +130,7 @@ def test_reaching_the_reserve_is_logged_once_and_so_is_its_end(disk, make_daemon
     ballast.unlink()
     for _ in range(3):
         status(daemon.anonymous.get("/readyz"), 200)
+    assert b"\nvcp_writable 1\n" in daemon.admin.get("/metrics").body
     assert daemon.log().count("the disk is full") == 1
     assert daemon.log().count("disk space is available again") == 1
 

@@ -54,6 +54,8 @@ def test_the_gauge_and_the_statistics_count_the_nodes_on_probation(daemon: Any) 
     catch(liar)
     assert b"\nvcp_nodes_on_probation 2\n" in daemon.admin.get("/metrics").body
     assert ok(daemon.admin.get("cluster/stats"))["nodes_on_probation"] == 2
+    daemon.restart()  # A dip after a restart would raise the alert again.
+    assert b"\nvcp_nodes_on_probation 2\n" in daemon.admin.get("/metrics").body
 
 
 def test_the_event_is_stored_and_does_not_name_the_task(daemon: Any) -> None:
