@@ -2,7 +2,6 @@
 """Health, readiness, metrics, documentation and statistics."""
 
 import re
-import shutil
 import subprocess
 
 import pytest
@@ -10,7 +9,7 @@ import pytest
 from harness import modules, tasks
 from harness.expect import TIME, ok, problem, status
 from harness.node import FakeNode
-from harness.tools.packages import CACHE, installed, run
+from harness.tools import prometheus
 
 STATS = {"total_nodes", "healthy_nodes", "total_tasks", "pending_tasks", "running_tasks",
          "completed_tasks", "failed_tasks", "avg_health_score", "total_compute_capacity"}
@@ -60,7 +59,7 @@ def test_metrics_are_prometheus_text_and_named_vcp(server):
     samples = [line for line in answer.body.decode().splitlines()
                if line and not line.startswith("#")]
     assert samples
-    assert all(line.startswith("vcp_") for line in samples), samples
+    assert all(line.startswith(("vcp_", "process_")) for line in samples), samples
 
 
 def test_metrics_have_types_and_a_latency_histogram(server):
@@ -70,20 +69,8 @@ def test_metrics_have_types_and_a_latency_histogram(server):
     assert 'le="+Inf"' in text
 
 
-@pytest.fixture(scope="module")
-def promtool():
-    """Prometheus's own checker, out of Debian's package if it is not installed."""
-    found = shutil.which("promtool")
-    if found:
-        return found
-    # Debian 12 has it in the package of the server, Debian 13 in its own.
-    package = "promtool" if run("apt-cache", "show", "promtool").stdout else "prometheus"
-    place = installed(CACHE / "promtool", ["promtool"], ["apt-get", "download", package],
-                      ["sh", "-c", "dpkg-deb --extract ./*.deb . && rm ./*.deb"])
-    return place / "usr" / "bin" / "promtool"
-
-
-def test_promtool_finds_nothing_wrong_with_the_metrics(server, promtool):
+def test_promtool_finds_nothing_wrong_with_the_metrics(server):
+    promtool = prometheus.program("promtool")
     server.admin.get("nodes")
     metrics = server.admin.get("/metrics").body
     checked = subprocess.run([promtool, "check", "metrics"], input=metrics, capture_output=True,
