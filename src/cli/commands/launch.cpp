@@ -144,7 +144,7 @@ Launcher::Settings launcher_settings(const LaunchArguments& arguments, const std
           .interval = launch_seconds(arguments.interval)};
 }
 
-/// Finds the commonest reasons for which every node would refuse to start.
+/// Finds the commonest reasons for which every node would fail to start, or share nothing.
 Result<> check_files_of_nodes(const LaunchArguments& arguments, const fs::path& shared_dir) {
   if (const Result<> trusted = check_trusted_folder(shared_dir); !trusted) {
     return fail(trusted.error().code, "--shared-dir: " + trusted.error().message);

@@ -7,7 +7,7 @@
 #include "base/files/files.hpp"
 #include "base/output/warning.hpp"
 #include "command.hpp"
-#include "vcp/base/system/trusted_folder.hpp"
+#include "vcp/base/system/trusted_installation.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/client/url.hpp"
 #include "vcp/wasm/installed_code.hpp"
@@ -59,7 +59,7 @@ Result<Exit> compile_module(const ModuleArguments& arguments) {
     VCP_TRY_ASSIGN(binary, wasm::Compiler(compiler).wat_to_wasm(binary));
   }
   VCP_TRY_ASSIGN(const auto file, wasm::install_code(compiler, binary, arguments.folder));
-  if (const auto trusted = find_trusted_folder(file.parent_path()); !trusted) {
+  if (const auto trusted = find_installed_folder(file.parent_path()); !trusted) {
     print_warning("your programs will not load code from this folder: " + trusted.error().message);
   }
   return print(file.string() + "\n");

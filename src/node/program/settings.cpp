@@ -91,7 +91,7 @@ void declare(CLI::App& app, Settings& s) {
   option("--data-dir", s.data_dir, "directory for the node's token and caches");
   option("--shared-dir", s.shared_dir,
          "directory in which the nodes of one user share downloads and compiled code, also between "
-         "hosts; no other user may be able to write to it")
+         "hosts; it is not used if another user can write to it")
       ->type_name("DIR");
   option("--machine-code-dir", s.machine_code_dir,
          "absolute path of a folder from vcp modules compile, whose code is used in addition to "

@@ -14,8 +14,8 @@ struct SharedDir {
 };
 
 /// Creates what is missing, and returns paths without links. Nodes run the machine code that they
-/// find there, so this fails with `forbidden` if another user than root could write to one of the
-/// folders, or replace any folder or link on the way to them.
+/// find there, so this warns and returns empty paths if another user than root could write to one
+/// of the folders, or replace any folder or link on the way to them.
 [[nodiscard]] Result<SharedDir> open_shared_dir(const std::filesystem::path& given);
 
 }  // namespace vcp::node

@@ -47,6 +47,47 @@ def test_a_program_finds_the_code_from_its_own_location(
     program.unlink()
 
 
+@pytest.mark.parametrize(
+    ("program_mode", "folder_mode", "code_mode", "is_used"),
+    [
+        (0o775, 0o775, 0o664, True),
+        (0o755, 0o775, 0o644, False),
+        (0o755, 0o755, 0o664, False),
+        (0o775, 0o777, 0o664, False),
+        (0o775, 0o775, 0o666, False),
+    ],
+)
+def test_a_group_may_write_the_code_if_it_can_write_the_program(
+    programs: Programs,
+    code: Path,
+    tmp_path: Path,
+    program_mode: int,
+    folder_mode: int,
+    code_mode: int,
+    is_used: bool,
+) -> None:
+    program = Path(shutil.copy(programs.path("vcp"), tmp_path))
+    program.chmod(program_mode)
+    code.parent.chmod(folder_mode)
+    code.chmod(code_mode)
+    compiled, warnings = run(Programs(tmp_path), tmp_path, code.parent)
+    assert compiled == ("can be written by other users" in warnings) == (not is_used)
+    program.unlink()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="no root")
+def test_another_group_may_not_write_the_code(
+    programs: Programs, code: Path, tmp_path: Path
+) -> None:
+    program = Path(shutil.copy(programs.path("vcp"), tmp_path))
+    program.chmod(0o775)
+    code.chmod(0o664)
+    os.chown(code, -1, program.stat().st_gid + 1)
+    compiled, warnings = run(Programs(tmp_path), tmp_path, code.parent)
+    assert compiled and "can be written by other users" in warnings
+    program.unlink()
+
+
 def test_the_working_directory_supplies_no_code(
     programs: Programs, code: Path, tmp_path: Path
 ) -> None:

@@ -301,13 +301,15 @@ def test_the_shared_directory_stays_within_its_size(
 
 
 @pytest.mark.parametrize("writable", ["above", "above/shared", "above/shared/compiled", "links"])
-def test_a_directory_that_others_can_write_is_refused(
-    job: Job, tmp_path: Path, writable: str
+def test_a_directory_that_others_can_write_is_not_used(
+    job: Job, client: Client, tmp_path: Path, writable: str
 ) -> None:
     for folder in ("above", "above/shared", "above/shared/compiled", "links"):
         (tmp_path / folder).mkdir(0o700)
     (tmp_path / "links/shared").symlink_to("../above/shared")
     (tmp_path / writable).chmod(0o770)
     node = job("--shared-dir", tmp_path / "links/shared")
-    assert node.wait() == 1
+    tasks.completed(client, modules.echo())
+    assert not [path for path in (tmp_path / "above").rglob("*") if path.is_file()]
+    assert "using a private cache" in node.log()
     assert f"{tmp_path / writable} can be written by other users" in node.log()

@@ -11,7 +11,7 @@
 
 #include "vcp/base/random.hpp"
 #include "vcp/base/system/file.hpp"
-#include "vcp/base/system/trusted_folder.hpp"
+#include "vcp/base/system/trusted_installation.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::wasm {
@@ -76,7 +76,7 @@ Result<Artifact> decode_code_file(std::string_view bytes, const Digest& module,
 }
 
 Result<std::string> read_code_file(const fs::path& path) {
-  VCP_TRY_ASSIGN(const fs::path folder, find_trusted_folder(path.parent_path()));
+  VCP_TRY_ASSIGN(const fs::path folder, find_installed_folder(path.parent_path()));
   const fs::path resolved = folder / path.filename();
   struct stat parent{};
   struct stat status{};
@@ -89,7 +89,7 @@ Result<std::string> read_code_file(const fs::path& path) {
   if (owner != parent.st_uid && owner != ::geteuid() && owner != 0) {
     return fail(Code::forbidden, "it belongs to another user");
   }
-  if ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+  if (is_more_writable_than_program(resolved, status)) {
     return fail(Code::forbidden, "it can be written by other users (chmod go-w prevents that)");
   }
   const auto size = static_cast<std::uint64_t>(status.st_size);

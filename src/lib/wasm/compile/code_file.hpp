@@ -26,7 +26,7 @@ inline constexpr std::string_view kCodeFileExtension = ".code";
                                                 std::string_view engine);
 
 /// Returns a copy of the file's bytes, which cannot change after they have been checked. Fails with
-/// `forbidden` if another user than root could have written them.
+/// `forbidden` if a user who cannot write this program could have written them.
 [[nodiscard]] Result<std::string> read_code_file(const std::filesystem::path& path);
 
 /// Replaces the file atomically. Whatever the umask, all users can read the file and the folders

@@ -9,7 +9,7 @@
 #include "embedded_scripts.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/base/logging.hpp"
-#include "vcp/base/system/trusted_folder.hpp"
+#include "vcp/base/system/trusted_installation.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -45,7 +45,7 @@ std::optional<std::filesystem::path> find_code_archive(const std::filesystem::pa
   for (const std::filesystem::path& place : places) {
     std::error_code ignored;
     if (!std::filesystem::is_regular_file(place / name, ignored)) continue;
-    const auto trusted = find_trusted_folder(place);
+    const auto trusted = find_installed_folder(place);
     if (trusted) return *trusted / name;
     spdlog::warn("not offering {}: {}", name, trusted.error().message);
   }

@@ -117,10 +117,10 @@ TEST_F(InstalledCode, IsPassedOverIfMadeForAnotherEngine) {
 
 TEST_F(InstalledCode, IsNeitherLoadedNorCopiedIfOthersCanWriteIt) {
   for (const fs::path& path : {file_, file_.parent_path(), root_}) {
-    fs::permissions(path, fs::perms::group_write, fs::perm_options::add);
+    fs::permissions(path, fs::perms::others_write, fs::perm_options::add);
     EXPECT_FALSE(get(binary_)) << path;
     EXPECT_FALSE(copy_installed_code(root_ / "code", root_ / "copy")) << path;
-    fs::permissions(path, fs::perms::group_write, fs::perm_options::remove);
+    fs::permissions(path, fs::perms::others_write, fs::perm_options::remove);
   }
 }
 
