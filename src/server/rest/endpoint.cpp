@@ -6,6 +6,7 @@
 
 #include "responses.hpp"
 #include "vcp/base/check.hpp"
+#include "vcp/http/forms.hpp"
 
 namespace vcp::rest {
 
@@ -27,14 +28,17 @@ Body Body::optional_json(std::string_view schema) { return {.limit = kSmall, .sc
 
 Async<void> Handler::finish(http::Exchange& exchange, Async<Handled> handling) {
   Handled handled = co_await std::move(handling);
-  http::Response response = handled ? std::move(*handled) : http::problem(handled.error());
+  http::Response response =
+      handled ? std::move(*handled)
+              : http::problem(http::with_form_advice(handled.error(), exchange.request()));
   co_await send_response(exchange, std::move(response));
 }
 
 Async<void> Handler::finish(http::Exchange& exchange, Async<Result<>> handling) {
   const Result<> handled = co_await std::move(handling);
   if (handled) co_return;
-  http::Response response = http::problem(handled.error());
+  http::Response response =
+      http::problem(http::with_form_advice(handled.error(), exchange.request()));
   co_await send_response(exchange, std::move(response));
 }
 

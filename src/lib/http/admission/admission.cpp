@@ -8,6 +8,7 @@
 #include "parse/ascii.hpp"
 #include "parse/field_rules.hpp"
 #include "problem.hpp"
+#include "vcp/http/forms.hpp"
 #include "vcp/http/message.hpp"
 
 namespace vcp::http {
@@ -84,7 +85,8 @@ Refusal check_body(const Route& route, const Head& head, std::uint64_t content_l
       !is_media_type_of(request.header("Content-Type"), route.media_types)) {
     std::string message = "the body must be";
     for (std::string_view type : route.media_types) message += " " + std::string(type);
-    return problem(Error{.code = Code::unsupported_type, .message = std::move(message)});
+    return problem(
+        with_form_advice({.code = Code::unsupported_type, .message = std::move(message)}, request));
   }
   if (content_length > body_limit(route)) {
     return problem(Error{

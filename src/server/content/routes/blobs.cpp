@@ -16,6 +16,7 @@
 #include "retention/deletion.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/http/conditions.hpp"
+#include "vcp/http/forms.hpp"
 #include "vcp/model/protocol/content.hpp"
 
 namespace vcp::rest {
@@ -43,6 +44,29 @@ StoredResponse render_stored_blob(const server::Stored<Blob>& stored) {
   return {.status = stored.is_new ? 201U : 200U,
           .body = render(stored.record),
           .subject = stored.record.digest.to_string()};
+}
+
+struct BlobWithWarnings {
+  Blob blob;
+  std::vector<std::string> warnings;
+};
+
+template <class Visitor>
+void describe(Visitor& visit, const BlobWithWarnings& r) {
+  describe(visit, r.blob);
+  visit(r.warnings,
+        {.name = "warnings",
+         .help = "Only after an upload that looks like a mistake, such as a multipart form.",
+         .empty = Empty::left_out});
+}
+
+StoredResponse render_stored_form(const server::Stored<Blob>& stored) {
+  const BlobWithWarnings shown{
+      .blob = stored.record,
+      .warnings = {"the whole body was stored, but " + std::string(http::kFormAdvice)}};
+  StoredResponse response = render_stored_blob(stored);
+  response.body = protocol::to_json(shown, Empty::written);
+  return response;
 }
 
 /// A blob as shown in a list. Unlike the blob itself, this changes as the blob is used.
@@ -111,9 +135,10 @@ Async<Handled> post_blob(State& api, http::Exchange& exchange) {
             .created_at = api.now()};
   Result<server::PutBlob> command =
       server::PutBlob{.blob = std::move(blob), .pin = std::move(received.pin)};
-  VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(
-                                      command, render_stored_blob,
-                                      token_of(exchange.request().principal), idempotency_key));
+  const auto respond = http::is_form(exchange.request()) ? render_stored_form : render_stored_blob;
+  VCP_CO_TRY_ASSIGN(auto created,
+                    co_await api.coordinator.create(
+                        command, respond, token_of(exchange.request().principal), idempotency_key));
   co_return created_response(std::move(created), "/api/v1/blobs/");
 }
 
@@ -297,7 +322,7 @@ void add_blob_endpoints(Endpoints& endpoints) {
        .errors = {409},
        .handler = delete_blob});
 
-  endpoints.define("Blob", response_schema("", Blob{}));
+  endpoints.define("Blob", response_schema("", BlobWithWarnings{}));
   endpoints.define("ContentLocation", response_schema("", protocol::ContentLocation{}));
   endpoints.define("ListedBlob", response_schema("", ListedBlob{}));
   endpoints.define("BlobList", list_schema("ListedBlob", "By owner and hash."));
