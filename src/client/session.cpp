@@ -145,12 +145,18 @@ Result<> Session::download_resuming(Request request, const Sink& sink) {
 }
 
 Result<std::vector<std::string>> Session::list(std::string target, std::size_t limit) {
+  VCP_TRY_ASSIGN(Listing listing, list_with_cursor(std::move(target), limit));
+  return std::move(listing.items);
+}
+
+Result<Session::Listing> Session::list_with_cursor(std::string target, std::size_t limit) {
   std::vector<std::string> items;
   std::string cursor;
   target += target.find('?') == std::string::npos ? '?' : '&';
   do {
     std::size_t page_size = std::min(limit - items.size(), kLargestPage);
-    VCP_TRY_ASSIGN(auto body, get(target + "limit=" + std::to_string(page_size) + cursor));
+    const std::string position = cursor.empty() ? "" : "&cursor=" + percent_encode(cursor);
+    VCP_TRY_ASSIGN(auto body, get(target + "limit=" + std::to_string(page_size) + position));
     json::Document document;
     VCP_TRY_ASSIGN(auto page, document.parse(body, 2 * json::Document::kMaxDepth));
     auto page_items = page.find("items");
@@ -158,9 +164,9 @@ Result<std::vector<std::string>> Session::list(std::string target, std::size_t l
     for (const auto& [name, item] : *page_items) items.emplace_back(item.source());
     auto next = page.find("next_cursor");
     auto text = next ? next->as_string() : std::nullopt;
-    cursor = text ? "&cursor=" + percent_encode(*text) : std::string();
+    cursor = text.value_or("");
   } while (!cursor.empty() && items.size() < limit);
-  return items;
+  return Listing{.items = std::move(items), .next_cursor = std::move(cursor)};
 }
 
 }  // namespace vcp::client

@@ -74,6 +74,14 @@ class Session {
   /// `target` may have a query.
   [[nodiscard]] Result<std::vector<std::string>> list(std::string target, std::size_t limit);
 
+  struct Listing {
+    std::vector<std::string> items;
+    std::string next_cursor;  ///< empty if the list ends with these items
+  };
+
+  /// Does the same, and also tells where the list continues.
+  [[nodiscard]] Result<Listing> list_with_cursor(std::string target, std::size_t limit);
+
  private:
   static constexpr std::chrono::seconds kTimeout{60};
   static constexpr std::uint64_t kMaxBodyBytes = std::uint64_t{16} << 30;

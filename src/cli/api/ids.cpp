@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "base/files/files.hpp"
+#include "base/output/warning.hpp"
 #include "responses.hpp"
 #include "vcp/base/cause.hpp"
 #include "vcp/base/hash.hpp"
@@ -71,9 +72,13 @@ Result<std::vector<std::string>> search(Session& session, const IdKind& kind,
     list += "?created_after=" + client::percent_encode(to_rfc3339(span->from)) +
             "&created_before=" + client::percent_encode(to_rfc3339(span->until));
   }
-  VCP_TRY_ASSIGN(const auto items, session.list(list, kMaxSearchedIds));
+  VCP_TRY_ASSIGN(const auto listing, session.list_with_cursor(list, kMaxSearchedIds));
+  if (!listing.next_cursor.empty()) {
+    print_warning("only " + std::to_string(kMaxSearchedIds) + " ids were searched for '" +
+                  std::string(id_prefix) + "'; give the whole id to find any other");
+  }
   std::vector<std::string> found;
-  for (const std::string& item : items) {
+  for (const std::string& item : listing.items) {
     VCP_TRY_ASSIGN(std::string id, string_member(item, kind.member));
     if (without_prefix(id).starts_with(without_prefix(id_prefix))) found.push_back(std::move(id));
   }

@@ -6,6 +6,7 @@
 
 #include "base/files/output_file.hpp"
 #include "base/json/exact.hpp"
+#include "base/output/warning.hpp"
 #include "responses.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/try.hpp"
@@ -16,10 +17,27 @@ namespace vcp::cli {
 namespace {
 
 /// Wraps items in the API's list format: `{"items": […], "next_cursor": null}`.
-std::string items_json(const std::vector<std::string>& items) {
+std::string listing_json(const Session::Listing& listing) {
   Json list = Json::array();
-  for (const std::string& item : items) list.push_back(raw_json(item));
-  return to_text({{"items", std::move(list)}, {"next_cursor", nullptr}});
+  for (const std::string& item : listing.items) list.push_back(raw_json(item));
+  const Json cursor = listing.next_cursor.empty() ? Json() : Json(listing.next_cursor);
+  return to_text({{"items", std::move(list)}, {"next_cursor", cursor}}) + "\n";
+}
+
+Result<Exit> print_listing(const Session::Listing& listing, bool has_more,
+                           const ListArguments& arguments, Columns columns) {
+  VCP_TRY_ASSIGN(const std::string text,
+                 arguments.json ? listing_json(listing) : table_of(listing.items, columns));
+  VCP_TRY(print(text));
+  if (has_more) {
+    const std::string remedy =
+        arguments.limit < ListArguments::kMaxLimit
+            ? "raise --limit, up to " + std::to_string(ListArguments::kMaxLimit)
+            : "use a filter, or the REST API";
+    print_warning("the list stops after entry " + std::to_string(listing.items.size()) +
+                  "; to see more, " + remedy);
+  }
+  return Exit::success;
 }
 
 }  // namespace
@@ -49,15 +67,16 @@ std::string query_of(const std::vector<std::pair<std::string, std::string>>& fil
 
 Result<Exit> print_list(Session& session, const std::string& target, const ListArguments& arguments,
                         Columns columns) {
-  VCP_TRY_ASSIGN(auto items, session.list(target, arguments.limit));
-  return print_items(items, arguments, columns);
+  VCP_TRY_ASSIGN(const auto listing, session.list_with_cursor(target, arguments.limit));
+  return print_listing(listing, !listing.next_cursor.empty(), arguments, columns);
 }
 
-Result<Exit> print_items(const std::vector<std::string>& items, const ListArguments& arguments,
+Result<Exit> print_items(std::vector<std::string> items, const ListArguments& arguments,
                          Columns columns) {
-  if (arguments.json) return print(items_json(items) + "\n");
-  VCP_TRY_ASSIGN(auto table, table_of(items, columns));
-  return print(table);
+  const bool has_more = items.size() > arguments.limit;
+  if (has_more) items.resize(arguments.limit);
+  return print_listing({.items = std::move(items), .next_cursor = {}}, has_more, arguments,
+                       columns);
 }
 
 Result<Exit> print_object(const Result<std::string>& response, bool as_json,

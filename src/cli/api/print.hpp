@@ -14,6 +14,8 @@ namespace vcp::cli {
 
 /// The options that all list commands share.
 struct ListArguments {
+  static constexpr std::size_t kMaxLimit = 1'000'000;
+
   std::size_t limit = 100;
   bool json = false;
 };
@@ -28,12 +30,12 @@ struct ListArguments {
 /// Returns a query such as "?status=failed&name=fit" with the filters whose value is not empty.
 [[nodiscard]] std::string query_of(const std::vector<std::pair<std::string, std::string>>& filters);
 
-/// Prints the list at `target` as a table, or as JSON with `--json`.
+/// Prints the list at `target` as a table, or as JSON with `--json`. Warns if `--limit` cuts it.
 [[nodiscard]] Result<Exit> print_list(Session& session, const std::string& target,
                                       const ListArguments& arguments, Columns columns);
 
-/// Prints JSON items in the same way.
-[[nodiscard]] Result<Exit> print_items(const std::vector<std::string>& items,
+/// Prints a whole list of JSON items in the same way.
+[[nodiscard]] Result<Exit> print_items(std::vector<std::string> items,
                                        const ListArguments& arguments, Columns columns);
 
 /// Prints a response as a table of its members, or unchanged if `as_json` is set.

@@ -27,7 +27,8 @@ CLI::App* Group::declare(const Verb& verb, CommonArguments* common) const {
 }
 
 void Group::declare_list(CLI::App& verb, ListArguments& arguments) {
-  add_bounded(verb, "--limit", arguments.limit, 1, 1'000'000, "maximum number of entries to show");
+  add_bounded(verb, "--limit", arguments.limit, std::size_t{1}, ListArguments::kMaxLimit,
+              "maximum number of entries to show");
   add_json(verb, arguments.json);
 }
 

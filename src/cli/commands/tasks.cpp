@@ -32,6 +32,7 @@ namespace {
 struct TaskArguments : CommonArguments {
   std::vector<std::string> statuses;
   std::string updated_after;
+  std::string waiting_for;
   std::string node;
   std::string name;
   std::vector<std::string> tags;
@@ -93,6 +94,7 @@ std::string filtered_tasks(const TaskArguments& arguments) {
   std::vector<std::pair<std::string, std::string>> filters{
       {"status", CLI::detail::join(arguments.statuses)},
       {"updated_after", arguments.updated_after},
+      {"waiting_for", arguments.waiting_for},
       {"node_id", arguments.node},
       {"name", arguments.name}};
   for (const std::string& tag : arguments.tags) filters.emplace_back("tag", tag);
@@ -203,10 +205,9 @@ Result<Exit> whole_or_partial_output(Session& session, const TaskArguments& argu
 Result<Exit> list_partial_files(const PartialOutput& state, const ListArguments& list) {
   std::vector<std::string> items;
   for (const PartialFile& file : state.files) {
-    if (items.size() == list.limit) break;
     items.push_back(to_text(Json{{"path", file.path}, {"size", file.size}}));
   }
-  return print_items(items, list, kFileColumns);
+  return print_items(std::move(items), list, kFileColumns);
 }
 
 Result<Exit> whole_or_partial_files(Session& session, const TaskArguments& arguments) {
@@ -242,6 +243,9 @@ void declare_task_filters(CLI::App& verb, TaskArguments& arguments) {
       ->delimiter(',')
       ->check(
           CLI::IsMember({"pending", "running", "verifying", "completed", "failed", "cancelled"}));
+  verb.add_option("--waiting-for", arguments.waiting_for,
+                  "only pending tasks with this reason, as vcp top names it")
+      ->option_text("REASON");
   verb.add_option("--updated-after", arguments.updated_after,
                   "only tasks that changed after this time, such as 2030-01-01T00:00:00Z")
       ->option_text("TIME");

@@ -213,6 +213,8 @@ def test_the_advised_commands_give_what_a_crashed_task_had_saved(
     assert files_in(tmp_path / "out") == files
     assert json.loads(follow("files", "--json"))["items"] == [
         {"path": path, "size": len(content)} for path, content in files.items()]
+    cut = vcp("tasks", "files", task_id, "--partial", "--json", "--limit", 2)
+    assert len(json.loads(cut.stdout)["items"]) == 2 and b"raise --limit" in cut.stderr
 
 
 @pytest.mark.usefixtures("real_node")
