@@ -19,6 +19,7 @@ NAMES = {
     "vcpd": "coordinator of a mesh that runs WebAssembly tasks",
     "vcp-node": "makes a machine a node of a mesh that runs WebAssembly tasks",
     "vcp": "runs programs on a mesh of nodes and shows their results",
+    "vcp-load": "load test for a mesh that runs WebAssembly tasks",
 }
 
 # What --help does not say, in roff.
@@ -43,7 +44,8 @@ The settings of the service, with their defaults.
 The service's data. The administrator's token is in
 .IR admin.token .
 .SH SIGNALS
-SIGTERM and SIGINT stop it after running requests have finished. SIGHUP reloads its certificate.
+SIGTERM and SIGINT stop it after running requests have finished. SIGHUP reloads its certificate,
+and logs which settings are invalid or need a restart.
 .SH EXIT STATUS
 0 after a signal, 1 after a failure, 2 for invalid settings.
 .SH SEE ALSO
@@ -79,6 +81,19 @@ SIGTERM and SIGINT stop it after running tasks have finished, or after \-\-grace
 .SH SEE ALSO
 .BR vcp (1),
 .BR vcpd (8)
+""",
+    "vcp-load": r"""
+.SH ENVIRONMENT
+Each option is also a variable,
+.B VCP_SERVER
+for
+.BR \-\-server .
+.SH EXIT STATUS
+0 if the run passed, 3 if it missed a threshold, 1 after another failure, 2 for wrong usage.
+.SH SEE ALSO
+.BR vcp (1),
+.BR vcpd (8);
+.I /usr/share/doc/vcpd/operating/load\-tests.md
 """,
     "vcp": r"""
 .SH ENVIRONMENT
@@ -124,6 +139,8 @@ def render(program: Command, section: str, version: str, date: datetime.date) ->
         ".SH SYNOPSIS", f".B {roff(program.name)}", r"[\fIoption\fR ...]"]
     if program.subcommands:
         lines.append(r"[\fIcommand\fR [\fIargument\fR ...]]")
+    elif program.arguments:
+        lines.append(f".I {roff(program.arguments)}")
     lines += [".SH DESCRIPTION", roff(program.intro), ".SH OPTIONS", *option_lines(program.options)]
     if program.subcommands:
         lines.append(".SH COMMANDS")

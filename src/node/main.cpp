@@ -244,11 +244,15 @@ int main(int argc, char** argv) {
   app.add_subcommand("check", "check the names and values of the settings, and start nothing")
       ->fallthrough();
   app.require_subcommand(0, 1);
-  auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
+  vcp::UnusedSettings unused;
+  auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout, &unused);
   if (outcome == vcp::Outcome::exit) return 0;
   if (outcome) {
     if (const auto settled = settle_data_dir(app, settings); !settled) {
       return report(settled.error(), 2);
+    }
+    if (const auto warning = vcp::data_dir_override(unused, settings.data_dir)) {
+      spdlog::warn("{}", *warning);
     }
     node::warn_of_memory_beyond_job(settings);
   }

@@ -4,9 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <csignal>
 #include <cstdlib>
-#include <filesystem>
 #include <iostream>
-#include <system_error>
 
 #include "daemon/authority/authority_file.hpp"
 #include "daemon/authority/auto_tls.hpp"
@@ -17,7 +15,9 @@
 #include "daemon/migrate.hpp"
 #include "daemon/new_log.hpp"
 #include "daemon/settings/addresses.hpp"
+#include "daemon/settings/checks.hpp"
 #include "daemon/settings/options.hpp"
+#include "daemon/settings/review.hpp"
 #include "daemon/standby.hpp"
 #include "daemon/supervisor.hpp"
 #include "daemon/term.hpp"
@@ -28,7 +28,6 @@
 #include "vcp/client/authority.hpp"
 #include "vcp/config/config.hpp"
 #include "vcp/config/paths.hpp"
-#include "vcp/http/tls.hpp"
 #include "vcp/service/ownership.hpp"
 #include "vcp/service/systemd.hpp"
 #include "vcp/store/shared.hpp"
@@ -133,22 +132,6 @@ Result<> move(const daemon_::Settings& settings) {
   return vcp::finish_output(std::cout);
 }
 
-/// Reads the certificates once at startup, so that a takeover cannot find their files in the middle
-/// of a renewal.
-Result<> load_certificates(const daemon_::Settings& settings, vcp::http::ServerOptions& server,
-                           daemon_::WitnessOptions& witnesses,
-                           vcp::client::GuardedHttp::Options& webhooks) {
-  if (server.tls) {
-    VCP_TRY_ASSIGN(auto certificate, vcp::http::Certificate::load(*server.tls));
-    server.certificate = std::move(certificate);
-  }
-  if (!settings.webhook_hosts.empty()) {
-    const Result<> trusted = webhooks.trust(settings.ca_file);
-    if (!trusted) return vcp::fail(trusted.error().code, "ca_file: " + trusted.error().message);
-  }
-  return daemon_::open_witness_clients(witnesses);
-}
-
 /// Warns if old nodes, which do not follow the interval, would be marked offline between their
 /// heartbeats.
 void warn_of_short_heartbeats(const daemon_::Settings& settings) {
@@ -159,33 +142,20 @@ void warn_of_short_heartbeats(const daemon_::Settings& settings) {
       settings.heartbeat_interval_ms);
 }
 
-/// Replaces `data_dir` with the path that it stands for. Fails if that could begin an empty mesh in
-/// place of an existing one.
-Result<> settle_data_dir(const CLI::App& app, daemon_::Settings& settings) {
-  VCP_TRY_ASSIGN(const vcp::DataDirChoice choice,
-                 vcp::choose_data_dir(
-                     app, settings.data_dir,
-                     {"store", "replica", "backup", "log.key", "admin.token", "authority.key"}));
-  if (choice.risk == vcp::DataDirRisk::data_elsewhere ||
-      (choice.risk == vcp::DataDirRisk::odd_name && settings.check_config)) {
-    return vcp::fail(vcp::Code::invalid, choice.warning);
-  }
-  if (!choice.warning.empty()) spdlog::warn("{}", choice.warning);
-  settings.data_dir = choice.path;
-  return {};
-}
-
-/// Fails if a file is in the way. Permissions are not checked, since a service is another user.
-Result<> check_can_be_directory(const std::string& data_dir) {
-  std::error_code error;
-  static_cast<void>(std::filesystem::status(data_dir + "/.", error));
-  if (error != std::errc::not_a_directory) return {};
-  return vcp::fail(vcp::Code::invalid, "data_dir: " + data_dir + ": " + error.message());
-}
-
 int report(const vcp::Error& error, int status) {
   vcp::systemd::print_error("vcpd: " + vcp::wasm::with_limit_hint(error.message));
   return status;
+}
+
+/// Carries out --check-config, and returns the exit status.
+int check_config(const daemon_::Settings& settings) {
+  if (const auto mistakes = daemon_::find_mistakes(settings); !mistakes.empty()) {
+    return report({.code = vcp::Code::invalid, .message = mistakes.front()}, 2);
+  }
+  if (settings.auto_tls) daemon_::warn_of_open_domains(daemon_::auto_tls_options(settings));
+  std::cout << "the configuration is right\n";
+  const auto printed = vcp::finish_output(std::cout);
+  return printed ? 0 : report(printed.error(), 1);
 }
 
 }  // namespace
@@ -196,18 +166,22 @@ int main(int argc, char** argv) {
   CLI::App app{"The coordinator of a mesh that runs WebAssembly tasks."};
   daemon_::Settings settings;
   daemon_::declare(app, settings);
-  const auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout);
+  vcp::UnusedSettings unused;
+  const auto outcome = vcp::parse_settings(app, argc, argv, std::getenv, std::cout, &unused);
   if (!outcome) return report(outcome.error(), 2);
   if (*outcome == vcp::Outcome::exit) return 0;
   daemon_::set_up_log(settings);
-  if (const Result<> settled = settle_data_dir(app, settings); !settled) {
+  if (const Result<> settled = daemon_::settle_data_dir(app, settings); !settled) {
     return report(settled.error(), 2);
   }
-  for (const std::string& mistake : daemon_::tolerated_mistakes(settings)) {
-    if (settings.check_config) return report({.code = vcp::Code::invalid, .message = mistake}, 2);
-    spdlog::warn("{}", mistake);
+  if (const auto warning = vcp::data_dir_override(unused, settings.data_dir)) {
+    spdlog::warn("{}", *warning);
   }
   warn_of_short_heartbeats(settings);
+  if (settings.check_config) return check_config(settings);
+  for (const std::string& mistake : daemon_::tolerated_mistakes(settings)) {
+    spdlog::warn("{}", mistake);
+  }
   auto server_options = daemon_::server_options(settings);
   if (!server_options) return report(server_options.error(), 2);
   const auto options = daemon_::coordinator_options(settings);
@@ -216,20 +190,6 @@ int main(int argc, char** argv) {
   if (!witnesses) return report(witnesses.error(), 2);
   auto webhooks = daemon_::webhook_options(settings);
   if (!webhooks) return report(webhooks.error(), 2);
-  if (settings.check_config) {
-    const Result<> possible = check_can_be_directory(settings.data_dir);
-    if (!possible) return report(possible.error(), 2);
-    const Result<> usable = load_certificates(settings, *server_options, *witnesses, *webhooks);
-    if (!usable) return report(usable.error(), 2);
-    const Result<> parsed = daemon_::is_shared(settings)
-                                ? vcp::store::SharedStore::check_url(settings.store)
-                                : Result<>();
-    if (!parsed) return report(parsed.error(), 2);
-    if (settings.auto_tls) daemon_::warn_of_open_domains(daemon_::auto_tls_options(settings));
-    std::cout << "the configuration is right\n";
-    const auto printed = vcp::finish_output(std::cout);
-    return printed ? 0 : report(printed.error(), 1);
-  }
   std::signal(SIGPIPE, SIG_IGN);  // the process that reads the log may exit first
   const auto entered = vcp::ownership::enter_data_dir(
       settings.data_dir,
@@ -250,15 +210,20 @@ int main(int argc, char** argv) {
     const auto moved = move(settings);
     return moved ? 0 : report(moved.error(), 1);
   }
-  const Result<> loaded = load_certificates(settings, *server_options, *witnesses, *webhooks);
+  const Result<> loaded =
+      daemon_::load_certificates(settings, *server_options, *witnesses, *webhooks);
   if (!loaded) return report(loaded.error(), 1);
   std::unique_ptr<daemon_::AutoTls> auto_tls;
   if (settings.auto_tls) {
     auto_tls = std::make_unique<daemon_::AutoTls>(daemon_::auto_tls_options(settings));
     server_options->certificate = auto_tls->certificate();
   }
+  const daemon_::StartingSettings start{.arguments = std::vector<const char*>(argv, argv + argc),
+                                        .file = settings.config,
+                                        .values = vcp::values_of_settings(app),
+                                        .overridden = unused.overridden};
   daemon_::Supervisor supervisor(
-      server_options->certificate,
+      server_options->certificate, [&start] { daemon_::review_settings(start); },
       daemon_::stop_timeout(daemon_::is_shared(settings),
                             std::chrono::milliseconds(settings.drain_timeout_ms)));
   const Result<> sandbox = daemon_::check_sandbox(compiler_program, settings.local_slots);

@@ -32,6 +32,15 @@ enum class Outcome : std::uint8_t {
   exit,  ///< help or the version was requested and has been printed; exit with status 0
 };
 
+/// The values of settings as flags would give them, by their keys.
+using SettingValues = std::map<std::string, std::vector<std::string>>;
+
+/// The entries of a settings file that had no effect.
+struct UnusedSettings {
+  SettingValues overridden;                    ///< a flag or a variable took precedence
+  std::map<std::string, std::string> invalid;  ///< the error message for each key
+};
+
 /// Sets each option of `app` from the first source below that provides it. Options that no source
 /// provides keep their values.
 ///
@@ -42,7 +51,7 @@ enum class Outcome : std::uint8_t {
 /// 3. The TOML file named by `--config` or `VCP_CONFIG`, if the program declares that option:
 ///    `lease_ttl_ms = 5000`. A prefix may be written as a table: `--tls-certificate` is either
 ///    `tls_certificate = "..."` or `certificate = "..."` under `[tls]`. Multiple values are written
-///    as an array. Unknown keys are errors.
+///    as an array, or as a table if the help calls them K=V. Unknown keys are errors.
 ///
 /// Only the options of `app` itself are settings, not those of its subcommands. Any source can
 /// satisfy `required()`, which is enforced only if no subcommand is given. `needs()` and
@@ -52,24 +61,30 @@ enum class Outcome : std::uint8_t {
 /// Fails with `invalid`, or for the file also with `io`, `too_large` or `malformed`. The message
 /// names the source: the flag, the variable, or `vcpd.toml:12: lease_ttl_ms`. The caller should
 /// print it and exit with status 2. Failing to write the help or version is also an error.
+/// `unused` is filled even after a failure, unless the file cannot be read as TOML.
 [[nodiscard]] Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
-                                             const Environment& environment, std::ostream& out);
+                                             const Environment& environment, std::ostream& out,
+                                             UnusedSettings* unused = nullptr);
 
 /// The keys and values of a TOML table that accepts arbitrary keys, in file order.
 using FreeTable = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
 /// Reads a TOML file and sets the options of `app` that no flag has set, as parse_settings() does
 /// for `--config`. Returns the table named by `free`, whose keys are not treated as options.
+/// The options in `json_keys` take JSON, which the file may write as a table or an array.
 [[nodiscard]] Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
-                                                   std::string_view free);
+                                                   std::string_view free,
+                                                   std::vector<std::string> json_keys = {});
 
 /// Formats the options that have been set as a TOML file that sets them again. `replaced` gives
 /// other values for some keys, whether they were set or not; an empty list leaves the key out.
-[[nodiscard]] std::string format_settings_file(
-    CLI::App& app, const std::map<std::string, std::vector<std::string>>& replaced);
+[[nodiscard]] std::string format_settings_file(CLI::App& app, const SettingValues& replaced);
 
 /// Formats the options that parse_settings() has set, for logging: `lease_ttl_ms=5000
 /// listen=0.0.0.0:8443`. Multiple values are separated by commas.
 [[nodiscard]] std::string describe_settings(CLI::App& app);
+
+/// Returns the value of every setting, whether it was set or is the default. These may be secret.
+[[nodiscard]] SettingValues values_of_settings(CLI::App& app);
 
 }  // namespace vcp

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "vcp/base/result.hpp"
+#include "vcp/config/config.hpp"
 
 namespace CLI {
 class App;
@@ -42,5 +44,10 @@ struct DataDirChoice {
 /// which risks to take. An empty directory has none.
 [[nodiscard]] Result<DataDirChoice> choose_data_dir(const CLI::App& app, const std::string& given,
                                                     std::initializer_list<std::string_view> marks);
+
+/// Returns a warning if the settings file names another data directory than `used`, which a flag or
+/// a variable has chosen.
+[[nodiscard]] std::optional<std::string> data_dir_override(const UnusedSettings& unused,
+                                                           const std::string& used);
 
 }  // namespace vcp

@@ -8,7 +8,6 @@
 #include <array>
 #include <cctype>
 #include <cerrno>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 #include <filesystem>
@@ -23,7 +22,7 @@
 #include "arguments.hpp"
 #include "nearest.hpp"
 #include "passwords.hpp"
-#include "vcp/base/json.hpp"
+#include "toml_values.hpp"
 #include "vcp/base/system/output.hpp"
 #include "vcp/base/text/ascii.hpp"
 #include "vcp/base/text/text.hpp"
@@ -35,18 +34,12 @@ namespace vcp {
 namespace {
 
 constexpr std::size_t kMaxFileBytes = 1 << 20;
+constexpr std::size_t kMaxSuggestions = 20;
 
 using Texts = std::vector<std::string>;
 
 std::unexpected<Error> invalid(std::string_view subject, std::string_view problem) {
   return fail(Code::invalid, std::string(subject) + ": " + std::string(problem));
-}
-
-/// Returns the shortest text that parses back to `value`.
-std::string shortest(double value) {
-  std::array<char, 32> digits;
-  const auto [end, error] = std::to_chars(digits.data(), digits.data() + digits.size(), value);
-  return {digits.data(), end};
 }
 
 bool is_integer(const CLI::Option& option) {
@@ -327,8 +320,12 @@ std::string syntax_problem(const toml::parse_error& error, std::string_view line
 /// Applies a TOML file to the settings that are not already set.
 class SettingsFile {
  public:
-  SettingsFile(std::string path, const Settings& settings, std::string_view free = {})
-      : path_(std::move(path)), settings_(settings), free_(free) {}
+  SettingsFile(std::string path, const Settings& settings, std::string_view free = {},
+               Texts json_keys = {})
+      : path_(std::move(path)),
+        settings_(settings),
+        free_(free),
+        json_keys_(std::move(json_keys)) {}
 
   Result<> apply() {
     VCP_TRY_ASSIGN(const std::string text, read_text_file(path_, kMaxFileBytes));
@@ -338,7 +335,8 @@ class SettingsFile {
                                        "Latin-1: save the file as UTF-8");
     }
     try {
-      return apply_table(toml::parse(text, path_), {});
+      VCP_TRY(apply_table(toml::parse(text, path_), {}));
+      return outcome_;
     } catch (const toml::parse_error& error) {
       const std::string_view line = line_of(text, error.source().begin.line);
       return fail(Code::malformed, at(error.source()) + ": " + syntax_problem(error, line));
@@ -348,6 +346,8 @@ class SettingsFile {
   /// Returns the free-form table, whose keys are not options.
   [[nodiscard]] FreeTable take_free() { return std::move(free_values_); }
 
+  [[nodiscard]] UnusedSettings take_unused() { return std::move(unused_); }
+
  private:
   /// Applies the keys of a table. `path` is their prefix, such as "tls.", or "" at the top level.
   Result<> apply_table(const toml::table& table, const std::string& path) {
@@ -356,21 +356,18 @@ class SettingsFile {
       const toml::table* const inner = node.as_table();
       if (inner != nullptr && !free_.empty() && key == free_) {
         VCP_TRY(read_free(*inner));
-        continue;
+      } else if (inner != nullptr && !takes_table(key)) {
+        VCP_TRY(apply_table(*inner, key + "."));
+      } else {
+        apply_entry(node, key);
       }
-      VCP_TRY(inner != nullptr ? apply_table(*inner, key + ".") : apply_value(node, key));
     }
     return {};
   }
 
   Result<> read_free(const toml::table& table) {
-    std::vector<std::pair<toml::source_position, std::string>> order;
-    for (const auto& [name, node] : table) {
-      order.emplace_back(node.source().begin, std::string(name.str()));
-    }
-    std::ranges::sort(order, [](const auto& a, const auto& b) { return a.first < b.first; });
-    for (const auto& [position, name] : order) {
-      const toml::node& node = *table.get(name);
+    for (const auto& [name, entry] : in_file_order(table)) {
+      const toml::node& node = *entry;
       const std::string subject = at(node.source()) + ": " + name;
       Texts& values = free_values_.emplace_back(name, Texts()).second;
       const toml::array* const array = node.as_array();
@@ -398,66 +395,83 @@ class SettingsFile {
     return "is a date or a time; write it in quotes to pass it on as text";
   }
 
-  /// Converts a string, number or boolean to text. Returns nullopt for other types.
-  static std::optional<std::string> text_of(const toml::node& node) {
-    if (const auto* text = node.as_string()) return text->get();
-    if (const auto* integer = node.as_integer()) return std::to_string(integer->get());
-    if (const auto* real = node.as_floating_point()) return shortest(real->get());
-    if (const auto* boolean = node.as_boolean()) return boolean->get() ? "true" : "false";
-    return std::nullopt;
-  }
-
-  Result<> apply_value(const toml::node& node, const std::string& key) {
-    const std::string subject = at(node.source()) + ": " + key;
+  /// Applies one entry. An error is only noted, so that the later entries are checked too.
+  void apply_entry(const toml::node& node, const std::string& key) {
     std::string name = key;
     std::ranges::replace(name, '.', '_');
-    CLI::Option* const option = settings_.find(name);
-    if (option == nullptr)
-      return invalid(subject, "is not a setting" + settings_.suggestion_for(name));
-    const auto [first, is_new] = lines_.emplace(name, node.source().begin.line);
-    if (!is_new) return invalid(subject, "is already set on line " + std::to_string(first->second));
-
-    VCP_TRY_ASSIGN(Texts values, read_values(node, *option, subject));
-    if (option->count() > 0 || values.empty()) return {};
-    return assign(*option, values, subject);
+    const Result<> applied = apply_value(node, name, at(node.source()) + ": " + key);
+    if (applied) return;
+    unused_.invalid.emplace(name, applied.error().message);
+    if (outcome_) outcome_ = applied;
   }
 
-  /// Writes a TOML value as JSON, for options whose type name is JSON. A string that is only a
-  /// placeholder, such as "{alpha}", is written unquoted because it can stand for any type. Returns
-  /// false if the value has no JSON equivalent.
-  static bool write_json(json::Writer& writer, const toml::node& node) {
-    if (const auto* text = node.as_string()) {
-      const std::string& value = text->get();
-      const bool is_name = value.size() > 2 && value.starts_with('{') &&
-                           value.find_first_of("{}\"\\", 1) == value.size() - 1 &&
-                           value.ends_with('}');
-      if (is_name) {
-        writer.raw(value);
-      } else {
-        writer.string(value);
-      }
-    } else if (node.is_boolean() || (node.is_number() && std::isfinite(node.value_or(0.0)))) {
-      writer.raw(text_of(node).value_or(""));
-    } else if (const auto* array = node.as_array()) {
-      writer.begin_array();
-      for (const toml::node& element : *array) {
-        if (!write_json(writer, element)) return false;
-      }
-      writer.end_array();
-    } else {
-      return false;
+  Result<> apply_value(const toml::node& node, const std::string& name,
+                       const std::string& subject) {
+    CLI::Option* const option = settings_.find(name);
+    if (option == nullptr) {
+      // Searching is slow, and the wrong file can have thousands of unknown keys.
+      const bool suggests = unused_.invalid.size() < kMaxSuggestions;
+      return invalid(subject,
+                     "is not a setting" + (suggests ? settings_.suggestion_for(name) : ""));
     }
-    return true;
+    const auto [first, is_new] = lines_.emplace(name, node.source().begin.line);
+    if (!is_new) return invalid(subject, "is already set on line " + std::to_string(first->second));
+    VCP_TRY(check_hides_no_setting(node, name));
+
+    const bool is_json = !node.is_value() && takes_json(name);
+    VCP_TRY_ASSIGN(Texts values,
+                   is_json ? read_json(node, subject) : read_values(node, *option, subject));
+    if (values.empty()) return {};
+    if (option->count() == 0) return assign(*option, values, subject);
+    unused_.overridden.emplace(name, std::move(values));
+    return {};
+  }
+
+  [[nodiscard]] bool takes_json(const std::string& key) const {
+    return std::ranges::count(json_keys_, key) > 0 || kind_of(*settings_.find(key)) == Kind::json;
+  }
+
+  /// Returns whether a table of this name is one option's value, rather than a prefix.
+  [[nodiscard]] bool takes_table(const std::string& key) const {
+    const CLI::Option* const option = settings_.find(key);
+    return option != nullptr && (takes_json(key) || option->get_option_text() == "K=V");
+  }
+
+  /// Refuses a setting below a heading such as [env], where it would silently become a member.
+  Result<> check_hides_no_setting(const toml::node& node, const std::string& name) const {
+    const toml::table* const table = node.as_table();
+    if (table == nullptr || table->is_inline()) return {};
+    for (const auto& [key, member] : in_file_order(*table)) {
+      if (settings_.find(key) == nullptr) continue;
+      return invalid(at(member->source()) + ": " + key, "as a setting, it belongs above [" + name +
+                                                            "]; as a member, write " + name +
+                                                            " = { " + key + " = ... }");
+    }
+    return {};
+  }
+
+  static Result<Texts> read_json(const toml::node& node, const std::string& subject) {
+    if (auto text = json_of(node)) return Texts{*std::move(text)};
+    return invalid(subject, "expected strings, numbers and booleans, in at most " +
+                                std::to_string(kMaxJsonNesting) + " levels of lists and tables");
+  }
+
+  static Result<Texts> read_pairs(const toml::table& table, const std::string& subject) {
+    Texts pairs;
+    for (const auto& [key, member] : in_file_order(table)) {
+      if (key.contains('=')) return invalid(subject + "." + key, "a name cannot contain =");
+      // A version such as 3.10 would become 3.1.
+      const auto text = member->is_floating_point() ? std::nullopt : text_of(*member);
+      if (!text) return invalid(subject + "." + key, "expected a string, an integer or a boolean");
+      pairs.push_back(key + "=" + *text);
+    }
+    return pairs;
   }
 
   static Result<Texts> read_values(const toml::node& node, const CLI::Option& option,
                                    const std::string& subject) {
+    if (const toml::table* const table = node.as_table()) return read_pairs(*table, subject);
     Texts values;
-    if (node.is_array() && kind_of(option) == Kind::json) {
-      json::Writer writer(values.emplace_back());
-      if (write_json(writer, node)) return values;
-      return invalid(subject, "expected strings, numbers and booleans in the list");
-    }
     const toml::array* const array = takes_several(option) ? node.as_array() : nullptr;
     if (array == nullptr) {
       VCP_TRY_ASSIGN(std::string value, read_scalar(node, option, subject));
@@ -495,7 +509,10 @@ class SettingsFile {
   const std::string path_;
   const Settings& settings_;
   const std::string_view free_;
+  const Texts json_keys_;
   FreeTable free_values_;
+  UnusedSettings unused_;
+  Result<> outcome_;  ///< the error of the first invalid entry
   std::map<std::string, toml::source_index> lines_;
 };
 
@@ -519,7 +536,8 @@ toml::array to_toml(const CLI::Option& option, const Texts& values) {
 }  // namespace
 
 Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
-                               const Environment& environment, std::ostream& out) {
+                               const Environment& environment, std::ostream& out,
+                               UnusedSettings* unused) {
   if (app.get_name().empty() && argc > 0) {
     const std::string program = *argv;
     app.name(program.substr(program.rfind('/') + 1));
@@ -533,20 +551,25 @@ Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
   if (outcome != Outcome::run) return outcome;
 
   VCP_TRY(read_environment(settings, environment));
-  if (const auto path = settings.file()) VCP_TRY(SettingsFile(*path, settings).apply());
+  if (const auto path = settings.file()) {
+    SettingsFile file(*path, settings);
+    const Result<> applied = file.apply();
+    if (unused != nullptr) *unused = file.take_unused();
+    VCP_TRY(applied);
+  }
   if (app.get_subcommands().empty()) VCP_TRY(requirements.check());
   return Outcome::run;
 }
 
-Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
-                                     std::string_view free) {
+Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path, std::string_view free,
+                                     Texts json_keys) {
   const Settings settings(app);
-  SettingsFile file(path, settings, free);
+  SettingsFile file(path, settings, free, std::move(json_keys));
   VCP_TRY(file.apply());
   return file.take_free();
 }
 
-std::string format_settings_file(CLI::App& app, const std::map<std::string, Texts>& replaced) {
+std::string format_settings_file(CLI::App& app, const SettingValues& replaced) {
   toml::table table;
   const Settings settings(app);
   for (const auto& [key, option] : settings.all()) {
@@ -574,6 +597,17 @@ std::string describe_settings(CLI::App& app) {
     text += key + "=" + without_password(CLI::detail::join(option->results()));
   }
   return text;
+}
+
+SettingValues values_of_settings(CLI::App& app) {
+  SettingValues all;
+  const Settings settings(app);
+  for (const auto& [key, option] : settings.all()) {
+    Texts& values = all[key] = option->results();
+    if (!values.empty() || takes_several(*option)) continue;
+    values.push_back(kind_of(*option) == Kind::boolean ? "false" : option->get_default_str());
+  }
+  return all;
 }
 
 }  // namespace vcp

@@ -131,4 +131,19 @@ Result<DataDirChoice> choose_data_dir(const CLI::App& app, const std::string& gi
                        .risk = DataDirRisk::data_elsewhere};
 }
 
+std::optional<std::string> data_dir_override(const UnusedSettings& unused,
+                                             const std::string& used) {
+  const auto found = unused.overridden.find("data_dir");
+  if (found == unused.overridden.end()) return std::nullopt;
+  const std::string& written = found->second.front();
+  const fs::path meant = expand_home(written).value_or(written);
+  std::error_code ignored;
+  if (meant / "" == fs::path(used) / "" || fs::equivalent(meant, used, ignored))
+    return std::nullopt;
+  return "data_dir: '" + without_password(written) +
+         "' in the settings file is ignored, because --data-dir or VCP_DATA_DIR overrides it, for "
+         "example in the systemd unit; the data is in " +
+         used;
+}
+
 }  // namespace vcp

@@ -57,8 +57,10 @@ void set_watchdog(std::chrono::microseconds timeout) {
 void Supervisor::hold_sighup() { block_signals({SIGHUP}); }
 
 Supervisor::Supervisor(std::shared_ptr<http::Certificate> certificate,
+                       std::function<void()> review_settings,
                        std::chrono::milliseconds stop_timeout)
     : certificate_(std::move(certificate)),
+      review_settings_(std::move(review_settings)),
       stop_timeout_(stop_timeout),
       watchdog_(systemd::watchdog_timeout()) {
   block_handled_signals();
@@ -124,6 +126,7 @@ void Supervisor::watch_signals(const std::stop_token& ended) {
 }
 
 void Supervisor::reload() {
+  review_settings_();  // This comes before the lock, which the event loop needs too.
   const MutexLock lock(mutex_);
   // A reload ends with READY=1, which must not cut the start short. SteadyClock is CLOCK_MONOTONIC.
   const auto now =

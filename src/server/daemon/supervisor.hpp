@@ -18,9 +18,9 @@ namespace vcp::daemon {
 /// Handles signals and reports to systemd for the whole life of the process, which outlasts the
 /// event loops that are replaced when leadership changes. Thread-safe.
 ///
-/// SIGHUP reloads the certificate. SIGTERM and SIGINT request a stop. They end the process with
-/// status 0 if it does not exit in time, or immediately if it was never ready. That is as safe as a
-/// crash: everything that was acknowledged is durable.
+/// SIGHUP reviews the settings and reloads the certificate. SIGTERM and SIGINT request a stop. They
+/// end the process with status 0 if it does not exit in time, or immediately if it was never ready.
+/// That is as safe as a crash: everything that was acknowledged is durable.
 class Supervisor {
  public:
   /// Keeps SIGHUP pending until a Supervisor exists. Call it at the start of main().
@@ -28,7 +28,7 @@ class Supervisor {
 
   /// Blocks the signals in the calling thread and in all threads that it starts later, so no other
   /// thread may exist yet. `certificate` is null without TLS.
-  Supervisor(std::shared_ptr<http::Certificate> certificate,
+  Supervisor(std::shared_ptr<http::Certificate> certificate, std::function<void()> review_settings,
              std::chrono::milliseconds stop_timeout);
 
   [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
@@ -51,6 +51,7 @@ class Supervisor {
   void report_alive(std::string_view status);
 
   const std::shared_ptr<http::Certificate> certificate_;
+  const std::function<void()> review_settings_;
   const std::chrono::milliseconds stop_timeout_;
   const std::chrono::microseconds watchdog_;  ///< zero if the watchdog is disabled
   std::stop_source stop_;
