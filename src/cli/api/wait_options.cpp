@@ -19,17 +19,14 @@ constexpr std::uint32_t kMaxKeepTryingSeconds = 12 * 3'600;
 }  // namespace
 
 void declare_wait_options(CLI::App& verb, WaitOptions& options) {
-  // The file of a sweep cannot set these, because `timeout` would read like a limit for its tasks.
   add_seconds(
       verb, "--timeout", options.timeout_sec,
       "stop waiting after this time, in seconds or like 10m, and exit with 124; the work continues")
-      ->check(CLI::Range(1U, kMaxTimeoutSeconds))
-      ->configurable(false);
+      ->check(CLI::Range(1U, kMaxTimeoutSeconds));
   add_seconds(verb, "--keep-trying", options.keep_trying_sec,
               "if the coordinator is away or busy at the start, keep trying for this time, in "
               "seconds or like 10m; nothing is submitted twice")
-      ->check(CLI::Range(1U, kMaxKeepTryingSeconds))
-      ->configurable(false);
+      ->check(CLI::Range(1U, kMaxKeepTryingSeconds));
 }
 
 void apply_wait_options(Session& session, const WaitOptions& options) {

@@ -123,12 +123,21 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
   return exit;
 }
 
-Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
+/// Sets the options that no flag has set, and returns the parameters.
+Result<FreeTable> read_sweep_file(Session& session, CLI::App& app, const std::string& path,
+                                  WaitOptions& waiting) {
+  waiting = {};  // Those from flags are in effect already.
+  auto parameters = read_settings_file(app, path, "parameters", {"inputs", "verify"});
+  if (parameters) apply_wait_options(session, waiting);
+  return parameters;
+}
+
+Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments, WaitOptions& waiting) {
   const bool is_module = is_module_file(arguments.file);
   SweepPaths paths(app, is_module ? std::string() : arguments.file);
   Result<FreeTable> parameters;
   if (!is_module) {
-    parameters = read_settings_file(app, arguments.file, "parameters");
+    parameters = read_sweep_file(session, app, arguments.file, waiting);
   } else if (arguments.pattern.module.empty()) {
     arguments.pattern.module = arguments.file;
   } else {
@@ -158,12 +167,13 @@ Result<Exit> run(Session& session, CLI::App& app, SweepArguments& arguments) {
 
 void add_set_submit(const Group& sets) {
   auto arguments = std::make_shared<SweepArguments>();
-  CLI::App* verb =
-      sets.add({"submit", "Run a program with many parameters, described by a TOML file", kWaits,
-                "sweep.toml --csv results.csv"},
-               arguments, [&parent = sets.app](Session& s, SweepArguments& given) {
-                 return run(s, *parent.get_subcommand("submit"), given);
-               });
+  CLI::App* verb = sets.add(
+      {"submit", "Run a program with many parameters, described by a TOML file", kWaits,
+       "sweep.toml --csv results.csv"},
+      arguments,
+      [&commands = sets.commands, own = sets.commands.size()](Session& s, SweepArguments& given) {
+        return run(s, *commands[own].app, given, *commands[own].wait_options);
+      });
   // CLI11 2.4 refuses a positional argument that has the name of an option, such as --file.
   add_path(*verb, "sweep", arguments->file,
            "TOML file with any of these options, such as argv = [\"{rate}\"], and then "

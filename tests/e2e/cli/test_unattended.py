@@ -60,6 +60,20 @@ def test_a_timeout_needs_no_response(vcp: Vcp, server: Daemon, sweep: Path) -> N
         server.signal(signal.SIGCONT)
 
 
+@pytest.mark.parametrize(("setting", "flags"), [("1", []), ('"1h"', ["--timeout=1"])])
+def test_a_sweep_file_sets_the_timeout_unless_a_flag_does(
+        vcp: Vcp, sweep: Path, setting: str, flags: list[str]) -> None:
+    sweep.write_text(sweep.read_text() + f"timeout = {setting}\n")
+    assert vcp("sets", "submit", sweep, *flags).returncode == TIMED_OUT
+
+
+def test_a_sweep_file_can_keep_trying(server: Daemon, background: Process, sweep: Path) -> None:
+    sweep.write_text(sweep.read_text() + 'keep_trying = "5m"\n')
+    with Listener(socket.socket.close) as absent:
+        background.launch([*access(server, absent.url), "sets", "submit", sweep])
+        eventually(lambda: "keeps trying for 300 s" in background.log(), "the notice", 60)
+
+
 def test_a_timeout_names_the_task(server: Daemon, background: Process, wat: Any) -> None:
     background.launch([*access(server), "submit", wat(modules.echo()), "--timeout", "1h"])
     eventually(lambda: "no node" in background.log(), "vcp waits", 60)
@@ -81,7 +95,7 @@ def test_a_timeout_leaves_no_half_submitted_set(
 def test_unsafe_or_misleading_values_are_refused(vcp: Vcp, sweep: Path) -> None:
     for flag in ("--timeout=0", "--timeout=-1", "--timeout=", "--keep-trying=1d"):
         assert vcp("sets", "submit", sweep, "--no-wait", flag).returncode == 2, flag
-    sweep.write_text(sweep.read_text() + "timeout = 5\n")
+    sweep.write_text(sweep.read_text() + "timeout = 0\n")
     assert vcp("sets", "submit", sweep, "--no-wait").returncode == 2
 
 

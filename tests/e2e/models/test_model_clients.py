@@ -7,6 +7,7 @@ ones.
 
 import json
 import os
+import re
 import sys
 from hashlib import sha256
 from pathlib import Path
@@ -19,6 +20,7 @@ import ambient_vcp
 from ambient_vcp import MeshError, MeshWarning, ReceiptError, TaskFailed
 from ambient_vcp.models import model_files
 from ambient_vcp.net.transport import Api
+from exports.folders import export, report
 from harness.tools.packages import succeed
 
 pytestmark = pytest.mark.filterwarnings("error::ambient_vcp.MeshWarning")
@@ -108,6 +110,16 @@ def test_checkpoints_lift_the_time_limit(vcp, mesh, model, flags, seconds):
     for task in (first, second):
         settings = mesh.request("GET", f"/tasks/{task}/settings").json()
         assert settings["requirements"]["max_execution_time_sec"] == seconds
+
+
+def test_a_timeout_ends_the_wait_for_a_model(vcp, mesh, model, texts):
+    for command in (["generate", "Hi"], ["embed", texts]):
+        ran = vcp("models", *command, "--model", model, "--label=placed=never", "--timeout=1")
+        assert (ran.returncode, ran.stdout) == (124, b""), ran.stderr
+    commands = re.findall(r"^  ([a-z]+)  ", output(vcp("models", "--help")), re.MULTILINE)
+    assert "embed" in commands
+    for command in commands:
+        assert "--timeout" in output(vcp("models", command, "--help")), command
 
 
 def test_both_clients_submit_equal_tasks(vcp, mesh, model):
@@ -263,6 +275,15 @@ def test_a_missing_client_for_downloads_is_named(vcp, mesh, monkeypatch, tmp_pat
 def test_a_path_that_does_not_exist_is_not_downloaded(vcp, mesh, hub):
     for message in refusals(vcp, mesh, "./models/bert"):
         assert "neither a folder nor a name" in message
+
+
+def test_an_export_replays_without_the_model(vcp, mesh, server, programs, model, tmp_path):
+    output(vcp("models", "generate", "Hello", "--model", model, "--tag", "exported=yes"))
+    export(server, tmp_path / "folder", "--tag", "exported=yes")
+    (model / "model.safetensors").unlink()
+    found = report(programs, "replay", tmp_path / "folder")
+    assert found["replayed"] == 1
+    assert "/model/model.safetensors" in [each["path"] for each in found["authors_inputs"]]
 
 
 def test_a_model_without_safetensors_is_refused(vcp, mesh, model):
