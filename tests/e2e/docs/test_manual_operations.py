@@ -26,6 +26,7 @@ from manual.shell import Shell
 pytest_plugins = ["harness.machines.machine_fixtures"]
 
 COORDINATOR = "docs/operating/coordinator.md"
+MONITORING = "docs/operating/monitoring.md"
 NODES = "docs/operating/nodes.md"
 BACKUPS = "docs/operating/backups.md"
 POSTGRESQL = "docs/operating/postgresql.md"
@@ -171,7 +172,7 @@ def certificate(tmp_path_factory):
 
 
 def test_every_block_has_a_test_or_a_reason():
-    assert [str(block) for page in (COORDINATOR, NODES, BACKUPS, POSTGRESQL)
+    assert [str(block) for page in (COORDINATOR, MONITORING, NODES, BACKUPS, POSTGRESQL)
             for block in pages.blocks(page)
             if block not in COVERED and block.marker != "not run"] == []
 
@@ -291,7 +292,13 @@ def test_programs_run_without_a_package(blocks, terminal, programs, tmp_path):
 
     shell.run_block(start_service)
     shell.run("sudo /opt/vcp/bin/vcp --token-file /var/lib/vcpd/admin.token nodes list")
-    assert quoted(COORDINATOR, "/etc/opt") in shell.machine.unit("vcpd", "ExecStart")
+    settings = quoted(COORDINATOR, "/etc/opt") + "/vcpd.toml"
+    assert settings in shell.machine.unit("vcpd", "ExecStart")
+
+    shell.machine.wait_until("sudo journalctl -u vcpd | grep 'the data is in /var/lib/vcpd'")
+    shell.run(f"echo 'retain_ended_days = 0' | sudo tee -a {settings}")
+    shell.run(quoted(COORDINATOR, "sudo systemctl reload vcpd"))
+    shell.machine.wait_until("sudo journalctl -u vcpd | grep 'need a restart: retain_ended_days'")
 
 
 @examples(COORDINATOR, "Behind a reverse proxy")
@@ -325,15 +332,14 @@ def test_nginx_passes_waits_events_and_uploads(blocks, coordinator):
         assert hashlib.sha256(content.read()).digest() == hashlib.sha256(data).digest()
 
 
-@examples(COORDINATOR, "Health and metrics")
+@examples(MONITORING, "Set up Prometheus")
 def test_prometheus_scrapes_the_metrics(blocks, coordinator):
-    [scrape] = blocks
-    token_file, make_token = re.search(r"credentials_file: (\S+)}\s*# (.*)", scrape.text).groups()
-    coordinator.run(f"{make_token} | sudo tee {token_file}")
-    coordinator.machine.write("/etc/prometheus/prometheus.yml",
-                              f"global: {{scrape_interval: 1s}}\n{scrape.text}")
+    make_token, scrape = blocks
+    coordinator.run_block(make_token)
+    coordinator.machine.write("/etc/prometheus/prometheus.yml", scrape.text.replace("15s", "1s"))
 
-    coordinator.run("promtool check config /etc/prometheus/prometheus.yml")
+    checked = coordinator.run("sudo promtool check config /etc/prometheus/prometheus.yml")
+    assert "1 rule files found" in checked
     coordinator.run("sudo systemctl start prometheus")
 
     coordinator.machine.wait_until(

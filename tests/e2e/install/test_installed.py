@@ -2,6 +2,7 @@
 """The programs and libraries that `cmake --install` installs work from their prefix."""
 
 import gzip
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -61,12 +62,59 @@ def test_installed_settings_and_units_name_the_prefix(prefix):
         assert f"ExecStart={prefix}/bin/{program} --config {prefix}/etc/vcp/{program}.toml" in unit
 
 
+@pytest.mark.parametrize("program", ["vcpd", "vcp-node"])
+def test_installing_again_keeps_the_settings(programs, tmp_path, program):
+    def install():
+        return run("cmake", "--install", programs.bin_dir.parent, "--prefix", "/usr/local",
+                   "--component", program, env={**os.environ, "DESTDIR": str(tmp_path)})
+
+    said = install()
+    assert f"are in /usr/local/etc/vcp/{program}.toml" in said
+    assert ("token in /usr/local/etc/vcp/node.token" in said) == (program == "vcp-node")
+    [settings] = [path for path in tmp_path.glob("usr/local/etc/**/*") if path.is_file()]
+    settings.write_text("edited")
+    settings.chmod(0o600)
+    os.utime(settings, (0, 0))  # CMake skips a file that is as old as its source.
+    assert f"Keeping: {settings}" in install()
+    assert (settings.read_text(), settings.stat().st_mode & 0o777) == ("edited", 0o600)
+
+    settings.unlink()
+    settings.symlink_to(tmp_path / "unmounted")
+    install()
+    assert settings.is_symlink() and not settings.exists()
+    shutil.rmtree(tmp_path / "usr")
+
+
+def test_settings_outside_destdir_do_not_count(programs, prefix, tmp_path):
+    run("cmake", "--install", programs.bin_dir.parent, "--prefix", prefix,
+        "--component", "vcp-node", env={**os.environ, "DESTDIR": str(tmp_path)})
+    assert Path(f"{tmp_path}{prefix}/etc/vcp/vcp-node.toml").is_file()
+
+
+def test_installed_alerts_link_to_the_installed_manual(prefix):
+    folder = prefix / "share/vcpd/monitoring"
+    manual = prefix / "share/doc/vcpd/operating/monitoring.md"
+    rules = (folder / "alerts.yml").read_text()
+    assert rules.count(f"runbook_url: {manual.as_uri()}#") == rules.count("- alert:") > 0
+    assert manual.exists()
+    assert (folder / "dashboard.json").exists()
+
+
 @pytest.mark.parametrize("page, says", [
     ("man8/vcpd.8", "lease\\-ttl\\-ms"), ("man8/vcp-node.8", "only\\-when"),
-    ("man1/vcp.1", "vcp tasks cancel")])
+    ("man1/vcp.1", "vcp tasks cancel"), ("man1/vcp-load.1", "max\\-p99")])
 def test_manual_pages_have_every_option_and_command(prefix, page, says):
     text = gzip.decompress((prefix / f"share/man/{page}.gz").read_bytes()).decode()
     assert says in text
+
+
+def test_installing_works_if_vcp_load_was_not_built(programs, tmp_path):
+    rules = (programs.bin_dir.parent / "deploy/cmake_install.cmake").read_text()
+    script = tmp_path / "install.cmake"
+    script.write_text(rules.replace(programs.path("vcp-load"), str(tmp_path / "vcp-load")))
+    run("cmake", f"-DCMAKE_INSTALL_PREFIX={tmp_path}", "-DCOMPONENT=vcp", "-P", script)
+    assert (tmp_path / "bin/vcp").exists()
+    assert not list(tmp_path.rglob("vcp-load*"))
 
 
 def test_a_project_finds_the_installed_libraries(installed, prefix, tmp_path):
