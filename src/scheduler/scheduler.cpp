@@ -62,8 +62,8 @@ struct Scheduler::Parts {
 
   Placement placement{
       {queues, nodes, tasks, leases, planner, draws, candidates, gangs, backlog, dependencies}};
-  Waits waits{{settings, clock, queues, nodes, polls, leases, presence, draws, gangs, backlog,
-               dependencies}};
+  Waits waits{{settings, clock, queues, tasks, nodes, polls, leases, presence, draws, gangs,
+               backlog, dependencies}};
   Lifecycle lifecycle{{settings, clock, random, nodes, tasks, leases, draws, credits, backlog,
                        refusals, dependencies}};
   Segments segments{sets, tasks, backlog};
@@ -204,11 +204,8 @@ Result<HeartbeatReply> Scheduler::heartbeat(Time now, const NodeId& id, const Te
   const std::optional<Handle> node = parts.nodes.find(id);
   if (!node) return no_such_node(id);
   parts.nodes.heartbeat(*node, telemetry);
-  HeartbeatReply reply{.node = parts.nodes.share(*node), .cancelled = {}};
-  for (const LeaseRef& named : leases) {
-    if (!parts.leases.renew(*node, named)) reply.cancelled.push_back(named);
-  }
-  return reply;
+  return HeartbeatReply{.node = parts.nodes.share(*node),
+                        .cancelled = parts.leases.renew_all(*node, leases)};
 }
 
 void Scheduler::wait_for_storage(Time now, const NodeId& id, StorageDelay delay) {
@@ -455,9 +452,10 @@ Counts Scheduler::counts() const {
   return counts;
 }
 
-Demand Scheduler::demand(const PoolOffer& pool) const {
-  return measure_demand(pool, parts_->queues, parts_->tasks, parts_->nodes, parts_->leases,
-                        parts_->dependencies);
+DemandSurvey Scheduler::survey_demand(const PoolOffer& pool) const {
+  return begin_demand_survey({parts_->queues, parts_->tasks, parts_->nodes, parts_->leases,
+                              parts_->draws, parts_->dependencies},
+                             pool);
 }
 
 std::uint64_t Scheduler::nodes_joined_with(const TokenId& token) const {
@@ -473,6 +471,10 @@ std::vector<NodeId> Scheduler::expired_nodes(Time now) const { return parts_->no
 WaitStatus Scheduler::wait_status(Time now, const TaskId& id) const {
   const TaskEntry* const entry = parts_->tasks.find_active(id);
   return entry ? parts_->waits.status_of(now, *entry) : WaitStatus();
+}
+
+std::vector<WaitReason> Scheduler::pending_reasons(Time now, std::span<const TaskId> ids) const {
+  return parts_->waits.pending_reasons(now, ids);
 }
 
 std::uint64_t Scheduler::unjudged_bytes(const std::string& owner, const NodeId& except) const {

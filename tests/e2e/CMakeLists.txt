@@ -9,20 +9,20 @@ set(quick circuits demand fl_nodes fl_training invitations manual model_clients 
           proven python_maps quickstart reuse sets stretches tasks tokens upgrade verification webhooks)
 # These download packages, compile other programs, drive a browser or wait for long timers.
 set(slow bucket_content client_failover clients cmake compiled_circuits database_faults docs_examples functions
-         page_history page_operator page_submitter page_trust page_views
+         monitoring page_history page_operator page_retry page_submitter page_trust page_views
          installed interpreter javascript litewitness lost_commits manual_slow outages page python_packages
-         snapshot startup_matrix tab tab_node tab_stretches timeouts wheel witnesses_takeover
-         direct pool python_doubt s3_client
+         snapshot startup_matrix tab tab_node tab_replay tab_stretches timeouts wheel witnesses_takeover
+         direct export_crate pool python_doubt s3_client
          fl_client flower secure_guards secure_jobs secure_takeover
          webhook_delivery webhook_guard webhook_takeover)
 # These kill processes or fill disks, which takes too long with sanitizers.
 set(durability backup database_faults disk fl_crash kill outages restart takeover upgrade)
 set(needs_postgresql authority_shared bucket_content
-                     client_failover database_faults database_settings lost_commits
+                     client_failover database_faults database_settings lost_commits monitoring
                      outages ownership secure_takeover service startup_matrix stopping takeover
                      webhook_takeover witnesses_takeover)
 # These also run with AddressSanitizer and ThreadSanitizer.
-set(lifetimes abandoned_waits blobs modules stopping takeover webhook_delivery webhooks)
+set(lifetimes abandoned_waits blobs modules stopping takeover waiting webhook_delivery webhooks)
 # These boot machines. They share one ctest entry, so that the packages are made once.
 set(systemd systemd invited_services manual_operations)
 # These have their own step in scripts/test --long, and no ctest entry.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads any text as the query of a task list, as the cursor and the body of a retry, and as the
-// file name of a download.
+// Reads any text as the query of a task list, as the cursor and the body of a retry, as the
+// file name of a download, and as the release in a User-Agent.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -12,6 +12,7 @@
 #include "retries/routes/request.hpp"
 #include "tasks/routes/filter.hpp"
 #include "vcp/base/text/encoding.hpp"
+#include "vcp/base/text/user_agent.hpp"
 
 namespace {
 
@@ -64,6 +65,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view header = response.headers.front().second;
   const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
   if (!std::ranges::all_of(header, is_printable) || std::ranges::count(header, '"') > 2)
+    std::abort();
+
+  const std::string agent = std::string(kUserAgentPrefix).append(text);
+  const std::string_view release = release_in_user_agent(agent);
+  if (release.size() > kMaxReleaseBytes || !std::ranges::all_of(release, is_printable))
     std::abort();
   return 0;
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The overview: current load, charts of recent activity, and the newest tasks.
+// The overview: current load, waiting tasks, charts of recent activity, and the newest tasks.
 
 import { get } from "../api.js";
 import { count, duration, make, makeTable, note, plural, roughly, section, show } from "../dom.js";
 import { idOf, readWork, workColumns } from "../tasks/table.js";
+import { waitingSection } from "../tasks/waiting.js";
 import { barChart } from "../ui/chart.js";
 import { viewLink } from "../ui/links.js";
 
@@ -81,7 +82,7 @@ function charts(history, hours) {
     counts("Completed", "completed", "good"),
     barChart({
       ...common,
-      title: "Waited for a node",
+      title: "Started after a wait of",
       summary: `${duration(Math.max(0, ...of("longest_wait_ms")))} at most`,
       write: duration,
       series: [
@@ -133,6 +134,7 @@ export function openOverview({ session, query }) {
   const caught = make("p", { class: "warning", hidden: true });
   const steps = make("div", { class: "steps" });
   const numbers = make("div", { class: "tiles" });
+  const waiting = waitingSection(session);
   const activity = make("div", { class: "charts" });
   const covered = note();
   const newest = makeTable("Newest tasks", workColumns(session), idOf);
@@ -144,6 +146,7 @@ export function openOverview({ session, query }) {
       caught,
       steps,
       numbers,
+      waiting.element,
       activity,
       covered,
       section("Newest tasks", newest.element),
@@ -167,9 +170,11 @@ export function openOverview({ session, query }) {
       newest.show(work.items, "There are no tasks yet.");
       const hasNodes = workingNodes(stats) > 0;
       steps.hidden = hasNodes && work.items.length > 0 && stats.total_tasks >= kPractisedTasks;
-      if (steps.hidden) return;
-      const { firstSteps } = await import("./first_steps.js");
-      show(steps, hasNodes, () => firstSteps(session, hasNodes));
+      if (!steps.hidden) {
+        const { firstSteps } = await import("./first_steps.js");
+        show(steps, hasNodes, () => firstSteps(session, hasNodes));
+      }
+      await waiting.refresh();
     },
   };
 }

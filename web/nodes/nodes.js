@@ -95,6 +95,7 @@ export function openNodes(place) {
       cell: (node) => percent(telemetryOf(node)?.cpu_usage_percent),
     },
     { name: "Region", aside: true, cell: (node) => node.region },
+    { name: "Release", aside: true, cell: (node) => node.release },
     { name: "Share", aside: true, cell: (node) => node.share.toFixed(2) },
     { name: "Last seen", aside: true, cell: (node) => ago(node.last_seen) },
   ];
@@ -134,6 +135,7 @@ function describe(node) {
       ["Owner", node.owner],
       ["Region", node.region],
       ["Type", node.node_type],
+      ["Release", node.release ?? "not reported"],
     ]),
     section(
       "Work",

@@ -10,6 +10,7 @@ import { selectionActions } from "./bulk.js";
 import { matchingActions } from "./matching.js";
 import { isAmbiguous, looksLikeId, readByShortId } from "./search.js";
 import { idOf, isSet, kStatuses, nameOf, readTasks, readWork, workColumns } from "./table.js";
+import { kWaitingFor } from "./waiting.js";
 
 const kTypes = ["wasm_execution", "computation", "zk_proof", "federated_learning"];
 
@@ -135,6 +136,11 @@ const commonFilters = (session) => ({
 export function openTasks(place) {
   const filters = filterForm(place, {
     status: { label: "State", options: kStatuses },
+    waiting_for: {
+      label: "Waits for",
+      options: Object.keys(kWaitingFor),
+      names: new Map(Object.entries(kWaitingFor)),
+    },
     task_type: { label: "Type", options: kTypes },
     ...commonFilters(place.session),
     node_id: { label: "Node" },

@@ -20,8 +20,11 @@ const kTypingMs = 300;
  * Returns those of the statuses that the filter admits, as the value of a filter.
  * @type {(filter: Record<string, string>, statuses: string[]) => string}
  */
-const statusesOf = ({ status }, statuses) =>
-  statuses.filter((each) => !status || status.split(",").includes(each)).join(",");
+const statusesOf = ({ status, waiting_for: reason }, statuses) =>
+  statuses
+    .filter((each) => !status || status.split(",").includes(each))
+    .filter((each) => !reason || each === "pending")
+    .join(",");
 
 /**
  * Yields the matching tasks in pages. It walks from the newest to the oldest, so it ends even while

@@ -138,7 +138,8 @@ export async function readTasks(query, limit, calls = kCallsForAPage) {
     const part = await get("tasks", {
       ...query,
       cursor,
-      partial: "true",
+      // The overview links to these tasks, so they must be found beneath any number of others.
+      partial: query.waiting_for ? null : "true",
       limit: limit - page.items.length,
     });
     page.items.push(...part.items);

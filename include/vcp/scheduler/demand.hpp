@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -34,5 +35,9 @@ struct DemandPart {
 
 /// The parts are in no particular order, and several may have the same needs.
 using Demand = std::vector<DemandPart>;
+
+/// Returns a further slice of the demand with each call, and nothing after the last. The scheduler
+/// may change between two calls; a task that moves meanwhile may be missed or counted twice.
+using DemandSurvey = std::function<std::optional<Demand>()>;
 
 }  // namespace vcp::scheduler

@@ -181,9 +181,9 @@ class Scheduler {
   [[nodiscard]] bool is_cancelling() const;
   [[nodiscard]] Counts counts() const;
 
-  /// Returns the threads that runnable and running tasks could use, and which of them fit the pool.
-  /// This looks at every queue, but not at every task.
-  [[nodiscard]] Demand demand(const PoolOffer& pool) const;
+  /// Begins to measure the threads that runnable and running tasks could use, and which of them fit
+  /// the pool. The survey looks at every queue, but not at every task.
+  [[nodiscard]] DemandSurvey survey_demand(const PoolOffer& pool) const;
 
   /// Returns how many of the current nodes registered with the join token.
   [[nodiscard]] std::uint64_t nodes_joined_with(const TokenId& token) const;
@@ -196,6 +196,11 @@ class Scheduler {
 
   /// Returns why an active task is waiting. This looks at every node.
   [[nodiscard]] WaitStatus wait_status(Time now, const TaskId& id) const;
+
+  /// Returns the reasons that `wait_status` gives for the first of the tasks, or `nothing` for
+  /// those that are not pending. It handles at least one, and stops after a bounded amount of work.
+  [[nodiscard]] std::vector<WaitReason> pending_reasons(Time now,
+                                                        std::span<const TaskId> ids) const;
 
   /// Returns the most bytes of content that any one node other than `except` has returned for the
   /// owner's tasks, in results that have not been judged yet.

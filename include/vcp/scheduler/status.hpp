@@ -71,6 +71,11 @@ enum class WaitReason : std::uint8_t {
 [[nodiscard]] std::span<const std::string_view> names_of(WaitReason);
 [[nodiscard]] std::string_view to_string(WaitReason reason);
 
+/// The reasons that a pending task can have, with those first that most likely need an operator.
+inline constexpr std::array kPendingReasons{
+    WaitReason::eligible_nodes, WaitReason::quota, WaitReason::back_off,   WaitReason::reservation,
+    WaitReason::free_slots,     WaitReason::turn,  WaitReason::other_tasks};
+
 /// The reason why a node does not get a task now.
 enum class Obstacle : std::uint8_t {
   unsuitable,   ///< It fails a requirement, or accepts no work.
@@ -96,6 +101,7 @@ struct WaitStatus {
   std::optional<Time> until = {};              ///< The end of the back-off.
   std::uint64_t nodes_reserved = 0;            ///< Nodes reserved for this gang so far.
   std::vector<Epoch> preparing = {};  ///< Leases whose nodes are still downloading or compiling.
+  std::vector<Epoch> queued = {};     ///< Leases that wait on their nodes for a thread.
   std::vector<TaskId> tasks_before = {};    ///< Tasks that must end first.
   std::vector<SetId> sets_before = {};      ///< Sets that must end first.
   std::vector<NodeId> unstored = {};        ///< Its nodes whose results the storage does not take.

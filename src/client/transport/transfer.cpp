@@ -12,6 +12,8 @@
 #include <utility>
 
 #include "vcp/base/cause.hpp"
+#include "vcp/base/text/user_agent.hpp"
+#include "vcp/base/version.hpp"
 #include "vcp/client/response.hpp"
 #include "vcp/client/tls_advice.hpp"
 
@@ -101,7 +103,7 @@ void Transfer::set_request(const Request& request) {
     set_body(request);
     curl_easy_setopt(easy_, CURLOPT_CUSTOMREQUEST, to_string(request.verb));
   }
-  add_header("User-Agent", "ambient-vcp");
+  add_header("User-Agent", std::string(kUserAgentPrefix).append(kVersion));
   add_header("Content-Type", request.content_type);
   if (!request.bearer.empty()) {
     add_header("Authorization", "Bearer " + std::string(request.bearer));

@@ -82,6 +82,13 @@ class Draws {
   [[nodiscard]] std::optional<Handle> take_due_node();
   [[nodiscard]] TaskEntry* first_in_line(Handle node) const;
 
+  /// Calls `visit(entry)` with each task that waits in the line of a node.
+  void for_each_in_line(auto visit) const {
+    for (const Line& line : lines_) {
+      for (const TaskEntry* const entry : line.tasks) visit(*entry);
+    }
+  }
+
   /// Returns the next task whose drawn node was given up. The caller must queue it.
   [[nodiscard]] TaskEntry* take_undrawn();
 

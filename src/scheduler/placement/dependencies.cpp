@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dependencies.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -128,7 +129,12 @@ void Dependencies::forget(const TaskId& id) {
   if (!cursors_.empty()) cursors_.erase(id);
 }
 
-bool Dependencies::list_open(const Task& task, WaitStatus& status) const {
+bool Dependencies::has_open(const Task& task) const {
+  return std::ranges::any_of(task.spec->after->work,
+                             [this](const WorkId& id) { return is_open(id); });
+}
+
+void Dependencies::list_open(const Task& task, WaitStatus& status) const {
   for (const WorkId& before : task.spec->after->work) {
     if (!is_open(before)) continue;
     if (sets_.find({before.bytes})) {
@@ -137,7 +143,6 @@ bool Dependencies::list_open(const Task& task, WaitStatus& status) const {
       status.tasks_before.push_back({before.bytes});
     }
   }
-  return !status.sets_before.empty() || !status.tasks_before.empty();
 }
 
 void Dependencies::publish(Changes& changes) {

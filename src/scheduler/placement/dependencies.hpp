@@ -59,8 +59,11 @@ class Dependencies {
   /// Forgets a task that has started or ended.
   void forget(const TaskId& id);
 
-  /// Adds the task's predecessors that have not ended to `status`. Returns whether there are any.
-  [[nodiscard]] bool list_open(const Task& task, WaitStatus& status) const;
+  /// Returns whether any of the task's predecessors has not ended.
+  [[nodiscard]] bool has_open(const Task& task) const;
+
+  /// Adds the task's predecessors that have not ended to `status`.
+  void list_open(const Task& task, WaitStatus& status) const;
 
   [[nodiscard]] const Borrowers& borrowers() const { return borrowers_; }
 

@@ -14,6 +14,10 @@ namespace {
 /// How many classes without pending tasks stay indexed, in case more such tasks arrive.
 constexpr std::size_t kIdleClasses = 32;
 
+/// The search for idle classes visits about this many for each new one, so that it takes linear
+/// time in all, however many classes there are.
+constexpr std::size_t kSweptPerNewClass = 64;
+
 void add_text(std::string& key, std::string_view text) {
   append(key, object_bytes(text.size()), text);
 }
@@ -105,6 +109,8 @@ TaskClass* Queues::take_unindexed() {
 
 /// Drops idle classes from the index if there are too many, starting with the earliest indexed.
 void Queues::drop_idle_classes() {
+  if (++indexed_since_sweep_ < indexed_.size() / kSweptPerNewClass) return;
+  indexed_since_sweep_ = 0;
   auto idle = static_cast<std::size_t>(std::ranges::count(indexed_, 0U, &TaskClass::pending));
   if (idle <= kIdleClasses) return;
   std::erase_if(indexed_, [&](TaskClass* each) {

@@ -72,7 +72,6 @@ struct TaskClass {
   bool indexed = false;        ///< `ready` is maintained, or will be from the next placement.
   std::uint64_t tasks = 0;     ///< The number of active tasks.
   std::uint64_t pending = 0;   ///< The number of tasks that are queued or await a drawn node.
-  std::uint64_t leases = 0;    ///< The number of live leases. Set by Leases.
   std::set<QueueOrder> heads;  ///< The queues that are eligible for placement.
   std::unique_ptr<Quorums> quorums;
 };
@@ -174,7 +173,6 @@ class Queues {
   /// Adds the next unindexed class with pending tasks to `indexed` and returns it, or returns null.
   [[nodiscard]] TaskClass* take_unindexed();
 
-  [[nodiscard]] const auto& classes() const { return classes_; }
   [[nodiscard]] const std::map<QueueKey, Queue>& all() const { return queues_; }
 
   /// Returns the number of tasks ahead of `task`, by priority and submission order.
@@ -196,6 +194,7 @@ class Queues {
   std::vector<TaskClass*> indexed_;
   std::vector<TaskClass*> with_quorums_;
   std::vector<TaskClass*> unindexed_;
+  std::size_t indexed_since_sweep_ = 0;
 
   /// Caches the last owner looked up, because consecutive tasks usually have the same owner.
   std::pair<const std::string, Owner>* last_owner_ = nullptr;

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "counter.hpp"
 #include "setbacks.hpp"
 #include "vcp/base/check.hpp"
 #include "vcp/model/history.hpp"
@@ -37,6 +36,12 @@ void take_seat(Task& task, const NodeId& node) {
   std::erase_if(stretches.seats, [&node](const Seat& seat) { return seat.node == node; });
   if (stretches.rerun) stretches.rerun->asked.push_back(node);
   task.stretches = std::move(stretches);
+}
+
+/// Interprets a heartbeat, in which `preparing` only says that the time limit is not counting.
+LeaseStage reported_stage(const LeaseRef& named) {
+  if (named.progress >= 1.0) return LeaseStage::finished;
+  return named.preparing ? LeaseStage::preparing : LeaseStage::running;
 }
 
 }  // namespace
@@ -98,17 +103,39 @@ const LiveLease& Leases::hold(TaskEntry& entry, const Lease& lease, Handle node)
   VCP_CHECK(is_new_epoch);
   nodes_.add_lease(node, live.memory_mb);
   by_node_[node].insert(lease.epoch);
-  ++entry.ticket.task_class.leases;
   ends_.set(live.deadline, lease.epoch);
   return held->second;
 }
 
-bool Leases::renew(Handle node, const LeaseRef& named) {
+std::vector<LeaseRef> Leases::renew_all(Handle node, std::span<const LeaseRef> leases) {
+  const auto running = std::ranges::count(leases, LeaseStage::running, reported_stage);
+  const bool is_busy = std::cmp_greater_equal(running, nodes_[node].registration.threads);
+  std::vector<LeaseRef> unknown;
+  for (const LeaseRef& named : leases) {
+    LeaseStage stage = reported_stage(named);
+    if (is_busy && stage == LeaseStage::preparing) stage = LeaseStage::queued;
+    if (!renew(node, named, stage)) unknown.push_back(named);
+  }
+  return unknown;
+}
+
+bool Leases::awaits_thread(Epoch epoch) const {
+  const LiveLease& lease = at(epoch);
+  if (lease.stage != LeaseStage::queued) return false;
+  // The tasks ahead of it may have ended since the heartbeat.
+  const auto ahead = std::ranges::count_if(by_node_[lease.node], [&](Epoch other) {
+    const LeaseStage stage = at(other).stage;
+    return stage == LeaseStage::running || (stage == LeaseStage::queued && other < epoch);
+  });
+  return std::cmp_greater_equal(ahead, nodes_[lease.node].registration.threads);
+}
+
+bool Leases::renew(Handle node, const LeaseRef& named, LeaseStage stage) {
   const auto found = live_.find(named.epoch);
   if (found == live_.end()) return false;
   LiveLease& lease = found->second;
   if (lease.node != node || lease.task.record->id != named.task) return false;
-  lease.preparing = named.preparing;
+  lease.stage = stage;
   lease.shares_outage = false;
   if (named.preparing) {  // The time limit has not started yet.
     const Time begins = std::min(clock_.now(), lease.prepared_until);
@@ -151,7 +178,6 @@ void Leases::end(Epoch epoch) {
   nodes_.remove_lease(lease.node, epoch, lease.memory_mb);
   polls_.withdraw(lease.node, epoch);
   by_node_[lease.node].erase(epoch);
-  adjust(lease.task.ticket.task_class.leases, -1);
   ends_.drop(lease.deadline, epoch);
   live_.erase(found);
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -20,6 +21,15 @@
 
 namespace vcp::scheduler {
 
+/// The stage of a lease on its node, to judge by the last heartbeat.
+enum class LeaseStage : std::uint8_t {
+  unreported,
+  preparing,  ///< It is downloading or compiling.
+  queued,     ///< All of its threads run other tasks.
+  running,
+  finished,  ///< It is sending the result.
+};
+
 /// The part of a live lease that is not stored in its task's record.
 struct LiveLease {
   TaskEntry& task;
@@ -28,7 +38,7 @@ struct LiveLease {
   Time limit;           ///< Renewals cannot extend the deadline beyond this.
   Time prepared_until;  ///< Preparation can postpone `limit` until this time.
   std::uint64_t memory_mb = 0;
-  bool preparing = false;  ///< As last reported by the node.
+  LeaseStage stage = LeaseStage::unreported;
   /// The task has paid for another lease that expired, and this one has not been renewed since.
   bool shares_outage = false;
   bool awaits_storage = false;  ///< The storage has failed to take a result of its node.
@@ -56,8 +66,11 @@ class Leases {
   /// Leases a rank of the task to a node that has a free slot, and offers the lease to that node.
   void grant(TaskEntry& entry, Handle node, std::uint32_t rank, LeaseKind kind);
 
-  /// Renews a lease from a heartbeat. Returns false if the node does not hold it.
-  [[nodiscard]] bool renew(Handle node, const LeaseRef& named);
+  /// Renews the leases of a heartbeat. Returns those that the node does not hold.
+  [[nodiscard]] std::vector<LeaseRef> renew_all(Handle node, std::span<const LeaseRef> leases);
+
+  /// Returns whether a live lease is waiting on its node for a thread.
+  [[nodiscard]] bool awaits_thread(Epoch epoch) const;
 
   /// See Scheduler::wait_for_storage.
   void wait_for_storage(Handle node, StorageDelay delay);
@@ -98,6 +111,7 @@ class Leases {
   void publish(Changes& changes);
 
  private:
+  [[nodiscard]] bool renew(Handle node, const LeaseRef& named, LeaseStage stage);
   const LiveLease& hold(TaskEntry& entry, const Lease& lease, Handle node);
 
   const Settings& settings_;

@@ -15,6 +15,8 @@ namespace {
 /// The tasks of one queue can need different numbers of replicas. This many stand for the rest.
 constexpr std::uint64_t kDemandSamples = 32;
 
+constexpr std::size_t kQueuesPerSlice = 500;
+
 /// Tasks that wait in one place, and the part of the demand that they make.
 struct WaitingTasks {
   const QueueKey& key;
@@ -98,55 +100,86 @@ void count_waiting_runs(WaitingTasks& waiting, std::uint64_t count, Tasks& tasks
   waiting.part.waiting = runs * count / std::max<std::uint64_t>(samples, 1);
 }
 
+/// Walks the queues twice, because an owner's quota goes first to the tasks that the pool can run.
+class DemandWalk {
+ public:
+  DemandWalk(const DemandSources& sources, const PoolOffer& pool)
+      : sources_(sources), pool_(pool), newcomer_(newcomer_of(pool)) {}
+
+  std::optional<Demand> operator()() {
+    if (pass_ == Pass::done) return std::nullopt;
+    Demand slice;
+    while (add_queues(slice)) {
+      sources_.dependencies.borrowers().for_each_window(
+          [&](const QueueKey& key, const IdSequence<TaskId>& ids) {
+            add_waiting(key, ids, slice);
+          });
+      if (std::exchange(pass_, Pass::others) == Pass::fitting) continue;
+      add_placed(slice);
+      pass_ = Pass::done;
+      break;
+    }
+    return slice;
+  }
+
+ private:
+  enum class Pass : std::uint8_t { fitting, others, done };
+
+  /// Adds the next few queues, and returns whether they were the last.
+  bool add_queues(Demand& slice) {
+    const auto& queues = sources_.queues.all();
+    auto at = next_ ? queues.lower_bound(*next_) : queues.begin();
+    for (std::size_t i = 0; i < kQueuesPerSlice && at != queues.end(); ++i, ++at) {
+      add_waiting(at->first, at->second.tasks, slice);
+    }
+    next_.reset();
+    if (at != queues.end()) next_ = at->first;
+    return !next_;
+  }
+
+  void add_waiting(const QueueKey& key, const IdSequence<TaskId>& ids, Demand& slice) {
+    WaitingTasks waiting{
+        key, ids,
+        demand_of_key(demand_of_class(*key.task_class, newcomer_), key, pool_, newcomer_)};
+    if (waiting.part.fits_pool != (pass_ == Pass::fitting)) return;
+    std::uint64_t count = ids.size();
+    if (!key.continuing) {
+      const std::uint64_t most = key.owner->policy.max_running;
+      count = std::min(count, most - std::min(most, key.owner->running + starting_[key.owner]));
+      starting_[key.owner] += count;
+    }
+    if (count == 0) return;
+    count_waiting_runs(waiting, count, sources_.tasks);
+    waiting.part.min_nodes += excluded_from_pool(key, pool_, sources_.nodes);
+    slice.push_back(std::move(waiting.part));
+  }
+
+  /// Adds the leases, and the tasks that wait in the line of a drawn node.
+  void add_placed(Demand& slice) const {
+    std::unordered_map<const TaskClass*, DemandPart> by_class;
+    const auto part_of = [&](const TaskEntry& entry) -> DemandPart& {
+      const auto [at, is_new] = by_class.try_emplace(&entry.ticket.task_class);
+      if (is_new) at->second = demand_of_class(entry.ticket.task_class, newcomer_);
+      return at->second;
+    };
+    for (const auto& [epoch, lease] : sources_.leases.all()) ++part_of(lease.task).running;
+    sources_.draws.for_each_in_line([&](const TaskEntry& entry) { ++part_of(entry).waiting; });
+    count_held_nodes(by_class, pool_, sources_.nodes, sources_.leases);
+    for (auto& [task_class, part] : by_class) slice.push_back(std::move(part));
+  }
+
+  DemandSources sources_;
+  PoolOffer pool_;
+  Node newcomer_;
+  Pass pass_ = Pass::fitting;
+  std::optional<QueueKey> next_;  // Only for comparisons, because its class may be gone.
+  std::unordered_map<const Owner*, std::uint64_t> starting_;
+};
+
 }  // namespace
 
-Demand measure_demand(const PoolOffer& pool, const Queues& queues, Tasks& tasks, const Nodes& nodes,
-                      const Leases& leases, const Dependencies& dependencies) {
-  const Node newcomer = newcomer_of(pool);
-  std::unordered_map<const TaskClass*, DemandPart> by_class;
-  for (const auto& [key, task_class] : queues.classes()) {
-    by_class.emplace(task_class.get(), demand_of_class(*task_class, newcomer));
-  }
-  std::vector<WaitingTasks> all_waiting;
-  const auto add = [&](const QueueKey& key, const IdSequence<TaskId>& ids) {
-    all_waiting.push_back(
-        {key, ids, demand_of_key(by_class.at(key.task_class), key, pool, newcomer)});
-  };
-  for (const auto& [key, queue] : queues.all()) add(key, queue.tasks);
-  dependencies.borrowers().for_each_window(add);
-
-  // An owner's quota goes first to the tasks that the pool can run.
-  Demand demand;
-  std::unordered_map<const Owner*, std::uint64_t> starting;
-  for (const bool fits_pool : {true, false}) {
-    for (WaitingTasks& waiting : all_waiting) {
-      if (waiting.part.fits_pool != fits_pool) continue;
-      std::uint64_t count = waiting.tasks.size();
-      if (!waiting.key.continuing) {
-        const Owner& owner = *waiting.key.owner;
-        const std::uint64_t most = owner.policy.max_running;
-        count = std::min(count, most - std::min(most, owner.running + starting[&owner]));
-        starting[&owner] += count;
-      }
-      if (count == 0) continue;
-      count_waiting_runs(waiting, count, tasks);
-      waiting.part.min_nodes += excluded_from_pool(waiting.key, pool, nodes);
-      demand.push_back(waiting.part);
-    }
-  }
-
-  count_held_nodes(by_class, pool, nodes, leases);
-
-  // The pending tasks of a class that are in no queue wait in the line of a drawn node.
-  for (auto& [task_class, part] : by_class) part.waiting = task_class->pending;
-  for (const auto& [key, queue] : queues.all()) {
-    by_class.at(key.task_class).waiting -= queue.tasks.size();
-  }
-  for (auto& [task_class, part] : by_class) {
-    part.running = task_class->leases;
-    if (part.waiting + part.running > 0) demand.push_back(std::move(part));
-  }
-  return demand;
+DemandSurvey begin_demand_survey(const DemandSources& sources, const PoolOffer& pool) {
+  return DemandWalk(sources, pool);
 }
 
 }  // namespace vcp::scheduler

@@ -2,6 +2,7 @@
 #include "waits.hpp"
 
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 
 #include "setbacks.hpp"
@@ -10,6 +11,16 @@
 
 namespace vcp::scheduler {
 namespace {
+
+/// One call of `pending_reasons` stops after looking at this many nodes and predecessors.
+constexpr std::size_t kMaxLooksPerCall = 10'000;
+
+/// Returns whether nothing but the task's queue decides why it waits: it has no history with any
+/// node, and is no gang, which could have a reservation.
+bool waits_like_its_queue(const TaskEntry& entry) {
+  return entry.queue != nullptr && entry.queue->width == 1 && entry.record->started == 0 &&
+         !entry.record->stretches;
+}
 
 /// Returns why a node is among those that the key excludes.
 Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& key) {
@@ -38,6 +49,41 @@ Obstacle cause_of_exclusion(const Node& node, const Task& task, const QueueKey& 
 }  // namespace
 
 WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
+  WaitStatus status = assess(now, entry);
+  if (entry.record->status == TaskStatus::pending &&
+      status.waiting_for != WaitReason::other_tasks) {
+    status.position = status.drawn ? 0 : parts_.queues.position(*entry.record);
+  }
+  return status;
+}
+
+std::vector<WaitReason> Waits::pending_reasons(Time now, std::span<const TaskId> ids) const {
+  std::unordered_map<const Queue*, WaitReason> by_queue;
+  std::size_t looks = 0;
+  const auto reason_of = [&](const TaskEntry* entry) {
+    if (entry == nullptr || entry->record->status != TaskStatus::pending)
+      return WaitReason::nothing;
+    looks += entry->record->spec->after->work.size();
+    if (parts_.dependencies.has_open(*entry->record)) return WaitReason::other_tasks;
+    const bool is_typical = waits_like_its_queue(*entry);
+    if (const auto known = by_queue.find(entry->queue); is_typical && known != by_queue.end()) {
+      return known->second;
+    }
+    looks += parts_.nodes.handle_limit();
+    const WaitReason reason = assess(now, *entry).waiting_for;
+    if (is_typical) by_queue.emplace(entry->queue, reason);
+    return reason;
+  };
+  std::vector<WaitReason> reasons;
+  for (const TaskId& id : ids) {
+    reasons.push_back(reason_of(parts_.tasks.find_active(id)));
+    if (++looks >= kMaxLooksPerCall) break;
+  }
+  return reasons;
+}
+
+/// Decides why a task waits. It leaves out the position, which takes a look at every queue.
+WaitStatus Waits::assess(Time now, const TaskEntry& entry) const {
   const Task& task = *entry.record;
   WaitStatus status;
   count_nodes(entry, parts_.backlog.key_for(entry), status);
@@ -57,17 +103,18 @@ WaitStatus Waits::status_of(Time now, const TaskEntry& entry) const {
         task.status == TaskStatus::verifying ? WaitReason::verification : WaitReason::result;
     for (const Lease& lease : task.leases) {
       const LiveLease& live = parts_.leases.at(lease.epoch);
-      if (live.preparing) status.preparing.push_back(lease.epoch);
+      if (live.stage == LeaseStage::preparing) status.preparing.push_back(lease.epoch);
+      if (parts_.leases.awaits_thread(lease.epoch)) status.queued.push_back(lease.epoch);
       if (live.awaits_storage) status.unstored.push_back(lease.node);
     }
     return status;
   }
-  if (parts_.dependencies.list_open(task, status)) {
+  if (parts_.dependencies.has_open(task)) {
+    parts_.dependencies.list_open(task, status);
     status.waiting_for = WaitReason::other_tasks;
     return status;
   }
   status.fit_node_until = setbacks::end_of_wait_for_fit_node(task, parts_.settings);
-  status.position = status.drawn ? 0 : parts_.queues.position(task);
   if (back_off_end > parts_.clock.to_monotonic(now)) {
     status.waiting_for = WaitReason::back_off;
     status.until = parts_.clock.to_wall(*back_off_end);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <span>
+#include <vector>
+
 #include "clock.hpp"
 #include "draws/draws.hpp"
 #include "draws/presence.hpp"
@@ -23,6 +26,7 @@ class Waits {
     const Settings& settings;
     const StepClock& clock;
     const Queues& queues;
+    Tasks& tasks;
     const Nodes& nodes;
     const Polls& polls;
     const Leases& leases;
@@ -37,7 +41,12 @@ class Waits {
   /// See Scheduler::wait_status.
   [[nodiscard]] WaitStatus status_of(Time now, const TaskEntry& entry) const;
 
+  /// See Scheduler::pending_reasons.
+  [[nodiscard]] std::vector<WaitReason> pending_reasons(Time now,
+                                                        std::span<const TaskId> ids) const;
+
  private:
+  [[nodiscard]] WaitStatus assess(Time now, const TaskEntry& entry) const;
   void count_nodes(const TaskEntry& entry, const QueueKey& key, WaitStatus& status) const;
   [[nodiscard]] std::optional<Time> count_resting_nodes(const TaskEntry& entry,
                                                         WaitStatus& status) const;

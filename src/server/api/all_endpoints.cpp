@@ -21,6 +21,7 @@ void add_blob_endpoints(Endpoints& endpoints);
 void add_submit_endpoints(Endpoints& endpoints);
 void add_batch_endpoints(Endpoints& endpoints);
 void add_task_endpoints(Endpoints& endpoints);
+void add_waiting_endpoints(Endpoints& endpoints);
 void add_task_file_endpoints(Endpoints& endpoints);
 void add_task_checkpoint_endpoints(Endpoints& endpoints);
 void add_partial_output_endpoints(Endpoints& endpoints);
@@ -73,6 +74,7 @@ Endpoints all_endpoints(const Limits& limits) {
   add_submit_endpoints(endpoints);
   add_batch_endpoints(endpoints);
   add_task_endpoints(endpoints);
+  add_waiting_endpoints(endpoints);
   add_task_file_endpoints(endpoints);
   add_task_checkpoint_endpoints(endpoints);
   add_partial_output_endpoints(endpoints);

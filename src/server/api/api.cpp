@@ -10,6 +10,8 @@ namespace vcp::rest {
 
 Api::Api(server::Assembly& parts, const Options& options)
     : node_programs_(options.node_programs),
+      waiting_(parts.io, parts.core.clock),
+      demand_text_(parts.io, parts.core.clock),
       states_(make_states(parts, options)),
       routes_(page_routes(parts.services.contents.bucket_origin())) {
   const Endpoints endpoints = all_endpoints(options.process.limits);
@@ -22,6 +24,7 @@ Api::Api(server::Assembly& parts, const Options& options)
 
 States Api::make_states(server::Assembly& parts, const Options& options) {
   const State common{parts.core, options.process, modules_, keys_};
+  const BacklogState backlog{common, parts.reader, waiting_};
   server::Services& services = parts.services;
   server::Consumers& consumers = parts.consumers;
   return {common,
@@ -33,7 +36,9 @@ States Api::make_states(server::Assembly& parts, const Options& options) {
           BackupState{common, options.backups},
           ContentState{common, compressed_},
           InstallerState{common, node_programs_, downloads_},
-          SystemState{common, consumers.statistics, options.witnessing, options.metrics}};
+          backlog,
+          SystemState{backlog, demand_text_, consumers.statistics, options.witnessing,
+                      options.metrics}};
 }
 
 }  // namespace vcp::rest

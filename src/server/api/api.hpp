@@ -10,6 +10,7 @@
 #include "content/routes/compressed_modules.hpp"
 #include "invitations/routes/download_slots.hpp"
 #include "invitations/routes/node_programs.hpp"
+#include "rest/shared_measurement.hpp"
 #include "rest/state.hpp"
 #include "vcp/http/route.hpp"
 
@@ -41,6 +42,8 @@ class Api {
   CompressedModules compressed_;
   NodePrograms node_programs_;
   DownloadSlots downloads_;
+  SharedMeasurement<WaitingCounts> waiting_;
+  SharedMeasurement<std::string> demand_text_;
   States states_;
   std::vector<http::Route> routes_;
 };

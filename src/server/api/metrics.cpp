@@ -96,6 +96,11 @@ struct Metrics::State {
   Copies node_copies = copies("nodes");
   Copies task_copies = copies("tasks");
   Family<Gauge>& tasks = BuildGauge().Name("vcp_tasks").Help("Tasks by state").Register(registry);
+  Family<Counter>& failures VCP_GUARDED_BY(carrying) =
+      BuildCounter()
+          .Name("vcp_task_failures_total")
+          .Help("Tasks that have failed since startup, by reason")
+          .Register(registry);
   Family<Gauge>& nodes = BuildGauge().Name("vcp_nodes").Help("Nodes by status").Register(registry);
   Gauge& on_probation = BuildGauge()
                             .Name("vcp_nodes_on_probation")
@@ -224,6 +229,18 @@ void carry(Counter& counter, double count) {
   if (count > counter.Value()) counter.Increment(count - counter.Value());
 }
 
+/// Gives every reason a series from the start, or Prometheus would miss its first increase.
+void carry_failures(Family<Counter>& family, const server::TaskStatistics& statistics) {
+  for (std::size_t i = 0; i < names_of(RunStatus{}).size(); ++i) {
+    const auto reason = static_cast<RunStatus>(i);
+    if (reason == RunStatus::ok || reason == RunStatus::cancelled || reason == RunStatus::paused) {
+      continue;
+    }
+    carry(family.Add({{"reason", std::string(to_string(reason))}}),
+          static_cast<double>(statistics.failures(reason)));
+  }
+}
+
 }  // namespace
 
 Metrics::Metrics(std::string_view version) : state_(std::make_unique<State>()) {
@@ -299,6 +316,7 @@ std::string Metrics::render(const server::Assembly& parts, std::size_t connectio
         std::pair("audit_by_node", trust.audits_by_nodes), std::pair("redraw", trust.redraws)}) {
     carry(state_->trust.Add({{"event", event}}), static_cast<double>(count));
   }
+  carry_failures(state_->failures, parts.consumers.statistics);
   carry(state_->checkpoints, static_cast<double>(parts.consumers.checkpoints.verified()));
   carry(state_->referee_gas, static_cast<double>(parts.consumers.verifier.refereed_gas()));
   state_->log_leaves.Set(static_cast<double>(parts.services.receipts.published()->tree.size()));

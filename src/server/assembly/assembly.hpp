@@ -6,6 +6,7 @@
 
 #include "consumers.hpp"
 #include "engine/coordinator.hpp"
+#include "engine/scheduler_reader.hpp"
 #include "options.hpp"
 #include "state/event_loop.hpp"
 
@@ -63,6 +64,7 @@ class Assembly {
  public:
   Consumers consumers;
   Coordinator coordinator{writer_, consumers.responses, services};
+  const SchedulerReader reader{writer_, io, services.clock};
   const Core core{coordinator,    services.views, services.contents,
                   services.pools, services.clock, services.random};
 };

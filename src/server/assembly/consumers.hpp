@@ -47,7 +47,7 @@ struct Consumers {
         offences(services.views.offenders, services.clock),
         events(services.views.events, backend),
         views(services, writer.scheduler(), writer.gate()),
-        statistics(services.views, writer.scheduler(), writer.queue(), io),
+        statistics(services.views, writer.scheduler()),
         polls(writer.queue()),
         silent_nodes(writer.queue()),
         watches(services.clock, writer.queue()),

@@ -5,6 +5,7 @@
 
 #include "api/api.hpp"
 #include "api/metrics.hpp"
+#include "api/process_metrics.hpp"
 #include "backup/backup.hpp"
 #include "daemon/content/mesh_bucket.hpp"
 #include "local_node.hpp"
@@ -149,6 +150,7 @@ Result<> Term::listen(const store::SharedStore* shared) {
       .url = [this] { return url_; }};
   const auto render_metrics = [this, shared] {
     std::string text = metrics_.render(*parts_, server_->connections(), witnesses_->status());
+    text += rest::process_metrics() + rest::disk_metrics(data_dir_);
     if (shared) text += lead_metrics(true, shared->position());
     if (bucket_) text += bucket_->metrics();
     return text;

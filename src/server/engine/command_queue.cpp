@@ -26,6 +26,12 @@ void CommandQueue::push_internal(Step step) {
   schedule();
 }
 
+void CommandQueue::push_read(Read read) {
+  const MutexLock lock(mutex_);
+  reads_.push_back(std::move(read));
+  schedule();
+}
+
 void CommandQueue::wake() {
   const MutexLock lock(mutex_);
   woken_ = true;
@@ -34,8 +40,10 @@ void CommandQueue::wake() {
 
 void CommandQueue::discard_steps() {
   std::vector<Step> discarded;  // Destroyed after the lock is released.
+  std::deque<Read> unread;
   const MutexLock lock(mutex_);
   discarded.swap(steps_);
+  unread.swap(reads_);
 }
 
 std::size_t CommandQueue::size() const {
@@ -50,17 +58,24 @@ void CommandQueue::schedule() {
 
 void CommandQueue::run() {
   std::vector<Step> steps;
+  bool was_woken = false;
+  Read read;
   {
     const MutexLock lock(mutex_);
     VCP_CHECK(scheduled_);
     steps.swap(steps_);
     steps_.reserve(steps.size());
-    woken_ = false;
+    was_woken = std::exchange(woken_, false);
+    if (!reads_.empty()) {
+      read = std::move(reads_.front());
+      reads_.pop_front();
+    }
   }
-  run_cycle_(std::move(steps));
+  if (was_woken || !steps.empty()) run_cycle_(std::move(steps));
+  if (read) read();
   const MutexLock lock(mutex_);
   scheduled_ = false;
-  if (woken_ || !steps_.empty()) schedule();
+  if (woken_ || !steps_.empty() || !reads_.empty()) schedule();
 }
 
 }  // namespace vcp::server

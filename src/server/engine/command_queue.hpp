@@ -3,6 +3,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <stop_token>
@@ -20,6 +21,7 @@ namespace vcp::server {
 class CommandQueue {
  public:
   using RunCycle = std::move_only_function<void(std::vector<Step>)>;
+  using Read = std::move_only_function<void()>;
   using OnStop = std::unique_ptr<std::stop_callback<std::function<void()>>>;
 
   CommandQueue(asio::io_context& io, std::size_t capacity, RunCycle run_cycle)
@@ -61,7 +63,11 @@ class CommandQueue {
     });
   }
 
-  /// Destroys the queued steps without running them.
+  /// Queues a function that runs while no cycle does. Only one runs between two cycles, so that any
+  /// number of readers delay a command no more than one does.
+  void push_read(Read read);
+
+  /// Destroys the queued steps and reads without running them.
   void discard_steps();
 
   /// Schedules a cycle even if there are no steps.
@@ -79,6 +85,7 @@ class CommandQueue {
 
   mutable Mutex mutex_;
   std::vector<Step> steps_ VCP_GUARDED_BY(mutex_);
+  std::deque<Read> reads_ VCP_GUARDED_BY(mutex_);  // At most one for each request.
   /// Whether a cycle is running or has been posted.
   bool scheduled_ VCP_GUARDED_BY(mutex_) = false;
   bool woken_ VCP_GUARDED_BY(mutex_) = false;

@@ -16,6 +16,7 @@
 namespace vcp::server {
 class Backups;
 class LeasePolls;
+class SchedulerReader;
 class TaskStatistics;
 class Watches;
 class WebhookOutbox;
@@ -106,7 +107,16 @@ struct InstallerState : State {
   DownloadSlots& downloads;
 };
 
-struct SystemState : State {
+template <class T>
+class SharedMeasurement;
+struct WaitingCounts;
+struct BacklogState : State {
+  const server::SchedulerReader& reader;
+  SharedMeasurement<WaitingCounts>& waiting;
+};
+
+struct SystemState : BacklogState {
+  SharedMeasurement<std::string>& demand_text;
   const server::TaskStatistics& statistics;
   Witnessing witnessing;
   std::function<std::string()> metrics;  ///< renders the metrics in Prometheus text format
@@ -116,6 +126,6 @@ struct SystemState : State {
 };
 
 using States = std::tuple<State, WatchState, PollState, ProofState, ReceiptState, WebhookState,
-                          BackupState, ContentState, InstallerState, SystemState>;
+                          BackupState, ContentState, InstallerState, BacklogState, SystemState>;
 
 }  // namespace vcp::rest

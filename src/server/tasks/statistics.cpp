@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "statistics.hpp"
 
-#include <boost/asio/post.hpp>
-
 #include "state/recovery.hpp"
 #include "vcp/base/check.hpp"
 
@@ -15,13 +13,10 @@ Statistics TaskStatistics::read() const {
   return published_;
 }
 
-Async<Result<scheduler::Demand>> TaskStatistics::demand(const scheduler::PoolOffer& pool) const {
-  return queue_.wait_for<scheduler::Demand>([this, pool](CommitCycle&, auto resume) {
-    // Resuming here would make the writer wait for the response to be rendered.
-    asio::post(io_, [resume = std::move(resume), measured = scheduler_.demand(pool)]() mutable {
-      resume(std::move(measured));
-    });
-  });
+std::uint64_t TaskStatistics::failures(RunStatus reason) const {
+  const MutexLock lock(mutex_);
+  const auto found = failures_.find(reason);
+  return found == failures_.end() ? 0 : found->second;
 }
 
 Result<> TaskStatistics::load(RecoveredState& stored) {
@@ -38,11 +33,17 @@ void TaskStatistics::on_commit(scheduler::Changes& changes, CommitCycle& cycle) 
     if (!durable || !is_final(task->status)) continue;
     changed = true;
     if (task->status == TaskStatus::completed) ++ended_.completed;
-    if (task->status == TaskStatus::failed) ++ended_.failed;
+    if (task->status == TaskStatus::failed) count_failure(*task);
     if (task->status == TaskStatus::cancelled) ++ended_.cancelled;
   }
   if (changed) put_ended(cycle.transaction.batch, ended_);
   publish(scheduler_.counts());
+}
+
+void TaskStatistics::count_failure(const model::Task& task) {
+  ++ended_.failed;
+  const MutexLock lock(mutex_);
+  if (task.reason) ++failures_[*task.reason];
 }
 
 /// Recounts from the views, because the scheduler's counts include the changes that were lost.

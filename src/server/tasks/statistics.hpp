@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "engine/command_queue.hpp"
+#include <map>
+
 #include "engine/consumer.hpp"
 #include "vcp/base/system/mutex.hpp"
-#include "vcp/scheduler/demand.hpp"
 
 namespace vcp::server {
 
@@ -16,16 +16,14 @@ struct Statistics {
 /// Counts the ended tasks, and publishes those counts together with the scheduler's.
 class TaskStatistics final : public Consumer {
  public:
-  TaskStatistics(const Views& views, const scheduler::Scheduler& scheduler, CommandQueue& queue,
-                 asio::io_context& io)
-      : views_(views), scheduler_(scheduler), queue_(queue), io_(io) {}
+  TaskStatistics(const Views& views, const scheduler::Scheduler& scheduler)
+      : views_(views), scheduler_(scheduler) {}
 
   /// Returns the statistics as of the last cycle. Thread-safe.
   [[nodiscard]] Statistics read() const;
 
-  /// Has the writer measure the demand. Unlike a command, this does not wait for the disk, so that
-  /// metrics are served while it stalls. Thread-safe.
-  [[nodiscard]] Async<Result<scheduler::Demand>> demand(const scheduler::PoolOffer& pool) const;
+  /// Returns how many tasks have failed for this reason since the start. Thread-safe.
+  [[nodiscard]] std::uint64_t failures(RunStatus reason) const;
 
   /// Returns the current counts of ended tasks. Only for the writer.
   [[nodiscard]] const EndedCounts& ended() const { return ended_; }
@@ -36,16 +34,16 @@ class TaskStatistics final : public Consumer {
   void roll_back(RecoveredState& stored) override;
 
  private:
+  void count_failure(const model::Task& task);
   void publish(const scheduler::Counts& active);
 
   const Views& views_;
   const scheduler::Scheduler& scheduler_;
-  CommandQueue& queue_;
-  asio::io_context& io_;
   EndedCounts ended_;
 
   mutable Mutex mutex_;
   Statistics published_ VCP_GUARDED_BY(mutex_);
+  std::map<RunStatus, std::uint64_t> failures_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

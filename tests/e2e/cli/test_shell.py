@@ -211,6 +211,15 @@ def test_q_ends_top(programs, server, real_node):
     assert real_node.node_id in seen and "\x1b[32monline" in seen
 
 
+def test_a_terminal_shows_waiting_tasks_and_releases(programs, server, real_node):
+    tasks.park(server.admin)
+    release = server.admin.get("health").json()["version"]
+    _, seen = on_a_terminal(programs, server, ["top"], b"q: quit", b"q")
+    assert "WAITING FOR" in seen and "eligible_nodes" in seen and release in seen
+    _, seen = on_a_terminal(programs, server, ["nodes"], b"RELEASE", b"")
+    assert release in seen
+
+
 def test_waiting_outlasts_a_restart(make_daemon, programs, wat):
     daemon = make_daemon().start()
     waiting = subprocess.Popen(["vcp", "submit", wat(modules.echo())],

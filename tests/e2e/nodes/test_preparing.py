@@ -161,3 +161,29 @@ def test_without_a_lease_a_node_reads_only_what_it_is_asked_to_prepare(daemon: D
     assert status(node.client.get(f"blobs/{smaller}/content"), 200).body == modules.padded(MIB)
     for hidden in (private, small, replaced):
         problem(node.client.get(f"blobs/{hidden}/content"), 404)
+
+
+def test_a_busy_node_is_not_said_to_compile(start_daemon: Callable[..., Daemon]) -> None:
+    daemon = start_daemon()
+    node = FakeNode(daemon, "narrow", slots=3, threads=1)
+    first, second, third = (node.leased(daemon.admin) for _ in range(3))
+
+    def report(*states: tuple[dict[str, object], dict[str, object]]) -> None:
+        held = [{"task_id": it["task_id"], "epoch": it["epoch"], **state} for it, state in states]
+        ok(node.client.put("nodes/narrow/heartbeat", json={"telemetry": {}, "leases": held}))
+
+    def said_of(lease: dict[str, object]) -> str:
+        return str(ok(daemon.admin.get(f"tasks/{lease['task_id']}/explain"))["explanation"])
+
+    report((first, {}), (second, {"preparing": True}), (third, {"preparing": True}))
+    assert said_of(second).startswith("narrow is busy with other tasks")
+    assert not is_preparing(daemon, second["task_id"])
+
+    ok(node.result(first))
+    assert said_of(second) == "it runs on narrow"
+    assert said_of(third).startswith("narrow is busy with other tasks")
+
+    # The time limit also stands still while a node uploads a result, which takes no thread.
+    report((second, {"preparing": True, "progress": 1}), (third, {"preparing": True}))
+    assert said_of(second) == "it runs on narrow"
+    assert is_preparing(daemon, third["task_id"])

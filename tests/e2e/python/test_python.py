@@ -323,6 +323,8 @@ def test_tasks_and_nodes_are_small_tables_in_a_notebook(mesh, real_node):
     assert "<td>&lt;b&gt;&amp;&lt;/b&gt;</td>" in answer._repr_html_()
     assert mesh.tasks()._repr_html_().count("<tr>") == 3
     assert f"<td>{real_node.node_id}</td>" in mesh.nodes()._repr_html_()
+    [node] = [it for it in mesh.nodes() if it.id == real_node.node_id]
+    assert node.release and f"<td>{node.release}</td>" in mesh.nodes()._repr_html_()
     assert mesh.submit(ECHO)._repr_html_().startswith("<table>")
 
 

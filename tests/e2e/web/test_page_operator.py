@@ -333,3 +333,27 @@ def test_the_leader_the_log_and_an_alarm_of_a_witness_are_shown(enter, start_dae
     finally:
         good.end()
         ahead.end()
+
+
+def test_the_overview_leads_to_exactly_the_tasks_that_no_node_can_run(enter, start_daemon):
+    daemon = start_daemon(args=["--heartbeat-interval-ms", 60_000, "--lease-ttl-ms", 180_000])
+    ok(daemon.admin.post("nodes", json=registration("idle"),
+                         headers={"User-Agent": "ambient-vcp/9.8.7"}), 201)
+    for name in ("stuck-1", "stuck-2"):
+        tasks.park(daemon.admin, name=name)
+    spared = tasks.submit(daemon.admin, name="runnable")["task_id"]
+    page = enter(daemon)
+    page.sees("their turn")
+    page.find("//tr[contains(., 'a node that can run them')]//a[. = '2 tasks']", "the link").click()
+    page.sees("Cancel all matching")
+    shown = page.text()
+    assert "stuck-1" in shown and "stuck-2" in shown
+    assert "runnable" not in shown and "Delete all matching" not in shown
+    page.click("Cancel all matching")
+    page.sees("2 unfinished tasks match", "dialog[open]")
+    page.click("Cancel the tasks")
+    page.sees("Cancelled 2 matching tasks", "dialog[open]")
+    page.confirm("Done")
+    assert [task["task_id"] for task in daemon.admin.items("tasks?status=pending")] == [spared]
+    page.open("nodes")
+    page.sees("9.8.7")

@@ -309,7 +309,8 @@ TEST(Seats, WaitForABusyNodeButNotForOneThatStaysAway) {
   }
   EXPECT_EQ(mesh.wait_status(mesh.current()).drawn, NodeId{"a"});
   const PoolOffer pool{.node = LongMesh::registration_of("new")};
-  for (const DemandPart& part : mesh.scheduler().demand(pool)) {
+  const Demand demand = mesh.scheduler().survey_demand(pool)().value();
+  for (const DemandPart& part : demand) {
     EXPECT_FALSE(part.waiting > 0 && part.fits_pool);
   }
   ASSERT_TRUE(mesh.report(other, RunStatus::ok).has_value());

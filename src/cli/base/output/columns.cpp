@@ -58,8 +58,11 @@ Columns node_columns() {
       {"DONE", "/completed"},
       {"FAILED", "/failed"},
       {"SEEN", "/last_seen", as_age},
+      {"RELEASE", "/release"},
   });
-  return kNodeColumns;
+  if (terminal::terminal_width() > 0) return kNodeColumns;
+  // Scripts select columns by position, so they do not get the release.
+  return Columns(kNodeColumns).first(kNodeColumns.size() - 1);
 }
 
 Result<std::string> table_of(const std::vector<std::string>& items, Columns columns) {

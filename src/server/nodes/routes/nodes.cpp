@@ -17,6 +17,7 @@
 #include "rest/responses.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/text/number.hpp"
+#include "vcp/base/text/user_agent.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
 
@@ -79,12 +80,21 @@ namespace {
 
 constexpr Roles kJoining{Role::admin, Role::join, Role::node};
 
+void note_node_release(const State& api, const NodeId& id, const Request& request) {
+  api.views.nodes.note_release(id, release_in_user_agent(request.header("User-Agent")));
+}
+
+std::string render_with_release(const State& api, const model::Node& node) {
+  if (node.id().value == api.own_node) return render_node(node, kVersion);
+  return render_node(node, api.views.nodes.release_of(node.id()));
+}
+
 Async<Handled> set_draining(State& api, const Request& request, bool draining) {
   const NodeId id = node_in_path(request);
   const server::DrainNode command{.node = id, .draining = draining};
   VCP_CO_TRY_ASSIGN(const auto node, co_await api.coordinator.send(command));
   log_change(request, "node " + id.value + (draining ? " is draining" : " may take work again"));
-  co_return json_response(render_node(*node));
+  co_return json_response(render_with_release(api, *node));
 }
 
 Async<Handled> post_node(State& api, Request& request) {
@@ -110,6 +120,7 @@ Async<Handled> post_node(State& api, Request& request) {
   };
   VCP_CO_TRY_ASSIGN(auto created, co_await api.coordinator.create(command, render, token_of(who),
                                                                   idempotency_key));
+  note_node_release(api, id, request);
   // A node re-registers with its own token at every start and stop, which is not worth logging.
   if (!is_new) co_return registration_response(std::move(created), "");
   log_change(request, "node " + created.response.subject + " was registered");
@@ -186,7 +197,7 @@ Async<Handled> list_nodes(State& api, Request& request, Query query) {
   for (const NodePtr& node : nodes) {
     if (pager.end_if_full()) break;
     const auto [rank, id] = position_of(*node, order);
-    pager.add(render_node(*node),
+    pager.add(render_with_release(api, *node),
               order == NodeOrder::id ? std::string(id) : fmt::format("{} {}", rank, id),
               node->commit);
   }
@@ -198,7 +209,7 @@ Async<Handled> get_node(State& api, Request& request) {
   const NodePtr node = api.views.nodes.find(node_in_path(request));
   if (!node) co_return not_found("node");
   VCP_CO_TRY(co_await api.coordinator.durable(node->commit));
-  co_return json_response(render_node(*node));
+  co_return json_response(render_with_release(api, *node));
 }
 
 Async<Handled> delete_node(State& api, Request& request) {
@@ -232,6 +243,7 @@ Async<Handled> put_heartbeat(State& api, Request& request) {
   VCP_CO_TRY_ASSIGN(const auto beat, read_body<protocol::Heartbeat>(request.body));
 
   VCP_CO_TRY_ASSIGN(auto reply, co_await server::handle_heartbeat(api, id, beat));
+  note_node_release(api, id, request);
   reply.version = kVersion;
   reply.to_prepare = modules_to_prepare(api);
   co_return json_response(protocol::to_json(reply));

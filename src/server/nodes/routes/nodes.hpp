@@ -30,7 +30,7 @@ inline constexpr Parameter kNodeId{"id", param::String{.named_schema = "NodeId"}
 /// Returns the response to a registration, with the member `node_token` unless `token` is empty.
 [[nodiscard]] http::Response registration_response(server::Created created, std::string_view token);
 
-[[nodiscard]] std::string render_node(const model::Node& node);
+[[nodiscard]] std::string render_node(const model::Node& node, std::string_view release = {});
 
 /// Returns the schema of the JSON that `render_node` produces.
 [[nodiscard]] Schema node_schema();

@@ -11,6 +11,7 @@ namespace {
 
 struct NodeResponse {
   const model::Node& node;
+  std::string_view release = {};
   std::string_view token = {};  ///< used only for the schema; post_node adds the real token
 };
 
@@ -83,6 +84,12 @@ void describe(Visitor& visit, const NodeResponse& r) {
   visit(node.ends_at, {.name = "ends_at",
                        .help = "Present if it has declared when it will end.",
                        .empty = Empty::left_out});
+  visit(r.release,
+        {.name = "release",
+         .help = "The release that it names in `User-Agent`, as in `ambient-vcp/0.6.0`. Absent for "
+                 "older nodes and browser tabs, in the response to a registration, and from a "
+                 "restart of the server until the node's next heartbeat.",
+         .empty = Empty::left_out});
   visit(r.token,
         {.name = "node_token",
          .help = "The node's own token. Only the response to its first registration has it.",
@@ -91,8 +98,8 @@ void describe(Visitor& visit, const NodeResponse& r) {
 
 }  // namespace
 
-std::string render_node(const model::Node& node) {
-  return protocol::to_json(NodeResponse{.node = node}, Empty::written);
+std::string render_node(const model::Node& node, std::string_view release) {
+  return protocol::to_json(NodeResponse{.node = node, .release = release}, Empty::written);
 }
 
 Schema node_schema() { return response_schema("", NodeResponse{.node = {}}); }

@@ -16,6 +16,18 @@ std::string NodeRegistry::engine_of(const NodeId& id) const {
   return node ? node->registration.engine : std::string();
 }
 
+std::string NodeRegistry::release_of(const NodeId& id) const {
+  const SharedLock lock(mutex_);
+  const auto found = releases_.find(id);
+  return found == releases_.end() ? std::string() : found->second;
+}
+
+void NodeRegistry::note_release(const NodeId& id, std::string_view release) const {
+  if (release_of(id) == release) return;
+  const MutexLock lock(mutex_);
+  if (index_.contains(id)) releases_[id] = release;
+}
+
 std::vector<NodePtr> NodeRegistry::all() const {
   const CopyTimer timer;
   std::vector<NodePtr> copy;
@@ -37,6 +49,7 @@ void NodeRegistry::apply(std::span<const scheduler::Change<NodePtr>> changes,
     if (found == index_.end()) continue;
     const std::size_t hole = found->second;
     index_.erase(found);
+    releases_.erase(id);
     if (hole + 1 != nodes_.size()) {
       nodes_[hole] = std::move(nodes_.back());
       index_[nodes_[hole]->id()] = hole;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <span>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -25,6 +26,13 @@ class NodeRegistry {
   /// unknown.
   [[nodiscard]] std::string engine_of(const NodeId& id) const;
 
+  /// Returns the release that a node last named, or an empty string.
+  [[nodiscard]] std::string release_of(const NodeId& id) const;
+
+  /// Remembers the release of a known node. Any thread may call this. It is not stored, because
+  /// each heartbeat repeats it.
+  void note_release(const NodeId& id, std::string_view release) const;
+
   /// Returns all nodes, in no particular order.
   [[nodiscard]] std::vector<model::NodePtr> all() const;
 
@@ -40,6 +48,7 @@ class NodeRegistry {
   mutable SharedMutex mutex_;
   std::vector<model::NodePtr> nodes_ VCP_GUARDED_BY(mutex_);  // dense, so that copying is quick
   std::unordered_map<NodeId, std::size_t> index_ VCP_GUARDED_BY(mutex_);
+  mutable std::unordered_map<NodeId, std::string> releases_ VCP_GUARDED_BY(mutex_);
 };
 
 }  // namespace vcp::server

@@ -4,14 +4,17 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <tuple>
 #include <vector>
 
+#include "engine/scheduler_reader.hpp"
 #include "gauge_text.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "rest/shared_measurement.hpp"
 #include "tasks/routes/filter.hpp"
 #include "tasks/statistics.hpp"
 #include "vcp/base/logging.hpp"
@@ -24,6 +27,9 @@ namespace {
 
 /// Submitters choose the labels, so the number of groups and of series needs a limit.
 constexpr std::size_t kMaxDemandGroups = 200;
+
+/// Summing more slices than this is no longer a short job.
+constexpr std::size_t kMaxQuickSlices = 100;
 
 constexpr Parameter kPoolLabels{"label", TagFilter{}, "A label of the nodes, as KEY=VALUE."};
 constexpr Parameter kPoolRegion{"region", param::String{}, "Their region; by default, `default`."};
@@ -84,10 +90,12 @@ void describe(Visitor& visit, const DemandResponse& r) {
   visit(r.held_nodes, {.name = "held_nodes",
                        .help = "The nodes with the pool's labels that take part in running gangs "
                                "and quorums. An autoscaler should keep at least as many."});
-  visit(r.groups, {.name = "groups",
-                   .help = "All demand, also that which does not fit the pool, by what the tasks "
-                           "need. Only the 200 largest groups are listed, the largest first.",
-                   .schema = "DemandGroup"});
+  const auto listed = static_cast<std::ptrdiff_t>(std::min(r.groups.size(), kMaxDemandGroups));
+  visit(std::vector(r.groups.begin(), r.groups.begin() + listed),
+        {.name = "groups",
+         .help = "All demand, also that which does not fit the pool, by what the tasks "
+                 "need. Only the 200 largest groups are listed, the largest first.",
+         .schema = "DemandGroup"});
 }
 
 std::string labels_as_text(const model::WantedLabels& labels) {
@@ -119,10 +127,10 @@ std::string other_needs_as_text(const scheduler::DemandPart& part) {
   return fmt::format("{}", fmt::join(words, ","));
 }
 
-DemandResponse summarize_demand(const scheduler::Demand& demand) {
+DemandResponse summarize_demand(const std::vector<scheduler::Demand>& slices) {
   DemandResponse response;
   std::map<std::tuple<model::WantedLabels, std::string, std::uint64_t, bool>, std::uint64_t> sums;
-  for (const scheduler::DemandPart& part : demand) {
+  for (const scheduler::DemandPart& part : std::views::join(slices)) {
     model::WantedLabels labels = part.constraints->labels;
     std::ranges::sort(labels);
     sums[{std::move(labels), other_needs_as_text(part), part.memory_mb, part.fits_pool}] +=
@@ -164,13 +172,29 @@ Result<scheduler::PoolOffer> node_pool_of(const Query& query) {
   return pool;
 }
 
+using DemandText = SharedMeasurement<std::string>::Outcome;
+
+Async<DemandText> measure_demand(SystemState& api, const scheduler::PoolOffer& pool,
+                                 std::string (*render)(const DemandResponse&)) {
+  VCP_CO_TRY_ASSIGN(auto slices, co_await api.reader.demand(pool));
+  const auto finish = [&]() -> DemandText {
+    return std::make_shared<const std::string>(render(summarize_demand(std::exchange(slices, {}))));
+  };
+  // The writer shares this thread, so a large demand is summed and freed on another.
+  if (slices.size() == 1) co_return finish();
+  if (slices.size() > kMaxQuickSlices) co_return co_await api.pools.slow.run(finish);
+  co_return co_await api.pools.quick.run(finish);
+}
+
+std::string render_demand(const DemandResponse& summary) {
+  return protocol::to_json(summary, Empty::written);
+}
+
 Async<Handled> get_demand(SystemState& api, http::Request&, Query query) {
   VCP_CO_TRY_ASSIGN(const auto pool, node_pool_of(query));
-  VCP_CO_TRY_ASSIGN(const auto demand, co_await api.statistics.demand(pool));
+  VCP_CO_TRY_ASSIGN(const auto text, co_await measure_demand(api, pool, render_demand));
   VCP_CO_TRY(co_await api.coordinator.durable_now());
-  DemandResponse response = summarize_demand(demand);
-  response.groups.resize(std::min(response.groups.size(), kMaxDemandGroups));
-  co_return json_response(protocol::to_json(response, Empty::written));
+  co_return json_response(*text);
 }
 
 GaugeLabels series_of(const DemandGroup& group) {
@@ -179,11 +203,10 @@ GaugeLabels series_of(const DemandGroup& group) {
           {"memory_mb", std::to_string(group.memory_mb)}};
 }
 
-std::string render_demand_metrics(const scheduler::Demand& demand) {
+std::string render_demand_metrics(const DemandResponse& summary) {
   // The series of ordinary tasks always exists, so that a query for it is 0 and not empty.
   std::map<GaugeLabels, double> series;
   series[series_of({.memory_mb = model::Limits().memory_mb})] = 0;
-  const DemandResponse summary = summarize_demand(demand);
   for (const DemandGroup& group : summary.groups) {
     GaugeLabels labels = series_of(group);
     if (series.size() > kMaxDemandGroups && !series.contains(labels)) {
@@ -200,10 +223,16 @@ std::string render_demand_metrics(const scheduler::Demand& demand) {
 }  // namespace
 
 Async<std::string> demand_metrics(SystemState& api) {
-  const scheduler::PoolOffer any_pool;
-  const auto demand = co_await api.statistics.demand(any_pool);
-  if (!demand) co_return std::string();
-  co_return render_demand_metrics(*demand);
+  static const scheduler::PoolOffer kAnyPool;
+  DemandText text;
+  if (api.statistics.read().active.pending <= kMaxTasksMeasuredAfresh) {
+    text = co_await measure_demand(api, kAnyPool, render_demand_metrics);
+  } else {
+    api.demand_text.refresh(measure_demand(api, kAnyPool, render_demand_metrics));
+    text = co_await api.demand_text.latest();
+  }
+  if (!text) co_return std::string();
+  co_return **text;
 }
 
 void add_demand_endpoints(Endpoints& endpoints) {

@@ -4,11 +4,13 @@
 
 #include "content/routes/usage.hpp"
 #include "demand.hpp"
+#include "gauge_text.hpp"
 #include "page.hpp"
 #include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
 #include "rest/openapi/member_schemas.hpp"
 #include "rest/responses.hpp"
+#include "tasks/routes/waiting.hpp"
 #include "tasks/statistics.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/base/version.hpp"
@@ -160,11 +162,35 @@ Handled get_authority(State& api, Request&) {
                   .body = std::move(authority->certificate)};
 }
 
+std::string waiting_metrics(const WaitingSummary& summary) {
+  using Seconds = std::chrono::duration<double>;
+  std::map<GaugeLabels, double> tasks;
+  std::map<GaugeLabels, double> ages;
+  for (const WaitingGroup& group : summary.groups) {
+    const GaugeLabels labels{{"reason", std::string(to_string(group.reason))}};
+    tasks[labels] = static_cast<double>(group.tasks);
+    const Time since = std::min(group.oldest_since, summary.counted_at);
+    ages[labels] = Seconds(summary.counted_at - since).count();
+  }
+  return gauge_text("vcp_tasks_waiting", "Pending tasks, by what they wait for", tasks) +
+         gauge_text("vcp_tasks_waiting_oldest_age_seconds",
+                    "How long the oldest task with this reason has been pending", ages) +
+         gauge_text("vcp_tasks_waiting_counted_timestamp_seconds",
+                    "Unix time at which the waiting tasks were counted",
+                    Seconds(summary.counted_at.time_since_epoch()).count());
+}
+
 Async<Handled> get_metrics(SystemState& api, Request& request) {
   std::string text = api.metrics();
+  text += gauge_text("vcp_writable", "Whether the coordinator can write; /readyz says why not",
+                     api.coordinator.can_write().has_value() ? 1.0 : 0.0);
   append_usage_metrics(api, request.principal, text);
   const std::string demand = co_await demand_metrics(api);
   text += demand;
+  // Like `vcp_tasks`, these totals name nobody, and a reader's token must be enough for alerts.
+  const std::optional<std::string> all_owners;
+  const auto waiting = co_await summarize_waiting(api, all_owners);
+  if (waiting) text += waiting_metrics(*waiting);
   co_return Response{.status = 200,
                      .content_type = "text/plain; version=0.0.4; charset=utf-8",
                      .body = std::move(text)};

@@ -190,15 +190,21 @@ std::string busy(const TaskSpec& spec, const std::vector<NodePtr>& nodes) {
 std::string running(const Task& task, const scheduler::WaitStatus& wait_status) {
   std::vector<std::string> running;
   std::vector<std::string> preparing;
+  std::vector<std::string> queued;
   for (const model::Lease& lease : task.leases) {
-    (is_preparing(wait_status, lease) ? preparing : running)
+    auto& others = std::ranges::count(wait_status.queued, lease.epoch) > 0 ? queued : running;
+    (is_preparing(wait_status, lease) ? preparing : others)
         .push_back(lease.node.value + (lease.copy ? " (a copy)" : ""));
   }
-  std::string runs = "it runs on " + list(running);
-  if (preparing.empty()) return runs;
-  const std::string waits = list(preparing) + (preparing.size() == 1 ? " is" : " are") +
-                            " still downloading and compiling what it needs";
-  return running.empty() ? waits : runs + "; " + waits;
+  std::vector<std::string> phrases;
+  const auto add = [&phrases](const std::vector<std::string>& nodes, const char* state) {
+    if (!nodes.empty())
+      phrases.push_back(list(nodes) + (nodes.size() == 1 ? " is " : " are ") + state);
+  };
+  if (!running.empty()) phrases.push_back("it runs on " + list(running));
+  add(preparing, "still downloading and compiling what it needs");
+  add(queued, "busy with other tasks, and will start it when a thread is free");
+  return phrases.empty() ? "it is running" : fmt::format("{}", fmt::join(phrases, "; "));
 }
 
 /// Says how the ends of nodes affect an active task, or returns an empty string if they do not.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "filter.hpp"
 
+#include "rest/authorization.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::rest {
@@ -44,6 +45,13 @@ Result<server::TaskFilter> task_filter_of(const Query& query) {
   // The name is a tag without a key. It comes first because it is the most selective.
   if (name) filter.tags.emplace(filter.tags.begin(), "", *name);
   return filter;
+}
+
+Result<std::optional<std::string>> listed_owner(const http::Principal& who, const Query& query) {
+  VCP_TRY_ASSIGN(const auto owner, query.get(kTaskOwner));
+  if (!owner) return visible_owner(who);
+  if (can_see(who, *owner)) return std::string(*owner);
+  return fail(Code::forbidden, "only an administrator can list the tasks of another owner");
 }
 
 }  // namespace vcp::rest

@@ -73,4 +73,12 @@ inline constexpr Parameter kFirstOfSets{
 /// Parses all of the filters above except `ids`. Leaves the owner unset.
 [[nodiscard]] Result<server::TaskFilter> task_filter_of(const Query& query);
 
+inline constexpr Parameter kTaskOwner{
+    "owner", param::String{.named_schema = "Owner", .may_be_empty = false},
+    "Only tasks of this owner. Only administrators can name another owner."};
+
+/// Returns the owner whose tasks to list, or nothing for all owners.
+[[nodiscard]] Result<std::optional<std::string>> listed_owner(const http::Principal& who,
+                                                              const Query& query);
+
 }  // namespace vcp::rest

@@ -19,6 +19,7 @@
 #include "tasks/watches.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
+#include "waiting.hpp"
 
 namespace vcp::rest {
 
@@ -31,9 +32,6 @@ using server::TaskPage;
 
 namespace {
 
-constexpr Parameter kTaskOwner{
-    "owner", param::String{.named_schema = "Owner", .may_be_empty = false},
-    "Only tasks of this owner. Only administrators can name another owner."};
 constexpr Parameter kOnlySuspect{"suspect", param::Flag{},
                                  "Whether to list only the tasks whose results rest on the word of "
                                  "a node that was caught later."};
@@ -53,15 +51,41 @@ Result<bool> summarise_stored_tasks(State& api) {
   return more;
 }
 
-/// Returns the owner whose tasks to list, or nothing for all owners.
-Result<std::optional<std::string>> listed_owner(const http::Principal& who, const Query& query) {
-  VCP_TRY_ASSIGN(const auto owner, query.get(kTaskOwner));
-  if (!owner) return visible_owner(who);
-  if (can_see(who, *owner)) return std::string(*owner);
-  return fail(Code::forbidden, "only an administrator can list the tasks of another owner");
+/// Reads a page of tasks. Unless `partial` is set, searches on until it has a match.
+Async<Result<TaskPage>> search_tasks(State& api, const TaskFilter& filter,
+                                     std::optional<TaskId> before, std::size_t limit,
+                                     bool partial) {
+  VCP_CO_TRY_ASSIGN(TaskPage page, api.views.tasks.list(filter, before, limit));
+  if (!page.tasks.empty() || partial) co_return page;
+  const auto read_from = [&](TaskId from) -> Result<TaskPage> {
+    if (filter.admits_ended()) {
+      VCP_TRY_ASSIGN(const bool more, summarise_stored_tasks(api));
+      if (more) return TaskPage{.tasks = {}, .next = from};
+    }
+    return api.views.tasks.list(filter, from, limit);
+  };
+  co_return co_await skip_empty_pages(api, std::move(page), read_from);
 }
 
-Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter filter) {
+/// Searches until it has at least `limit` tasks with the reason, because those that are stuck tend
+/// to lie scattered beneath many newer ones.
+Async<Result<TaskPage>> search_waiting(BacklogState& api, const TaskFilter& filter,
+                                       scheduler::WaitReason reason, std::optional<TaskId> before,
+                                       std::size_t limit, bool partial) {
+  constexpr std::size_t kPartialScans = 10;
+  const Time deadline = api.clock.steady() + kMaxSearchTime;
+  TaskPage page{.tasks = {}, .next = before};
+  for (std::size_t scans = 0; !partial || scans < kPartialScans; ++scans) {
+    VCP_CO_TRY_ASSIGN(const auto more, co_await scan_waiting(api, filter, reason, page.next));
+    page.tasks.insert(page.tasks.end(), more.tasks.begin(), more.tasks.end());
+    page.next = more.next;
+    if (!page.next || page.tasks.size() >= limit) break;
+    if (api.clock.steady() >= deadline || api.draining()) break;
+  }
+  co_return page;
+}
+
+Async<Handled> list(BacklogState& api, Request& request, const Query& query, TaskFilter filter) {
   VCP_CO_TRY_ASSIGN(const auto asked, page_of(query));
   std::optional<TaskId> before;
   if (asked.cursor) {
@@ -71,19 +95,11 @@ Async<Handled> list(State& api, Request& request, const Query& query, TaskFilter
   }
   VCP_CO_TRY_ASSIGN(filter.owner, listed_owner(request.principal, query));
   VCP_CO_TRY_ASSIGN(const bool partial, query.get(kPartialSearch));
+  VCP_CO_TRY_ASSIGN(const auto reason, query.get(kWaitingFor));
 
-  VCP_CO_TRY_ASSIGN(TaskPage page, api.views.tasks.list(filter, before, asked.limit));
-  if (page.tasks.empty() && !partial) {
-    const auto read_from = [&api, filter, limit = asked.limit](TaskId from) -> Result<TaskPage> {
-      if (filter.admits_ended()) {
-        VCP_TRY_ASSIGN(const bool more, summarise_stored_tasks(api));
-        if (more) return TaskPage{.tasks = {}, .next = from};
-      }
-      return api.views.tasks.list(filter, from, limit);
-    };
-    VCP_CO_TRY_ASSIGN(auto found, co_await skip_empty_pages(api, std::move(page), read_from));
-    page = std::move(found);
-  }
+  auto search = reason ? search_waiting(api, filter, *reason, before, asked.limit, partial)
+                       : search_tasks(api, filter, before, asked.limit, partial);
+  VCP_CO_TRY_ASSIGN(const TaskPage page, co_await std::move(search));
   Pager pager(asked.limit);
   if (page.next) pager.continue_at(page.next->view());
   for (const TaskPtr& task : page.tasks) {
@@ -129,7 +145,7 @@ Async<Handled> list_by_ids(State& api, Request& request) {
   co_return pager.response(request);
 }
 
-Async<Handled> list_tasks(State& api, Request& request, Query query) {
+Async<Handled> list_tasks(BacklogState& api, Request& request, Query query) {
   if (query.find(kTaskIds.name)) co_return co_await list_by_ids(api, request);
   VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
   VCP_CO_TRY_ASSIGN(const bool only_suspect, query.get(kOnlySuspect));
@@ -147,16 +163,19 @@ void describe(Visitor& visit, const TaskCount& r) {
 }
 
 /// Counts only unfinished tasks, because those are all in memory.
-Async<Handled> count_tasks(State& api, Request& request, Query query) {
+Async<Handled> count_tasks(BacklogState& api, Request& request, Query query) {
   constexpr std::size_t kCountedTogether = 10'000;
   VCP_CO_TRY_ASSIGN(auto filter, task_filter_of(query));
   VCP_CO_TRY_ASSIGN(filter.owner, listed_owner(request.principal, query));
+  VCP_CO_TRY_ASSIGN(const auto reason, query.get(kWaitingFor));
   filter.keep_only_unfinished();
   TaskCount count;
   std::optional<TaskId> before;
   do {
     const auto read_page = [&] { return api.views.tasks.list(filter, before, kCountedTogether); };
-    VCP_CO_TRY_ASSIGN(const TaskPage page, co_await api.pools.quick.run(read_page));
+    auto scan =
+        reason ? scan_waiting(api, filter, *reason, before) : api.pools.quick.run(read_page);
+    VCP_CO_TRY_ASSIGN(const TaskPage page, co_await std::move(scan));
     count.unfinished += page.tasks.size();
     before = page.next;
   } while (before);
@@ -164,7 +183,7 @@ Async<Handled> count_tasks(State& api, Request& request, Query query) {
   co_return json_response(protocol::to_json(count, Empty::written));
 }
 
-Async<Handled> list_dead_tasks(State& api, Request& request, Query query) {
+Async<Handled> list_dead_tasks(BacklogState& api, Request& request, Query query) {
   TaskFilter failed;
   failed.status = TaskStatus::failed;
   co_return co_await list(api, request, query, std::move(failed));
@@ -257,7 +276,7 @@ void add_task_endpoints(Endpoints& endpoints) {
                  .parameters = {kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag,
                                 kCreatedAfter, kCreatedBefore, kTaskIds, kLimit, kCursor,
                                 kUpdatedAfter, kUpdatedBefore, kTaskOwner, kTaskNode, kNameContains,
-                                kFirstOfSets, kPartialSearch, kOnlySuspect},
+                                kFirstOfSets, kPartialSearch, kOnlySuspect, kWaitingFor},
                  .success = {.schema = "TaskList", .paged = true},
                  .handler = list_tasks});
   endpoints.add({.method = Method::get,
@@ -266,7 +285,7 @@ void add_task_endpoints(Endpoints& endpoints) {
                  .summary = "Count the matching tasks that have not ended",
                  .parameters = {kTaskStatus, kTaskType, kTaskModule, kTaskName, kTaskTag,
                                 kCreatedAfter, kCreatedBefore, kUpdatedAfter, kUpdatedBefore,
-                                kTaskOwner, kTaskNode, kNameContains, kFirstOfSets},
+                                kTaskOwner, kTaskNode, kNameContains, kFirstOfSets, kWaitingFor},
                  .success = {.schema = "TaskCount"},
                  .handler = count_tasks});
   endpoints.add({.method = Method::get,

@@ -351,6 +351,11 @@ class NodeInfo(Row):
     def read(data: dict[str, Any]) -> NodeInfo:
         return NodeInfo(data["node_id"], data["status"], data)
 
+    @property
+    def release(self) -> str | None:
+        """The node's release, such as "0.6.0". Older nodes and browser tabs report none."""
+        return self.data.get("release")
+
     def cells(self) -> dict[str, object]:
         return {
             "node": self.id,
@@ -358,6 +363,7 @@ class NodeInfo(Row):
             "region": self.data["region"],
             "health": round(self.data["health_score"], 1),
             "free slots": f"{self.data['slots_free']} of {self.data['slots']}",
+            "release": self.release or "",
         }
 
 
