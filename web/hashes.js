@@ -10,7 +10,10 @@ export { sha256 };
 export const encode = (text) => new TextEncoder().encode(text);
 
 /** @param {string} base64 */
-export const decode = (base64) => Uint8Array.from(atob(base64), (each) => each.charCodeAt(0));
+export function decode(base64) {
+  const text = atob(base64);
+  return new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
+}
 
 /** @param {Bytes} bytes */
 export const hex = (bytes) =>

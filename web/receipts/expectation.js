@@ -5,7 +5,7 @@ import { path, request } from "../api.js";
 import { decode, encode, hashed, hashedBlob } from "../hashes.js";
 import { kNoLimitsGiven } from "./limits.js";
 
-/** The browser hashes only whole buffers, so larger contents are not compared. */
+/** Larger contents take too long to hash, and are not compared. */
 export const kMostHashedBytes = 256 << 20;
 
 /** @param {string} id */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks that a folder has the content and the readable results that its receipts need, and names
 // all other files.
-import { contentPath, kEmptyHash } from "./folder.js";
+import { contentPath } from "./folder.js";
 import { kMaxBytes, parseList } from "./format.js";
 import { readEach } from "./lanes.js";
 
@@ -17,9 +17,9 @@ const kLitter = /\/(\.DS_Store|Thumbs\.db|desktop\.ini|\._[^/]*)$/;
 export async function checkContent(checking, manifest, tasks) {
   const check = new ContentCheck(checking, manifest, tasks);
   await readEach(checking, "Checking the files…", tasks, async (task) => {
-    await check.checkResults(task);
-    if (task.obstacle || (await check.checkInputs(task))) return;
-    task.obstacle = "its program or an input is missing or was changed";
+    const hasResults = await check.hasResults(task);
+    const hasInputs = task.obstacle !== "" || (await check.hasInputs(task));
+    if (!hasResults || !hasInputs) task.obstacle = "a file that it needs is missing or differs";
   });
   check.nameOtherFiles();
 }
@@ -48,25 +48,23 @@ class ContentCheck {
   }
 
   /** @param {ExportedTask} task */
-  async checkResults(task) {
+  async hasResults(task) {
     const { output, output_files: list } = task.receipt;
     const { name, task_id: id } = task.entry;
-    await this.#hasContent(output);
-    if (output.size > 0) await this.#hasFile(`results/${name}.stdout`, output);
-    if (list && !this.#handingOver.has(id)) {
-      const { files } = await this.#list(list);
-      if (!files) return;
-      task.written = files;
-      for (const file of files) await this.#hasFile(`results/${name}/${file.path}`, file);
+    const isListNeeded = list && !this.#handingOver.has(id);
+    const { files, isWhole } = isListNeeded ? await this.#list(list) : { files: [], isWhole: true };
+    if (files) this.#unread.delete(name);
+    task.written = files ?? [];
+    const found = [isWhole, await this.#hasContent(output)];
+    if (output.size > 0) found.push(await this.#hasFile(`results/${name}.stdout`, output));
+    for (const file of task.written) {
+      found.push(await this.#hasFile(`results/${name}/${file.path}`, file));
     }
-    this.#unread.delete(name);
+    return found.every(Boolean);
   }
 
-  /**
-   * Returns whether the folder has everything that the task starts from.
-   * @param {ExportedTask} task
-   */
-  async checkInputs(task) {
+  /** @param {ExportedTask} task */
+  async hasInputs(task) {
     const { module_id: sha256, input, files: list } = task.receipt;
     const hasModule = await this.#hasFile(contentPath(sha256), { sha256, most: kMaxBytes.module });
     const hasInput = await this.#hasContent(input);
@@ -117,13 +115,7 @@ class ContentCheck {
 
   /** @param {Check.Hashed} stated */
   async #hasContent(stated) {
-    const path = contentPath(stated.sha256);
-    if (stated.size > 0) return this.#hasFile(path, stated);
-    if (stated.sha256 === kEmptyHash) return true;
-    this.#checking.findings.differences.add(
-      `${path}: it is said to be empty, but has another hash`,
-    );
-    return false;
+    return stated.size === 0 || this.#hasFile(contentPath(stated.sha256), stated);
   }
 
   /**

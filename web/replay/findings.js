@@ -11,8 +11,8 @@ export class Findings {
   gaps = new Set();
   /** @type {Set<string>} */
   notes = new Set();
-  /** @type {Map<string, {first: string, uses: number}>} Inputs without a source, by their hash. */
-  authorsInputs = new Map();
+  /** @type {Set<string>} The inputs that match no source. */
+  authorsInputs = new Set();
   weakest = { level: "proof", task: "", reason: "" };
 
   /** The hash of the manifest. */

@@ -3,6 +3,7 @@
 import { encode } from "../hashes.js";
 import { summarize } from "../receipts/comparisons.js";
 import { checkConsistency } from "../receipts/method.js";
+import { kEmptyHash } from "./folder.js";
 import {
   isCount,
   isHash,
@@ -36,19 +37,22 @@ const kMaxListedFiles = 10_000;
 const kMaxPathBytes = 1024;
 const kMaxNameBytes = 255;
 
-/** @type {Form} */
-const isGas = (gas) => isCount(gas) || (matching(/^\d{1,20}$/)(gas) && BigInt(gas) < 1n << 64n);
+/** @type {Form} A count of 64 bits may be written as a string. */
+const isWideCount = (count) =>
+  isCount(count) || (matching(/^\d{1,20}$/)(count) && BigInt(count) < 1n << 64n);
 /** @type {Form} */
 const isLink = (link) =>
-  isText(link?.task_id) && (link.receipt_id === null || isHash(link.receipt_id));
+  isTaskId(link?.task_id) && (link.receipt_id === null || isHash(link.receipt_id));
+/** @type {Form} Empty content has no file, so a false size of 0 would hide a result. */
+const isContent = (content) =>
+  isHashed(content) && (content.size === 0) === (content.sha256 === kEmptyHash);
 
 const kRow = { task_id: isTaskId, name: matching(/^[\w-]{1,100}\/[\w-]{1,100}$/) };
 const kTaskEntry = { ...kRow, sha256: isHash, continues: optional(isTaskId) };
 const kRowWithoutResult = { ...kRow, status: matching(/^[\w-]{1,100}$/) };
 
 const kReceipt = {
-  completed_at: isText,
-  output: isHashed,
+  output: isContent,
   output_files: optional(isHashed),
   sources: optional(listOf(isLink)),
   sources_omitted: optional(isCount),
@@ -62,20 +66,20 @@ const kReplayableReceipt = {
   args: isText,
   argv: listOf(isText),
   env: (env) => isObject(env) && Object.values(env).every(isText),
-  input: isHashed,
+  input: isContent,
   files: optional(isHashed),
-  seed: optional(isCount),
+  seed: nullable(isCount),
   clock_ns: optional(isCount),
   random_from: optional(isTaskId),
   reused: optional((reused) => isText(reused?.task_id)),
   exit_code: Number.isSafeInteger,
-  gas_used: isGas,
+  gas_used: isWideCount,
 };
 
 const kLimits = {
-  gas: isGas,
+  gas: isWideCount,
   memory_mb: isCount,
-  output_bytes: isCount,
+  output_bytes: isWideCount,
   files_bytes: optional(isCount),
   scratch_bytes: optional(isCount),
   dev_null: optional(isCount),
@@ -146,7 +150,7 @@ export function whyNotReplayable(receipt) {
 export async function parseList(bytes, stated) {
   /** @type {ListedFile[]} */
   const files = parseJson(bytes);
-  if (!listOf((file) => isHashed(file) && isText(file.path))(files)) {
+  if (!listOf((file) => isContent(file) && isText(file.path))(files)) {
     throw new Error("it is not a list of files");
   }
   if (files.length > kMaxListedFiles) throw new Error(`it has more than ${kMaxListedFiles} files`);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks how the tasks of a folder depend on each other, and matches inputs to their sources.
+import { plural } from "../dom.js";
 import { checkSuccession, isFirst, weaken } from "../receipts/chain.js";
 import { kNextSegment, levelOf } from "../receipts/method.js";
+import { isHashed, isText } from "./json.js";
 
 /** @typedef {import("./findings.js").Findings} Findings */
 /** @typedef {Map<string, ExportedTask>} TasksById */
@@ -83,30 +85,31 @@ function noteUnknown(findings, { label }, reason) {
  * @param {ExportedTask[]} sources
  * @param {Outputs} outputs
  */
-function matchInputs(findings, { receipt, entry, label, given }, sources, outputs) {
+function matchInputs(findings, { receipt, label, given }, sources, outputs) {
   const hashes = new Set(given.map((file) => file.sha256));
   const matched = new Set();
   for (const source of sources) {
     const shared = outputs.writtenBy(source, hashes);
     for (const hash of shared) matched.add(hash);
     if (shared.length > 0) continue;
-    findings.notes.add(`${label}: its source ${source.label} matches no input`);
+    findings.notes.add(`${label}: its source ${source.label} matches none of its inputs`);
   }
-  /** @type {(what: string, hash: string) => void} */
-  const listAsAuthors = (what, hash) => {
-    const known = findings.authorsInputs.get(hash) ?? {
-      first: `${what} of ${entry.name}`,
-      uses: 0,
-    };
-    findings.authorsInputs.set(hash, { ...known, uses: known.uses + 1 });
-  };
-  if (receipt.input?.size > 0) listAsAuthors("the standard input", receipt.input.sha256);
-  for (const { path, sha256 } of given) {
-    const mayBeOmitted = receipt.sources_omitted && outputs.existedAt(sha256, receipt.completed_at);
+  /** @type {(what: string, content: Check.Hashed) => unknown} */
+  const listAsAuthors = (what, { size, sha256 }) =>
+    findings.authorsInputs.add(`${what} (${plural(size, "byte")}, ${sha256})`);
+  if (isHashed(receipt.input) && receipt.input.size > 0)
+    listAsAuthors("standard input", receipt.input);
+  for (const file of given) {
+    const { path, sha256 } = file;
+    const mayBeOmitted =
+      receipt.sources_omitted && outputs.existedAt(sha256, completionOf(receipt));
     if (matched.has(sha256) || mayBeOmitted) ++findings.counts.matchedInputs;
-    else listAsAuthors(`"${path}"`, sha256);
+    else listAsAuthors(`/${path}`, file);
   }
 }
+
+/** @type {(receipt: Check.Json) => string} */
+const completionOf = ({ completed_at: time }) => (isText(time) ? time : "");
 
 /** An index of the files that the tasks wrote. */
 class Outputs {
@@ -119,7 +122,7 @@ class Outputs {
   constructor(tasks) {
     for (const task of tasks) {
       const hashes = new Set(task.written.map((file) => file.sha256));
-      const time = task.receipt.completed_at;
+      const time = completionOf(task.receipt);
       this.#byTask.set(task, hashes);
       for (const hash of hashes) if (!this.existedAt(hash, time)) this.#earliest.set(hash, time);
     }

@@ -121,12 +121,7 @@ function hashVerdict({ hash }, { cited }) {
 
 /** @param {Findings} findings */
 function inputLines({ authorsInputs, counts: { matchedInputs } }) {
-  const lines = printable(
-    Array.from(authorsInputs.values(), ({ first, uses }) => {
-      const others = uses > 1 ? `, and ${plural(uses - 1, "equal input")}` : "";
-      return `From the author: ${first}${others}`;
-    }),
-  );
+  const lines = printable(authorsInputs).map((input) => `From the author: ${input}`);
   const matched = `From earlier tasks in the folder, by their receipts: ${plural(matchedInputs, "file")}`;
   return matchedInputs > 0 ? [matched, ...lines] : lines;
 }

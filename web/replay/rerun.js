@@ -17,6 +17,7 @@ const kUnlimitedGas = (1n << 64n) - 1n;
 /** The largest values that a coordinator accepts. */
 const kLargest = {
   size: 1000,
+  gas: 1n << 62n,
   memory_mb: 4096,
   output_bytes: 64 << 20,
   files_bytes: 2 ** 34,
@@ -69,6 +70,7 @@ export class Rerun {
    */
   async run() {
     this.#requireRoom();
+    if (this.#task.entry.continues) await this.#compareHandover();
     try {
       return await this.#runAndCompare();
     } catch (error) {
@@ -218,23 +220,24 @@ export class Rerun {
     notes.add(`${label}: it used ${gas} gas like an accepted answer, not ${receipt.gas_used}`);
   }
 
+  async #compareHandover() {
+    const { clock_ns: statedClock, files: statedFiles } = this.#task.receipt;
+    const { clockNs, files } = this.#start;
+    if (clockNs !== statedClock) throw differs("starting clock", clockNs, statedClock);
+    compareContent("starting state", await summarize(files), statedFiles ?? (await summarize([])));
+  }
+
   /**
    * @param {Start} written
    * @param {bigint} clockNs
+   * @returns {Start}
    */
-  async #handOver(written, clockNs) {
-    const next = this.#task.next?.receipt;
-    if (!next) return written;
-    if (Math.min(Number(clockNs), Number.MAX_SAFE_INTEGER) !== next.clock_ns) {
-      throw differs("clock for the next segment", clockNs, next.clock_ns);
-    }
+  #handOver({ files: written, computed }, clockNs) {
     const files = sortedByPath([
       ...this.#start.files.filter((file) => !file.path.startsWith("state/")),
-      ...written.files.map((file) => ({ ...file, path: `state/${file.path}` })),
+      ...written.map((file) => ({ ...file, path: `state/${file.path}` })),
     ]);
-    const stated = next.files ?? (await summarize([]));
-    compareContent("state for the next segment", await summarize(files), stated);
-    return { files, computed: written.computed };
+    return { files, computed, clockNs: Math.min(Number(clockNs), Number.MAX_SAFE_INTEGER) };
   }
 }
 

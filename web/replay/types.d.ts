@@ -39,6 +39,8 @@ interface Start {
   files: ListedFile[];
   /** The content that the previous segment wrote, by its hash. */
   computed: Map<string, Bytes>;
+  /** Where the clock of that segment stopped. */
+  clockNs?: number;
 }
 
 /** What all steps of one check share. */

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page that replays exported folders, opened from disk as a reviewer opens it."""
 
+import re
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -11,7 +12,13 @@ from harness.wait import eventually
 PATIENCE_SEC = 900
 EXIT_CODES = {"holds": 0, "fails": 1, "open": 3}
 
+IS_IDLE = "return document.getElementById('stop').hidden"
+FILL_IN = """
+    document.getElementById("form").reset();
+    for (const [id, text] of Object.entries(arguments[0])) document.getElementById(id).value = text;
+"""
 ADD_FILE_INPUT = """
+    document.getElementById("files")?.remove();
     const input = Object.assign(document.createElement("input"), {type: "file", multiple: true});
     document.body.appendChild(input).id = "files";
 """
@@ -21,6 +28,13 @@ PASS_AS_FOLDER = """
         Object.defineProperty(files[index], "webkitRelativePath", {value});
     }
     document.getElementById("folder").files = files;
+"""
+INTERCEPT_SAVING = """
+    window.HTMLAnchorElement.prototype.click = () => {};
+    return new Promise((resolve) => {
+        window.URL.createObjectURL = (blob) => resolve(blob.text());
+        document.querySelector("#report button").click();
+    });
 """
 READ_LISTS = """
     const lines = (list) => [...list.querySelectorAll("li")].map((line) => line.innerText);
@@ -36,11 +50,27 @@ class Report:
     text: str
     lists: dict[str, str]
 
+    @property
+    def verdicts(self) -> tuple[int, int | None, int | None]:
+        return self.exit_code, self.logged, self.replayed
 
-@dataclass
+    @property
+    def logged(self) -> int | None:
+        return self._count("Logged under your key")
+
+    @property
+    def replayed(self) -> int | None:
+        return self._count("Replayed with an equal result")
+
+    def _count(self, title: str) -> int | None:
+        found = re.search(rf"{title}: ([\d,]+) of", self.text)
+        return int(found[1].replace(",", "")) if found else None
+
+
 class ReplayPage:
-    driver: Driver
-    file: Path
+    def __init__(self, driver: Driver, file: Path) -> None:
+        self.driver = driver
+        driver("Navigate", url=file.as_uri())
 
     def replay(self, folder: Path, **fields: str) -> Report:
         self.start("#replay", folder, **fields)
@@ -51,18 +81,19 @@ class ReplayPage:
         return self.report()
 
     def start(self, button: str, folder: Path, **fields: str) -> None:
-        """Opens the page, chooses a folder, fills in fields by their ids, and presses a button."""
-        self.driver("Navigate", url=self.file.as_uri())
+        """Clears the form, chooses a folder, fills in fields by their ids, and presses a button."""
+        self.script(FILL_IN, fields)
         self._choose(folder)
-        for name, text in fields.items():
-            self.script("document.getElementById(arguments[0]).value = arguments[1]", name, text)
         self.click(button)
 
     def report(self) -> Report:
-        eventually(lambda: self.text("#report") or self.text("#error"), "a report", PATIENCE_SEC)
+        eventually(lambda: self.script(IS_IDLE), "a report", PATIENCE_SEC)
         assert self.text("#error") == ""
         state = self.script("return document.getElementById('outcome').className")
         return Report(EXIT_CODES[state], self.text("#report"), dict(self.script(READ_LISTS)))
+
+    def saved_report(self) -> str:
+        return str(self.script(INTERCEPT_SAVING))
 
     def sees(self, text: str, selector: str) -> None:
         eventually(lambda: text in self.text(selector), f"{text!r} on the page", PATIENCE_SEC)
@@ -71,16 +102,14 @@ class ReplayPage:
         return str(self.script("return document.querySelector(arguments[0]).innerText", selector))
 
     def click(self, selector: str) -> None:
-        self.driver("ElementClick", id=self._find(selector))
+        self.script("document.querySelector(arguments[0]).click()", selector)
 
     def type(self, selector: str, text: str) -> None:
-        self.driver("ElementSendKeys", id=self._find(selector), text=text)
+        element = self.driver("FindElement", using="css selector", value=selector)
+        self.driver("ElementSendKeys", id=element, text=text)
 
     def script(self, script: str, *arguments: Any) -> Any:
         return self.driver("ExecuteScript", script=script, args=list(arguments))
-
-    def _find(self, selector: str) -> Any:
-        return self.driver("FindElement", using="css selector", value=selector)
 
     def _choose(self, folder: Path) -> None:
         if "Firefox" in self.script("return navigator.userAgent"):
