@@ -8,7 +8,7 @@ import { readEach } from "./lanes.js";
 const kMaxOtherFiles = 100_000;
 
 /** The files that desktops and archivers leave behind. */
-const kLitter = /\/(\.DS_Store|Thumbs\.db|desktop\.ini|\._[^/]*)$/;
+const kLitter = /\/(\.DS_Store|Thumbs\.db|desktop\.ini|(\._|\.~lock\.)[^/]*)$/;
 
 /**
  * Records the findings, and gives each task its lists of files.
@@ -76,6 +76,9 @@ class ContentCheck {
 
   nameOtherFiles() {
     const { folder, findings } = this.#checking;
+    for (const path of folder.ambiguous) {
+      findings.differences.add(`${path}: the browser shows several files under this name`);
+    }
     const others = folder.unused();
     if (others.length > kMaxOtherFiles) {
       findings.differences.add(`the folder has more than ${kMaxOtherFiles} unlisted files`);

@@ -42,4 +42,4 @@ export class Findings {
  * lack memory.
  * @param {unknown} error
  */
-const isGap = (error) => error instanceof Gap || error instanceof RangeError;
+export const isGap = (error) => error instanceof Gap || error instanceof RangeError;

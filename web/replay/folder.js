@@ -11,17 +11,29 @@ export const kEmptyHash = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b93
 export const contentPath = (hash) => `content/${hash.slice("sha256:".length)}`;
 
 export class Folder {
+  /** @type {string[]} The paths that the browser has given to more than one file. */
+  ambiguous = [];
   /** @type {Map<string, File>} */
   #files = new Map();
   /** @type {Set<string>} */
-  #used = new Set();
+  #used = new Set([".gitattributes"]);
   /** @type {Map<string, Promise<Check.Hashed>>} */
   #hashes = new Map();
 
   /** @param {Iterable<File>} files */
   constructor(files) {
-    for (const file of files)
-      this.#files.set(file.webkitRelativePath.replace(/^[^/]*\//, ""), file);
+    for (const file of files) {
+      // Chromium turns each backslash into a slash, except in the file's own name.
+      const parent = file.webkitRelativePath.slice(0, -file.name.length).replace(/^[^/]*\//, "");
+      if (this.#files.has(parent + file.name)) this.ambiguous.push(parent + file.name);
+      this.#files.set(parent + file.name, file);
+    }
+  }
+
+  /** Returns the files that have been asked for below results/. */
+  results() {
+    const isResult = (/** @type {string} */ path) => path.startsWith("results/");
+    return new Map([...this.#files].filter(([path]) => isResult(path) && this.#used.has(path)));
   }
 
   /** @param {string} path */
@@ -31,7 +43,8 @@ export class Folder {
 
   /** Returns the paths of the files that nothing has asked for. */
   unused() {
-    return [...this.#files.keys()].filter((path) => !this.#used.has(path)).sort();
+    const paths = [...this.#files.keys()].filter((path) => !this.#used.has(path));
+    return [...new Set(paths.map((path) => (path.startsWith(".git/") ? ".git/" : path)))].sort();
   }
 
   /**

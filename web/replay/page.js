@@ -2,6 +2,7 @@
 // The page that checks and replays an exported folder. See docs/internals/browser.md.
 import { byId, count, make, makeButton, note, saveBlob } from "../dom.js";
 import { policyOf } from "../receipts/policy.js";
+import { makeTar } from "../sets/tar.js";
 import { setText } from "../ui/redraw.js";
 import { Findings } from "./findings.js";
 import { Folder } from "./folder.js";
@@ -38,7 +39,7 @@ async function run(replays) {
     const checking = { folder, findings, signal: stopping.signal, onProgress: showProgress };
     const tasks = await verifyFolder(checking, question);
     if (replays) await replayFolder(checking, tasks, question.sample);
-    showReport(reportOf(findings, question));
+    showReport(reportOf(findings, question), folder);
   } catch (error) {
     stopping.abort();
     byId("error").textContent = /** @type {Error} */ (error).message;
@@ -84,16 +85,23 @@ function clearReport() {
   for (const id of ["report", "error"]) byId(id).replaceChildren();
 }
 
-/** @param {FolderReport} report */
-function showReport(report) {
+/** @type {(report: FolderReport, folder: Folder) => void} */
+function showReport(report, folder) {
   const { outcome, verdicts, lists } = report;
   const save = () => saveBlob(new Blob([reportAsText(report)]), "replay-report.txt");
+  const saveResults = () => saveBlob(makeTar(folder.results()), "checked-results.tar");
   byId("report").replaceChildren(
     make("h2", { id: "outcome", class: outcome.state, tabindex: "-1" }, marked(outcome)),
     make("p", {}, outcome.text),
     ...verdicts.map(verdictPanel),
     ...lists.map(listSection),
-    make("p", {}, makeButton("Save the report", save)),
+    make(
+      "p",
+      {},
+      makeButton("Save the report", save),
+      " ",
+      outcome.state === "holds" && makeButton("Save the checked results", saveResults),
+    ),
   );
 }
 

@@ -68,7 +68,7 @@ function outcomeOf({ differences, gaps, counts }, { replays, cited, policy }) {
   return {
     state: "holds",
     title: `No difference was found${replays ? scope : ", but nothing was replayed"}`,
-    text: "Each task has a receipt, which is the record of its run. The programs, the inputs and the files in results/ match these receipts.",
+    text: "Each task has a receipt, which is the record of its run. The programs, inputs and results that the browser handed over match these receipts. A browser hides links and some unusual names, so the folder may show you other files in results/. To read exactly what was checked, save the checked results below.",
   };
 }
 
@@ -112,9 +112,12 @@ function logVerdict({ counts: { tasks, logged }, weakest, differences }, { polic
 }
 
 /** @type {(findings: Findings, question: Question) => Verdict} */
-function hashVerdict({ hash }, { cited }) {
+function hashVerdict({ hash, differences }, { cited }) {
   const text = `The folder’s manifest has the hash ${hash}`;
   if (!cited) return { state: "open", title: "Cited hash: not compared", text };
+  if (cited === hash && differences.size > 0) {
+    return { state: "open", title: "Cited hash: equal for the manifest alone", text };
+  }
   if (cited === hash) return { state: "holds", title: "Cited hash: equal", text };
   return { state: "fails", title: "Cited hash: different", text };
 }

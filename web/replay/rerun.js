@@ -6,8 +6,9 @@ import { sortedByPath, summarize } from "../receipts/comparisons.js";
 import { acceptedAnswers } from "../receipts/method.js";
 import { invocationOf } from "../tab/lease.js";
 import { ROOM_BYTES } from "../tab/sandbox.js";
-import { Gap } from "./findings.js";
+import { Gap, isGap } from "./findings.js";
 import { contentPath, kEmptyHash } from "./folder.js";
+import { ordersOfVariables, rulesOf } from "./rules.js";
 
 /** A browser may be many times slower than the node was, and the user can stop it earlier. */
 const kSecondsPerCall = 24 * 3600;
@@ -44,7 +45,6 @@ export class Rerun {
   #start;
   /** Gas, and therefore checkpoints, can be compared only under the same rules. */
   #hasSameRules;
-  #hasOtherNans;
 
   /**
    * @param {Checking} checking
@@ -57,11 +57,7 @@ export class Rerun {
     this.#sandbox = sandbox;
     this.#task = task;
     this.#start = start;
-    // src/model/rules.cpp reads an engine's name in the same way.
-    const [rules = ""] = String(task.receipt.engine).match(/\/[^/]*$/) ?? [];
-    this.#hasSameRules = rules !== "" && sandbox.engine.endsWith(rules);
-    this.#hasOtherNans =
-      rules.startsWith("/x86_64") && !(rules.includes("+fma") && rules.includes("+sse4.1"));
+    this.#hasSameRules = rulesOf(task.receipt.engine).version === rulesOf(sandbox.engine).version;
   }
 
   /**
@@ -71,13 +67,20 @@ export class Rerun {
   async run() {
     this.#requireRoom();
     if (this.#task.entry.continues) await this.#compareHandover();
-    try {
-      return await this.#runAndCompare();
-    } catch (error) {
-      if (!this.#hasOtherNans || error instanceof Gap) throw error;
-      const { message } = /** @type {Error} */ (error);
-      throw new Gap(`${message}; but it ran on a processor whose NaNs have other bits`);
+    const { receipt } = this.#task;
+    const { orders, areAll } = ordersOfVariables(receipt);
+    let difference = "";
+    for (const order of orders) {
+      try {
+        return await this.#runAndCompare(order);
+      } catch (error) {
+        if (isGap(error)) throw error;
+        difference ||= /** @type {Error} */ (error).message;
+      }
     }
+    if (!areAll) throw new Gap(`${difference}; but the order of its variables is not known`);
+    if (!rulesOf(receipt.engine).hasOtherNans) throw new Error(difference);
+    throw new Gap(`${difference}; but it ran on a processor whose NaNs have other bits`);
   }
 
   #requireRoom() {
@@ -94,9 +97,10 @@ export class Rerun {
     }
   }
 
-  async #runAndCompare() {
+  /** @param {number[]} order */
+  async #runAndCompare(order) {
     const { receipt } = this.#task;
-    const ranks = await this.#runRanks();
+    const ranks = await this.#runRanks(order);
     const last = ranks[ranks.length - 1];
     const output = await hashed(join(...ranks.map((rank) => rank.output)));
     compareContent("output", output, receipt.output);
@@ -109,13 +113,15 @@ export class Rerun {
     return this.#handOver(written, last.clockNs);
   }
 
-  async #runRanks() {
+  /** @param {number[]} order */
+  async #runRanks(order) {
     const { receipt } = this.#task;
     const hasCheckpoints = receipt.checkpoints && this.#hasSameRules;
     const ranks = [];
     // Stopping at too much output bounds the memory that a gang can take.
     for (let room = receipt.output.size; ranks.length < receipt.size && room >= 0; ) {
       const call = await this.#invocation(ranks.length);
+      call.env = call.env?.map((_, index, sorted) => sorted[order[index] ?? index]);
       /** @type {Outcome} */
       const outcome = await (hasCheckpoints ? this.#runIntervals(call) : this.#call(call));
       // A segment asks for the next one with an exit code.

@@ -8,14 +8,15 @@ import json
 import os
 import re
 import shutil
+import tarfile
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import ambient_vcp
 import pytest
 
+import ambient_vcp
 from exports.folders import KINDS, export, export_every_kind, key_of, report, unpack_sample
 from exports.forgeries import FORGERIES, Forger, hash_of, other_output
 from harness import modules, tasks
@@ -79,7 +80,9 @@ def test_a_python_function_replays(page: ReplayPage, server: Daemon, tmp_path: P
     def draw() -> bytes:
         return os.urandom(8)
 
-    with ambient_vcp.Mesh(server.url, server.token("submitter"), python=python_interpreter()) as mesh:
+    with ambient_vcp.Mesh(
+        server.url, server.token("submitter"), python=python_interpreter()
+    ) as mesh:
         assert len(mesh.function(tags={"kind": "python"})(draw)()) == 8
     export(server, tmp_path, "--tag", "kind=python")
     assert page.replay(tmp_path, key=key_of(server)).verdicts == (0, 1, 1)
@@ -98,7 +101,9 @@ def test_the_report_says_what_is_not_proved(page: ReplayPage, folder: Path, key:
     assert page.text("#report") == ""
 
 
-def test_the_verdicts_are_separate(page: ReplayPage, server: Daemon, folder: Path, key: str) -> None:
+def test_the_verdicts_are_separate(
+    page: ReplayPage, server: Daemon, folder: Path, key: str
+) -> None:
     original = cited(folder)
     assert page.verify(folder).verdicts == (3, None, 0)
     assert page.verify(folder, cited=f"{original[7:30]} {original[30:]}").verdicts == (0, None, 0)
@@ -186,14 +191,20 @@ def test_any_changed_or_missing_file_is_named(page: ReplayPage, folder: Path) ->
     ],
     ids=["repeated", "bytes", "deep"],
 )
-def test_unsafe_json_is_refused(start: bytes, complaint: str, page: ReplayPage, folder: Path) -> None:
+def test_unsafe_json_is_refused(
+    start: bytes, complaint: str, page: ReplayPage, folder: Path
+) -> None:
     manifest = folder / "manifest.json"
     manifest.write_bytes(start + manifest.read_bytes()[1:])
     assert complaint in page.verify(folder).lists["Differences"]
 
 
 def test_huge_files_are_refused_by_their_size(page: ReplayPage, folder: Path) -> None:
-    for path in (f"content/{hash_of(b'mine')[7:]}", Forger(folder).path("sweep/0"), "manifest.json"):
+    for path in (
+        f"content/{hash_of(b'mine')[7:]}",
+        Forger(folder).path("sweep/0"),
+        "manifest.json",
+    ):
         os.truncate(folder / path, 1 << 32)
         assert re.search(f"{path}: it (has {1 << 32} bytes|is larger)", page.verify(folder).text)
 
@@ -216,6 +227,18 @@ def test_other_checkpoints_differ(page: ReplayPage, exported: Exported, tmp_path
     forger.change(row, engine="wasmtime-1/0/aarch64", gas_used="1")
     found = page.replay(forger.folder)
     assert found.exit_code == 0 and "gas and checkpoints were not compared" in found.lists["Notes"]
+
+
+def test_the_first_release_had_variables_in_any_order(
+    page: ReplayPage, server: Daemon, folder: Path
+) -> None:
+    forger = Forger(folder)
+    replace_program(server, forger, "sweep/0", modules.environment())
+    forger.write("results/sweep/0.stdout", b"B=\0A=\0")
+    forger.change("sweep/0", output=forger.store(b"B=\0A=\0"), engine="wasmtime-1/0/aarch64")
+    for version, names, code in [(1, "AB", 0), (2, "AB", 1), (1, "AC", 1), (1, "ABCDE", 3)]:
+        forger.change("sweep/0", version=version, env=dict.fromkeys(names, ""))
+        assert page.replay(folder).exit_code == code
 
 
 def test_what_a_browser_cannot_run_is_named(page: ReplayPage, server: Daemon, folder: Path) -> None:
@@ -281,6 +304,35 @@ def test_the_page_makes_no_request(page: ReplayPage, server: Daemon, folder: Pat
     assert [address for address in loaded if not address.startswith("blob:")] == []
     request = "return fetch(arguments[0], {mode: 'no-cors'}).then(() => 'sent', () => 'refused')"
     assert page.script(request, f"{server.url}/log/key") == "refused"
+
+
+def test_a_name_with_a_backslash_hides_no_false_result(page: ReplayPage, folder: Path) -> None:
+    forger = Forger(folder)
+    forger.write("results\\sweep/0.stdout", b"[0]")
+    forger.write("results/sweep/0.stdout", b"[9]")
+    forger.write("results/sweep\\1.stdout", b"[1]")
+    differences = page.verify(folder).lists["Differences"]
+    assert "results/sweep/0.stdout" in differences and "sweep\\1.stdout" in differences
+
+
+def test_the_saved_results_are_only_the_checked_ones(server: Daemon, folder: Path) -> None:
+    results = {
+        str(path.relative_to(folder)): path.read_bytes()
+        for path in folder.glob("results/**/*")
+        if path.is_file()
+    }
+    Forger(folder).write("results/sweep/._better", b"stray")
+    with start_browser() as driver:
+        visitor = Page(driver, server)
+        visitor.visit(f"{server.url}/")
+        driver.get(visitor.save("the replay page", folder.parent / "vcp-replay.html").as_uri())
+        visitor.fill("Folder", folder)
+        visitor.until(lambda: visitor.field("Folder").get_attribute("value"), "the folder")
+        visitor.click("Check and replay")
+        visitor.sees("A browser hides links")
+        saved = visitor.save("Save the checked results", folder.parent / "checked-results.tar")
+    with tarfile.open(saved) as archive:
+        assert {each.name: archive.extractfile(each).read() for each in archive} == results
 
 
 def test_a_visitor_downloads_an_accessible_page(server: Daemon, folder: Path) -> None:
