@@ -56,8 +56,8 @@ endif()
 # Nothing here runs for each task, lease, proof or parameter of a model.
 vcp_parts_run_rarely(vcp_rest api/all_endpoints backup invitations links modules proofs/routes/circuit
                      rest/bulk_deletion rest/openapi retention retries partial
-                     "system/routes/(demand|gauge_text|page)" "tasks/routes/(cancel|expla)" tokens
-                     training webhooks)
+                     "system/routes/(demand|gauge_text|page)" "tasks/routes/(cancel|expla|waiting)" tokens
+                     api/process_metrics training webhooks)
 vcp_runs_rarely(vcpd)
 if(VCP_QUICK_BUILD) # With an access log, this runs for each request.
   set_source_files_properties(daemon/json_log.cpp PROPERTIES COMPILE_OPTIONS -O1)
