@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the reference pages of vcp, vcpd and vcp-node from their --help.
+"""Writes the reference pages of the programs from their --help.
 
     reference_pages.py BIN_DIR [DIRECTORY]
 
@@ -33,10 +33,15 @@ SERVICE_EXIT = "The exit status is 0 after a signal, 1 after a failure, and 2 fo
 INTRODUCTIONS = {
     "vcpd": f"See [Run a coordinator](../operating/coordinator.md).\n\n{SERVICE_EXIT}",
     "vcp-node": f"See [Run a node](../operating/nodes.md).\n\n{SERVICE_EXIT}",
+    "vcp-load": """\
+See [Load tests in CI](../operating/load-tests.md), which also lists the exit codes.
+
+Each flag can also be a variable, such as `VCP_SERVER` for `--server`.""",
     "vcp": """\
 See the [guide to the command line](../guides/command-line.md).
 
-The exit status is 0 on success, 1 after a failure, 2 for wrong usage, and 124 after `--timeout`.
+The exit status is 0 on success, 1 after a failure, 2 for wrong usage, 3 if an exported folder has
+gaps, and 124 after `--timeout`.
 
 ## Environment
 
@@ -155,6 +160,8 @@ def render(program: Command) -> str:
         settings = [each for each in program.options if each not in flags]
         parts += ["## Options", options_table(flags),
                   "## Settings", SETTINGS, settings_table(settings)]
+    elif not program.subcommands:
+        parts += ["## Options", options_table(program.options)]
     else:
         uses = Counter(option for command in program.descendants() for option in command.options
                        if option.heading == "Options")

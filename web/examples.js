@@ -347,6 +347,7 @@ const kCommands = {
   get_links_id_filename: `${kEndedTask}${take("LINK", "path", "tasks/$ID/links", ...json({}))}curl "$URL$LINK"`,
   get_tasks_id_events: kEndedTask + call("tasks/$ID/events", "-N"),
   get_tasks_id_receipt: kEndedTask + call("tasks/$ID/receipt"),
+  get_receipts: kEndedTask + prepare("tasks/$ID/receipt") + call("receipts?tasks=$ID"),
   get_tasks_id_explain: kEndedTask + call("tasks/$ID/explain"),
   get_tasks_id_checkpoints: kPaused + call("tasks/$ID/checkpoints?limit=3"),
   get_tasks_id_state: kPaused + save("tasks/$ID/state", "state"),

@@ -104,10 +104,12 @@ vcp::Result<Exit> run(const CLI::App& app, const Settings& settings, const Comma
     return Exit::usage;
   }
   const vcp::client::SessionOptions defaults;
-  VCP_TRY_ASSIGN(auto session, command->is_offline ? vcp::cli::Session::open(defaults)
-                                                   : open_session(settings, defaults.attempts));
+  const bool is_alone = command->needs_no_session && command->needs_no_session();
+  VCP_TRY_ASSIGN(auto session, command->is_offline || is_alone
+                                   ? vcp::cli::Session::open(defaults)
+                                   : open_session(settings, defaults.attempts));
   if (command->wait_options) vcp::cli::apply_wait_options(*session, *command->wait_options);
-  VCP_TRY(vcp::cli::complete_ids(*session, *command->app, compiler));
+  if (!is_alone) VCP_TRY(vcp::cli::complete_ids(*session, *command->app, compiler));
   return command->run(*session);
 }
 
@@ -153,7 +155,7 @@ int main(int argc, char** argv) {
   vcp::cli::add_blobs(root);
   vcp::cli::add_circuits(root);
   vcp::cli::add_proofs(root, compiler);
-  vcp::cli::add_receipts(root, compiler);
+  vcp::cli::add_receipts(root, settings, compiler);
   vcp::cli::add_fl(root);
   vcp::cli::add_login(root, settings);
   vcp::cli::add_open(root);

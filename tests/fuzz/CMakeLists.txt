@@ -21,6 +21,7 @@ vcp_fuzz(fl_job fl_job.cpp LINKS vcp::rest)
 vcp_fuzz(secure_round secure_round.cpp LINKS vcp::server)
 vcp_fuzz(circuit_manifest lib/circuit_manifest.cpp LINKS vcp::wasm2r1cs)
 vcp_fuzz(node_messages node_messages.cpp LINKS vcp::model)
+vcp_fuzz(load cli/load.cpp LINKS vcp::load)
 vcp_fuzz(token token.cpp LINKS vcp::client)
 vcp_fuzz(allowed_hosts allowed_hosts.cpp LINKS vcp::client)
 vcp_fuzz(s3 s3.cpp LINKS vcp::client)
@@ -41,6 +42,9 @@ vcp_fuzz(python_imports python_imports.cpp "${CMAKE_SOURCE_DIR}/src/cli/tasks/sc
          "${CMAKE_SOURCE_DIR}/src/cli/tasks/scripts/python_clock.cpp" "${CMAKE_SOURCE_DIR}/src/cli/base/shared_lists.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/base/json/text.cpp" LINKS vcp_shared_files vcp::base nlohmann_json::nlohmann_json)
 vcp_fuzz(model_outline cli/model_outline.cpp "${CMAKE_SOURCE_DIR}/src/cli/models/finding/outline.cpp" LINKS vcp::base)
+vcp_fuzz(export_folder cli/export_folder.cpp "${CMAKE_SOURCE_DIR}/src/cli/exports/manifest.cpp"
+         "${CMAKE_SOURCE_DIR}/src/cli/exports/claims.cpp" "${CMAKE_SOURCE_DIR}/src/cli/base/json/exact.cpp"
+         LINKS vcp::log vcp::model vcp::terminal nlohmann_json::nlohmann_json)
 vcp_fuzz(frames cli/frames.cpp "${CMAKE_SOURCE_DIR}/src/cli/sets/frames.cpp" LINKS vcp::base)
 vcp_fuzz(squeue squeue.cpp "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_jobs.cpp"
          "${CMAKE_SOURCE_DIR}/src/cli/launch/slurm_limits.cpp" LINKS vcp::base)
@@ -53,11 +57,12 @@ vcp_fuzz(authority_keys authority_keys.cpp "${authority}/authority_keys.cpp"
          LINKS vcp::client vcp::http vcp::log fmt::fmt OpenSSL::Crypto)
 
 if(TARGET fuzz_http)
-  foreach(name csv frames model_outline placeholders python_imports result_record squeue)
+  foreach(name csv export_folder frames model_outline placeholders python_imports result_record squeue)
     target_include_directories(fuzz_${name} PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")
   endforeach()
   target_include_directories(fuzz_mesh_identity PRIVATE "${CMAKE_SOURCE_DIR}/src/server")
   target_include_directories(fuzz_authority_keys PRIVATE "${CMAKE_SOURCE_DIR}/src/server")
+  target_include_directories(fuzz_load PRIVATE "${CMAKE_SOURCE_DIR}/src/load")
   target_include_directories(fuzz_s3 PRIVATE "${CMAKE_SOURCE_DIR}/src/client")
   target_include_directories(fuzz_gzip PRIVATE "${CMAKE_SOURCE_DIR}/src/node")
   target_include_directories(fuzz_invitation PRIVATE "${CMAKE_SOURCE_DIR}/src/node")

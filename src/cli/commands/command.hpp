@@ -23,6 +23,9 @@ struct Command {
   std::function<Result<Exit>(Session&)> run;
   bool is_offline = false;  ///< if true, it sends no requests, so no credentials are read for it
   std::shared_ptr<WaitOptions> wait_options = {};  ///< set for a verb with `kWaits`
+  /// If this returns true for the parsed arguments, the command is run as an offline one, and its
+  /// ids are not expanded.
+  std::function<bool()> needs_no_session = {};
 };
 
 // The traits of a verb, which can be combined with |.
@@ -125,7 +128,8 @@ void add_modules(const Group& root);
 void add_blobs(const Group& root);
 void add_circuits(const Group& root);
 void add_proofs(const Group& root, const wasm::CompilerProgram& compiler);
-void add_receipts(const Group& root, const wasm::CompilerProgram& compiler);
+void add_receipts(const Group& root, const ConnectionSettings& settings,
+                  const wasm::CompilerProgram& compiler);
 void add_fl(const Group& root);
 void add_login(const Group& root, const ConnectionSettings& settings);
 void add_open(const Group& root);
@@ -147,6 +151,7 @@ void add_compile(const Group& circuits);
 void add_setup(const Group& circuits);
 void add_commit(const Group& proofs);
 void add_proving(const Group& proofs, const wasm::CompilerProgram& compiler);
+void add_receipts_export(const Group& receipts, const ConnectionSettings& settings);
 void add_receipts_verify(const Group& receipts);
 void add_receipts_monitor(const Group& receipts);
 void add_receipts_replay(const Group& receipts, const wasm::CompilerProgram& compiler);

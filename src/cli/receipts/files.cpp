@@ -44,14 +44,10 @@ Error explain_missing_state(Error error) {
 
 Result<LocalFile> download_given_file(Session& session, const json::Value& receipt,
                                       const ListedFile& file, const std::filesystem::path& place) {
-  std::string target = files_target(text_at(receipt, "task_id"));
-  for (const std::filesystem::path& name : std::filesystem::path(file.path)) {
-    target += "/" + client::percent_encode(name.string());
-  }
+  const std::string target = task_file_target(text_at(receipt, "task_id"), file.path, true);
   OutputFile out(place.string());
-  Result<> saved = session.download(
-      target + "?given=true", [&out](std::string_view part) { return out.write(part); },
-      kStateDownloadTimeout, file.size + kMaxProblemBytes);
+  Result<> saved = download_content(session, target, file.size,
+                                    [&out](std::string_view part) { return out.write(part); });
   if (saved) saved = out.finish();
   VCP_TRY(saved);
   VCP_TRY_ASSIGN(auto content, MappedFile::open(place));
@@ -80,8 +76,28 @@ bool files_match_receipt(const json::Value& receipt, std::span<const ListedFile>
 }
 
 Result<std::vector<ListedFile>> list_given_files(Session& session, const std::string& task) {
-  const auto items = session.list(files_target(task) + "?given=true", kMaxTaskFiles);
-  if (!items) return std::unexpected(explain_missing_state(items.error()));
+  auto files = list_task_files(session, task, true);
+  if (!files) return std::unexpected(explain_missing_state(files.error()));
+  return files;
+}
+
+std::string task_file_target(const std::string& task, const std::string& path, bool given) {
+  std::string target = files_target(task);
+  for (const std::filesystem::path& name : std::filesystem::path(path)) {
+    target += "/" + client::percent_encode(name.string());
+  }
+  return given ? target + "?given=true" : target;
+}
+
+Result<> download_content(Session& session, const std::string& target, std::uint64_t size,
+                          const client::Sink& sink) {
+  return session.download(target, sink, kStateDownloadTimeout, size + kMaxProblemBytes);
+}
+
+Result<std::vector<ListedFile>> list_task_files(Session& session, const std::string& task,
+                                                bool given) {
+  const auto items = session.list(files_target(task) + (given ? "?given=true" : ""), kMaxTaskFiles);
+  VCP_TRY(items);
   std::vector<ListedFile> files;
   for (const std::string& item : *items) {
     json::Document document;

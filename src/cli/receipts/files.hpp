@@ -26,6 +26,18 @@ namespace vcp::cli {
 [[nodiscard]] Result<std::vector<ListedFile>> list_given_files(Session& session,
                                                                const std::string& task);
 
+/// Returns the route of a file that a task was `given`, or else wrote.
+[[nodiscard]] std::string task_file_target(const std::string& task, const std::string& path,
+                                           bool given);
+
+/// Streams a download that should have at most `size` bytes to `sink`.
+[[nodiscard]] Result<> download_content(Session& session, const std::string& target,
+                                        std::uint64_t size, const client::Sink& sink);
+
+/// Returns the server's list of the files that a task was `given`, or else wrote.
+[[nodiscard]] Result<std::vector<ListedFile>> list_task_files(Session& session,
+                                                              const std::string& task, bool given);
+
 /// Returns the input files for replaying the task of a verified receipt. `arguments` are the values
 /// of `--file`. Any other files that a segment needs are downloaded into `folder`.
 [[nodiscard]] Result<std::vector<LocalFile>> files_to_replay(

@@ -3,6 +3,7 @@
 #include "intervals.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <iostream>
 #include <optional>
@@ -26,18 +27,6 @@ namespace {
 
 std::string describe_checkpoint(const Checkpoint& checkpoint) {
   return "state " + checkpoint.hash.to_string() + " at " + std::to_string(checkpoint.gas) + " gas";
-}
-
-Result<> copy_state_to(OutputFile& out, const ByteSource& state) {
-  constexpr std::size_t kPartBytes = 1 << 20;
-  std::string part(kPartBytes, '\0');
-  for (std::uint64_t offset = 0; offset < state.size;) {
-    VCP_TRY_ASSIGN(const auto count, state.read(offset, part));
-    if (count == 0) return fail(Code::io, "the state is shorter than expected");
-    VCP_TRY(out.write(std::string_view(part).substr(0, count)));
-    offset += count;
-  }
-  return out.finish();
 }
 
 std::vector<model::EarlierInterval> read_earlier_intervals(const json::Value& receipt) {
@@ -72,6 +61,10 @@ class IntervalReplay {
       reached_.file = std::move(report.file_bytes);
       if (reached_.number == goal_) {
         return same("the same: " + describe_checkpoint(reached_.checkpoint));
+      }
+      time_used_ += report.execution_time;
+      if (time_used_ >= task_.job.lease.max_execution_time) {
+        return fail(Code::timed_out, "the time ran out in " + name(reached_.number + 1));
       }
       report = run_stretch();
     }
@@ -116,6 +109,7 @@ class IntervalReplay {
   }
 
   void show(Progress& progress) const {
+    if (!task_.shows_progress) return;
     const auto done = static_cast<double>(reached_.number + 1 - first_);
     const std::uint64_t number = std::min(reached_.number + 1, goal_);
     progress.show("replaying", done / static_cast<double>(goal_ + 1 - first_), name(number));
@@ -139,10 +133,8 @@ class IntervalReplay {
   }
 
   Result<Rerun> judge_ending(const node::Report& report) const {
-    if (!is_deterministic(report.status)) {
-      return fail(Code::io, name(reached_.number + 1) + " could not be run on this machine (" +
-                                std::string(to_string(report.status)) + ") " +
-                                terminal::strip_controls(report.detail));
+    if (auto obstacle = find_obstacle(name(reached_.number + 1), report)) {
+      return std::unexpected(std::move(*obstacle));
     }
     if (reached_.number < claimed_.count) {
       return differs("the program ends here (" + std::string(to_string(report.status)) +
@@ -152,7 +144,7 @@ class IntervalReplay {
       return Rerun{.verdict = "checkpoints: " + passed_.sha256.to_string() + " here, " +
                               claimed_.sha256.to_string() + " in the receipt"};
     }
-    VCP_TRY_ASSIGN(const Rerun ending, task_.compare_ending(report));
+    VCP_TRY_ASSIGN(const Rerun ending, compare_ending(task_.replay, report));
     return ending.is_same ? same(ending.verdict) : differs(ending.verdict);
   }
 
@@ -185,6 +177,7 @@ class IntervalReplay {
   std::uint64_t goal_;
   ListedState reached_;  ///< the last checkpoint that matched; its file is that of the last pause
   model::CheckpointHash passed_;
+  std::chrono::milliseconds time_used_{0};
   std::string difference_;
   std::stop_source stop_;
 };
@@ -251,8 +244,28 @@ Result<Rerun> replay_intervals(Session& session, const json::Value& receipt,
   }
   IntervalReplay replay(task, receipt, list, std::move(start), goal);
   Result<Rerun> rerun = replay.run();
-  if (rerun && rerun->is_same && saved) VCP_TRY(copy_state_to(*saved, replay.state()));
+  if (rerun && rerun->is_same && saved) {
+    VCP_TRY(
+        copy_state(replay.state(), [&saved](std::string_view part) { return saved->write(part); }));
+    VCP_TRY(saved->finish());
+  }
   return rerun;
+}
+
+Result<Rerun> replay_unlisted_intervals(const json::Value& receipt, const PausableTask& task) {
+  return IntervalReplay(task, receipt, {}, {}, read_checkpoint_hash(receipt).count + 1).run();
+}
+
+Result<> copy_state(const ByteSource& state, const client::Sink& sink) {
+  constexpr std::size_t kPartBytes = 1 << 20;
+  std::string part(kPartBytes, '\0');
+  for (std::uint64_t offset = 0; offset < state.size;) {
+    VCP_TRY_ASSIGN(const auto count, state.read(offset, part));
+    if (count == 0) return fail(Code::io, "the state is shorter than expected");
+    VCP_TRY(sink(std::string_view(part).substr(0, count)));
+    offset += count;
+  }
+  return {};
 }
 
 }  // namespace vcp::cli

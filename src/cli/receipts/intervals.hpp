@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "api/session.hpp"
@@ -16,8 +15,8 @@ namespace vcp::cli {
 struct PausableTask {
   const node::Execute& execute;
   const node::Job& job;  ///< its lease has no stretch
-  /// Compares the end of the program with the receipt.
-  std::function<Result<Rerun>(const node::Report&)> compare_ending;
+  const Replay& replay;
+  bool shows_progress = true;
 };
 
 /// Runs the task of a verified receipt, or one interval of it, and compares each checkpoint up to
@@ -26,5 +25,12 @@ struct PausableTask {
                                              const IntervalArguments& arguments,
                                              const PausableTask& task,
                                              const std::string& directory);
+
+/// Runs the whole task, and compares only the hash of its checkpoints, which needs no coordinator.
+[[nodiscard]] Result<Rerun> replay_unlisted_intervals(const json::Value& receipt,
+                                                      const PausableTask& task);
+
+/// Passes all bytes of a state to `sink`, in parts.
+[[nodiscard]] Result<> copy_state(const ByteSource& state, const client::Sink& sink);
 
 }  // namespace vcp::cli

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rerun.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <iostream>
@@ -11,7 +12,6 @@
 #include <type_traits>
 #include <utility>
 
-#include "base/files/cache_directory.hpp"
 #include "base/files/files.hpp"
 #include "base/json/exact.hpp"
 #include "files.hpp"
@@ -31,83 +31,20 @@ namespace vcp::cli {
 
 namespace {
 
-/// The fields of a receipt that are needed to rerun its task.
-struct Replay {
-  node::Lease lease;
-  model::RecordedRun recorded;
-  bool compares_gas = true;
-  std::string engine;
-  /// The rank and gas of each accepted result.
-  std::set<std::pair<std::uint64_t, std::uint64_t>> answered_gas;
-};
-
 /// The combined result of all ranks.
 struct Replayed {
   node::Report report;
   bool has_answered_gas = true;  ///< whether each rank's gas matches an accepted result
 };
 
-Result<Replay> read_replay(json::Value receipt) {
-  const std::string type = text_at(receipt, "task_type");
-  if (type == "zk_proof") {
-    return fail(Code::invalid, "a proof cannot be run again: verify the one named by proof_id");
-  }
-  if (receipt.find("commitment")) {
-    return fail(Code::invalid,
-                "the task's arguments are private: verify the proof named by proof_id");
-  }
-  if (type == "federated_learning") {
-    return fail(Code::invalid,
-                "a training task cannot be run again: its data belongs to the nodes");
-  }
-  auto recorded = model::read_run(receipt);
-  if (!recorded) {
-    return fail(Code::malformed, "the receipt lacks the information needed to rerun its task: " +
-                                     recorded.error().message);
-  }
-  Replay replay;
-  replay.recorded = std::move(*recorded);
-  static_cast<model::RunParameters&>(replay.lease) = replay.recorded.inputs;
-  // A reused result got its random numbers from the task that actually ran.
-  replay.lease.task_id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id");
-  if (receipt.find("resumed")) replay.lease.task_id = text_at(receipt, "resumed.task_id");
-  replay.lease.max_execution_time = replay.lease.limits.checkpoint_interval
-                                        ? std::chrono::seconds(model::kMaxRunSeconds)
-                                        : std::chrono::seconds(std::chrono::hours(1));
-  if (const auto answers = receipt.find("answers")) {
-    for (const auto& [name, answer] : *answers) {
-      if (text_at(answer, "judgement") != "accepted") continue;
-      replay.answered_gas.emplace(integer_at(answer, "rank"), integer_at(answer, "gas_used"));
-    }
-  }
-  replay.engine = text_at(receipt, "engine");
-  return replay;
-}
-
-/// Gives up the comparisons that are impossible if the task ran under other rules, and says so.
-Result<> allow_for_rules(Replay& replay, const wasm::Engine& engine,
-                         const IntervalArguments& intervals) {
-  const model::Rules rules = model::rules_of(replay.engine);
-  if (same_rules(rules, model::kCurrentRules)) return {};
-  std::cerr << "vcp: it ran on " << terminal::strip_controls(replay.engine) << ", this is "
-            << engine.name() << ": the rules differ, so gas is not compared"
-            << (rules.has_other_nans ? ", and NaNs may have other bits\n" : "\n");
-  replay.compares_gas = false;
-  if (intervals.interval) {
-    return fail(Code::invalid, "--interval: checkpoints can be compared only under the same rules");
-  }
-  if (replay.lease.limits.checkpoint_interval) {
-    std::cerr << "vcp: checkpoints depend on gas, so only the result is compared\n";
-    replay.lease.limits.checkpoint_interval.reset();
-  }
-  return {};
-}
-
 /// Reruns every rank in this process. Returns their concatenated outputs and their total gas.
 /// `job` refers to the lease of `replay`.
 Replayed run_again(Replay& replay, const node::Execute& execute, const node::Job& job) {
   Replayed replayed;
   node::Report& all = replayed.report;
+  // A false receipt must not make a gang fill the memory.
+  const std::uint64_t most_bytes =
+      std::max(replay.recorded.result.output.size, model::kMaxOutputBytes);
   const std::uint32_t ranks = replay.lease.size;
   for (replay.lease.rank = 0; replay.lease.rank < ranks; ++replay.lease.rank) {
     const node::Report part = execute(job);
@@ -118,10 +55,11 @@ Replayed run_again(Replay& replay, const node::Execute& execute, const node::Job
     all.file_bytes = part.file_bytes;
     all.clock_ns = part.clock_ns;
     all.status = part.status;
+    all.detail = part.detail;
     if (!replay.answered_gas.contains({replay.lease.rank, part.gas_used})) {
       replayed.has_answered_gas = false;
     }
-    if (part.status != RunStatus::ok) break;
+    if (part.status != RunStatus::ok || all.output.size() > most_bytes) break;
   }
   return replayed;
 }
@@ -158,8 +96,15 @@ Result<Rerun> compare_replay(const Replay& replay, const Replayed& replayed) {
   const RunStatus status = replayed.report.status;
   // A segment that asks for the next one completes with an exit code, which is compared below.
   const bool continues = replay.lease.clock_ns && status == RunStatus::exit_code;
-  if (status != RunStatus::ok && !continues)
-    return rerun_differs("status", to_string(status), "ok");
+  if (status != RunStatus::ok && !continues) {
+    Rerun rerun = rerun_differs("status", to_string(status), "ok");
+    rerun.obstacle = find_obstacle("it", replayed.report);
+    if (model::depends_on_engine(status, model::rules_of(replay.engine))) {
+      rerun.obstacle =
+          Error{.code = Code::conflict, .message = "the other rules may explain " + rerun.verdict};
+    }
+    return rerun;
+  }
   VCP_TRY_ASSIGN(const auto result, node::hashed_result(replay.lease, replayed.report));
   const model::RunResult found = result.run_result();
   const model::RunResult& claimed = replay.recorded.result;
@@ -168,17 +113,19 @@ Result<Rerun> compare_replay(const Replay& replay, const Replayed& replayed) {
   const std::string gas = std::to_string(found.gas_used);
   Rerun same{.is_same = true,
              .verdict = "the same: output " + shown_in_verdict(found.output) + ", " + gas + " gas",
-             .clock_ns = found.clock_ns};
+             .clock_ns = found.clock_ns,
+             .written_bytes = replayed.report.file_bytes};
   if (result.written) same.written = result.written->files.listed();
   if (!replay.compares_gas || found.gas_used == claimed.gas_used) return same;
   const std::string claimed_gas = std::to_string(claimed.gas_used);
-  std::cerr << "vcp: the output, the files and the exit code match, but the receipt has "
-            << claimed_gas << " gas";
+  std::string note =
+      "the output, the files and the exit code match, but the receipt has " + claimed_gas + " gas";
   if (replayed.has_answered_gas) {
-    std::cerr << "; a quorum does not verify gas between nodes with different rules, and another "
-                 "accepted result used the same gas as the replay";
+    note +=
+        "; a quorum does not verify gas between nodes with different rules, and another "
+        "accepted result used the same gas as the replay";
   }
-  std::cerr << '\n';
+  replay.note(note);
   return replayed.has_answered_gas ? same : rerun_differs("gas", gas, claimed_gas);
 }
 
@@ -203,7 +150,10 @@ Result<std::string> download_for_replay(Session& session, const std::string& tar
 Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
                          const std::vector<std::string>& files, const IntervalArguments& intervals,
                          const std::string& directory, const wasm::CompilerProgram& program) {
-  VCP_TRY_ASSIGN(auto claimed, read_replay(receipt));
+  const auto print_note = [](const std::string& text) {
+    std::cerr << "vcp: " << terminal::strip_controls(text) << '\n';
+  };
+  VCP_TRY_ASSIGN(auto claimed, read_replay(receipt, print_note));
   if (intervals.interval && !claimed.lease.limits.checkpoint_interval) {
     return fail(Code::invalid, "--interval: the task has no checkpoints");
   }
@@ -220,14 +170,12 @@ Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
   std::error_code ignored;
   std::filesystem::create_directory(storage, directory, ignored);
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
-  VCP_TRY(allow_for_rules(claimed, engine, intervals));
-  // A replay leaves nothing behind, except machine code that has taken minutes to make.
-  const bool keeps_code = module.size() > wasm::kLargeModuleBytes && cache_directory();
-  VCP_TRY_ASSIGN(auto modules,
-                 open_module_cache(engine, wasm::Compiler(program), keeps_code ? "" : storage));
-  announce_long_compilation(
-      modules, inputs.module_id, module,
-      claimed.lease.limits.checkpoint_interval ? wasm::Variant::pausable : wasm::Variant::ordinary);
+  allow_for_rules(claimed, engine);
+  if (intervals.interval && !claimed.compares_gas) {
+    return fail(Code::invalid, "--interval: checkpoints can be compared only under the same rules");
+  }
+  VCP_TRY_ASSIGN(auto modules, open_replay_cache(engine, program, module.size(), storage));
+  announce_long_compilation(modules, inputs.module_id, module, claimed.variant());
   const node::Execute execute = node::wasm_execute(engine, modules, storage);
   const node::Job job{.lease = claimed.lease,
                       .module = module,
@@ -235,14 +183,109 @@ Result<Rerun> rerun_task(Session& session, const json::Value& receipt,
                       .files = inputs_of(given),
                       .stop = {}};
   if (claimed.lease.limits.checkpoint_interval) {
-    const auto compare_ending = [&claimed](const node::Report& report) {
-      return compare_replay(claimed, {.report = report, .has_answered_gas = false});
-    };
-    return replay_intervals(session, receipt, intervals, {execute, job, compare_ending}, directory);
+    return replay_intervals(session, receipt, intervals, {execute, job, claimed}, directory);
   }
-  Result<Rerun> rerun = compare_replay(claimed, run_again(claimed, execute, job));
+  Result<Rerun> rerun = rerun_ranks(claimed, execute, job);
   if (rerun) rerun->given = list_local_files(given);
   return rerun;
+}
+
+Result<Replay> read_replay(json::Value receipt, ReplayNote note) {
+  const std::string type = text_at(receipt, "task_type");
+  if (type == "zk_proof") {
+    return fail(Code::invalid, "a proof cannot be run again: verify the one named by proof_id");
+  }
+  if (receipt.find("commitment")) {
+    return fail(Code::invalid,
+                "the task's arguments are private: verify the proof named by proof_id");
+  }
+  if (type == "federated_learning") {
+    return fail(Code::invalid,
+                "a training task cannot be run again: its data belongs to the nodes");
+  }
+  auto recorded = model::read_run(receipt);
+  if (!recorded) {
+    return fail(Code::malformed, "the receipt lacks the information needed to rerun its task: " +
+                                     recorded.error().message);
+  }
+  Replay replay;
+  replay.note = std::move(note);
+  replay.recorded = std::move(*recorded);
+  static_cast<model::RunParameters&>(replay.lease) = replay.recorded.inputs;
+  // Nodes get the variables in the order of their bytes, but receipts sort names as UTF-16.
+  std::ranges::sort(replay.lease.env);
+  // A reused result got its random numbers from the task that actually ran.
+  replay.lease.task_id = text_at(receipt, receipt.find("reused") ? "reused.task_id" : "task_id");
+  if (receipt.find("resumed")) replay.lease.task_id = text_at(receipt, "resumed.task_id");
+  replay.lease.max_execution_time = replay.lease.limits.checkpoint_interval
+                                        ? std::chrono::seconds(model::kMaxRunSeconds)
+                                        : std::chrono::seconds(std::chrono::hours(1));
+  if (const auto answers = receipt.find("answers")) {
+    for (const auto& [name, answer] : *answers) {
+      if (text_at(answer, "judgement") != "accepted") continue;
+      replay.answered_gas.emplace(integer_at(answer, "rank"), integer_at(answer, "gas_used"));
+    }
+  }
+  replay.engine = text_at(receipt, "engine");
+  return replay;
+}
+
+void allow_for_rules(Replay& replay, const wasm::Engine& engine) {
+  const model::Rules rules = model::rules_of(replay.engine);
+  if (same_rules(rules, model::kCurrentRules)) return;
+  replay.note("it ran on " + replay.engine + ", this is " + std::string(engine.name()) +
+              ": the rules differ, so gas is not compared" +
+              (rules.has_other_nans ? ", and NaNs may have other bits" : ""));
+  replay.compares_gas = false;
+  if (replay.lease.limits.checkpoint_interval) {
+    replay.note("checkpoints depend on gas, so only the result is compared");
+    replay.lease.limits.checkpoint_interval.reset();
+  }
+}
+
+Result<wasm::ModuleCache> open_replay_cache(wasm::Engine& engine,
+                                            const wasm::CompilerProgram& program,
+                                            std::uint64_t module_bytes,
+                                            const std::string& temporary) {
+  if (module_bytes > wasm::kLargeModuleBytes) {
+    if (auto own = open_module_cache(engine, wasm::Compiler(program))) return own;
+  }
+  return open_module_cache(engine, wasm::Compiler(program), temporary);
+}
+
+Result<Rerun> rerun_ranks(Replay& replay, const node::Execute& execute, const node::Job& job) {
+  return compare_replay(replay, run_again(replay, execute, job));
+}
+
+Result<Rerun> compare_ending(const Replay& replay, const node::Report& report) {
+  return compare_replay(replay, {.report = report, .has_answered_gas = false});
+}
+
+std::optional<Error> find_obstacle(const std::string& subject, const node::Report& report) {
+  if (is_deterministic(report.status)) return std::nullopt;
+  return Error{.code = report.status == RunStatus::timeout ? Code::timed_out : Code::io,
+               .message = subject + " could not be run on this machine (" +
+                          std::string(to_string(report.status)) + ") " +
+                          terminal::strip_controls(report.detail)};
+}
+
+std::vector<ListedFile> next_segment_files(const Rerun& rerun) {
+  std::vector<ListedFile> files = rerun.given;
+  std::erase_if(files, [](const ListedFile& file) { return file.path.starts_with("state/"); });
+  for (ListedFile file : rerun.written) {
+    file.path.insert(0, "state/");
+    files.push_back(std::move(file));
+  }
+  std::ranges::sort(files, {}, &ListedFile::path);
+  return files;
+}
+
+std::string find_handover_flaw(const Rerun& rerun, const json::Value& next) {
+  if (rerun.clock_ns != integer_at(next, "clock_ns")) {
+    return "clock: " + std::to_string(rerun.clock_ns) + " ns here, " + text_at(next, "clock_ns") +
+           " ns in the receipt of the next segment";
+  }
+  return files_match_receipt(next, next_segment_files(rerun)) ? "" : kOtherState;
 }
 
 }  // namespace vcp::cli

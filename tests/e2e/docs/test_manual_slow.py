@@ -63,6 +63,13 @@ def test_the_readme_of_the_python_package(reader):
     reader.follow("clients/python/README.md")
 
 
+def test_replaying(reader):
+    give_python_interpreter(reader)
+    reader.has_python_package()
+    reader.has("log.pub", reader.daemon.anonymous.get("/log/key").body)
+    reader.follow("docs/guides/replaying.md")
+
+
 def test_writing_programs(reader):
     give_python_interpreter(reader)
     reader.has("build/javascript/js.wasm", javascript_interpreter())

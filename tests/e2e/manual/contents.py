@@ -7,29 +7,31 @@ def _in(folder, names):
 
 
 # test_manual.py
-QUICK = ["SECURITY.md", "examples/README.md",
+QUICK = ["SECURITY.md", "examples/README.md", "docs/operating/load-tests.md",
          *_in("docs", "README concepts release-notes tutorial"),
          *_in("docs/guides",
-              "checkpoints command-line many-tasks receipts rest verification web-page"),
+              """checkpoints command-line many-tasks receipts replaying-in-a-browser rest
+                 verification web-page"""),
          *_in("docs/operating", "browsers clusters installing machine-code security witnesses"),
          *_in("docs/reference",
-              """errors limits proof-formats python-interpreter python-pools receipts rest
-                 round-receipts sandbox segments""")]
+              """errors export-folders limits proof-formats python-interpreter python-pools receipts
+                 rest round-receipts sandbox segments""")]
 
 # test_manual_slow.py: these need an interpreter, snarkjs, pip or a C++ compiler.
 SLOW = ["README.md", "clients/python/README.md", "docs/reference/libraries.md",
         *_in("docs/guides", """checking-rounds circuits federated-learning flower programs proving
-                               python record-privacy secure-aggregation statistics webhooks""")]
+                               python record-privacy replaying secure-aggregation statistics
+                               webhooks""")]
 
 # real_suite.py, test_real_models.py, test_real_packages.py and scipy_guide_suite.py: these
 # need clang 22, the inference program and its models, packages from PyPI, or large interpreters.
 LONG = _in("docs/guides", "existing-programs models python-packages scipy")
 
 # test_manual_operations.py: these need a machine with systemd.
-OPERATIONS = _in("docs/operating", "backups coordinator nodes postgresql")
+OPERATIONS = _in("docs/operating", "backups coordinator monitoring nodes postgresql")
 
 # test_reference.py compares these with the programs' --help.
-GENERATED = _in("docs/reference", "vcp vcp-node vcpd")
+GENERATED = _in("docs/reference", "vcp vcp-load vcp-node vcpd")
 
 # Not run: these are for people who change the code, and their commands build, test or measure it.
 INTERNALS = _in("docs/internals", """

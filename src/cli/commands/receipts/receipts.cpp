@@ -101,11 +101,13 @@ void add_receipts_get(const Group& receipts) {
 
 }  // namespace
 
-void add_receipts(const Group& root, const wasm::CompilerProgram& compiler) {
+void add_receipts(const Group& root, const ConnectionSettings& settings,
+                  const wasm::CompilerProgram& compiler) {
   const Group receipts =
       root.add_group("receipts", "Get and verify receipts, and monitor their log",
                      {"TASK_OR_RUN", "a completed task, or the set id of a run"});
   add_receipts_get(receipts);
+  add_receipts_export(receipts, settings);
   add_receipts_verify(receipts);
   add_receipts_monitor(receipts);
   add_receipts_replay(receipts, compiler);

@@ -12,6 +12,8 @@
 #include "base/files/temporary_folder.hpp"
 #include "base/json/exact.hpp"
 #include "commands/command.hpp"
+#include "exported.hpp"
+#include "exports/folder_replay.hpp"
 #include "models/finding/replay_files.hpp"
 #include "receipts/files.hpp"
 #include "receipts/rerun.hpp"
@@ -21,20 +23,21 @@
 #include "vcp/base/file_list.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/model/task_spec.hpp"
 #include "vcp/terminal/terminal.hpp"
 
 namespace vcp::cli {
 
 namespace {
 
-constexpr const char* kOtherState =
-    "state: the next segment was not given the files that this one left";
-
 struct ReplayArguments : CommonArguments {
   TrustArguments trust;
   std::vector<std::string> files;
   std::string model;  ///< a model whose files are added to `files`
   IntervalArguments intervals;
+  std::string expected_hash;
+  exports::ReplayOptions of_folder;
+  const CLI::App* verb = nullptr;
 };
 
 /// A receipt that has passed its check.
@@ -50,27 +53,6 @@ struct CheckedReceipt {
 
 /// The parsed receipt points into its text, which therefore must not move.
 using CheckedPtr = std::unique_ptr<CheckedReceipt>;
-
-/// Returns the files that the next segment must receive: this segment's files, with the new state.
-std::vector<ListedFile> next_segment_files(const Rerun& rerun) {
-  std::vector<ListedFile> files = rerun.given;
-  std::erase_if(files, [](const ListedFile& file) { return file.path.starts_with("state/"); });
-  for (ListedFile file : rerun.written) {
-    file.path.insert(0, "state/");
-    files.push_back(std::move(file));
-  }
-  std::ranges::sort(files, {}, &ListedFile::path);
-  return files;
-}
-
-/// Returns "" if the next segment started where this one ended, and otherwise the difference.
-std::string find_handover_flaw(const Rerun& rerun, const json::Value& next) {
-  if (rerun.clock_ns != integer_at(next, "clock_ns")) {
-    return "clock: " + std::to_string(rerun.clock_ns) + " ns here, " + text_at(next, "clock_ns") +
-           " ns in the receipt of the next segment";
-  }
-  return files_match_receipt(next, next_segment_files(rerun)) ? "" : kOtherState;
-}
 
 Result<Exit> print_verdict(const std::string& prefix, const Rerun& rerun) {
   const Result<Exit> printed = print(terminal::strip_controls(prefix + rerun.verdict) + "\n");
@@ -234,8 +216,39 @@ class Replayer {
   const wasm::CompilerProgram& program_;
 };
 
+/// Returns whether the argument stands for a folder. What could begin an id never does.
+bool means_exported_folder(const std::string& argument) {
+  std::error_code ignored;
+  if (argument.find_first_not_of("0123456789abcdefABCDEF-") == std::string::npos) return false;
+  return std::filesystem::is_directory(argument, ignored) || argument.ends_with(".zip") ||
+         (argument.contains('/') && !std::filesystem::exists(argument, ignored));
+}
+
+/// Decides like `means_exported_folder`, and tells the user if an id hides an exported folder.
+bool choose_exported_folder(const std::string& argument) {
+  if (means_exported_folder(argument)) return true;
+  std::error_code ignored;
+  if (std::filesystem::exists(argument + "/" + exports::kManifestFile, ignored)) {
+    std::cerr << "vcp: " << argument << " is taken as an id; for the folder, write ./" << argument
+              << '\n';
+  }
+  return false;
+}
+
+Result<Exit> replay_exported(Session& session, const ReplayArguments& arguments,
+                             const wasm::CompilerProgram& program) {
+  VCP_TRY_ASSIGN(auto folder,
+                 check_exported(session, arguments.id, arguments.expected_hash, arguments.trust));
+  exports::replay_folder(folder, arguments.of_folder, program);
+  return exports::print_report(folder.report, arguments.json);
+}
+
 Result<Exit> replay_command(Session& session, const ReplayArguments& arguments,
                             const wasm::CompilerProgram& program) {
+  const bool is_folder = means_exported_folder(arguments.id);
+  const std::string unsuitable = find_unsuitable_option(*arguments.verb, is_folder, {});
+  if (!unsuitable.empty()) return usage_error(unsuitable);
+  if (is_folder) return replay_exported(session, arguments, program);
   VCP_TRY_ASSIGN(auto policy, read_policy(session, arguments.trust));
   return with_temporary_folder("vcp-replay", [&](const std::string& directory) {
     return Replayer(session, arguments, std::move(policy), directory, program).replay();
@@ -261,6 +274,17 @@ void declare_intervals(CLI::App& verb, IntervalArguments& arguments) {
       ->needs(interval);
 }
 
+void declare_folder_replay(CLI::App& verb, ReplayArguments& arguments) {
+  declare_expected_hash(verb, arguments.expected_hash);
+  add_count(verb, "--sample", arguments.of_folder.sample,
+            "replay only this many tasks, drawn at random; a run in segments counts as one")
+      ->check(CLI::Range(std::size_t{1}, exports::kMaxEntries));
+  add_seconds(verb, "--time-limit", arguments.of_folder.time_limit_sec,
+              "how long each task may run (default: 1h, or 30d with checkpoints)")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{10} * model::kMaxRunSeconds));
+  add_json(verb, arguments.json, "print the report as JSON");
+}
+
 }  // namespace
 
 void add_receipts_replay(const Group& receipts, const wasm::CompilerProgram& compiler) {
@@ -271,12 +295,19 @@ void add_receipts_replay(const Group& receipts, const wasm::CompilerProgram& com
       arguments, [&compiler](Session& s, const ReplayArguments& given) {
         return replay_command(s, given, compiler);
       });
+  arguments->verb = verb;
+  receipts.commands.back().needs_no_session = [arguments] {
+    return choose_exported_folder(arguments->id);
+  };
+  verb->get_option("id")->description(
+      "a completed task, the set id of a run, or an exported folder");
   declare_files(*verb, arguments->files);
   verb->add_option("--model", arguments->model,
                    "the model of a task from `vcp models`: its name on huggingface.co, its folder "
                    "or its .onnx file");
   begin_options(*verb, "Long runs");
   declare_intervals(*verb, arguments->intervals);
+  declare_folder_replay(*verb, *arguments);
   begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);
   declare_witness_wait(*verb, arguments->trust);

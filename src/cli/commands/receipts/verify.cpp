@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `vcp receipts verify`: the full check of a saved receipt, without the server.
+// `vcp receipts verify`: the full check of a saved receipt or an exported folder, without the
+// server.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +17,7 @@
 #include "base/files/files.hpp"
 #include "base/json/exact.hpp"
 #include "commands/command.hpp"
+#include "exported.hpp"
 #include "receipts/expectation.hpp"
 #include "receipts/expected_limits.hpp"
 #include "receipts/folder.hpp"
@@ -33,6 +35,8 @@ struct VerifyReceiptArguments {
   ExpectationArguments expectation;
   std::string at_least = "unknown";
   bool json = false;
+  std::string expected_hash;
+  const CLI::App* verb = nullptr;
 };
 
 /// The receipts in the `chain` that `vcp receipts get` adds, with their evidence, by task id.
@@ -264,6 +268,36 @@ Result<Exit> verify_saved_receipt(Session& session, const VerifyReceiptArguments
   return exit;
 }
 
+Result<Exit> verify_exported(Session& session, const VerifyReceiptArguments& arguments) {
+  const log::Assurance least = log::parse_assurance(arguments.at_least).value();
+  if (least > log::Assurance::unknown && !has_log_key(arguments.trust)) {
+    return usage_error("--at-least needs --key, or VCP_LOG_KEY");
+  }
+  VCP_TRY_ASSIGN(auto folder,
+                 check_exported(session, arguments.file, arguments.expected_hash, arguments.trust));
+  exports::Report& report = folder.report;
+  if (report.weakest.level < least) {
+    report.add(exports::Kind::difference, "task " + report.weakest.task_id,
+               "the weakest link is below " + arguments.at_least);
+  }
+  if (!report.logged && !report.is_expected) {
+    report.add(
+        exports::Kind::gap, arguments.file,
+        "anyone can make a folder that agrees with itself: give --key or --expect, or replay it");
+  }
+  return exports::print_report(report, arguments.json);
+}
+
+Result<Exit> verify_receipt_or_folder(Session& session, const VerifyReceiptArguments& arguments) {
+  std::error_code ignored;
+  const bool is_folder =
+      arguments.file != "-" && std::filesystem::is_directory(arguments.file, ignored);
+  const std::string unsuitable =
+      find_unsuitable_option(*arguments.verb, is_folder, {"--at-least", "--json"});
+  if (!unsuitable.empty()) return usage_error(unsuitable);
+  return is_folder ? verify_exported(session, arguments) : verify_saved_receipt(session, arguments);
+}
+
 }  // namespace
 
 void add_receipts_verify(const Group& receipts) {
@@ -274,8 +308,11 @@ void add_receipts_verify(const Group& receipts) {
   CLI::App* verb = receipts.add(
       {"verify", "Verify a receipt offline, against what you asked for and what you received",
        kOffline, "receipt.json --key log.key --module fit.wasm --output result.json"},
-      arguments, verify_saved_receipt);
-  verb->add_option("FILE", arguments->file, "a receipt from vcp receipts get")->required();
+      arguments, verify_receipt_or_folder);
+  arguments->verb = verb;
+  verb->add_option("FILE", arguments->file,
+                   "a receipt from vcp receipts get, or an exported folder")
+      ->required();
   begin_options(*verb, "Trust in the log");
   declare_trust(*verb, arguments->trust);
   begin_options(*verb, "Options");
@@ -284,7 +321,8 @@ void add_receipts_verify(const Group& receipts) {
       ->option_text("LEVEL")
       ->type_name("{unchecked,quorum,refereed,rechecked,proof}")
       ->check(is_level);
-  add_json(*verb, arguments->json, "print the receipt");
+  add_json(*verb, arguments->json, "print the receipt, or the report on a folder");
+  declare_expected_hash(*verb, arguments->expected_hash);
   declare_expectation(*verb, arguments->expectation);
 }
 

@@ -14,6 +14,7 @@
 #include "vcp/base/big_endian.hpp"
 #include "vcp/base/hash.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/log/receipt_rules.hpp"
 
 namespace vcp::log {
 namespace {
@@ -176,6 +177,21 @@ void Chain::weaken(Assurance level, std::string task_id, std::string_view reason
 
 Result<Chain> follow_chain(ReceiptPtr head, const TrustPolicy& policy, const FetchReceipt& fetch) {
   return ChainWalk(policy, fetch).from(std::move(head));
+}
+
+Result<Assurance> check_stated_level(json::Value receipt) {
+  VCP_TRY(check_consistency(Member(receipt)));
+  return level_of(Member(receipt));
+}
+
+bool begins_run(json::Value receipt) { return is_first_segment(Member(receipt)); }
+
+bool wants_next_segment(json::Value receipt) {
+  return receipt.find("clock_ns") && Member(receipt)["exit_code"].integer() == kNextSegmentExitCode;
+}
+
+bool continues_run(json::Value after, json::Value before) {
+  return continues(Member(after), Member(before));
 }
 
 }  // namespace vcp::log

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+#include <vector>
+
 #include "evidence.hpp"
+#include "rest/authorization.hpp"
 #include "rest/endpoint.hpp"
+#include "rest/pagination.hpp"
 #include "rest/responses.hpp"
+#include "tasks/routes/filter.hpp"
 #include "tasks/routes/tasks.hpp"
 #include "vcp/base/try.hpp"
 
@@ -26,6 +31,44 @@ Async<Handled> get_receipt(ReceiptState& api, Request& request, Query query) {
   std::string key(task->id.view());
   VCP_CO_TRY_ASSIGN(auto evidence, co_await find_evidence(api, std::move(key), witnessed));
   co_return json_response(std::move(evidence));
+}
+
+constexpr Parameter kTasksWithReceipts{"tasks", TaskIdList{},
+                                       "The full ids of up to 200 tasks, separated by commas."};
+
+/// Writes a task's item if a published checkpoint covers its receipt, which is then durable.
+Result<> write_receipt_item(ReceiptState& api, const model::Task& task, json::Writer& writer) {
+  VCP_TRY_ASSIGN(const auto issued, api.receipts.find(task.id));
+  const auto published = api.receipts.published();
+  if (!issued || issued->leaf_index >= published->tree.size()) return {};
+  const auto witnessed = api.witnessing.cosigned_or(issued->leaf_index + 1, published);
+  VCP_TRY_ASSIGN(const std::string evidence, api.receipts.with_evidence(*issued, *witnessed));
+  writer.begin_object().key("evidence").raw(evidence);
+  const model::TaskSpec& spec = *task.spec;
+  if (!spec.input.content && !spec.training && !spec.is_private()) {
+    writer.key("input").base64(spec.input.bytes);
+  }
+  writer.end_object();
+  return {};
+}
+
+Async<Handled> get_many_receipts(ReceiptState& api, Request& request, Query query) {
+  VCP_CO_TRY_ASSIGN(const auto ids, query.get(kTasksWithReceipts));
+  const auto render = [&]() -> Result<std::string> {
+    std::string text;
+    json::Writer writer(text);
+    writer.begin_object().key("receipts").begin_array();
+    for (const TaskId& id : ids.value_or(std::vector<TaskId>())) {
+      if (text.size() >= kPageBytes) break;
+      VCP_TRY_ASSIGN(const auto task, api.views.tasks.find(id));
+      if (!task || !can_see(request.principal, task->spec->owner)) continue;
+      VCP_TRY(write_receipt_item(api, *task, writer));
+    }
+    writer.end_array().end_object();
+    return text;
+  };
+  VCP_CO_TRY_ASSIGN(auto body, co_await api.pools.quick.run(render));
+  co_return json_response(std::move(body));
 }
 
 }  // namespace
@@ -67,8 +110,28 @@ void add_receipt_endpoints(Endpoints& endpoints) {
                  .success = {.schema = "Receipt"},
                  .errors = {409},
                  .handler = get_receipt});
+  endpoints.add({.method = Method::get,
+                 .path = "/api/v1/receipts",
+                 .roles = kReaders,
+                 .summary = "The receipts of many tasks, with their small inputs",
+                 .detail = "Leaves out tasks that you cannot see, those without a receipt in a "
+                           "published checkpoint, and all after 4 MiB; ask for those one by one. "
+                           "Each proof uses the checkpoint with the most cosignatures.",
+                 .parameters = {kTasksWithReceipts},
+                 .success = {.schema = "Receipts"},
+                 .handler = get_many_receipts});
 
   endpoints.define("Receipt", receipt_schema());
+  endpoints.define(
+      "ReceiptWithInput",
+      Schema::object()
+          .required("evidence", Schema::named("Receipt"))
+          .optional("input",
+                    Schema::string()
+                        .with("contentEncoding", "base64")
+                        .help("The task's input, unless it is a blob, large or private.")));
+  endpoints.define("Receipts", Schema::object().required(
+                                   "receipts", Schema::array(Schema::named("ReceiptWithInput"))));
 }
 
 }  // namespace vcp::rest
