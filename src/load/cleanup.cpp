@@ -57,10 +57,13 @@ Result<> remove_if_present(Target& target, const std::string& path) {
   return {};
 }
 
-Result<> remove_all(Target& target, const Footprint& footprint) {
+/// Takes whatever it has removed out of `footprint`.
+Result<> remove_all(Target& target, Footprint& footprint) {
   if (footprint.has_tasks) VCP_TRY(remove_tasks(target, footprint.run_id));
+  footprint.has_tasks = false;
   if (!footprint.module_id.empty())
     VCP_TRY(remove_if_present(target, "/modules/" + footprint.module_id));
+  footprint.module_id.clear();
   Prepared node("/nodes/" + footprint.node_name());
   for (std::uint64_t number = 0; number < footprint.nodes; ++number) {
     VCP_TRY(remove_if_present(target, std::string(node.at(number))));
@@ -70,7 +73,7 @@ Result<> remove_all(Target& target, const Footprint& footprint) {
 
 }  // namespace
 
-Result<> clean_up(Target& target, const Footprint& footprint) {
+Result<> clean_up(Target& target, Footprint footprint) {
   const Result<> removed = remove_all(target, footprint);
   if (removed) return {};
   std::string text = "cannot clean up: " + removed.error().message;

@@ -23,6 +23,6 @@ struct Footprint {
 };
 
 /// Cancels and deletes the tasks, and deletes the module and the nodes. An error says what is left.
-[[nodiscard]] Result<> clean_up(Target& target, const Footprint& footprint);
+[[nodiscard]] Result<> clean_up(Target& target, Footprint footprint);
 
 }  // namespace vcp::load

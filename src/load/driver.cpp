@@ -59,7 +59,7 @@ Result<> Driver::connect() {
 void Driver::start() {
   const Moment now = Clock::now();
   schedule_ = Schedule(now, plan_.bounds);
-  recorder_ = Recorder(plan_.name, now);
+  recorder_ = Recorder(plan_.name, now, !plan_.bounds.rate);
   serving_ = lanes_.size();
   spawn(watch_timer_.get_executor(), watch());
   for (const auto& lane : lanes_) spawn(watch_timer_.get_executor(), serve(*lane));

@@ -43,7 +43,6 @@ void print_results(const Run& run) {
     for (const auto& [reason, example] : recorder.examples())
       say(reason + ", for example: " + example);
     if (recorder.total() == 0) say(recorder.name() + ": nothing was sent");
-    // Percentiles without --rate, and the average rate, can both hide a frozen server.
     if (const auto stall = recorder.longest_stall(); stall && verdict(run) == Exit::passed) {
       say("warning: " + recorder.name() + ": nothing was answered for " +
           for_people(microseconds(*stall), Unit::microseconds) +
@@ -84,6 +83,7 @@ Exit run_program(int argc, const char* const* argv) {
                                to_svg(run.scenario + " on " + run.server, run.recorders)));
   note_error(run, write_report(settings.junit_file, to_junit(run)));
   note_error(run, write_report(settings.json_file, to_json(run)));
+  if (verdict(run) != Exit::passed) say("the run did not pass");
   if (signal != 0) std::raise(signal);
   return verdict(run);
 }

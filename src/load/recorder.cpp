@@ -41,6 +41,14 @@ std::optional<std::chrono::nanoseconds> Recorder::longest_stall() const {
   return stall_;
 }
 
+std::chrono::nanoseconds Recorder::corrected_percentile(double percent) const {
+  const std::chrono::nanoseconds measured = latency_.percentile(percent);
+  if (!is_closed_loop_ || !longest_stall()) return measured;
+  const auto tolerated =
+      std::chrono::duration_cast<std::chrono::nanoseconds>(elapsed() * (1 - percent / 100));
+  return std::max(measured, stall_ - tolerated);
+}
+
 double Recorder::rate() const {
   const std::chrono::duration<double> seconds = elapsed();
   return seconds.count() > 0 ? static_cast<double>(count_) / seconds.count() : 0;

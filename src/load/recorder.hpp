@@ -34,7 +34,9 @@ class Recorder {
   /// Past this many intervals two are made one, so that a run of any length has a picture.
   static constexpr std::size_t kMaxIntervals = 256;
 
-  Recorder(std::string name, Moment start) : name_(std::move(name)), start_(start) {}
+  /// In a closed loop, each request is sent only when an earlier one has been answered.
+  Recorder(std::string name, Moment start, bool is_closed_loop = false)
+      : name_(std::move(name)), start_(start), is_closed_loop_(is_closed_loop) {}
 
   void answered(Moment due, Moment now);
   void failed(const std::string& reason, std::uint64_t count = 1);
@@ -63,6 +65,10 @@ class Recorder {
   /// second.
   [[nodiscard]] std::optional<std::chrono::nanoseconds> longest_stall() const;
 
+  /// Returns a percentile of the latency. A closed loop sends nothing during a stall, so this is at
+  /// least what evenly spread requests would have suffered from the longest one.
+  [[nodiscard]] std::chrono::nanoseconds corrected_percentile(double percent) const;
+
   /// From the start to the last answer or failure.
   [[nodiscard]] std::chrono::nanoseconds elapsed() const { return last_ - start_; }
 
@@ -79,6 +85,7 @@ class Recorder {
 
   std::string name_;
   Moment start_;
+  bool is_closed_loop_;
   Moment last_ = start_;
   Histogram latency_;
   std::uint64_t count_ = 0;

@@ -51,7 +51,8 @@ std::optional<Failure> failure_of(const json::Value& task, const std::optional<D
   }
   const json::Value result = task.find("result").value_or(task);
   if (output && Digest::parse(text_in(result, "output_sha256")) != output) {
-    return because("wrong output", text_in(result, "output_text"));
+    return because(kWrongOutput, "compare every byte, also a last line break: " +
+                                     json::quote(text_in(result, "output_text")));
   }
   if (const auto suspect = task.find("suspect"); suspect && suspect->as_bool() == true) {
     return because("suspect result");

@@ -19,6 +19,9 @@ struct Failure {
   bool is_unfinished = false;  ///< whether the wait for it was given up
 };
 
+/// The one reason that no threshold tolerates.
+inline constexpr const char* kWrongOutput = "wrong output";
+
 /// Returns a member of an object, or "" or 0 if it is missing or has another type.
 [[nodiscard]] std::string text_in(const json::Value& object, std::string_view name);
 [[nodiscard]] std::uint64_t count_in(const json::Value& object, std::string_view name);

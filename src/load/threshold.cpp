@@ -50,7 +50,7 @@ std::optional<double> Threshold::measure(const Recorder& recorder) const {
   if (unit == Unit::percent) return 100 * failures / static_cast<double>(recorder.total());
   if (unit == Unit::per_second) return recorder.rate();
   if (recorder.count() == 0) return std::nullopt;
-  return microseconds(recorder.latency().percentile(metric.percentile));
+  return microseconds(recorder.corrected_percentile(metric.percentile));
 }
 
 bool Threshold::admits(std::optional<double> figure) const {

@@ -27,7 +27,7 @@ bool has_succeeded(const Run& run, const Recorder& recorder) {
   const auto limits_failures = [](const Threshold& each) {
     return each.metric.unit == Unit::count;
   };
-  return recorder.count() > 0 &&
+  return recorder.count() > 0 && !recorder.failures().contains(kWrongOutput) &&
          (recorder.failures().empty() || std::ranges::any_of(run.thresholds, limits_failures));
 }
 

@@ -53,6 +53,21 @@ TEST(Verdict, OnlyAThresholdOnFailuresAllowsAny) {
   EXPECT_EQ(verdict_with(recorder, "max-failures", "1.9%"), Exit::threshold_missed);
 }
 
+TEST(Verdict, NoThresholdAllowsAWrongOutput) {
+  Recorder recorder = successes(99);
+  recorder.failed(kWrongOutput);
+  EXPECT_EQ(verdict_with(recorder, "max-failures", "50%"), Exit::failed);
+}
+
+TEST(Verdict, AStallInAClosedLoopCountsByItsShareOfTheTime) {
+  Recorder recorder("health", Moment(), /*is_closed_loop=*/true);
+  for (int i = 0; i < 8'000; ++i) recorder.answered(Moment(i * 1ms), Moment((i + 1) * 1ms));
+  recorder.answered(Moment(8s), Moment(10s));
+  EXPECT_EQ(verdict_with(recorder, "max-p50", "2ms"), Exit::passed);
+  EXPECT_EQ(verdict_with(recorder, "max-p99", "1.89s"), Exit::threshold_missed);
+  EXPECT_EQ(verdict_with(recorder, "max-p99", "1.91s"), Exit::passed);
+}
+
 TEST(Verdict, ARunWithoutSuccessesNeverPasses) {
   Recorder recorder = successes(0);
   EXPECT_EQ(verdict({}), Exit::failed);

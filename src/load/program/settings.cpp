@@ -108,6 +108,7 @@ Result<> refuse_idle_options(const CLI::App& app, const Scenario& scenario) {
       {"--expect-output", has_tasks},
       {"--expect-status", is_post},
       {"--expect-text", is_post || scenario.name == "health"},
+      {"--junit", true},
       {"--cleanup", !is_post}};
   for (const auto& [flag, applies] : options) {
     if (app.count(flag) == 0) continue;
@@ -116,6 +117,17 @@ Result<> refuse_idle_options(const CLI::App& app, const Scenario& scenario) {
     // A variable that a script forgot to set must not turn a check off.
     if (app.get_option(flag)->results().back().empty())
       return fail(Code::invalid, flag + " is empty");
+  }
+  return {};
+}
+
+Result<> refuse_overwriting(const Settings& settings) {
+  const std::array files{settings.task_file, settings.output_file, settings.junit_file,
+                         settings.json_file};
+  for (const std::string& file : files) {
+    if (file.empty() || file.starts_with("/dev/") || std::ranges::count(files, file) == 1) continue;
+    return fail(Code::invalid,
+                file + " can be only one of --task, --expect-output, --junit and --json");
   }
   return {};
 }
@@ -161,6 +173,7 @@ Result<Outcome> read_settings(Settings& settings, int argc, const char* const* a
 
   const Scenario& scenario = *std::ranges::find(scenarios(), name, &Scenario::name);
   VCP_TRY(refuse_idle_options(app, scenario));
+  VCP_TRY(refuse_overwriting(settings));
   settings.scenario = &scenario;
   if (!settings.uses_login && app.count("--server") == 0) {
     settings.connection.server = client::SessionOptions().server;
@@ -188,6 +201,9 @@ std::vector<std::string> warnings_about(const Settings& settings) {
   if (settings.scenario->tasks != Scenario::Tasks::none && !work.checks_results) {
     warnings.emplace_back(
         "only the submissions are measured; to see whether the tasks succeed, add --check-results");
+  }
+  if (work.volume.count && work.volume.seconds) {
+    warnings.emplace_back("the run ends at --count or at --seconds, whichever comes first");
   }
   for (const Threshold& each : settings.thresholds) {
     if (each.unit == Unit::per_second && work.volume.rate && each.limit >= *work.volume.rate) {

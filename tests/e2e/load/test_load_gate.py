@@ -161,7 +161,7 @@ def test_each_of_many_tasks_is_numbered_verified_and_checked(mesh: Daemon) -> No
     save_task(mesh, modules.echo(), inputs="{{number}}", verification={"mode": "recheck"})
     Path("expected").write_text('"0000000205"')
     Load(mesh, "e2e --count 210 --connections 2 --task task.json --expect-output expected "
-               "--max-failures 209").ends(0)
+               "--max-failures 209").ends(1)
     assert outcome() == (1, {"wrong output": 209})
     assert {task["verification_level"] for task in mesh.admin.items("tasks")} == {"rechecked"}
 
@@ -216,7 +216,8 @@ def test_post_expects_a_status_and_a_text(server: Daemon) -> None:
 
 @pytest.mark.parametrize("words", [
     "health --task t", "register --check-results", "e2e --expect-status 200", "post --cleanup",
-    "submit --expect-text x", "health --max-p99 50", "health --max-p99=", "e2e --expect-output="])
+    "submit --expect-text x", "health --max-p99 50", "health --max-p99=", "e2e --expect-output=",
+    "e2e --task load.json"])
 def test_a_check_that_would_be_ignored_is_refused(server: Daemon, words: str) -> None:
     assert words.split()[1].rstrip("=") in Load(server, words).ends(2)
 
