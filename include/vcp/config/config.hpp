@@ -74,7 +74,8 @@ using FreeTable = std::vector<std::pair<std::string, std::vector<std::string>>>;
 /// The options in `json_keys` take JSON, which the file may write as a table or an array.
 [[nodiscard]] Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path,
                                                    std::string_view free,
-                                                   std::vector<std::string> json_keys = {});
+                                                   std::vector<std::string> json_keys = {},
+                                                   UnusedSettings* unused = nullptr);
 
 /// Formats the options that have been set as a TOML file that sets them again. `replaced` gives
 /// other values for some keys, whether they were set or not; an empty list leaves the key out.

@@ -123,11 +123,28 @@ Result<Exit> submit_and_collect(Session& session, SweepArguments& arguments, Swe
   return exit;
 }
 
+/// A flag replaces the file's whole list of K=V, although it looks like an addition.
+void warn_of_dropped_keys(const CLI::Option& flag, const std::vector<std::string>& in_file) {
+  const auto key_of = [](const std::string& pair) { return pair.substr(0, pair.find('=')); };
+  std::vector<std::string> dropped;
+  for (const std::string& pair : in_file) {
+    if (std::ranges::count(flag.results(), key_of(pair), key_of) == 0)
+      dropped.push_back(key_of(pair));
+  }
+  if (dropped.empty()) return;
+  print_warning(flag.get_name() + " replaces the file's whole list, so these are not used: " +
+                list_names(std::move(dropped)));
+}
+
 /// Sets the options that no flag has set, and returns the parameters.
 Result<FreeTable> read_sweep_file(Session& session, CLI::App& app, const std::string& path,
                                   WaitOptions& waiting) {
   waiting = {};  // Those from flags are in effect already.
-  auto parameters = read_settings_file(app, path, "parameters", {"inputs", "verify"});
+  UnusedSettings unused;
+  auto parameters = read_settings_file(app, path, "parameters", {"inputs", "verify"}, &unused);
+  for (const std::string name : {"env", "label", "tag"}) {
+    warn_of_dropped_keys(*app.get_option("--" + name), unused.overridden[name]);
+  }
   if (parameters) apply_wait_options(session, waiting);
   return parameters;
 }

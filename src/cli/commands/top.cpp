@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/key_reader.hpp"
+#include "base/output/warning.hpp"
 #include "command.hpp"
 #include "vcp/base/try.hpp"
 #include "vcp/terminal/terminal.hpp"
@@ -45,8 +46,12 @@ Result<std::string> waiting_paragraph(Session& session) {
 Result<std::string> picture(Session& session, bool with_waiting) {
   VCP_TRY_ASSIGN(auto response, session.get("/cluster/stats"));
   VCP_TRY_ASSIGN(const Json stats, parse_json(response));
-  VCP_TRY_ASSIGN(auto nodes, session.list("/nodes", kMaxNodes));
-  VCP_TRY_ASSIGN(auto table, table_of(nodes, node_columns()));
+  VCP_TRY_ASSIGN(auto nodes, session.list_with_cursor("/nodes", kMaxNodes));
+  VCP_TRY_ASSIGN(auto table, table_of(nodes.items, node_columns()));
+  if (!nodes.next_cursor.empty() && !with_waiting) {
+    print_warning("the list stops after " + std::to_string(kMaxNodes) +
+                  " nodes; `vcp nodes list --limit N` shows more");
+  }
   if (with_waiting) {
     VCP_TRY_ASSIGN(const auto waiting, waiting_paragraph(session));
     table.insert(0, waiting);

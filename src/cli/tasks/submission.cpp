@@ -219,7 +219,10 @@ void declare_options(CLI::App& app, Submission& task) {
   begin_options(app, "Verification");
   app.add_option("--verify", task.verify, "how the result is verified, as a mode or a JSON object")
       ->option_text("MODE")
-      ->type_name("{none,quorum,refereed,recheck,auto}");
+      ->type_name("{none,quorum,refereed,recheck,auto}")
+      ->each([](const std::string& mode) {
+        if (mode.empty()) print_warning("--verify is empty, so it asks for no verification");
+      });
   begin_options(app, "Limits");
   add_gas(app, "--gas", task.gas, "instruction limit, such as 1e12 (default: none)");
   add_count(app, "--memory-mb", task.memory_mb, "memory limit in MiB");

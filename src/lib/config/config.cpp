@@ -562,10 +562,11 @@ Result<Outcome> parse_settings(CLI::App& app, int argc, const char* const* argv,
 }
 
 Result<FreeTable> read_settings_file(CLI::App& app, const std::string& path, std::string_view free,
-                                     Texts json_keys) {
+                                     Texts json_keys, UnusedSettings* unused) {
   const Settings settings(app);
   SettingsFile file(path, settings, free, std::move(json_keys));
   VCP_TRY(file.apply());
+  if (unused != nullptr) *unused = file.take_unused();
   return file.take_free();
 }
 

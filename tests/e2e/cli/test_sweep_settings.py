@@ -91,3 +91,9 @@ def test_a_table_of_variables_reaches_the_program(vcp: Any, wat: Any, tmp_path: 
     (tmp_path / "s.toml").write_text(f'program = "{program}"\n[env]\nA = "b={{index}}"\nN = 4\n')
     output = vcp("sets", "submit", tmp_path / "s.toml").stdout
     assert b"A=b=0" in output and b"N=4" in output
+
+
+def test_a_flag_that_drops_a_safeguard_of_the_file_warns(submit: Any) -> None:
+    file = 'verify = "recheck"\nlabel = { trusted = "yes", rack = 1 }'
+    assert submit(file, "--label", "rack=2").stderr.endswith(b"are not used: 'trusted'\n")
+    assert submit(file, "--verify", "").stderr.count(b"asks for no verification") == 1
