@@ -70,6 +70,10 @@ std::optional<std::string> obstacle_to_new_files(const Views& views, const model
     if (std::ranges::any_of(sources.unsettled, is_gone)) {
       return "its files come from a doubtful task that has been deleted; submit both again";
     }
+    if (task.spec->lineage->borrowed.empty()) {
+      return "its files are still in doubt, and a release before 0.6.0 did not keep its requests "
+             "for them; submit it again once the earlier stages are sound";
+    }
     return "its files come from " + name_of_stage(sources.unsettled.front()) +
            ", which is still in doubt; repair that with its dependents";
   }
@@ -163,7 +167,7 @@ Result<std::optional<PlannedRepair>> plan_repair(const Views& views, DoubtSearch
 }
 
 bool was_stopped_by_false_failure(const model::Set& set) {
-  return set.failed == 0 && set.results_changed > 0 && set.given_up.starts_with(kStoppedByFailure);
+  return set.failed == 0 && set.results_changed > 0 && names_failed_task(set.given_up);
 }
 
 void RepairCounts::add(const RepairCounts& more) {

@@ -16,7 +16,7 @@ using model::WorkId;
 
 bool was_stopped_upstream(const model::Task& task, bool is_after_repair) {
   const bool lacked_file =
-      task.status == model::TaskStatus::cancelled && task.detail.starts_with(kMissingFileDetail);
+      task.status == model::TaskStatus::cancelled && names_missing_file(task.detail);
   return scheduler::was_stopped_by_predecessor(task) || (is_after_repair && lacked_file);
 }
 

@@ -69,6 +69,12 @@ inline constexpr std::string_view kStateNotLoadedDetail = "cannot continue from 
 
 [[nodiscard]] bool has_cause(RunStatus status, std::string_view detail, FailureCause cause);
 
+/// Returns whether a task was cancelled with this detail because a source lacked a file.
+[[nodiscard]] bool names_missing_file(std::string_view detail);
+
+/// Returns whether a set's `given_up` tells of a failed task, rather than of its submitter.
+[[nodiscard]] bool names_failed_task(std::string_view given_up);
+
 /// Returns the cause of a problem from a coordinator before 0.5.0, if it is one that vcp reacts to.
 [[nodiscard]] std::optional<Cause> cause_of_older_problem(const Error& problem);
 

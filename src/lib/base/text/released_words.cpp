@@ -81,6 +81,12 @@ bool has_cause(RunStatus status, std::string_view detail, FailureCause cause) {
   return std::ranges::count(failure_causes(status, detail), cause) > 0;
 }
 
+bool names_missing_file(std::string_view detail) { return detail.starts_with(kMissingFileDetail); }
+
+bool names_failed_task(std::string_view given_up) {
+  return given_up.starts_with(kStoppedByFailure);
+}
+
 std::optional<Cause> cause_of_older_problem(const Error& problem) {
   const std::string_view message = problem.message;
   if (message.starts_with("several ids begin with ")) return Cause::ambiguous_id;
