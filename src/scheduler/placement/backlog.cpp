@@ -49,7 +49,8 @@ QueueKey Backlog::key_for(const TaskEntry& entry) const {
   return key;
 }
 
-QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
+// Every submission comes here. Inlining lets the rules share one reading of the task's policy.
+[[gnu::flatten]] QueueKey Backlog::strict_key_for(const TaskEntry& entry) const {
   const Task& task = *entry.record;
   return {.owner = &entry.ticket.owner,
           .task_class = &entry.ticket.task_class,
