@@ -10,6 +10,7 @@ const octal = (value, digits) => value.toString(8).padStart(digits, "0");
 
 /** @type {(name: string, type: string, content: Blob) => BlobPart[]} */
 function entry(name, type, content) {
+  if (content.size >= 8 ** 11) throw new Error(`${name} is too large for an archive.`);
   const header = new Uint8Array(kBlock);
   /** @type {(offset: number, text: string) => void} */
   const put = (offset, text) => header.set(encode(text), offset);
