@@ -80,25 +80,6 @@ bool has_possible_limits(const node::Lease& lease) {
          limits.scratch_bytes.value_or(0) <= model::kMaxFilesBytes;
 }
 
-/// Release 0.1.0 passed variables in the order of the submission, which its receipts do not record.
-bool lacks_order_of_variables(const Replay& replay, const json::Value& receipt) {
-  return integer_at(receipt, "version") == 1 && model::rules_of(replay.engine).version == 0 &&
-         replay.lease.env.size() > 1;
-}
-
-Result<Rerun> rerun_in_any_order(Replay& replay, const node::Execute& execute,
-                                 const node::Job& job) {
-  constexpr int kMaxOrders = 24;
-  for (int tried = 0; tried < kMaxOrders; ++tried) {
-    Result<Rerun> rerun = rerun_ranks(replay, execute, job);
-    if (!rerun || rerun->is_same || rerun->obstacle) return rerun;
-    if (!std::ranges::next_permutation(replay.lease.env).found) return rerun;
-  }
-  return fail(
-      Code::conflict,
-      "the result differs, but its receipt does not record the order of its environment variables");
-}
-
 /// Keeps the content of one task in memory maps, each content once.
 class MappedContent {
  public:
@@ -241,7 +222,6 @@ class FolderReplay {
     if (const MutexLock lock(mutex_); announced_.insert(inputs.module_id).second) {
       announce_long_compilation(modules_, inputs.module_id, module, replay.variant());
     }
-    if (lacks_order_of_variables(replay, receipt)) return rerun_in_any_order(replay, execute_, job);
     if (!replay.lease.limits.checkpoint_interval) return rerun_ranks(replay, execute_, job);
     return replay_unlisted_intervals(receipt, {execute_, job, replay, is_single_});
   }

@@ -227,6 +227,8 @@ Result<Replay> read_replay(json::Value receipt, ReplayNote note) {
     }
   }
   replay.engine = text_at(receipt, "engine");
+  replay.lacks_order_of_variables =
+      integer_at(receipt, "version") == 1 && model::rules_of(replay.engine).version == 0;
   return replay;
 }
 
@@ -254,7 +256,16 @@ Result<wasm::ModuleCache> open_replay_cache(wasm::Engine& engine,
 }
 
 Result<Rerun> rerun_ranks(Replay& replay, const node::Execute& execute, const node::Job& job) {
-  return compare_replay(replay, run_again(replay, execute, job));
+  constexpr int kMaxOrders = 24;
+  for (int tried = 0; tried < kMaxOrders; ++tried) {
+    Result<Rerun> rerun = compare_replay(replay, run_again(replay, execute, job));
+    if (!rerun || rerun->is_same || rerun->obstacle || !replay.lacks_order_of_variables)
+      return rerun;
+    if (!std::ranges::next_permutation(replay.lease.env).found) return rerun;
+  }
+  return fail(
+      Code::conflict,
+      "the result differs, but its receipt does not record the order of its environment variables");
 }
 
 Result<Rerun> compare_ending(const Replay& replay, const node::Report& report) {

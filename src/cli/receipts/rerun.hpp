@@ -57,6 +57,8 @@ struct Replay {
   node::Lease lease;
   model::RecordedRun recorded;
   bool compares_gas = true;
+  /// Release 0.1.0 passed variables in the order of the submission, and did not record that order.
+  bool lacks_order_of_variables = false;
   std::string engine;
   /// The rank and gas of each accepted result.
   std::set<std::pair<std::uint64_t, std::uint64_t>> answered_gas;
@@ -80,7 +82,8 @@ void allow_for_rules(Replay& replay, const wasm::Engine& engine);
                                                           std::uint64_t module_bytes,
                                                           const std::string& temporary);
 
-/// Reruns a task without checkpoints. `job` refers to the lease of `replay`.
+/// Reruns a task without checkpoints, in several orders of its variables if need be. `job` refers
+/// to the lease of `replay`.
 [[nodiscard]] Result<Rerun> rerun_ranks(Replay& replay, const node::Execute& execute,
                                         const node::Job& job);
 
