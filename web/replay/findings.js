@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a check has found, in the terms of docs/reference/export-folders.md.
+// Collects the findings of a check, in the terms of docs/reference/export-folders.md.
 
 /** The error for something that could not be checked. Any other error is a difference. */
 export class Gap extends Error {}

@@ -103,6 +103,7 @@ struct TaskInfo {
   std::string repair_of;
   std::string repaired_as;
   std::string retried_as;
+  std::string reused_from;
   void describe(auto visit) { visit("task_id", task_id, "status", status, "proof_id", proof_id,
     "set_id", set_id, "run_progress", run_progress, "next_segment", next_segment, "retry_id",
     retry_id, "suspect", suspect, "set_index", set_index, "segments", segments, "segment_index",
@@ -110,7 +111,7 @@ struct TaskInfo {
     assigned_nodes, "answers", answers, "result", result, "failure", failure,
     "unsafe_development_key", unsafe_development_key, "checkpoints", checkpoints, "suspect_inputs",
     suspect_inputs, "suspect_sources", suspect_sources, "repair_of", repair_of, "repaired_as",
-    repaired_as, "retried_as", retried_as); }
+    repaired_as, "retried_as", retried_as, "reused_from", reused_from); }
 };
 
 struct PartialFile {
@@ -229,12 +230,13 @@ struct SetInfo {
   std::uint64_t suspect = 0;
   std::uint64_t suspect_inputs = 0;
   std::vector<StageId> suspect_sources;
+  std::string name;
   void describe(auto visit) { visit("status", status, "tasks", tasks, "pending", pending,
     "completed", completed, "failed", failed, "cancelled", cancelled, "seconds_left", seconds_left,
     "given_up", given_up, "copies_started", copies_started, "copies_won", copies_won, "submitted",
     submitted, "never_submitted", never_submitted, "repairing", repairing, "results_changed",
     results_changed, "suspect", suspect, "suspect_inputs", suspect_inputs, "suspect_sources",
-    suspect_sources); }
+    suspect_sources, "name", name); }
 };
 
 struct Restarts {

@@ -40,7 +40,8 @@ constexpr const char* kCrateProfile = "https://w3id.org/ro/wfrun/process/0.5";
 
 std::string render_index(std::span<const Row> rows) {
   std::string text;
-  append_csv(text, {"name", "task_id", "status", "failure", "in_doubt", "labels"});
+  append_csv(text, {"name", "task_id", "status", "failure", "in_doubt", "labels", "set",
+                    "rows_in_set", "reused_from"});
   for (const Row& row : rows) {
     std::string labels;
     json::Writer writer(labels);
@@ -48,7 +49,10 @@ std::string render_index(std::span<const Row> rows) {
     for (const auto& [name, value] : row.labels) writer.member(name, value);
     writer.end_object();
     append_csv(text, {escape_formula(row.name), row.task_id, escape_formula(row.status),
-                      escape_formula(row.failure), row.is_doubtful ? "yes" : "no", labels});
+                      escape_formula(row.failure), row.is_doubtful ? "yes" : "no", labels,
+                      escape_formula(row.set_name),
+                      row.set_id.empty() ? "" : std::to_string(row.rows_in_set),
+                      escape_formula(row.reused_from)});
   }
   return text;
 }

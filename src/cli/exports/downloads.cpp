@@ -12,6 +12,7 @@
 #include "manifest.hpp"
 #include "parallel.hpp"
 #include "receipts/files.hpp"
+#include "tasks/run_segments.hpp"
 #include "vcp/base/json.hpp"
 #include "vcp/base/try.hpp"
 
@@ -31,6 +32,13 @@ bool is_portable(std::string_view path) {
   });
 }
 
+/// A place where the coordinator keeps files.
+struct FilesOfTask {
+  std::string task_id;
+  bool given = false;  ///< whether the task read the files, rather than wrote them
+  std::string folder = {};
+};
+
 /// Saves the content of one completed task.
 class TaskDownload {
  public:
@@ -43,14 +51,13 @@ class TaskDownload {
 
   Result<std::vector<Finding>> save(bool with_given, bool with_written) {
     VCP_TRY(settle("its output", save_output()));
-    if (with_written)
-      VCP_TRY(settle("its output files", save_files(claims_.output_files.value(), false)));
+    if (with_written) VCP_TRY(settle("its output files", save_written()));
     if (claims_.is_replayable) {
       const std::string module = "/modules/" + claims_.module_id.to_string() + "/content";
       VCP_TRY(settle("its module", download(module, {claims_.module_id, kMaxModuleBytes})));
       VCP_TRY(settle("its input", download("/tasks/" + row_.task_id + "/input", claims_.input)));
     }
-    if (with_given) VCP_TRY(settle("its input files", save_files(claims_.files.value(), true)));
+    if (with_given) VCP_TRY(settle("its input files", save_given()));
     return std::move(gaps_);
   }
 
@@ -71,18 +78,14 @@ class TaskDownload {
     return writer_.copy(claims_.output.sha256, output_path(row_.name));
   }
 
-  Result<> save_files(const HashedContent& list, bool given) {
-    const GiveBytes give_list = [&](const TakeBytes& take) -> Result<> {
-      VCP_TRY_ASSIGN(const auto listed, list_task_files(session_, row_.task_id, given));
-      return take(vcp::to_json(listed));
-    };
-    VCP_TRY(writer_.require(list.sha256, give_list));
-    VCP_TRY_ASSIGN(const auto text,
-                   writer_.reader().load(content_path(list.sha256), kMaxListBytes));
-    VCP_TRY_ASSIGN(const auto files, parse_file_list(text));
+  Result<> save_given() {
+    VCP_TRY(download_files(claims_.files.value(), {.task_id = row_.task_id, .given = true}));
+    return {};
+  }
+
+  Result<> save_written() {
+    VCP_TRY_ASSIGN(const auto files, download_written());
     for (const ListedFile& file : files) {
-      VCP_TRY(download(task_file_target(row_.task_id, file.path, given), {file.sha256, file.size}));
-      if (given) continue;
       VCP_TRY(writer_.copy(file.sha256, result_path(row_.name, file.path)));
       if (!is_portable(file.path) && !has_warned_.test_and_set()) {
         print_warning("names such as " + json::quote(file.path) +
@@ -90,6 +93,37 @@ class TaskDownload {
       }
     }
     return {};
+  }
+
+  Result<std::vector<ListedFile>> download_written() {
+    const HashedContent& list = claims_.output_files.value();
+    auto files = download_files(list, {.task_id = row_.task_id});
+    if (files || !claims_.wants_next || !is_withheld(files.error())) return files;
+    // A segment hands its files over to the next one, which keeps them until it has completed.
+    VCP_TRY_ASSIGN(const auto next, find_next_segment(session_, row_.task_id));
+    if (!next) return files;
+    return download_files(list, {.task_id = next->task_id, .given = true, .folder = "state/"});
+  }
+
+  Result<std::vector<ListedFile>> download_files(const HashedContent& list,
+                                                 const FilesOfTask& from) {
+    const GiveBytes give_list = [&](const TakeBytes& take) -> Result<> {
+      VCP_TRY_ASSIGN(auto listed, list_task_files(session_, from.task_id, from.given));
+      std::erase_if(listed,
+                    [&](const ListedFile& file) { return !file.path.starts_with(from.folder); });
+      for (ListedFile& file : listed) file.path.erase(0, from.folder.size());
+      return take(vcp::to_json(listed));
+    };
+    VCP_TRY(writer_.require(list.sha256, give_list));
+    VCP_TRY_ASSIGN(const auto text,
+                   writer_.reader().load(content_path(list.sha256), kMaxListBytes));
+    VCP_TRY_ASSIGN(auto files, parse_file_list(text));
+    for (const ListedFile& file : files) {
+      const std::string target =
+          task_file_target(from.task_id, from.folder + file.path, from.given);
+      VCP_TRY(download(target, {file.sha256, file.size}));
+    }
+    return files;
   }
 
   Result<> download(const std::string& target, const HashedContent& content) {

@@ -10,59 +10,65 @@
 #include <utility>
 
 #include "api/print.hpp"
-#include "base/json/exact.hpp"
 #include "base/output/warning.hpp"
 #include "documents.hpp"
 #include "downloads.hpp"
+#include "sets/items.hpp"
 #include "vcp/base/text/plural.hpp"
 #include "vcp/base/try.hpp"
-#include "vcp/client/url.hpp"
 
 namespace vcp::cli::exports {
 
 namespace {
 
-/// How the rows of one set are named.
-struct SetNaming {
+struct ExportedSet {
+  SetInfo info;
   std::string folder;
-  std::size_t digits = 1;
 };
 
-/// Also warns if the set lacks rows, which the folder cannot show.
-Result<SetNaming> fetch_set_naming(Session& session, const std::string& id) {
-  VCP_TRY_ASSIGN(const std::string text, session.get("/sets/" + client::percent_encode(id)));
-  json::Document document;
-  VCP_TRY_ASSIGN(const json::Value set, read(document, text));
-  if (text_at(set, "status") == "running") {
-    print_warning("set " + id + " has not ended: " + std::to_string(integer_at(set, "completed")) +
-                  " of its " + counted(integer_at(set, "tasks"), "row") + " have results");
+void warn_of_lacking_rows(const std::string& id, const SetInfo& set) {
+  if (set.status == "running") {
+    print_warning("set " + id + " has not ended: " + std::to_string(set.completed) + " of its " +
+                  counted(set.tasks, "row") + " have results");
   }
-  if (const std::uint64_t lacking = integer_at(set, "never_submitted"); lacking > 0) {
-    print_warning("set " + id + " was stopped, and lacks " + counted(lacking, "row"));
+  if (set.never_submitted > 0) {
+    print_warning("set " + id + " was stopped, and lacks " + counted(set.never_submitted, "row"));
   }
-  std::string folder = text_at(set, "name").substr(0, kMaxNamePartBytes);
+}
+
+/// Returns "" if a folder's name would keep nothing of the set's.
+std::string folder_for(const SetInfo& set) {
+  std::string folder = set.name.substr(0, kMaxNamePartBytes);
   // Lower case keeps names apart on file systems that ignore case.
   for (char& c : folder) c = is_name_character(c) ? static_cast<char>(std::tolower(c)) : '_';
-  const std::uint64_t last = std::max<std::uint64_t>(integer_at(set, "tasks"), 1) - 1;
-  return SetNaming{.folder = std::move(folder), .digits = std::to_string(last).size()};
+  return folder.find_first_not_of('_') == std::string::npos ? "" : folder;
+}
+
+/// Pads a row's index with zeros, so that the names of a set sort in its order.
+std::string padded_index(const Row& row) {
+  const std::size_t digits = std::to_string(std::max<std::uint64_t>(row.rows_in_set, 1) - 1).size();
+  const std::string index = std::to_string(row.set_index);
+  return std::string(digits - std::min(digits, index.size()), '0') + index;
 }
 
 /// Names a row of a set like "fit/007", and any other task "tasks/ID".
 Result<> name_rows(Session& session, Rows& rows) {
-  std::map<std::string, SetNaming> sets;
+  std::map<std::string, ExportedSet> sets;
   std::set<std::string> taken{"tasks"};
   std::map<std::string, Row*> holders;
   for (auto& [id, row] : rows) {
     row.name = "tasks/" + id;
     if (row.set_id.empty()) continue;
-    SetNaming& set = sets[row.set_id];
+    ExportedSet& set = sets[row.set_id];
     if (set.folder.empty()) {
-      VCP_TRY_ASSIGN(set, fetch_set_naming(session, row.set_id));
+      VCP_TRY_ASSIGN(set.info, fetch_set_info(session, row.set_id));
+      warn_of_lacking_rows(row.set_id, set.info);
+      set.folder = folder_for(set.info);
       if (set.folder.empty() || !taken.insert(set.folder).second) set.folder = row.set_id;
     }
-    std::string index = std::to_string(row.set_index);
-    index.insert(0, set.digits - std::min(set.digits, index.size()), '0');
-    row.name = set.folder + "/" + index + row.suffix;
+    row.set_name = set.info.name;
+    row.rows_in_set = set.info.tasks;
+    row.name = set.folder + "/" + padded_index(row) + row.suffix;
     const auto [holder, is_new] = holders.try_emplace(row.name, &row);
     if (is_new) continue;
     // A tag selects all attempts of a row. The name goes to the latest one that has a result.

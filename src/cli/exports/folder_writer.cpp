@@ -23,6 +23,9 @@ namespace {
 /// touching files that the user has added.
 constexpr const char* kDraftFolder = "export.draft/";
 
+constexpr std::string_view kUnfinishedText =
+    "Repeat `vcp receipts export` to finish this folder.\n";
+
 constexpr std::array kDraftedNames{"receipts",        "results",         kGitAttributesFile,
                                    kDocumentFiles[0], kDocumentFiles[1], kDocumentFiles[2]};
 
@@ -65,13 +68,13 @@ Result<> FolderWriter::begin() {
   is_resumed_ = is_regular_file(symlink_status(root / kUnfinishedFile, ignored)) &&
                 !exists(root / kManifestFile, ignored);
   if (is_resumed_) {
+    VCP_TRY(undo_interrupted_finish());
     VCP_TRY(check_places_are_free());
     std::cerr << "vcp: continuing the unfinished export in " << reader_.path() << '\n';
     // Rows may have been retried or repaired since.
     VCP_TRY(remove_path((root / kDraftFolder).parent_path()));
   } else if (std::filesystem::is_empty(root, ignored)) {
-    VCP_TRY(
-        create(kUnfinishedFile, giving("Repeat `vcp receipts export` to finish this folder.\n")));
+    VCP_TRY(create(kUnfinishedFile, giving(kUnfinishedText)));
   } else {
     return fail(
         Code::conflict,
@@ -82,6 +85,28 @@ Result<> FolderWriter::begin() {
     if (!FolderEntry::find(reader_.root(), folder, make_subfolder)) return fail_to_write(folder);
   }
   return put(kGitAttributesFile, "# Other line endings would change the hashes.\n* -text\n");
+}
+
+/// The marker holds a manifest only while the draft is whole or is being moved into place. So a
+/// name that the draft then lacks belongs to the export, and not to the user.
+Result<> FolderWriter::undo_interrupted_finish() const {
+  const Result<std::string> marker = reader_.load(kUnfinishedFile, kMaxManifestBytes);
+  if (!marker || !parse_manifest(*marker)) return {};
+  const std::filesystem::path root = reader_.path();
+  for (const char* name : kDraftedNames) {
+    std::error_code error;
+    if (!exists(root / kDraftFolder / name, error) && !error) VCP_TRY(remove_path(root / name));
+  }
+  return rewrite_marker(kUnfinishedText);
+}
+
+/// Also makes everything durable that has been written so far.
+Result<> FolderWriter::rewrite_marker(std::string_view text) const {
+  const std::filesystem::path root = reader_.path();
+  VCP_TRY_ASSIGN(File marker, File::open(root / kUnfinishedFile, O_WRONLY | O_TRUNC | O_NOFOLLOW));
+  VCP_TRY(marker.write(text));
+  if (::syncfs(reader_.root().get()) != 0) return fail_to_write("");
+  return {};
 }
 
 Result<> FolderWriter::check_places_are_free() const {
@@ -136,9 +161,7 @@ Result<std::uint64_t> FolderWriter::finish(std::string_view manifest) try {
     }
   }
   // The marker becomes the manifest, so that a crash leaves exactly one of them.
-  VCP_TRY_ASSIGN(File marker, File::open(root / kUnfinishedFile, O_WRONLY | O_TRUNC | O_NOFOLLOW));
-  VCP_TRY(marker.write(manifest));
-  if (::syncfs(reader_.root().get()) != 0) return fail_to_write("");
+  VCP_TRY(rewrite_marker(manifest));
   VCP_TRY(check_places_are_free());
   for (const char* name : kDraftedNames)
     VCP_TRY(rename_path(root / kDraftFolder / name, root / name));

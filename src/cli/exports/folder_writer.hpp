@@ -55,6 +55,8 @@ class FolderWriter {
   };
 
   [[nodiscard]] Result<> begin();
+  [[nodiscard]] Result<> undo_interrupted_finish() const;
+  [[nodiscard]] Result<> rewrite_marker(std::string_view text) const;
   [[nodiscard]] Result<> check_places_are_free() const;
   [[nodiscard]] Result<> create(const std::string& file, const GiveBytes& give) const;
   [[nodiscard]] Result<> store(const Digest& hash, const GiveBytes& give, bool is_required);

@@ -74,9 +74,20 @@ class Selector {
     VCP_TRY(add_task(*task));
     if (!task->segments) return {};
     // The set lists the row's latest segment, whose receipt leads back to the earlier ones.
-    return for_each_task(session_, task->set_id, "", [&](const TaskInfo& last) {
-      return last.set_index == task->set_index ? add_task(last) : Result<>();
+    return for_each_task(session_, task->set_id, "", [&](const TaskInfo& last) -> Result<> {
+      if (last.set_index != task->set_index) return {};
+      VCP_TRY(add_task(last));
+      return is_completed(last) ? Result<>() : add_later_segments(*task);
     });
+  }
+
+  /// Follows a run forwards, because its latest segment has no receipt.
+  Result<> add_later_segments(TaskInfo task) {
+    while (!task.next_segment.empty() && !rows_.contains(task.next_segment)) {
+      VCP_TRY(add_id(task.next_segment));
+      VCP_TRY_ASSIGN(task, fetch_task_info(session_, task.next_segment));
+    }
+    return {};
   }
 
   Result<> add_set(const std::string& id) {
@@ -157,6 +168,7 @@ class Selector {
     row.suffix = suffix_of(task);
     row.failure = task.failure.reason;
     row.labels = task.parameters;
+    row.reused_from = task.reused_from;
     row.is_doubtful = is_doubtful(task);
     if (task.unsafe_development_key) warn_of_development_key();
     if (!is_completed(task) || !task.result || !task.result->output) return {};

@@ -33,12 +33,17 @@ struct Row {
   std::string suffix;  ///< distinguishes an earlier segment or attempt from its row's last one
   std::string failure;
   Members<std::string> labels;
+  std::string reused_from;
   bool is_doubtful = false;
 
   std::optional<Claims> claims;  ///< set if the task has completed
   Digest evidence_hash;
   std::string continues;  ///< the previous segment, if the export has its receipt
-  std::string name;       ///< set by `name_rows`
+
+  // These are set by `name_rows`.
+  std::string name;
+  std::string set_name;
+  std::uint64_t rows_in_set = 0;
 };
 
 /// The rows of an export, by the ids of their tasks.

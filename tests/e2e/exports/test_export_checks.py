@@ -47,6 +47,12 @@ def test_a_zipped_folder_of_format_1_replays(programs: Programs, folder: Path, k
     assert "rules differ" not in text
 
 
+@pytest.mark.parametrize("verb", ["verify", "replay"])
+def test_an_archive_must_be_unpacked(programs: Programs, verb: str) -> None:
+    archive = Path(__file__).with_name("format-1.zip")
+    assert "unpack an archive first" in said(programs, 1, verb, archive, "--expect", CITED)
+
+
 def test_the_two_verdicts_are_separate(programs: Programs, folder: Path, key: str) -> None:
     def verdicts(code: int, verb: str, *options: str) -> tuple[int | None, int | None]:
         found = report(programs, verb, folder, *options, code=code)

@@ -10,8 +10,9 @@ import pytest
 
 from exports.folders import KINDS, export, export_every_kind, key_of, offline, report
 from exports.forgeries import Forger, hash_of
+from harness import modules, tasks
 from harness.expect import ok
-from harness.programs import Programs
+from harness.programs import Daemon, Programs
 
 STORES = sorted((Path(__file__).parents[1] / "stores").glob("*.tar.gz"))
 
@@ -45,6 +46,19 @@ def test_other_checkpoints_differ(programs: Programs, exported: Exported, tmp_pa
     forger.change(row, checkpoints=forger.receipt(row)["checkpoints"] | {"sha256": hash_of(b"")})
     [finding] = report(programs, "replay", forger.folder, code=1)["findings"]
     assert finding["detail"].startswith("checkpoints: ")
+
+
+def test_the_time_limit_covers_all_intervals(
+    programs: Programs, exported: Exported, server: Daemon, tmp_path: Path
+) -> None:
+    forger = Forger(shutil.copytree(exported[0] / "checkpoints", tmp_path / "copy"))
+    row = forger.manifest["tasks"][0]["name"]
+    endless = tasks.upload(server.admin, modules.endless())
+    forger.store(server.admin.get(f"modules/{endless}/content").body)
+    checkpoints = forger.receipt(row)["checkpoints"] | {"count": 100_000}
+    forger.change(row, module_id=endless, checkpoints=checkpoints)
+    found = report(programs, "replay", forger.folder, "--time-limit", 1, code=3)
+    assert "--time-limit allows" in found["findings"][-1]["detail"]
 
 
 @pytest.mark.parametrize(

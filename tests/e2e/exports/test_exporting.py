@@ -20,6 +20,7 @@ from exports.folders import (
     offline,
     pipeline,
     report,
+    reused,
     run_set,
     runs_in_a_set,
     single,
@@ -66,6 +67,10 @@ def refusal(status: int, error: str) -> bytes:
     return response(f"{status} Refused", body.encode(), *headers)
 
 
+def index_of(folder: Path) -> list[dict[str, str]]:
+    return list(csv.DictReader((folder / "index.csv").read_text().splitlines()))
+
+
 def test_it_lists_failures_disclosures_and_the_hash(server: Daemon, folder: Path) -> None:
     secret = single(server, modules.echo(), env={"PASSWORD": "hunter2"}, inputs=[1])
     run = export(
@@ -77,7 +82,7 @@ def test_it_lists_failures_disclosures_and_the_hash(server: Daemon, folder: Path
     assert b"hunter2" not in run.stderr
     assert (folder / "results/sweep/1.stdout").read_text() == "[1]"
     assert len(os.listdir(folder / "content")) == 3  # the module, [0] and [1]
-    rows = list(csv.DictReader((folder / "index.csv").read_text().splitlines()))
+    rows = index_of(folder)
     assert (rows[1]["name"], rows[1]["labels"]) == ("sweep/1", '{"n":"1"}')
     assert b"is not empty" in export(server, folder, secret, code=1).stderr
     report(server.programs, "verify", folder, "--expect", run.stdout.decode().strip())
@@ -117,6 +122,15 @@ def test_a_set_that_lacks_rows_is_named_under_a_tag(server: Daemon, folder: Path
     single(server, modules.writing("a:b"), limits=WRITES, set_id=set_id, tags={"cut": "1"})
     said = export(server, folder, "--tag", "cut=1").stderr
     assert b"1 of its 5 rows" in said and b'"a:b" may be changed by Windows' in said
+    assert [row["rows_in_set"] for row in index_of(folder)] == ["5"]
+
+
+def test_the_index_shows_reuse_and_a_name_in_any_script(server: Daemon, folder: Path) -> None:
+    set_id, copy = run_set(server, "実験", modules.echo(), [{}]), reused(server)
+    export(server, folder, set_id, copy)
+    row, task = index_of(folder)
+    assert (row["name"], row["set"], row["reused_from"]) == (f"{set_id}/0", "実験", "")
+    assert task["reused_from"] == ok(server.admin.get(f"tasks/{copy}"))["reused_from"]
 
 
 def test_a_repeated_export_keeps_the_users_files(server: Daemon, folder: Path) -> None:
@@ -124,6 +138,23 @@ def test_a_repeated_export_keeps_the_users_files(server: Daemon, folder: Path) -
     (folder / "README.md").write_text("mine")
     assert b"is in the way" in export(server, folder, sweep(server), code=1).stderr
     assert (folder / "README.md").read_text() == "mine"
+
+
+@pytest.mark.parametrize("unmoved", [[], ["README.md", "index.csv", "ro-crate-metadata.json"]])
+def test_an_export_that_was_killed_in_its_last_step_continues(
+    server: Daemon, folder: Path, unmoved: list[str]
+) -> None:
+    set_id = sweep(server)
+    export(server, folder, set_id)
+    os.renames(folder / "manifest.json", folder / "export.unfinished")
+    for name in unmoved:
+        os.renames(folder / name, folder / "export.draft" / name)
+    export(server, folder, "--tag", "no=such", code=1)
+    (folder / "README.md").write_text("mine")
+    assert b"README.md is in the way" in export(server, folder, set_id, code=1).stderr
+    (folder / "README.md").unlink()
+    export(server, folder, set_id)
+    assert report(server.programs, "replay", folder)["replayed"] == 2
 
 
 def test_git_keeps_the_line_endings(server: Daemon, folder: Path, tmp_path: Path) -> None:
@@ -149,6 +180,31 @@ def test_a_wide_pipeline_is_followed_to_its_start(server: Daemon, folder: Path) 
         server.programs, "verify", folder, "--key", key_of(server), "--at-least", "rechecked"
     )
     assert (found["logged"], found["matched_inputs"], found["findings"]) == (1003, 2002, [])
+
+
+@pytest.mark.costly
+def test_sources_beyond_a_receipts_list_are_matched(server: Daemon, folder: Path) -> None:
+    """A receipt lists 10,000 sources. Here, only the ones after them have written a file."""
+    writer = {"module_id": tasks.upload(server.admin, modules.writing("a")), "limits": WRITES}
+    rows = run_set(server, "wide", modules.echo(), [{}] * 10_000 + [writer] * 2)
+    reader = single(server, modules.reading("in/10001/a"), files=[{"path": "in", "from": rows}])
+    export(server, folder, reader)
+    assert Forger(folder).receipt(f"tasks/{reader}")["sources_omitted"] == 2
+    found = report(server.programs, "replay", folder)
+    assert (found["replayed"], found["matched_inputs"], found["authors_inputs"]) == (10_003, 2, [])
+
+
+@pytest.mark.parametrize("is_row", [False, True])
+def test_the_segments_before_a_failure_replay(server: Daemon, folder: Path, is_row: bool) -> None:
+    program = modules.counting_in_state(3).replace(modules.write(1, 128, 1), "unreachable")
+    members = {"segments": 4, "files": [{"path": "own", "text": "x"}]}
+    if is_row:
+        members["set_id"] = ok(server.admin.post("sets", json={"tasks": 1}), 201)["set_id"]
+    first = tasks.submit(server.admin, tasks.upload(server.admin, program), **members)
+    ended(server, first["set_id"])
+    assert b"no result: failed" in export(server, folder, first["task_id"]).stderr
+    assert [file.read_bytes() for file in folder.glob("results/*/*/n")] == [b"\2"]
+    assert report(server.programs, "replay", folder)["replayed"] == 2
 
 
 def test_a_segment_of_a_row_brings_its_run(server: Daemon, tmp_path: Path) -> None:

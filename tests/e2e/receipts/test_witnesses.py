@@ -13,6 +13,7 @@ from typing import Any, BinaryIO
 
 import pytest
 
+from exports.folders import export, key_of, report
 from harness.expect import invalid_parameter, ok, status
 from harness.identity import Identity
 from harness.tlog.witness import Witness, answers, cosigners, honest, respond
@@ -66,6 +67,19 @@ def assert_verifies(daemon, receipt):
 
 
 # --- Cosignatures ---------------------------------------------------------------------------------
+
+def test_an_exported_folder_keeps_the_cosignatures(start_daemon, make_witness, programs, tmp_path):
+    witness, stranger, folder = make_witness(), make_witness(), tmp_path / "folder"
+    daemon = start_daemon(args=witness_args(witness.setting))
+    task, trust = complete(daemon), ["--key", key_of(daemon), "--witness", witness.key]
+    both = [*trust, "--witness", stranger.key]
+    export(daemon, folder, task, *both, "--wait", 0, code=1)
+    export(daemon, folder, task, *trust)
+    programs.end(daemon)
+    assert report(programs, "verify", folder, *trust)["logged"] == 1
+    assert report(programs, "verify", folder, *both, code=1)["logged"] == 0
+    assert report(programs, "verify", folder, *both, "--witnesses", 1)["logged"] == 1
+
 
 def test_witnesses_cosign_the_empty_log_and_every_receipt(start_daemon, make_witness):
     one, two = make_witness(), make_witness()

@@ -23,6 +23,7 @@
 #include "receipts/folder.hpp"
 #include "receipts/trust.hpp"
 #include "tasks/run_segments.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {
@@ -288,10 +289,17 @@ Result<Exit> verify_exported(Session& session, const VerifyReceiptArguments& arg
   return exports::print_report(report, arguments.json);
 }
 
-Result<Exit> verify_receipt_or_folder(Session& session, const VerifyReceiptArguments& arguments) {
+/// An archive counts, so that the error tells the user to unpack it.
+bool is_folder_or_zip(const std::string& path) {
   std::error_code ignored;
-  const bool is_folder =
-      arguments.file != "-" && std::filesystem::is_directory(arguments.file, ignored);
+  if (!std::filesystem::is_regular_file(path, ignored))
+    return std::filesystem::is_directory(path, ignored);
+  const Result<MappedFile> file = MappedFile::open(path);
+  return file && file->bytes().starts_with("PK\3\4");
+}
+
+Result<Exit> verify_receipt_or_folder(Session& session, const VerifyReceiptArguments& arguments) {
+  const bool is_folder = arguments.file != "-" && is_folder_or_zip(arguments.file);
   const std::string unsuitable =
       find_unsuitable_option(*arguments.verb, is_folder, {"--at-least", "--json"});
   if (!unsuitable.empty()) return usage_error(unsuitable);
