@@ -207,7 +207,7 @@ Result<> run_latency(const Trial& trial) {
     return failure_of(*shown, trial.workload.output);
   };
   // The server stops waiting first, so that a slow task is not taken for a frozen server.
-  const auto wait = std::max<std::int64_t>(1, trial.target.response_timeout().count() * 2 / 3);
+  const auto wait = trial.target.response_timeout().count() * 2 / 3;
   const std::string path = fmt::format("/api/v1/tasks?wait={}", wait);
   const Request request = trial.target.request("POST", path, kJson, task);
   return run_plans(trial, {plan_of("latency", request, trial.workload.volume, 201, check)});

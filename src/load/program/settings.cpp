@@ -174,6 +174,11 @@ Result<Outcome> read_settings(Settings& settings, int argc, const char* const* a
   const Scenario& scenario = *std::ranges::find(scenarios(), name, &Scenario::name);
   VCP_TRY(refuse_idle_options(app, scenario));
   VCP_TRY(refuse_overwriting(settings));
+  if (name == "latency" && settings.timeout == std::chrono::seconds(1)) {
+    return fail(Code::invalid,
+                "latency needs a --timeout of at least 2, because the server waits for a task in "
+                "whole seconds");
+  }
   settings.scenario = &scenario;
   if (!settings.uses_login && app.count("--server") == 0) {
     settings.connection.server = client::SessionOptions().server;

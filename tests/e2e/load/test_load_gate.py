@@ -217,7 +217,7 @@ def test_post_expects_a_status_and_a_text(server: Daemon) -> None:
 @pytest.mark.parametrize("words", [
     "health --task t", "register --check-results", "e2e --expect-status 200", "post --cleanup",
     "submit --expect-text x", "health --max-p99 50", "health --max-p99=", "e2e --expect-output=",
-    "e2e --task load.json"])
+    "e2e --task load.json", "latency --timeout 1"])
 def test_a_check_that_would_be_ignored_is_refused(server: Daemon, words: str) -> None:
     assert words.split()[1].rstrip("=") in Load(server, words).ends(2)
 
