@@ -22,6 +22,7 @@ const kMostSamples = 20;
  * @property {string} label
  * @property {(sample: Sample) => Amount} of
  * @property {(amount: Amount) => string} format
+ * @property {number} [unit] The amount that 1 in the field stands for, if that is not 1.
  * @property {boolean} [restarts] Whether a saved state fits only the old value.
  */
 
@@ -51,6 +52,7 @@ const kLimits = {
     label: "Files under /out in MiB",
     of: ({ limits }) => limits.files_bytes,
     format: asRoom,
+    unit: kMiB,
   },
   memory: {
     label: "Memory in MiB",
@@ -62,6 +64,7 @@ const kLimits = {
     label: "Scratch space in MiB",
     of: ({ limits }) => limits.scratch_bytes,
     format: asRoom,
+    unit: kMiB,
     restarts: true,
   },
   checkpoint_gas: {
@@ -80,21 +83,24 @@ const kLimitByCause = {
   scratch_limit: "scratch",
 };
 
+/** @type {(limit: Limit, entered: unknown) => number | undefined} */
+const amountOf = ({ unit = 1 }, entered) => (entered ? Number(entered) * unit : undefined);
+
 /**
  * Returns the members of a retry's request for the fields that are filled in.
  * @param {import("../ui/forms.js").Values} values
  */
 export function enteredLimits(values) {
-  /** @type {(name: string, unit?: number) => number | undefined} */
-  const given = (name, unit = 1) => (values[name] ? Number(values[name]) * unit : undefined);
+  /** @param {string} name */
+  const given = (name) => amountOf(kLimits[name], values[name]);
   return {
     requirements: { max_execution_time_sec: given("seconds") },
     limits: {
       gas: given("gas"),
       output_bytes: given("output"),
-      files_bytes: given("files", kMiB),
+      files_bytes: given("files"),
       memory_mb: given("memory"),
-      scratch_bytes: given("scratch", kMiB),
+      scratch_bytes: given("scratch"),
     },
     checkpoint_gas: given("checkpoint_gas"),
   };
@@ -159,17 +165,27 @@ function limitField(name, mayResume) {
   const input = make("input", { name, type: "number", autocomplete: "off", ...range });
   const label = labelled(limit.label, input);
   const hint = label.appendChild(make("span", { class: "soft" }));
+  const caution = label.appendChild(make("strong", { class: "bad", "aria-live": "polite" }));
+  let highest = 0;
+  const compare = () => {
+    const isLower = (amountOf(limit, input.value) ?? highest) < highest;
+    caution.textContent = isLower ? "You have entered a lower value." : "";
+  };
+  input.addEventListener("input", compare);
   return {
     name,
     input,
     label,
     /** @type {(samples: Sample[], wasHit: boolean) => void} */
-    show: (samples, wasHit) =>
+    show(samples, wasHit) {
+      highest = Math.max(0, ...samples.map((sample) => Number(limit.of(sample))));
+      compare();
       hint.replaceChildren(
         samples.length > 0 ? `Now: ${rangeOf(limit, samples)}. ` : "",
         wasHit ? make("strong", { class: "bad" }, "This was too low. ") : "",
         mayResume && limit.restarts ? "A change means starting over." : "",
-      ),
+      );
+    },
   };
 }
 

@@ -97,7 +97,10 @@ def test_the_tasks_of_a_set_keep_their_different_limits(page: Page) -> None:
     assert page.text("dialog").count(TOO_LOW) == 1
 
     page.choose("Tasks to retry", "all that did not complete")
+    page.fill("Output in bytes", 20)
+    page.sees("a lower value", "dialog")
     page.fill("Output in bytes", 100)
+    assert "a lower value" not in page.text("dialog")
     page.click("Retry")
     page.sees("3 tasks started over", "dialog")
     page.confirm("Done")
