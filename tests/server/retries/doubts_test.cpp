@@ -82,15 +82,19 @@ TEST_F(DoubtsTest, AStageWithoutItsRequestsMustBeSubmittedAgain) {
   spec.lineage = model::Lineage{.sources = {{.task = source->id}}};
   const model::TaskPtr reader = complete(spec);
   EXPECT_TRUE(lenders_of(spec).contains({source->id.bytes}));
-  repair(*source);
 
-  DoubtSearch search(views_);
-  RepairedStage report;
   const SystemClock clock;
   const RepairRound round{.clock = clock, .began = {}, .step_began = {}, .renews_files = true};
-  EXPECT_FALSE(plan_repair(views_, search, reader, round, report).value().has_value());
-  EXPECT_EQ(report.counts.left, 1U);
-  EXPECT_THAT(report.refusal.value_or(""), testing::HasSubstr("submit it again"));
+  const auto refusal = [&] {
+    DoubtSearch search(views_);
+    RepairedStage report;
+    EXPECT_FALSE(plan_repair(views_, search, reader, round, report).value().has_value());
+    EXPECT_EQ(report.counts.left, 1U);
+    return report.refusal.value_or("");
+  };
+  EXPECT_THAT(refusal(), testing::EndsWith("submit it again once the earlier stages are sound"));
+  repair(*source);
+  EXPECT_THAT(refusal(), testing::EndsWith("submit it again"));
 }
 
 TEST_F(DoubtsTest, ARoundDoesNotWaitForAClockThatWasSetBack) {
