@@ -143,8 +143,10 @@ Result<> run(const node::Settings& settings, vcp::node::AgentOptions options,
 
   VCP_TRY_ASSIGN(auto engine, vcp::wasm::Engine::create());
   options.registration.engine = engine.name();
+  VCP_TRY_ASSIGN(const auto compiled,
+                 shared.compiled.empty() ? node::prepare_private_cache(data_dir) : shared.compiled);
   const vcp::wasm::CacheOptions cache_options{
-      .directory = shared.compiled.empty() ? data_dir / "compiled" : shared.compiled,
+      .directory = compiled,
       .disk_bytes = options.cache_bytes,
       .shape = {.module_bytes = settings.max_module_mb << 20},
       .is_shared = !shared.compiled.empty(),

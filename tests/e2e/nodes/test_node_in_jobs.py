@@ -15,7 +15,7 @@ from harness.expect import ok
 from harness.fakes.relay import Relay
 from harness.machines.computer import Computer
 from harness.machines.jobs import launch_ephemeral, name_of
-from harness.programs import Daemon, Process, Programs
+from harness.programs import Daemon, NodeAgent, Process, Programs
 from harness.rest import Client
 from harness.wait import eventually
 
@@ -313,3 +313,19 @@ def test_a_directory_that_others_can_write_is_not_used(
     assert not [path for path in (tmp_path / "above").rglob("*") if path.is_file()]
     assert "using a private cache" in node.log()
     assert f"{tmp_path / writable} can be written by other users" in node.log()
+
+
+def test_a_node_restarts_on_a_volume_that_was_opened_to_a_group(
+    start_daemon: Callable[[], Daemon], tmp_path: Path
+) -> None:
+    daemon, volume = start_daemon(), tmp_path / "volume"
+    node = NodeAgent(daemon.programs, volume, daemon, args=["--shared-dir", volume / "shared"])
+    keys = set()
+    for _ in range(2):
+        for path in (volume, *volume.rglob("*")):
+            path.chmod(0o2770 if path.is_dir() else 0o660)
+        node.start()
+        tasks.completed(daemon.admin, modules.echo())
+        keys.add((node.data_dir / "compiled/key").read_bytes())
+        assert node.terminate() == 0
+    assert len(keys) == 2 and "its machine code is discarded" in node.log()
