@@ -14,6 +14,7 @@ import pytest
 from test_model_jobs import field, write
 
 import ambient_vcp
+from exports.folders import export, report
 from harness.tools.inference import ROOT, SECONDS
 from harness.tools.packages import CACHE, succeed
 from manual.reader import Reader
@@ -59,6 +60,14 @@ def test_batches_change_no_bit_and_lose_no_item(models, mesh, downloaded, tmp_pa
     assert saved.shape == (3, 384) and np.isnan(saved[1]).all()
     assert (saved[0] == np.float32(found[0].vector)).all()
     assert "output" not in found[1].answer.receipt.check().not_compared
+
+
+def test_an_export_replays_without_the_hub(models, server, programs, tmp_path):
+    texts = write(tmp_path / "texts", {"a": "A cat.", "b": "A dog."})
+    models("embed", texts, "--per-task", 1, "--tag", "exported=yes")
+    export(server, tmp_path / "folder", "--tag", "exported=yes")
+    found = report(programs, "replay", tmp_path / "folder")
+    assert (found["replayed"], found["findings"]) == (2, [])
 
 
 def test_requests_get_the_results_of_the_plain_commands(models, mesh, downloaded, tmp_path):
