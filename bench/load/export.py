@@ -74,7 +74,9 @@ def measure_memory(daemon: Daemon, place: Path, size_mb: int) -> None:
     _, export = measure(daemon, "receipts", "export", "--tag", "size=large", "-o", folder)
     key = daemon.anonymous.get("/log/key").body.decode().strip()
     _, verify = measure(daemon, "receipts", "verify", folder, "--key", key)
-    print(f"a file of {size_mb} MiB: export {export:.0f} MB, verify {verify:.0f} MB", flush=True)
+    _, replay = measure(daemon, "receipts", "replay", folder)
+    print(f"a file of {size_mb} MiB: export {export:.0f} MB, verify {verify:.0f} MB, "
+          f"replay {replay:.0f} MB", flush=True)
 
 
 def main() -> None:
