@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <iostream>
+#include <ranges>
 #include <system_error>
 
 #include "base/files/output_file.hpp"
@@ -87,15 +88,18 @@ Result<> FolderWriter::begin() {
   return put(kGitAttributesFile, "# Other line endings would change the hashes.\n* -text\n");
 }
 
-/// The marker holds a manifest only while the draft is whole or is being moved into place. So a
-/// name that the draft then lacks belongs to the export, and not to the user.
+/// Removes what `finish` had moved into place. It moves the receipts first, and only if all places
+/// are free, so a receipt of the marker's manifest shows that the moved names are not the user's.
 Result<> FolderWriter::undo_interrupted_finish() const {
-  const Result<std::string> marker = reader_.load(kUnfinishedFile, kMaxManifestBytes);
-  if (!marker || !parse_manifest(*marker)) return {};
+  const auto manifest =
+      parse_manifest(reader_.load(kUnfinishedFile, kMaxManifestBytes).value_or(""));
+  if (!manifest) return {};
   const std::filesystem::path root = reader_.path();
-  for (const char* name : kDraftedNames) {
-    std::error_code error;
-    if (!exists(root / kDraftFolder / name, error) && !error) VCP_TRY(remove_path(root / name));
+  std::error_code error;
+  if (exists(root / receipt_path(manifest->tasks.front().task_id), error)) {
+    for (const char* name : kDraftedNames | std::views::reverse) {
+      if (!exists(root / kDraftFolder / name, error) && !error) VCP_TRY(remove_path(root / name));
+    }
   }
   return rewrite_marker(kUnfinishedText);
 }

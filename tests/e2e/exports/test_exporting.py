@@ -133,8 +133,14 @@ def test_the_index_shows_reuse_and_a_name_in_any_script(server: Daemon, folder: 
     assert task["reused_from"] == ok(server.admin.get(f"tasks/{copy}"))["reused_from"]
 
 
-def test_a_repeated_export_keeps_the_users_files(server: Daemon, folder: Path) -> None:
+@pytest.mark.parametrize("has_manifest", [False, True])
+def test_a_repeated_export_keeps_the_users_files(
+    server: Daemon, folder: Path, tmp_path: Path, has_manifest: bool
+) -> None:
     export(server, folder, "--tag", "no=such", code=1)
+    if has_manifest:
+        other, _ = unpack_sample(tmp_path / "other")
+        (other / "manifest.json").rename(folder / "export.unfinished")
     (folder / "README.md").write_text("mine")
     assert b"is in the way" in export(server, folder, sweep(server), code=1).stderr
     assert (folder / "README.md").read_text() == "mine"
