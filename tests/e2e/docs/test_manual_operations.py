@@ -192,7 +192,7 @@ def test_a_coordinator_is_installed_and_configured(blocks, terminal):
     with shell.machine.network():
         tasks.completed(shell.admin().using(token.strip()), modules.echo(), wait=TIMEOUT_SEC)
         waiting = tasks.park(shell.admin())["task_id"]
-    assert "placed" in shell.run(quoted(COORDINATOR, "vcp tasks explain").replace("ID", waiting))
+    assert "placed" in shell.run(quoted(MONITORING, "vcp tasks explain").replace("ID", waiting))
     assert "physics" in shell.run(quoted(COORDINATOR, "vcp usage"))
     assert "physics" in shell.run(quoted(COORDINATOR, "vcp tokens list"))
     assert "127.0.0.1:8080" in shell.run(quoted(COORDINATOR, "ss -"))
