@@ -3,10 +3,9 @@
 
 import http.client
 import json
-import socket
 from dataclasses import dataclass
 
-from .rest import absolute
+from .rest import absolute, connect
 
 
 @dataclass
@@ -26,10 +25,7 @@ class Stream:
             headers["Last-Event-ID"] = str(after)
         self.connection = http.client.HTTPConnection(client.host, client.port, timeout=timeout)
         if window is not None:
-            self.connection.sock = socket.socket()
-            self.connection.sock.settimeout(timeout)
-            self.connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, window)
-            self.connection.sock.connect((client.host, client.port))
+            self.connection.sock = connect(client.host, client.port, timeout, window)
         self.connection.request("GET", absolute(path), headers=headers)
         self.answer = self.connection.getresponse()
         assert self.answer.status == 200, self.answer.read()

@@ -224,8 +224,8 @@ class Daemon(Process):
         tls = ssl.create_default_context(cafile=self.ca_file) if self.ca_file else None
         return Client(self.host, self.port, token, tls)
 
-    def raw(self, timeout=20.0):
-        return Raw(self.host, self.port, timeout)
+    def raw(self, timeout=20.0, window=None):
+        return Raw(self.host, self.port, timeout, window)
 
     def token(self, role, owner="default"):
         """A token of the role and owner; made once."""

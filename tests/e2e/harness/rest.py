@@ -159,11 +159,23 @@ def absolute(path):
     return path if path.startswith("/") else f"{API}/{path}"
 
 
+def connect(host, port, timeout, window=None):
+    """Connects with a receive buffer of `window` bytes, so that the server's writes soon stall."""
+    if window is None:
+        return socket.create_connection((host, port), timeout=timeout)
+    connection = socket.socket()
+    connection.settimeout(timeout)
+    # A buffer that shrinks after the handshake drops packets, which can stall both directions.
+    connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, window)
+    connection.connect((host, port))
+    return connection
+
+
 class Raw:
     """A TCP connection on which the test writes the bytes itself."""
 
-    def __init__(self, host, port, timeout=20.0):
-        self.socket = socket.create_connection((host, port), timeout=timeout)
+    def __init__(self, host, port, timeout=20.0, window=None):
+        self.socket = connect(host, port, timeout, window)
         self.buffer = b""
 
     def __enter__(self):

@@ -280,7 +280,8 @@ def running(client, task):
 def brief_work(client):
     """A task of some seconds of work."""
     return tasks.submit(client, tasks.upload(client, modules.endless()),
-                        limits={"gas": 2 * 10**9}, max_retries=3)["task_id"]
+                        limits={"gas": 2 * 10**9}, max_retries=3,
+                        requirements=tasks.requirements(max_execution_time_sec=100))["task_id"]
 
 
 def test_safe_mode_outlives_a_restart(daemon, again):

@@ -121,8 +121,8 @@ def test_twenty_thousand_lines(client, module):
     assert len(client.items("tasks")) == count
 
 
-def open_batch(server, *lines):
-    raw = server.raw(timeout=30)
+def open_batch(server, *lines, window=None):
+    raw = server.raw(timeout=30, window=window)
     raw.send(authorized(server, "Content-Type: application/x-ndjson",
                         "Transfer-Encoding: chunked", *lines, method="POST",
                         target="/api/v1/tasks/batch"))
@@ -152,8 +152,7 @@ def test_reading_does_not_wait_for_the_client_to_read(server):
     module = tasks.upload(server.admin, modules.echo())
     count = 30_000
     data = tasks.lines(one(module)) * count
-    with open_batch(server, "Connection: close") as raw:
-        raw.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    with open_batch(server, "Connection: close", window=4096) as raw:
         for start in range(0, len(data), 2**20):
             raw.send(chunk(data[start:start + 2**20]))
         raw.send(b"0\r\n\r\n")

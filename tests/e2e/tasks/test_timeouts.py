@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Connections that do nothing are closed after 60 s. All of them wait at the same time."""
 
-import socket
 import time
 
 import pytest
 
 from harness import tasks
 from harness.expect import ok, status
-from harness.rest import Raw, authorized, head
+from harness.rest import authorized, head
 
 IDLE_S = 60
 CHECKED_AFTER_S = 80
@@ -29,7 +28,7 @@ class Stalled:
         self.half_body.send(authorized(server, "Content-Length: 10",
                                        "Content-Type: application/json", method="POST",
                                        target="/api/v1/tasks") + b"{")
-        self.not_reading = narrow(server)
+        self.not_reading = server.raw(CHECKED_AFTER_S, window=4096)
         blob = ok(server.admin.send("POST", "blobs", "application/octet-stream",
                                     bytes(BLOB_BYTES), timeout=60), 201)["blob_id"]
         self.not_reading.send(authorized(server, target=f"/api/v1/blobs/{blob}/content"))
@@ -40,17 +39,6 @@ class Stalled:
 
     def elapsed(self):
         return time.monotonic() - self.begun
-
-
-def narrow(server):
-    """A connection with a small receive buffer, so that the server's writes soon stall."""
-    raw = Raw.__new__(Raw)
-    raw.buffer = b""
-    raw.socket = socket.socket()
-    raw.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-    raw.socket.settimeout(CHECKED_AFTER_S)
-    raw.socket.connect((server.host, server.port))
-    return raw
 
 
 @pytest.fixture(scope="module")
