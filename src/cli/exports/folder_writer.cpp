@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <filesystem>
 #include <iostream>
-#include <ranges>
 #include <system_error>
 
 #include "base/files/output_file.hpp"
@@ -26,6 +25,9 @@ constexpr const char* kDraftFolder = "export.draft/";
 
 constexpr std::string_view kUnfinishedText =
     "Repeat `vcp receipts export` to finish this folder.\n";
+
+constexpr std::string_view kGitAttributesText =
+    "# Other line endings would change the hashes.\n* -text\n";
 
 constexpr std::array kDraftedNames{"receipts",        "results",         kGitAttributesFile,
                                    kDocumentFiles[0], kDocumentFiles[1], kDocumentFiles[2]};
@@ -48,6 +50,32 @@ OwnedDescriptor create_file(const OwnedDescriptor& root, const std::string& path
   OwnedDescriptor file = attempt();
   if (file || errno != ENOENT || !FolderEntry::find(root, path, make_subfolder)) return file;
   return attempt();
+}
+
+/// Removes a file if it has this hash, and then its folders if they are empty.
+void remove_exported_file(const FolderReader& reader, const std::string& path, const Digest& hash) {
+  const auto file = FolderEntry::find(reader.root(), path);
+  if (!file || file->content() != hash || !file->remove_file()) return;
+  for (auto above = std::filesystem::path(path).parent_path(); !above.empty();
+       above = above.parent_path()) {
+    if (::unlinkat(reader.root().get(), above.c_str(), AT_REMOVEDIR) != 0) return;
+  }
+}
+
+/// Removes the results that a task's receipt lists.
+void remove_exported_results(const FolderReader& reader, const Entry& task) {
+  const auto receipt = reader.load(receipt_path(task.task_id), task.sha256, log::kMaxReceiptBytes);
+  const auto claims = parse_claims(receipt.value_or(""));
+  if (!claims) return;
+  remove_exported_file(reader, output_path(task.name), claims->output.sha256);
+  const std::optional<HashedContent>& list = claims->output_files;
+  if (!list) return;
+  const auto text = reader.load(content_path(list->sha256), list->sha256, kMaxListBytes);
+  const auto files = parse_file_list(text.value_or(""));
+  if (!files) return;
+  for (const ListedFile& file : *files) {
+    remove_exported_file(reader, result_path(task.name, file.path), file.sha256);
+  }
 }
 
 }  // namespace
@@ -85,22 +113,24 @@ Result<> FolderWriter::begin() {
        {std::string("content/"), kDraftFolder + std::string("results/")}) {
     if (!FolderEntry::find(reader_.root(), folder, make_subfolder)) return fail_to_write(folder);
   }
-  return put(kGitAttributesFile, "# Other line endings would change the hashes.\n* -text\n");
+  return put(kGitAttributesFile, kGitAttributesText);
 }
 
-/// Removes what `finish` had moved into place. It moves the receipts first, and only if all places
-/// are free, so a receipt of the marker's manifest shows that the moved names are not the user's.
+/// Removes what `finish` had moved into place, which the marker's manifest lists. A file that the
+/// user has added or changed stays, and `check_places_are_free` then reports its place.
 Result<> FolderWriter::undo_interrupted_finish() const {
   const auto manifest =
       parse_manifest(reader_.load(kUnfinishedFile, kMaxManifestBytes).value_or(""));
   if (!manifest) return {};
-  const std::filesystem::path root = reader_.path();
-  std::error_code error;
-  if (exists(root / receipt_path(manifest->tasks.front().task_id), error)) {
-    for (const char* name : kDraftedNames | std::views::reverse) {
-      if (!exists(root / kDraftFolder / name, error) && !error) VCP_TRY(remove_path(root / name));
-    }
+  for (const Entry& task : manifest->tasks) {
+    remove_exported_results(reader_, task);
+    remove_exported_file(reader_, receipt_path(task.task_id), task.sha256);
   }
+  ::unlinkat(reader_.root().get(), "results", AT_REMOVEDIR);  // It may never have had a file.
+  for (std::size_t i = 0; i < kDocumentFiles.size(); ++i) {
+    remove_exported_file(reader_, kDocumentFiles[i], manifest->documents[i]);
+  }
+  remove_exported_file(reader_, kGitAttributesFile, sha256(kGitAttributesText));
   return rewrite_marker(kUnfinishedText);
 }
 

@@ -48,8 +48,9 @@ def test_a_zipped_folder_of_format_1_replays(programs: Programs, folder: Path, k
 
 
 @pytest.mark.parametrize("verb", ["verify", "replay"])
-def test_an_archive_must_be_unpacked(programs: Programs, verb: str) -> None:
-    archive = Path(__file__).with_name("format-1.zip")
+def test_an_archive_must_be_unpacked(programs: Programs, tmp_path: Path, verb: str) -> None:
+    archive = tmp_path / "download"
+    archive.write_bytes(Path(__file__).with_name("format-1.zip").read_bytes())
     assert "unpack an archive first" in said(programs, 1, verb, archive, "--expect", CITED)
 
 

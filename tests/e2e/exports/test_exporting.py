@@ -163,6 +163,22 @@ def test_an_export_that_was_killed_in_its_last_step_continues(
     assert report(server.programs, "replay", folder)["replayed"] == 2
 
 
+@pytest.mark.parametrize(
+    "name", ["results/notes", "results/split/0/part", "receipts/notes", "README.md"]
+)
+def test_what_a_user_wrote_after_a_kill_stays(server: Daemon, folder: Path, name: str) -> None:
+    last = pipeline(server)
+    export(server, folder, last)
+    (folder / "manifest.json").rename(folder / "export.unfinished")
+    (folder / name).write_text("mine")
+    place = folder / name.partition("/")[0]
+    assert f"{place} is in the way" in export(server, folder, last, code=1).stderr.decode()
+    assert (folder / name).read_text() == "mine"
+    place.rename(folder.with_name("moved"))
+    export(server, folder, last)
+    assert report(server.programs, "verify", folder, "--key", key_of(server))["findings"] == []
+
+
 def test_git_keeps_the_line_endings(server: Daemon, folder: Path, tmp_path: Path) -> None:
     cited = export(server, folder, sweep(server)).stdout.decode().strip()
     git = ["git", "-C", folder, "-c", "core.autocrlf=true"]

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exported.hpp"
 
+#include <filesystem>
 #include <optional>
+#include <system_error>
 
 #include "base/options.hpp"
+#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {
@@ -18,6 +21,14 @@ std::optional<Digest> parse_cited_hash(const std::string& text) {
 }
 
 }  // namespace
+
+bool is_folder_or_zip(const std::string& path) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(path, ignored))
+    return std::filesystem::is_directory(path, ignored);
+  const Result<MappedFile> file = MappedFile::open(path);
+  return file && file->bytes().starts_with("PK\3\4");
+}
 
 void declare_expected_hash(CLI::App& verb, std::string& hash) {
   begin_options(verb, kExportedFolderOptions);

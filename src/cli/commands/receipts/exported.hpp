@@ -11,6 +11,10 @@
 /// Code that `vcp receipts verify` and `replay` share for exported folders.
 namespace vcp::cli {
 
+/// Returns whether a path may be an export. A zip file counts, whatever its name, so that the error
+/// tells the user to unpack it.
+[[nodiscard]] bool is_folder_or_zip(const std::string& path);
+
 /// Begins the options that apply only to a folder, and declares `--expect`.
 void declare_expected_hash(CLI::App& verb, std::string& hash);
 

@@ -220,7 +220,7 @@ class Replayer {
 bool means_exported_folder(const std::string& argument) {
   std::error_code ignored;
   if (argument.find_first_not_of("0123456789abcdefABCDEF-") == std::string::npos) return false;
-  return std::filesystem::is_directory(argument, ignored) || argument.ends_with(".zip") ||
+  return is_folder_or_zip(argument) ||
          (argument.contains('/') && !std::filesystem::exists(argument, ignored));
 }
 

@@ -23,7 +23,6 @@
 #include "receipts/folder.hpp"
 #include "receipts/trust.hpp"
 #include "tasks/run_segments.hpp"
-#include "vcp/base/system/mapped_file.hpp"
 #include "vcp/base/try.hpp"
 
 namespace vcp::cli {
@@ -287,15 +286,6 @@ Result<Exit> verify_exported(Session& session, const VerifyReceiptArguments& arg
         "anyone can make a folder that agrees with itself: give --key or --expect, or replay it");
   }
   return exports::print_report(report, arguments.json);
-}
-
-/// An archive counts, so that the error tells the user to unpack it.
-bool is_folder_or_zip(const std::string& path) {
-  std::error_code ignored;
-  if (!std::filesystem::is_regular_file(path, ignored))
-    return std::filesystem::is_directory(path, ignored);
-  const Result<MappedFile> file = MappedFile::open(path);
-  return file && file->bytes().starts_with("PK\3\4");
 }
 
 Result<Exit> verify_receipt_or_folder(Session& session, const VerifyReceiptArguments& arguments) {
