@@ -34,6 +34,7 @@
 #include "vcp/node/agent.hpp"
 #include "vcp/node/http_link.hpp"
 #include "vcp/node/machine.hpp"
+#include "vcp/node/private_cache.hpp"
 #include "vcp/node/prove.hpp"
 #include "vcp/node/train.hpp"
 #include "vcp/node/wasm_execute.hpp"

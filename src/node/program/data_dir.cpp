@@ -167,22 +167,6 @@ Result<> lock_data_dir(const fs::path& directory) {
   return {};
 }
 
-Result<fs::path> prepare_private_cache(const fs::path& data_dir) {
-  fs::path cache = data_dir / "compiled";
-  std::error_code ignored;
-  const fs::file_status status = fs::symlink_status(cache, ignored);
-  const fs::perms of_others =
-      status.permissions() & (fs::perms::group_write | fs::perms::others_write);
-  // Without a cache's key, the folder may be one of the user's own.
-  if (fs::is_directory(status) && of_others != fs::perms::none &&
-      fs::exists(cache / "key", ignored)) {
-    spdlog::warn("{} can be written by other users, so its machine code is discarded",
-                 cache.string());
-    VCP_TRY(remove_path(cache));
-  }
-  return cache;
-}
-
 bool is_locked(const fs::path& directory) {
   const int lock = open((directory / "lock").c_str(), O_RDONLY | O_CLOEXEC);
   if (lock < 0) return false;

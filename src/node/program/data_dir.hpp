@@ -39,11 +39,6 @@ inline const std::initializer_list<std::string_view> kDataDirEntries{
 /// process holds the lock.
 [[nodiscard]] Result<> lock_data_dir(const std::filesystem::path& directory);
 
-/// Returns the folder for the node's own machine code. If other users can write that cache, this
-/// warns and deletes it: a pod's `fsGroup` opens all files of a volume at each start.
-[[nodiscard]] Result<std::filesystem::path> prepare_private_cache(
-    const std::filesystem::path& data_dir);
-
 /// Returns true if a process has locked the directory.
 [[nodiscard]] bool is_locked(const std::filesystem::path& directory);
 

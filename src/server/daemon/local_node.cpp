@@ -9,6 +9,7 @@
 #include "vcp/base/logging.hpp"
 #include "vcp/base/system/cgroup.hpp"
 #include "vcp/base/try.hpp"
+#include "vcp/node/private_cache.hpp"
 #include "vcp/node/wasm_execute.hpp"
 #include "vcp/wasm/self_test.hpp"
 
@@ -150,7 +151,8 @@ Result<std::unique_ptr<LocalNode>> LocalNode::create(server::Assembly& parts,
   VCP_TRY_ASSIGN(auto engine, wasm::Engine::create());
   std::unique_ptr<LocalNode> node(new LocalNode(parts, std::move(engine)));
   const std::uint64_t disk_bytes = options.disk_mb << 20;
-  const wasm::CacheOptions compiled{.directory = options.data_dir / "compiled",
+  VCP_TRY_ASSIGN(const auto directory, node::prepare_private_cache(options.data_dir));
+  const wasm::CacheOptions compiled{.directory = directory,
                                     .disk_bytes = disk_bytes / 2,
                                     .shape = {.module_bytes = options.module_bytes},
                                     .installed_code = options.installed_code};

@@ -83,3 +83,12 @@ def test_sigterm_ends_it_with_0_while_a_task_runs(daemon, owner):
 def test_no_other_node_may_be_called_local(daemon):
     join = daemon.role("join")
     problem(join.post("nodes", json=registration("local")), 409)
+
+
+def test_it_restarts_after_its_machine_code_was_opened_to_a_group(daemon):
+    [key] = daemon.data_dir.rglob("compiled/key")
+    before = key.read_bytes()
+    key.parent.chmod(0o2770)
+    daemon.restart()
+    tasks.completed(daemon.admin, modules.echo())
+    assert key.read_bytes() != before
