@@ -5,6 +5,9 @@
 Each figure is the least processor time of several runs, with the machine code cached. The ratio to
 native covers the whole `vcp run`. The ratio to Wasmtime leaves out loading, on both sides. The
 first run builds the programs, which takes a few minutes.
+
+With --beside, the modules run against those of another vcp-build, at the same time and on one
+core, so that a change in the machine's speed affects both alike.
 """
 
 import argparse
@@ -44,13 +47,45 @@ def build(program: real.Program) -> tuple[Path, Path]:
     return BUILD / "qsort", BUILD / "qsort.wasm"
 
 
+def run_command(program: real.Program, module: Path) -> list[str | Path]:
+    files = (f"--file={one}" for one in program.files)
+    return ["vcp", "run", module, "--success-codes=10", "--memory-mb=512", *files]
+
+
+def race(program: real.Program, earlier: Path, runs: int) -> float:
+    """Prints a row, and returns the time of today's module divided by that of the earlier one."""
+    modules = real.module(program), real.earlier_module(program, earlier)
+    on_one_core = ["taskset", "--cpu-list", str(max(os.sched_getaffinity(0)))]
+    totals, quiet = [0.0, 0.0], subprocess.DEVNULL
+    for module in modules:
+        seconds([*run_command(program, module), "--gas=1"], 1)  # This caches the machine code.
+    for _ in range(runs):
+        started = [
+            subprocess.Popen(
+                [*on_one_core, *run_command(program, one), "--", *program.arguments],
+                cwd=real.inputs(),
+                stdin=quiet,
+                stdout=quiet,
+                stderr=quiet,
+            )
+            for one in modules
+        ]
+        for index, process in enumerate(started):
+            before = children_seconds()
+            if process.wait() != 0:
+                sys.exit(f"{modules[index]} failed")
+            totals[index] += children_seconds() - before
+    new, old = (total / runs for total in totals)
+    print(f"{program.package:14}{new:8.3f} s{old:8.3f} s{new / old:6.2f}", flush=True)
+    return new / old
+
+
 def measure(program: real.Program, stock: StockWasmtime | None, runs: int) -> list[float]:
     """Prints a row, and returns the sandbox's time divided by each of the others."""
     native, module = build(program)
-    options = ["--success-codes=10", "--memory-mb=512", *(f"--file={one}" for one in program.files)]
     ways: list[Callable[[], float]] = [
-        lambda: seconds(["vcp", "run", module, *options, "--", *program.arguments], 0),
-        lambda: seconds(["vcp", "run", module, *options, "--gas=1"], 1),
+        lambda: seconds([*run_command(program, module), "--", *program.arguments], 0),
+        lambda: seconds([*run_command(program, module), "--gas=1"], 1),
         lambda: seconds([native, *program.arguments], program.code),
     ]
     if stock:
@@ -74,8 +109,13 @@ def main() -> None:
     parser.add_argument("--bin-dir", type=Path, default=ROOT / "build/release/bin")
     parser.add_argument("--runs", type=int, default=5)
     parser.add_argument("--wasmtime", action="store_true", help="also run on stock Wasmtime")
+    parser.add_argument("--beside", type=Path, metavar="VCP_BUILD", help="an earlier vcp-build")
     options = parser.parse_args()
     os.environ["PATH"] = f"{options.bin_dir.resolve()}:{os.environ['PATH']}"
+    if options.beside:
+        print(f"{'today':>24}{'earlier':>10} ratio")
+        gains = [race(one, options.beside.resolve(), options.runs) for one in real.NAMED]
+        print(f"{'geometric mean':34}{geometric_mean(gains):6.2f}\n")
     stock = StockWasmtime() if options.wasmtime else None
     print(
         f"{'sandbox':>24}{'loading':>10}",

@@ -9,7 +9,7 @@ make_toolchain_package() {
   sysroot=$("$from/libraries/build")
   mkdir -p "$tree"/{DEBIAN,usr/bin} "$home/vcp_build" "$doc"
   cp -r "$from"/{vcp-build,host} "$home"
-  cp "$from"/vcp_build/*.py "$home/vcp_build"
+  tar -C "$from" --dereference --exclude=__pycache__ -c vcp_build | tar -C "$home" -x
   cp -r "$sysroot" "$home/sysroot"
   rm -rf "$home"/sysroot/{finished,python/__pycache__}
   ln -s ../share/vcp-build/vcp-build "$tree/usr/bin"

@@ -4,10 +4,16 @@
 #include <math.h>
 
 double sqrt(double x) {
-  if (x < 0) errno = EDOM;
-  return __builtin_sqrt(x);
+  if (!(x < 0)) return __builtin_sqrt(x);
+  errno = EDOM;
+  return -NAN;
 }
 
-float sqrtf(float x) { return sqrt(x); }
+float sqrtf(float x) {
+  if (!(x < 0)) return __builtin_sqrtf(x);
+  errno = EDOM;
+  return -NAN;
+}
+
 double floor(double x) { return __builtin_floor(x); }
 double rint(double x) { return __builtin_rint(x); }

@@ -5,6 +5,7 @@
 
 #define LOG10(type, suffix, high, low)                                       \
   type log10##suffix(type x) {                                               \
+    if (x < 0) return -log##suffix(x); /* This NaN has no sign. */           \
     if (!(x > 0) || isinf(x)) return log##suffix(x);                         \
     int n;                                                                   \
     type m = frexp##suffix(x, &n);                                           \

@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
+#include "../include/bits/generators.h"
+
 /// The layout of the buffers of initstate. Degree 0 is a linear congruential generator.
 typedef struct {
   uint8_t degree, separation, front, rear;
@@ -49,15 +51,35 @@ char* setstate(char* buffer) {
   return (char*)old;
 }
 
-char* initstate(unsigned seed, char* buffer, size_t size) {
+int initstate_r(unsigned seed, char* buffer, size_t size, struct random_data* data) {
   if (size < 8) {
     errno = EINVAL;
-    return NULL;
+    return -1;
   }
   State* s = (State*)buffer;
   s->degree = size < 32 ? 0 : size < 64 ? 7 : size < 128 ? 15 : size < 256 ? 31 : 63;
   s->separation = s->degree == 7 || s->degree == 31 ? 3 : 1;
-  return setstate((char*)seeded(s, seed));
+  data->state = (int*)seeded(s, seed);
+  return 0;
+}
+
+char* initstate(unsigned seed, char* buffer, size_t size) {
+  return initstate_r(seed, buffer, size, &(struct random_data){0}) == 0 ? setstate(buffer) : NULL;
+}
+
+int setstate_r(char* buffer, struct random_data* data) {
+  data->state = (int*)buffer;
+  return 0;
+}
+
+int srandom_r(unsigned seed, struct random_data* data) {
+  seeded((State*)data->state, seed);
+  return 0;
+}
+
+int random_r(struct random_data* data, int* result) {
+  *result = next((State*)data->state);
+  return 0;
 }
 
 int rand_r(unsigned* seed) {

@@ -10,9 +10,25 @@ set(CMAKE_STRIP "${CMAKE_CURRENT_LIST_DIR}/strip" CACHE FILEPATH "")
 set(CMAKE_CROSSCOMPILING_EMULATOR "${CMAKE_CURRENT_LIST_DIR}/run-module")
 set(CMAKE_SKIP_RPATH ON)
 
-# Find none of the machine's libraries, but those that the user built and names.
+# The project may lie around the folder with its CMakeLists.txt, unless that is a place where native
+# libraries are installed.
+get_filename_component(vcp_project "${CMAKE_SOURCE_DIR}" DIRECTORY)
+if(vcp_project MATCHES "^/(usr|usr/local|opt|home)?$" OR vcp_project STREQUAL "$ENV{HOME}")
+  set(vcp_project "${CMAKE_SOURCE_DIR}")
+endif()
+
+# Find none of the machine's libraries, but those that the user built and names, the project's own
+# files, and the packages that ../vcp_build/packages.py offers.
 file(REAL_PATH "${CMAKE_CURRENT_LIST_DIR}/sysroot" vcp_sysroot)
-list(APPEND CMAKE_FIND_ROOT_PATH "${vcp_sysroot}" ${CMAKE_PREFIX_PATH})
+if(NOT vcp_packages) # CMake reads this file more than once.
+  set(vcp_packages "${CMAKE_CURRENT_LIST_DIR}/packages")
+  list(APPEND CMAKE_FIND_ROOT_PATH "${vcp_sysroot}" ${CMAKE_PREFIX_PATH})
+  # These take the place of the prefix "/", with which every search would enter the project.
+  list(APPEND CMAKE_SYSTEM_PREFIX_PATH ${CMAKE_FIND_ROOT_PATH})
+  list(APPEND CMAKE_SYSTEM_IGNORE_PREFIX_PATH /)
+  list(APPEND CMAKE_FIND_ROOT_PATH "${vcp_project}" "${CMAKE_BINARY_DIR}" "${vcp_packages}")
+endif()
+set(CMAKE_FIND_USE_PACKAGE_REGISTRY OFF)
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 foreach(kind LIBRARY INCLUDE PACKAGE)
   set(CMAKE_FIND_ROOT_PATH_MODE_${kind} ONLY)

@@ -41,14 +41,15 @@ build_cxx() {
   edit 's/([a-z]+->exc.exceptionDestructor) \(/((void* (*)(void*))\1)(/' libsupc++/eh_{ptr,throw}.cc
   # WebAssembly numbers its landing pads as exceptions based on setjmp do.
   compile objects "${flags[@]}" -std=gnu++17 -D__USING_SJLJ_EXCEPTIONS__ -- libsupc++/eh_personality.cc
-  compile objects "${flags[@]}" -std=gnu++17 -- libsupc++/!(*_arm|eh_tm|vtv_stubs).cc src/c++17/!(cow-*).cc
+  compile objects "${flags[@]}" -std=gnu++17 -- libsupc++/!(*_arm|eh_tm|vtv_stubs).cc \
+    src/{c++17,filesystem}/!(cow-*).cc
   compile objects "${flags[@]}" -std=gnu++20 -- src/c++20/*.cc
   compile objects "${flags[@]}" -std=gnu++11 -fchar8_t -- src/c++11/{codecvt,limits}.cc \
     src/c++98/{locale_init,localename}.cc
   compile objects "${flags[@]}" -std=gnu++11 -- config/{os/generic/*,locale/generic/ctype_members}.cc \
     src/c++11/!(compat*|cow-?stream-inst|cow-*-io-inst).cc
   compile objects "${flags[@]}" -std=gnu++98 -I include/backward -- config/{locale/generic/*,io/basic_file_stdio}.cc \
-    src/c++98/!(compat*|*-aux*|list_*|math_stubs*|concept-inst|ext-inst|parallel*).cc
+    src/c++98/!(compat*|*-aux*|list_*|math_stubs*|concept-inst|ext-inst|parallel*).cc src/c++98/compatibility.cc
   compile objects/old-strings "${flags[@]}" -std=gnu++98 -D_GLIBCXX_USE_CXX11_ABI=0 -- \
     config/locale/generic/{collate,messages,monetary,numeric}_members.cc
   compile objects -isystem "$musl/include" -I "$sources/gcc/include" -DIN_GLIBCPP_V3 \

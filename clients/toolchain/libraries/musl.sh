@@ -23,10 +23,6 @@ install_musl_headers() {
   edit '/fast|FAST/{s/int32_t/int64_t/; s/INT32_M/INT64_M/}' include/bits/stdint.h
   edit '/FAST(16|32)/s/"/__PRI64 "/' include/inttypes.h
   edit 's/BUFSIZ 1024/BUFSIZ 8192/' include/stdio.h
-  # Each variadic argument takes a multiple of eight bytes: see ../vcp_build/variadic.py.
-  edit 's/__builtin_va_arg\(v,l\)/__builtin_va_arg(*__va_align(\&(v)),l)/
-    /define va_start/i static __inline__ va_list *__va_align(va_list *__v) { *__v = (va_list)(((unsigned long)*__v + 7) & -8UL); return __v; }' \
-    include/stdarg.h
 
   mkdir -p private/bits
   cp "$1"/arch/{wasm32/{atomic_arch,reloc},generic/fp_arch,x86_64/kstat}.h private

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <sys/uio.h>
 
-#include "kernel.h"
+#include "journal.h"
 
 enum { MAX_DESCRIPTORS = 1024 };
 enum { DEV_NULL = -1, DEV_ZERO = -2, DEV_RANDOM = -3 };
@@ -24,6 +24,8 @@ typedef struct {
 static File streams[] = {{0, O_RDONLY, 2}, {1, O_WRONLY, 2}, {2, O_WRONLY, 2}};
 static File* descriptors[MAX_DESCRIPTORS] = {streams, streams + 1, streams + 2};
 static bool was_input_measured;
+// `vcp exec` leaves its own standard input alone until a run shows that the program needs it.
+static bool is_input_withheld, is_local_input_a_pipe;
 
 static File* file_of(unsigned descriptor) {
   return descriptor < MAX_DESCRIPTORS ? descriptors[descriptor] : NULL;
@@ -80,9 +82,16 @@ static long transfer(File* file, bool writes, const struct iovec* parts, int cou
     for (int i = 0; i < count; ++i) done += use_device(file->host, writes, parts[i]);
     return done;
   }
+  if (file == streams && is_input_withheld) {
+    note(WANTS_INPUT, "");
+    wasi_proc_exit(0);
+  }
+  if (offset && !file->path && has_journal()) return -ESPIPE;
   WasiBuffer buffers[count + 1];
   for (int i = 0; i < count; ++i)
     buffers[i] = (WasiBuffer){AT(parts[i].iov_base), parts[i].iov_len};
+  // A task that traps has no files, so the log gets a copy.
+  if (file == streams + 2 && has_journal()) wasi_fd_write(2, AT(buffers), count, AT(&done));
   long end;
   if (writes && offset && (file->flags & O_APPEND)) {  // Linux ignores the offset then.
     WasiStatus status;
@@ -100,7 +109,7 @@ static long transfer(File* file, bool writes, const struct iovec* parts, int cou
 
 /// Standard input is a pipe, so a program that goes by its size takes it for empty.
 static void check_that_input_was_seen(void) {
-  if (!was_input_measured || streams->was_read) return;
+  if (!was_input_measured || streams->was_read || streams->path || is_local_input_a_pipe) return;
   char byte;
   if (transfer(streams, false, &(struct iovec){&byte, 1}, 1, NULL) > 0) {
     TRAP("the program asked for the size of standard input, which is a pipe, ",
@@ -110,8 +119,9 @@ static void check_that_input_was_seen(void) {
 
 static long seek(File* file, long offset, int whence) {
   if (!file) return -EBADF;
+  if (file == streams && is_local_input_a_pipe) return -ESPIPE;
   if (file->host < 0) return 0;
-  if (file == streams && file->was_read && whence == SEEK_SET) {
+  if (file == streams && !file->path && file->was_read && whence == SEEK_SET) {
     TRAP("the program called rewind or fseek on standard input; pass the input with --file");
   }
   was_input_measured |= file == streams && whence == SEEK_END;
@@ -163,6 +173,7 @@ static long resize(const File* file, long size) {
 static long read_entry(File* file, struct dirent* result, size_t room) {
   if (!file) return -EBADF;
   if (room < sizeof *result) return -EINVAL;
+  if (file->path) note(LISTED, file->path);
   struct {
     WasiEntry entry;
     char name[NAME_MAX];

@@ -41,9 +41,18 @@ static void remember(const Path* path) {
   errno = error;
 }
 
+/// Makes `vcp exec` deliver a file even if its time is the same at the end.
+static void mark_touched(const Path* path) {
+  WasiStatus status;
+  if (has_journal() && wasi_path_filestat_get(root, true, RELATIVE(*path), AT(&status)) == 0)
+    tsearch((void*)status.inode, &touched_inodes, compare_inodes);
+}
+
 static long after_reading(int error) { return root < 0 ? -ENOENT : from_wasi(error); }
 
 static long after_writing(int error, const Path* path) {
+  note(LOOKED_AT, path->text);
+  note_beside(LOOKED_AT, path->text, "");
   const long result = root < 0 ? -EROFS : from_wasi(error);
   WasiStatus status;
   const bool lacks_folder =
@@ -73,6 +82,7 @@ static long open_device(const char* path, int flags) {
 
 static long open_path(Path path, int flags) {
   const long device = open_device(path.text, flags);
+  if (device == -EBADF) note(LOOKED_AT, path.text);
   if (device != -ENOENT) return device;
   const int mode = flags & (O_WRONLY | O_RDWR);
   const int how = (flags & O_CREAT ? WASI_CREATE : 0) | (flags & O_EXCL ? WASI_EXCLUSIVE : 0) |
@@ -84,6 +94,9 @@ static long open_path(Path path, int flags) {
   int host;
   const int error = wasi_path_open(root, !(flags & O_NOFOLLOW), RELATIVE(path), how, rights,
                                    WASI_ALL_RIGHTS, (flags & O_APPEND) != 0, AT(&host));
+  const bool overwrites = error == 0 && how == (WASI_CREATE | WASI_TRUNCATE);
+  note(overwrites ? OVERWROTE : LOOKED_AT, path.text);
+  if (error == 0 && flags & O_TRUNC) mark_touched(&path);
   const bool writes = mode != O_RDONLY || flags & O_CREAT;
   return (writes ? after_writing(error, &path) : after_reading(error))
              ?: add_file(host, flags, path.text);
@@ -92,6 +105,7 @@ static long open_path(Path path, int flags) {
 static long path_status(Path path, int flags, struct stat* result) {
   const long device = open_device(path.text, O_RDONLY);
   if (device >= 0) return file_status(file_of(device), result) ?: close_descriptor(device);
+  if (device != -ENXIO) note(LOOKED_AT, path.text);
   WasiStatus status;
   const bool follow = !(flags & AT_SYMLINK_NOFOLLOW);
   return after_reading(wasi_path_filestat_get(root, follow, RELATIVE(path), AT(&status)))
@@ -108,6 +122,7 @@ static long make_directory(Path path) {
 }
 
 static long remove_path(Path path, int flags) {
+  if (flags & AT_REMOVEDIR) note(LISTED, path.text);
   return check_exists(path)
              ?: after_writing((flags & AT_REMOVEDIR ? wasi_path_remove_directory
                                                     : wasi_path_unlink_file)(root, RELATIVE(path)),
@@ -115,19 +130,31 @@ static long remove_path(Path path, int flags) {
 }
 
 static long rename_path(Path from, Path to) {
-  return check_exists(from)
-             ?: after_writing(wasi_path_rename(root, RELATIVE(from), root, RELATIVE(to)), &to);
+  struct stat status;
+  const long missing = path_status(from, AT_SYMLINK_NOFOLLOW, &status);
+  if (missing) return missing;
+  const int error = wasi_path_rename(root, RELATIVE(from), root, RELATIVE(to));
+  if (S_ISDIR(status.st_mode)) {
+    note(USED_TREE, from.text);
+    note(LISTED, to.text);
+  } else if (error == 0) {
+    note(OVERWROTE, to.text);
+  }
+  return after_writing(error, &to);
 }
 
 static long link_path(Path from, Path to) {
+  note(LOOKED_AT, from.text);
   return after_writing(wasi_path_link(root, false, RELATIVE(from), root, RELATIVE(to)), &to);
 }
 
 static long make_symbolic_link(const char* target, Path path) {
+  note_beside(USED_TREE, path.text, target);
   return after_writing(wasi_path_symlink(AT(target), strlen(target), root, RELATIVE(path)), &path);
 }
 
 static long read_link(Path path, char* buffer, size_t room) {
+  note(READ_LINK, path.text);
   uint32_t size;
   return after_reading(wasi_path_readlink(root, RELATIVE(path), AT(buffer), room, AT(&size)))
              ?: size;
@@ -145,6 +172,8 @@ static long set_times(int directory, const char* name, const struct timespec* ti
   if (!name && !file_of(directory)) return -EBADF;
   if (!name && !file_of(directory)->path) return 0;
   const Path path = resolve(directory, name ?: file_of(directory)->path);
+  note(LOOKED_AT, path.text);
+  mark_touched(&path);
   uint64_t values[2] = {0, 0};
   int flags = 0;
   for (int i = 0; i < 2; ++i) {
@@ -178,6 +207,12 @@ static void make_parents(Path path) {
   }
 }
 
+static void keep_as(Path path, Path kept) {
+  make_parents(kept);
+  const long error = check_exists(kept) == 0 ? -EEXIST : rename_path(path, kept);
+  if (error != 0) TRAP("cannot keep ", path.text, " as ", kept.text, ": ", strerror(-error));
+}
+
 /// Moves a file or directory to the same path below /out, unless it was deleted or has moved
 /// already.
 static void keep(const void* node, VISIT visit, int depth) {
@@ -186,9 +221,7 @@ static void keep(const void* node, VISIT visit, int depth) {
   if (!strncmp(path.text, "/out/", 5) || check_exists(path) != 0) return;
   Path kept = {"/out"};
   strcat(kept.text, path.text);
-  make_parents(kept);
-  const long error = check_exists(kept) == 0 ? -EEXIST : rename_path(path, kept);
-  if (error != 0) TRAP("cannot keep ", path.text, " as ", kept.text, ": ", strerror(-error));
+  keep_as(path, kept);
 }
 
 static void keep_written_files(void) {

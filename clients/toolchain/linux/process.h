@@ -4,8 +4,8 @@
 #include <sys/resource.h>
 #include <sys/time.h>
 
+#include "exec.h"
 #include "libc.h"
-#include "paths.h"
 #include "pthread_impl.h"
 
 void* __vcp_thread;
@@ -35,8 +35,9 @@ void __vcp_start_process(void) {
   __init_tls(no_auxiliary_values);
   __environ = read_strings(wasi_environ_sizes_get, wasi_environ_get, &(int){0});
   __vcp_argv = read_strings(wasi_args_sizes_get, wasi_args_get, &__vcp_argc);
-  __progname = __progname_full = __vcp_argv[0];
   start_file_system();
+  start_exec(__vcp_argv);
+  __progname = __progname_full = __vcp_argv[0];
   errno = 0;
 }
 
@@ -46,6 +47,7 @@ static _Noreturn void end_process(int code) {
     if (*(const long*)address != 0) TRAP("the program wrote through a null pointer");
   }
   check_that_input_was_seen();
+  end_exec();
   keep_written_files();
   wasi_proc_exit(code & 0xFF);
 }
@@ -57,11 +59,13 @@ static long process_id(void) {
   return 2 + random % 4000000;
 }
 
+extern char __stack_high[];  ///< The linker puts the stack between address 0 and this.
+
 /// Only the task's limits are enforced, so a program must not count on a signal from its own.
 static long use_limit(int resource, const struct rlimit* wanted, struct rlimit* old) {
   if (wanted && resource == RLIMIT_CPU && wanted->rlim_cur != RLIM_INFINITY)
     UNSUPPORTED("setrlimit with RLIMIT_CPU");
-  const rlim_t limit = resource == RLIMIT_STACK    ? 8 << 20
+  const rlim_t limit = resource == RLIMIT_STACK    ? (rlim_t)__stack_high
                        : resource == RLIMIT_NOFILE ? MAX_DESCRIPTORS
                                                    : RLIM_INFINITY;
   if (old) *old = (struct rlimit){limit, RLIM_INFINITY};

@@ -3,8 +3,8 @@
 #pragma once
 #include <signal.h>
 
-#include "kernel.h"
 #include "ksigaction.h"
+#include "process.h"
 
 static struct k_sigaction actions[_NSIG];
 static uint64_t blocked_signals, pending_signals;
@@ -20,6 +20,8 @@ static void deliver(int number) {
   const struct k_sigaction action = actions[number];
   if (action.flags & SA_RESETHAND) actions[number].handler = SIG_DFL;
   if (action.handler == SIG_IGN) return;
+  // For `vcp exec`, a failed assertion is a result, with the code that a shell would report.
+  if (action.handler == SIG_DFL && has_journal() && number <= SIGTERM) end_process(128 + number);
   if (action.handler == SIG_DFL) TRAP("the program ended with a signal: ", strsignal(number));
   if (action.flags & SA_SIGINFO) {
     ((void (*)(int, siginfo_t*, void*))action.handler)(number, &(siginfo_t){.si_signo = number},

@@ -11,6 +11,15 @@ int __vcp_main(int count, char** arguments, char** environment);
 /// Null in a program that throws no exceptions.
 weak void __vcp_terminate_on_exception(void (*function)(void));
 
+typedef void Constructor(void);
+/// Ends with a null pointer. ../vcp_build/linking/loader.py defines it if there are shared libraries.
+extern weak Constructor* const __vcp_library_constructors[];
+
+/// Lower priorities belong to the C library, and higher ones to the program.
+__attribute__((constructor(100))) void __vcp_start_libraries(void) {
+  for (Constructor* const* next = __vcp_library_constructors; next && *next; ++next) (*next)();
+}
+
 static void run(void) {
   __wasm_call_ctors();
   exit(__vcp_main(__vcp_argc, __vcp_argv, __environ));

@@ -3,10 +3,10 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 
 #include "pthread_impl.h"
+#include "thread_locals.h"
 #include "trap.h"
 
 typedef struct Thread {
@@ -19,26 +19,12 @@ typedef struct Thread {
 static Thread* unstarted;
 static jmp_buf* end_of_thread;  ///< Null in the main thread.
 
-// All threads have their thread-local variables at the same addresses. The variable makes sure that
-// the section exists.
-__attribute__((section("vcp_thread_locals"), used)) static char any_thread_local;
-extern char __start_vcp_thread_locals[], __stop_vcp_thread_locals[];
-#define LOCALS_SIZE (__stop_vcp_thread_locals - __start_vcp_thread_locals)
-static void* initial_locals;
-
-static void* copy_locals(void) {
-  return memcpy(malloc(LOCALS_SIZE), __start_vcp_thread_locals, LOCALS_SIZE);
-}
-
 static void check_all_started(void) {
   if (unstarted)
     TRAP("the program never waited for a thread from pthread_create, so that thread did not run");
 }
 
-__attribute__((constructor(1))) static void start_threads(void) {
-  initial_locals = copy_locals();
-  atexit(check_all_started);
-}
+__attribute__((constructor(1))) static void start_threads(void) { atexit(check_all_started); }
 
 int __clone(int (*function)(void*), void* stack, int flags, void* argument, ...) {
   static int last_id = 1;
@@ -64,7 +50,7 @@ bool __vcp_run_thread(const void* awaited) {
   *link = thread.next;
 
   void* const outer_thread = __vcp_thread;
-  void* const outer_locals = copy_locals();
+  const uintptr_t outer_locals = __vcp_locals_offset;
   jmp_buf* const outer_end = end_of_thread;
   sigset_t outer_mask;
   pthread_sigmask(SIG_SETMASK, NULL, &outer_mask);
@@ -72,13 +58,13 @@ bool __vcp_run_thread(const void* awaited) {
   jmp_buf end;
   __vcp_thread = thread.self;
   end_of_thread = &end;
-  memcpy(__start_vcp_thread_locals, initial_locals, LOCALS_SIZE);
+  __vcp_locals_offset = __vcp_create_locals();
   if (!setjmp(end)) thread.function(thread.argument);
 
   __vcp_thread = outer_thread;
   end_of_thread = outer_end;
-  memcpy(__start_vcp_thread_locals, outer_locals, LOCALS_SIZE);
-  free(outer_locals);
+  __vcp_destroy_locals(__vcp_locals_offset);
+  __vcp_locals_offset = outer_locals;
   pthread_sigmask(SIG_SETMASK, &outer_mask, NULL);
   return true;
 }

@@ -43,7 +43,9 @@ static bool run_other_thread(const void* awaited) {
 
 static _Noreturn void trap_on_waiting(const char* calls) {
   TRAP("the program's threads wait for each other (", calls,
-       "), which cannot work in the sandbox; run it with one thread");
+       "), which cannot work in the sandbox. Run it with one thread. If you did, it still starts "
+       "a thread for input or output; look for an option that turns that off, such as the "
+       "unlisted -1 of bwa mem");
 }
 
 static long sleep_for(int clock, int flags, const struct timespec* time) {

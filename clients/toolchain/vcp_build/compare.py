@@ -12,7 +12,7 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import BuildError, sandbox
+from . import BuildError, sandbox, say
 
 
 @dataclass(frozen=True)
@@ -58,10 +58,14 @@ def parse(words: list[str]) -> argparse.Namespace:
     options.arguments = words[divider + 1 :]
     if not all("=" in one for one in options.env):
         parser.error("--env needs NAME=VALUE")
+    if not any(one.startswith("OMP_NUM_THREADS=") for one in options.env):
+        options.env.append("OMP_NUM_THREADS=1")  # This is the sandbox's default.
     try:
         options.ignore = [re.compile(os.fsencode(one)) for one in options.ignore]
     except re.error as error:
         parser.error(f"--ignore needs a regular expression: {error}")
+    if any(pattern.search(b"\0") and pattern.search(b"") for pattern in options.ignore):
+        say("warning: a pattern of --ignore seems to match every line")
     return options
 
 
@@ -193,4 +197,7 @@ def main(words: list[str]) -> int:
         )
     elif in_log and not options.stderr:
         print(f"standard error, which counts only with --stderr: {in_log}")
+    if native.code != 0 and differences["exit code"]:
+        end = native.log[-1000:].decode(errors="replace")
+        say(f"the native program, which has only the variables of --env, ended with:\n{end}")
     return int(any(differences.values()))

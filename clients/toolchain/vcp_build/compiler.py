@@ -5,81 +5,69 @@ import os
 import re
 import shlex
 import subprocess
-import tempfile
-from dataclasses import dataclass, field
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from . import BuildError, clang, linker, order, say, variadic, x86
+from . import (
+    BuildError,
+    clang,
+    diagnosis,
+    gcc,
+    is_probe,
+    openmp,
+    packages,
+    record,
+    say,
+    thread_locals,
+    variadic,
+    vectors,
+    x86,
+)
+from .linking import casts, interposition
 
 RULES = [
-    order.reverse_arguments,
     variadic.widen_variadic_arguments,
     x86.convert_floats,
     x86.round_long_doubles,
-    x86.gather_thread_locals,
+    thread_locals.relocate,
     x86.merge_common_variables,
     x86.keep_powers,
     x86.adapt_main,
+    vectors.warn_about_vectors,
 ]
 LANGUAGES = {".c": "c", ".i": "c"} | dict.fromkeys(
     [".cc", ".cpp", ".cxx", ".c++", ".C", ".ii"], "c++"
 )
+HEADERS = ("-header", ".h", ".hh", ".hpp", ".hxx")  # The ends of languages and of file names.
+FORTRAN = (".f", ".for", ".f77", ".f90", ".f95", ".f03", ".f08")
 TAKES_A_VALUE = re.compile(
     r"-([oxDUILluz]|M[FTQ]|i(nclude|macros|system|quote|dirafter)|X(linker|clang|preprocessor)|mllvm|-param)"
 )
 FOR_THE_LINKER = ("-l", "-L", "-Wl,", "-Xlinker")
-# These concern x86, ELF, debugging or GCC's optimiser, and do not change a program's results.
-# -Werror goes too, since clang warns about other things than GCC.
+# These concern x86, ELF or debugging, and do not change a program's results. -Werror goes too,
+# since clang warns about other things than GCC.
 IGNORED = re.compile(
-    r"""-(m(?!llvm).*|g.*|pg?|s|z|pthread|static.*|rdynamic|(no-)?pie|Werror|pedantic-errors|-param.*|Wa,.*
-         |f(no-)?(pic|PIC|pie|PIE|plt|lto.*|fat-lto.*|stack-.*|cf-protection.*|use-l.*|tree-.*|ipa-.*
-                 |whole-program|exceptions|predictive-commoning|sched.*|loop-.*|graphite.*)
-         |(I|L|isystem)/usr(/local)?/(include|lib|lib64)(/\w+-linux-gnu)?/?)""",
+    r"""-(m(?!llvm).*|g.*|pg?|s|pthread|static.*|rdynamic|(no-)?pie|Werror|pedantic-errors
+         |-param.*|Wa,.*|-?specs=.*)""",
     re.VERBOSE,
 )
 # These can change results, so the user hears about them.
 IGNORED_ALOUD = re.compile(
-    r"-(Ofast|ffast-math|funsafe-math-optimizations|fopenmp.*"
+    r"-(Ofast|ffast-math|funsafe-math-optimizations|fopenmp-.*"
     r"|fsingle-precision-constant|m32|mfma|mfpmath=387|march=(?!x86-64$).*)"
 )
 VECTOR_LEVELS = ["sse", "sse2", "sse3", "ssse3", "sse4.1", "sse4.2", "avx", "avx2"]
-LIKE_GCC = [
-    # clang would exploit undefined behaviour in other places than GCC does.
-    *("-fno-strict-aliasing", "-fwrapv", "-fno-delete-null-pointer-checks", "-fno-strict-return"),
-    "-fmath-errno",
-    # GCC 12 accepts all this.
-    *(
-        f"-Wno-error={name}"
-        for name in (
-            "implicit-function-declaration",
-            "implicit-int",
-            "int-conversion",
-            "incompatible-pointer-types",
-            "incompatible-function-pointer-types",
-            "return-mismatch",
-        )
-    ),
-    *(
-        f"-Wno-{name}"
-        for name in (
-            "c++11-narrowing",
-            "register",
-            "reserved-user-defined-literal",
-            "missing-template-arg-list-after-template-kw",
-            "unknown-warning-option",
-        )
-    ),
-]
 
 
-@dataclass
 class Command:
     """A command line, sorted by the tool that each argument is for."""
 
-    options: list[str] = field(default_factory=list)
-    sources: dict[str, str] = field(default_factory=dict)  # The language of each.
-    linked: list[str] = field(default_factory=list)  # It includes the sources, as order matters.
-    output: str = ""
+    def __init__(self) -> None:
+        self.options: list[str] = []
+        self.sources: dict[str, str] = {}  # The language of each.
+        self.linked: list[str] = []  # It includes the sources, as order matters.
+        self.output = ""
+        self.has_openmp = False
 
 
 def parse(sysroot: Path, arguments: list[str], is_cxx: bool) -> Command:
@@ -87,23 +75,31 @@ def parse(sysroot: Path, arguments: list[str], is_cxx: bool) -> Command:
     for word in words:
         group = [word, next(words, "")] if TAKES_A_VALUE.fullmatch(word) else [word]
         joined, suffix = "".join(group), Path(word).suffix
-        if IGNORED_ALOUD.fullmatch(word):
+        if IGNORED_ALOUD.fullmatch(word) or word.startswith(gcc.CHANGES_X86):
             say(f"warning: ignoring {word}; results are those of a native build without it")
             command.options += ["-O3"] if word == "-Ofast" else []
+        elif word.partition("=")[0] in ("-fopenmp", "-fno-openmp"):
+            command.has_openmp = word != "-fno-openmp"
         elif IGNORED.fullmatch(word) or IGNORED.fullmatch(joined):
             continue
+        elif packages.names_hidden_folder(joined):
+            record("folders", joined)
         elif joined in (f"-I{sysroot}/include", f"-isystem{sysroot}/include"):
             continue  # It must stay behind the headers that wrap it.
         elif word.startswith("-o"):
             command.output = joined[2:]
         elif word.startswith("-x"):
             language = joined[2:]
+        elif word.startswith("-z"):
+            command.linked.append(f"-Wl,-z,{joined[2:]}")
         elif word.startswith(FOR_THE_LINKER):
             command.linked.append(joined.replace("-Xlinker", "-Wl,"))
         elif word.startswith("-") and word != "-":
-            command.options += group
+            command.options += gcc.translate(word) + group[1:]
         elif suffix in (".s", ".S", ".asm"):
             raise BuildError(f"{word} is assembly; look for a build option that uses portable code")
+        elif language == "none" and suffix.lower() in FORTRAN and "-E" not in arguments:
+            raise BuildError(f"{word} is Fortran, which is not supported")
         else:
             command.linked.append(word)
             if language != "none":
@@ -128,6 +124,8 @@ def system_options(sysroot: Path, is_cxx: bool) -> list[str]:
     return [
         *(f"-idirafter{path}" for path in headers),
         f"-imacros{sysroot}/include/additions/bits/predefined.h",
+        f"-ffile-prefix-map={sysroot}=/usr",  # Otherwise a module depends on the cache's path.
+        *(gcc.FOR_BOOST if is_cxx else []),
     ]
 
 
@@ -150,11 +148,20 @@ def expand(arguments: list[str]) -> list[str]:
 
 
 def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
-    if marker := os.environ.get("VCP_BUILD_MARKER"):
-        Path(marker).touch()
-    arguments = expand(arguments)
+    record("compiled")
+    arguments = ["-include" if one == "-include-pch" else one for one in expand(arguments)]
+    is_test = any(is_probe(one) for one in arguments if not one.startswith("-"))
+    if is_test:
+        os.environ.pop("VCP_BUILD_NOTES", None)  # The summary is about the project's own files.
+    compile_file: Callable[[Sequence[str], Path, Sequence[clang.Rule]], None]
+    compile_file = casts.compile_file if is_test else diagnosis.compile_file
+    overriding = interposition.rules_for(arguments)
     command = parse(sysroot, arguments, is_cxx)
-    options = [*LIKE_GCC, *vector_macros(arguments), *command.options]
+    options = [*gcc.DEFAULTS, *vector_macros(arguments), *command.options]
+    if command.has_openmp:
+        from .openmp import attempts
+
+        compile_file = attempts.with_directives(compile_file)
 
     def compile_to(source: str, output: Path) -> str:
         language = command.sources[source]
@@ -164,31 +171,49 @@ def run(sysroot: Path, arguments: list[str], is_cxx: bool) -> None:
             if not one.startswith("-std=") or ("++" in one) == ("++" in language)
         ]
         own += [*system_options(sysroot, "++" in language), *dependency_options(options, output)]
-        clang.compile_file([*own, "-x", language, source], output, RULES)
+        compile_file([*own, "-x", language, source], output, RULES + overriding)
         return str(output)
 
     files = [one for one in command.linked if not one.startswith(FOR_THE_LINKER)]
-    if not files or {"-E", "-M", "-MM", "-S", "-fsyntax-only", "--version"}.intersection(options):
+    if not files and {"-Wl,--version", "-Wl,-v"}.intersection(command.linked):
+        from . import linker
+
+        subprocess.run([linker.LINKER, "--version"], check=True)
+    elif {"-print-search-dirs", "--print-search-dirs"}.intersection(options):
+        print(f"programs: =\nlibraries: ={sysroot}/lib")
+    elif not files or {"-E", "-M", "-MM", "-S", "-fsyntax-only", "--version"}.intersection(options):
         options += system_options(sysroot, is_cxx or "c++" in command.sources.values())
+        options += openmp.OPTIONS if command.has_openmp else []
         options += [word for one in files for word in ("-x", command.sources.get(one, "none"), one)]
         options += ["-o", command.output] if command.output else []
         subprocess.run([clang.CLANG, *clang.TARGET, *clang.SYSTEM, *options], check=True)
+    elif all(command.sources.get(one, one).endswith(HEADERS) for one in files):
+        # The rules need IR, so a precompiled header merely includes its source.
+        for one in files:
+            Path(command.output or f"{one}.gch").write_text(f'#include "{Path(one).absolute()}"\n')
     elif "-c" in options:
         if not command.sources:
             raise BuildError(f"{files[0]} is not a C or C++ source file")
         for source in command.sources:
             compile_to(source, Path(command.output or f"{Path(source).stem}.o"))
     else:
+        # Most calls only compile, and these imports would add a third to their start.
+        import tempfile
+
+        from . import linker
+
+        linked = packages.without_native_boost(command.linked, is_library="-shared" in options)
         with tempfile.TemporaryDirectory() as folder:
             inputs = [
                 compile_to(one, Path(folder, f"{index}-{Path(one).stem}.o"))
                 if one in command.sources
                 else one
-                for index, one in enumerate(command.linked)
+                for index, one in enumerate(linked)
             ]
             link = (
                 linker.link_library
                 if {"-shared", "-r"}.intersection(options)
                 else linker.link_program
             )
-            link(sysroot, inputs, Path(command.output or "a.out"))
+            static = ["-Wl,-Bstatic"] if "-static" in arguments else []
+            link(sysroot, static + inputs, Path(command.output or "a.out"))

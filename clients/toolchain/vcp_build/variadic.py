@@ -7,7 +7,9 @@ import re
 VARIADIC_CALL = re.compile(
     r"^(  (?:%\S+ = )?(?:call|invoke) [^@\n]*\(([^()\n]*), \.\.\.\) [@%][^(\n]+\()(.*)", re.M
 )
-INT_ARGUMENT = re.compile(r"i32 (?:noundef )?([^\s)]+)(\).*)?")
+# C promotes small scalars, so an i8, i16 or float here is a structure with one member.
+NARROW_ARGUMENT = re.compile(r"(i8|i16|i32|float) (?:noundef )?([^\s)]+)(\).*)?")
+NEXT_ARGUMENT = re.compile(r"(%argp\.next\d* = getelementptr .*, i64 )4\b")
 
 
 def split_arguments(text: str) -> list[str]:
@@ -24,7 +26,7 @@ def split_arguments(text: str) -> list[str]:
 
 
 def widen_variadic_arguments(module: str) -> str:
-    """Gives each variadic int eight bytes, which is also what our va_arg expects.
+    """Gives each variadic argument at least eight bytes, both in calls and in va_arg.
 
     Otherwise printf("%d %d", strlen(a), strlen(b)) would print both halves of the first length.
     """
@@ -33,10 +35,13 @@ def widen_variadic_arguments(module: str) -> str:
     def widen(call: re.Match[str]) -> str:
         arguments, before = split_arguments(call[3]), ""
         for index in range(call[2].count(",") + 1, len(arguments)):
-            if found := INT_ARGUMENT.fullmatch(arguments[index]):
-                name = next(names)
-                before += f"  {name} = zext i32 {found[1]} to i64\n"
-                arguments[index] = f"i64 {name}{found[2] or ''}"
+            if found := NARROW_ARGUMENT.fullmatch(arguments[index]):
+                name, value = next(names), f"{found[1]} {found[2]}"
+                if found[1] == "float":
+                    before += f"  {name}.bits = bitcast {value} to i32\n"
+                    value = f"i32 {name}.bits"
+                before += f"  {name} = zext {value} to i64\n"
+                arguments[index] = f"i64 {name}{found[3] or ''}"
         return before + call[1] + ", ".join(arguments)
 
-    return VARIADIC_CALL.sub(widen, module)
+    return NEXT_ARGUMENT.sub(r"\g<1>8", VARIADIC_CALL.sub(widen, module))

@@ -13,9 +13,6 @@ QUAD_RESULT = re.compile(
     re.M,
 )
 QUAD_CONSTANT = re.compile(r'"[^"\n]*"|\b0xL([0-9A-F]{16})([0-9A-F]{16})')
-THREAD_LOCAL = re.compile(
-    r"^(@\S+ = (?!external|extern_weak)[a-z_ ]*thread_local\S* global .*)", re.M
-)
 POWER = """
 define internal {kind} @{name}.kept({kind} %x, {kind} %y) alwaysinline {{
   %known.x = call i1 @llvm.is.constant.{suffix}({kind} %x)
@@ -82,11 +79,6 @@ def round_long_doubles(module: str) -> str:
     rounded = r"  %quad.\1 = \2\n  %\1 = call fp128 @__vcp_round_to_x87(fp128 %quad.\1)"
     declaration = "declare fp128 @__vcp_round_to_x87(fp128) nounwind willreturn memory(none)\n"
     return QUAD_RESULT.sub(rounded, QUAD_CONSTANT.sub(round_constant, module)) + declaration
-
-
-def gather_thread_locals(module: str) -> str:
-    """Puts thread-local variables into the section that linux/threads.c swaps for each thread."""
-    return THREAD_LOCAL.sub(r'\1, section "vcp_thread_locals"', module)
 
 
 def merge_common_variables(module: str) -> str:

@@ -1,45 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """vcp-build with small programs, beside GCC and glibc. The step `vcp-build` runs this."""
 
-import os
-import random
 import re
 import shutil
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from harness.tools.packages import run, succeed
+from toolchain.building import HERE, ROOT, VCP_BUILD, build_both, compare, written
 
-HERE = Path(__file__).parent
-ROOT = HERE.parents[2]
-VCP_BUILD = ROOT / "clients/toolchain/vcp-build"
-
-
-@pytest.fixture(autouse=True)
-def terminal(programs: Any, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    succeed(VCP_BUILD, "true", timeout=3600)  # The first use builds the libraries.
-    monkeypatch.setenv("PATH", str(programs.bin_dir), prepend=os.pathsep)
-    monkeypatch.chdir(tmp_path)
-
-
-def build_both(source: Path, *flags: str) -> str:
-    """Builds ./native and ./module, and returns vcp-build's warnings."""
-    command = ["gcc" if source.suffix == ".c" else "g++", "-w", *flags, source, "-lm", "-o"]
-    succeed(*command, "native")
-    built = run(VCP_BUILD, *command, "module")
-    assert built.returncode == 0, built.stderr
-    return built.stderr
-
-
-def written(name: str, text: str) -> Path:
-    Path(name).write_text(text)
-    return Path(name)
-
-
-def compare(*options: str, status: int = 0) -> str:
-    return succeed(VCP_BUILD, "compare", "native", "module", *options, statuses=(status,))
+pytestmark = pytest.mark.usefixtures("terminal")
 
 
 @pytest.mark.parametrize(
@@ -58,46 +29,69 @@ def test_mathematics_without_a_warning_has_glibcs_bits() -> None:
 
 def test_cxx_gives_linuxs_answers_and_names_an_uncaught_exception() -> None:
     warnings = build_both(HERE / "probes/standard.cc", "-O1")
-    assert re.search("several arguments of std::pair.* call rand", warnings)
+    assert "another order" not in warnings
     assert "file written: same" in compare()
     assert "what():  nobody catches this" in run("vcp", "run", "module", "throw").stderr
 
 
-@pytest.mark.parametrize("suffix", ["c", "cc"])
-def test_random_nested_calls_run_in_gccs_order(suffix: str) -> None:
-    chance = random.Random(1)
-    forms = [
-        "f(@, @, @)",
-        "f(@, 1, @)",
-        "p(@, @, @)",
-        "(@ % 2 ? @ : @)",
-        "(@ % 2 && @ % 2)",
-        "(@ + 1)",
-        "t[@ % 4]",
-        "rand()",
-    ]
+def test_the_cxx_library_has_its_older_parts() -> None:
+    source = r"""
+        #include <experimental/filesystem>
+        #include <sstream>
+        int main() {
+          std::experimental::filesystem::path path;
+          std::istringstream("-->data/a.txt").ignore(3) >> path;
+          printf("%s %d", path.parent_path().c_str(), exists(path));
+        }"""
+    build_both(written("a.cc", source), "-Wl,--whole-archive,-lstdc++fs,--no-whole-archive")
+    compare()
 
-    def expression(depth: int) -> str:
-        return (
-            re.sub("@", lambda _: expression(depth - 1), chance.choice(forms))
-            if depth
-            else "rand()"
-        )
 
-    lines = "".join(f'printf("%u %u\\n", {expression(3)}, {expression(2)});\n' for _ in range(150))
-    build_both(
-        written(
-            f"calls.{suffix}",
-            f"""
+def test_a_templates_variables_see_the_files_other_variables() -> None:
+    source = r"""
         #include <stdio.h>
         #include <stdlib.h>
-        unsigned f(unsigned a, unsigned b, unsigned c) {{ return a + 3 * b + 7 * c; }}
-        unsigned (*p)(unsigned, unsigned, unsigned) = f, t[] = {{5, 6, 7, 8}};
-        void end(int* unused) {{}}
-        int main() {{ __attribute__((cleanup(end))) int guard; {lines} }}""",
-        )
-    )
+        inline int first = rand();
+        int scale = rand() % 1000 + first % 7;
+        template <int N> struct Table { static int step; };
+        template <int N> int Table<N>::step = N * scale;
+        template <int N> int variable = N + scale;
+        template <int N> int twice = 2 * variable<N>;
+        inline int step() { return twice<6> + Table<7>::step; }
+        int early = Table<2>::step, called = step();
+        int main() { printf("%d %d %d %d", early, Table<3>::step, variable<4>, called); }"""
+    build_both(written("a.cc", source), "-O2")
     compare()
+
+
+@pytest.mark.parametrize("level", ["-O0", "-O2"])
+def test_no_variable_finds_a_constant_or_an_earlier_variable_zero(level: str) -> None:
+    common = """
+        #include <cmath>
+        #include <cstdio>
+        static int size = rand();
+        inline int cells = size + rand() % 9;
+        template <int N> int shared = N + cells % 100;
+        static int after = rand() % 100, use = shared<1>;
+        extern const double tau, root;
+    """
+    first = """
+        double turn = 3 * tau + root;
+        int main() { printf("%a %d %d %d", turn, cells, after, use); }"""
+    second = """
+        constexpr double pi = 4 * std::atan(1);
+        struct Angle {
+          static constexpr double right = pi / 2;
+        };
+        const double tau = 2 * pi, root = std::sqrt(2.0f);
+        int shown = printf("%a %d %d ", Angle::right, after, use);"""
+    build_both(written("b.cc", common + second), level, str(written("a.cc", common + first)))
+    compare()
+
+
+def test_powers_that_are_multiplied_get_a_warning() -> None:
+    source = written("a.cc", "#include <cmath>\ndouble f(double x) { return std::pow(x, 5); }")
+    assert "last bits" in run(VCP_BUILD, "c++", "-std=c++98", "-c", source).stderr
 
 
 def test_undeclared_functions_are_called() -> None:
@@ -123,7 +117,7 @@ def test_a_native_build_in_the_tree_is_noticed() -> None:
 
 def test_what_may_change_results_is_named() -> None:
     source = written("a.c", "#include <math.h>\nmain() { srand(time(0)); return erf(rand()); }")
-    warnings = build_both(source, "-ffast-math", "-fopenmp")
+    warnings = build_both(source, "-ffast-math", "-fopenmp-simd")
     for expected in "ignoring -ffast-math", "ignoring -fopenmp", "uses erf", "--running-clock":
         assert expected in warnings
 
@@ -195,6 +189,12 @@ def test_make() -> None:
 
 def test_cmake() -> None:
     build_project("cmake .", "cmake --build .")
+
+
+def test_meson() -> None:
+    log = build_project("meson setup out", "meson test -C out", "cp out/program .")
+    [warning] = [line for line in log.splitlines() if "vcp-build: warning" in line]
+    assert "finds libssl only for a native build" in warning
 
 
 def test_configure_runs_its_tests_and_reports_the_others() -> None:

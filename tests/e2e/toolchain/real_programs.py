@@ -128,13 +128,22 @@ def native(program: Program) -> Path:
     return _build(program, "native", ["env"], "")
 
 
-def module(program: Program) -> Path:
+def toolchain_version() -> str:
     sysroot = subprocess.check_output([TOOLCHAIN / "libraries/build"], timeout=3600)
-    driver = sorted([*TOOLCHAIN.glob("vcp_build/*.py"), *TOOLCHAIN.glob("host/*")])
+    driver = sorted([*TOOLCHAIN.glob("vcp_build/**/*.py"), *TOOLCHAIN.glob("host/*")])
     version = hashlib.sha256(
         sysroot + b"".join(one.read_bytes() for one in driver if one.stem != "compare")
     )
-    return _build(program, "sandbox", [str(VCP_BUILD)], version.hexdigest())
+    return version.hexdigest()
+
+
+def module(program: Program) -> Path:
+    return _build(program, "sandbox", [str(VCP_BUILD)], toolchain_version())
+
+
+def earlier_module(program: Program, vcp_build: Path) -> Path:
+    """Builds with the vcp-build of another checkout."""
+    return _build(program, "earlier", [str(vcp_build)], str(vcp_build))
 
 
 def _sequences(chance: random.Random) -> dict[str, str]:

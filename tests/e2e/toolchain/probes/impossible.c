@@ -34,9 +34,8 @@ int main(int count, char** arguments) {
   ON("alarm") alarm(5);
   ON("setrlimit") setrlimit(RLIMIT_CPU, &(struct rlimit){5, 5});
   ON("fesetround") fesetround(FE_UPWARD);
-  ON("regcomp") regcomp(&(regex_t){0}, "(a)\\1", REG_EXTENDED);
-  ON("strftime") strftime((char[9]){0}, 9, "%^a", &(struct tm){0});
-  ON("strptime") strptime("+0100", "%z", &(struct tm){0});
+  ON("regcomp") regcomp(&(regex_t){0}, "a{9999}{9999}", REG_EXTENDED);
+  ON("before 1967") setenv("TZ", "EST5EDT", 1), localtime(&(time_t){-1e9});
   ON("time zone") setenv("TZ", "Europe/Berlin", 1), tzset();
   ON("rewind") getchar(), rewind(stdin);
   ON("size of standard input") fstat(0, &(struct stat){0});

@@ -52,10 +52,29 @@ static void long_doubles(void) {
   printf("%.15Lg %.15Lg %.15Lg\n", expl(-5000 * x), logl(x * 1e-1000L), powl(x, 3000.5L));
 }
 
+typedef struct {
+  char value;
+} Byte;
+typedef struct {
+  float value;
+} Single;
+
+static void small_structures(int count, ...) {
+  va_list list;
+  va_start(list, count);
+  while (count-- > 0) {
+    printf("%d ", va_arg(list, Byte).value);
+    printf("%g ", va_arg(list, Single).value);
+    printf("%d\n", __builtin_va_arg(list, int));
+  }
+  va_end(list);
+}
+
 int main(int count, char** arguments, char** environment) {
   printf("%zu %zu %zu %d\n", sizeof(long), sizeof(void*), sizeof L'a', (char)200);
   printf("%d %d %ld %d\n", strlen("one"), strlen("three"), count, count);
   printf("%g\n", add(6, 1, -2, 0.5, 3, 4, 0.25));
+  small_structures(2, (Byte){-1}, (Single){0.5}, 2, (Byte){3}, (Single){-4}, 5);
   order(count);
   conversions();
   long_doubles();

@@ -9,6 +9,12 @@ if(OpenSSL_FOUND)
   message(FATAL_ERROR "found a library of the machine")
 endif()
 
+find_path(own checksum.c PATHS "${PROJECT_SOURCE_DIR}" REQUIRED)
+find_path(unnamed checksum.c)
+if(unnamed)
+  message(FATAL_ERROR "searched the project without being asked to")
+endif()
+
 add_compile_options(-fcommon)
 add_executable(generate generate.c)
 add_custom_command(OUTPUT config.h COMMAND generate config.h --no-input)

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Records what a program looks for, so that `vcp exec` can tell whether it has sent enough.
+// docs/reference/exec.md has the format. Other runs have no journal, and these functions do
+// nothing.
+#pragma once
+#include <search.h>
+
+#include "kernel.h"
+
+typedef enum {
+  LOOKED_AT = 'R',
+  OVERWROTE = 'W',
+  LISTED = 'L',
+  USED_TREE = 'T',
+  READ_LINK = 'K',
+  READ_VARIABLE = 'V',
+  DELETED = 'D',
+  MADE_FOLDER = 'M',
+  MADE_LINK = 'S',
+  WANTS_INPUT = 'I',
+  INPUT_POSITION = 'P',
+} Event;
+
+static int journal = -1;    ///< WASI's descriptor.
+static void* noted_events;  ///< A search tree, so that each is written once.
+static void*
+    touched_inodes;  ///< A search tree of files that count as written, whatever their time.
+
+static bool has_journal(void) { return journal >= 0; }
+
+static void note(Event event, const char* text) {
+  if (!has_journal()) return;
+  char record[strlen(text) + 2];
+  strcpy(record + 1, text);
+  // Once a program has overwritten a file, it can no longer learn what was there.
+  record[0] = OVERWROTE;
+  if (event == LOOKED_AT && tfind(record, &noted_events, (void*)strcmp)) return;
+  record[0] = event;
+  if (tfind(record, &noted_events, (void*)strcmp)) return;
+  tsearch(strdup(record), &noted_events, (void*)strcmp);
+  const WasiBuffer buffer = {AT(record), sizeof record};
+  uint32_t done;
+  if (wasi_fd_write(journal, AT(&buffer), 1, AT(&done)) != 0 || done != sizeof record)
+    TRAP("cannot write the journal; raise --out-mb");
+}
+
+/// Notes the path `name`, which is relative to the folder that contains the absolute `path`.
+static void note_beside(Event event, const char* path, const char* name) {
+  if (!has_journal()) return;
+  size_t size = *name == '/' ? 0 : strlen(path);
+  while (size > 1 && path[size - 1] == '/') --size;
+  while (size > 1 && path[size - 1] != '/') --size;
+  char joined[size + strlen(name) + 1];
+  memcpy(joined, path, size);
+  strcpy(joined + size, name);
+  note(event, joined);
+}
+
+static int compare_inodes(const void* a, const void* b) { return (a > b) - (a < b); }
+
+/// Notes a variable that getenv did not find.
+void __vcp_note_variable(const char* name) { note(READ_VARIABLE, name); }
+
+/// Tells `vcp exec`, by its name alone, that the module can write this version of the journal.
+__attribute__((export_name("vcp_journal_1"))) void __vcp_journal_version(void) {}

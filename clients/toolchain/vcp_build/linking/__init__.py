@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What ../linker.py adds to wasm-ld: shared libraries, and calls of another type."""

@@ -1,0 +1,1 @@
+../../../python/interpreter/binary.py
